@@ -2,6 +2,7 @@
 /*
  * For packages that implement another wire protocol: what every connection needs. This sub-path may change in any release.
  */
+export { assertIdempotencyKey } from "./call/contract/idempotency-key.ts";
 export { ownsBuffer } from "./call/contract/message-type.ts";
 export { FloodGuard } from "./session/guards/flood-guard.ts";
 export { BytePool, HeldBytes } from "./session/guards/held-bytes.ts";

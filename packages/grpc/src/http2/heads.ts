@@ -82,6 +82,14 @@ export function readTrailers(fields: HeaderFields, isCut: boolean): Trailers {
   return trailers;
 }
 
+/**
+ * Whether text is a valid field value (RFC 9110, section 5.5), with one byte for each character. Proxies trim, drop or
+ * reject other values, and HPACK would keep only the low byte of characters beyond U+00FF.
+ */
+export function isFieldValue(text: string): boolean {
+  return !/[^\t\x20-\x7e\x80-\xff]|^[\t ]|[\t ]$/.test(text);
+}
+
 /** The first value of a field. */
 export function fieldOf(fields: HeaderFields, name: string): string | undefined {
   for (let i = 0; i < fields.length; i += 2) if (fields[i] === name) return fields[i + 1];

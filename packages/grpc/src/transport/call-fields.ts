@@ -1,6 +1,6 @@
-import { type Handled, type IncomingCall, Metadata, type OutgoingCall, type RpcError } from "@pipit/protocol";
+import { type Handled, type IncomingCall, Metadata, type OutgoingCall, RpcError } from "@pipit/protocol";
 import { isTraceparent } from "@pipit/protocol/wire";
-import { fieldOf } from "../http2/heads.ts";
+import { fieldOf, isFieldValue } from "../http2/heads.ts";
 import { fieldsToMetadata, metadataToFields } from "../messages/metadata-fields.ts";
 
 /*
@@ -27,7 +27,11 @@ export const userAgent = "pipit";
 /** Used by all calls that need no fields. */
 export const noFields: readonly string[] = [];
 
-/** The fields that differ in each call, beside {@link commonFields}. @throws RpcError for metadata that gRPC cannot carry */
+/**
+ * The fields that differ in each call, beside {@link commonFields}.
+ *
+ * @throws RpcError for metadata or a key that gRPC cannot carry
+ */
 export function requestFields(call: OutgoingCall): readonly string[] {
   const { metadata, attempt, traceparent, idempotencyKey, criticality } = call;
   const isPlain = metadata === undefined && traceparent === undefined && idempotencyKey === undefined;
@@ -35,13 +39,26 @@ export function requestFields(call: OutgoingCall): readonly string[] {
 }
 
 function unusualFields(call: OutgoingCall): readonly string[] {
-  const { metadata, attempt, traceparent, idempotencyKey, criticality } = call;
+  const { metadata, attempt, idempotencyKey, criticality } = call;
+  // A malformed trace context counts as absent.
+  const traceparent = isFieldValue(call.traceparent ?? "") ? call.traceparent : undefined;
   const fields = metadataToFields(traceparent === undefined ? metadata : withoutTraceparent(metadata));
   if (attempt > 1) fields.push(field.attempt, String(attempt - 1));
   if (traceparent !== undefined) fields.push(field.traceparent, traceparent);
-  if (idempotencyKey !== undefined) fields.push(field.idempotencyKey, idempotencyKey);
+  if (idempotencyKey !== undefined) {
+    // Keys are not escaped: an older server would store the escaped form, and a retry at a newer one would run again.
+    assertFieldValue("The idempotency key", idempotencyKey);
+    fields.push(field.idempotencyKey, idempotencyKey);
+  }
   if (criticality !== 1) fields.push(field.criticality, String(criticality));
   return fields;
+}
+
+/** @throws RpcError `invalid_argument` if a header cannot carry the value unchanged */
+export function assertFieldValue(what: string, value: string): void {
+  if (isFieldValue(value)) return;
+  const rule = "a header takes only printable ASCII or Latin-1, without spaces at the ends";
+  throw new RpcError("invalid_argument", `${what} cannot be sent over gRPC: ${rule}`, { handled: "no" });
 }
 
 /** The metadata beside the call's own trace context, since two would make both invalid. */

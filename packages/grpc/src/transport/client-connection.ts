@@ -16,7 +16,7 @@ import { Http2ClientConnection } from "../http2/client-connection.ts";
 import { HeaderBlock } from "../http2/hpack-encoder.ts";
 import { formatTimeout, roundTimeout } from "../messages/timeout.ts";
 import { acceptedEncodings, packedBy } from "../messages/packing.ts";
-import { commonFields, noFields, requestFields, userAgent } from "./call-fields.ts";
+import { assertFieldValue, commonFields, noFields, requestFields, userAgent } from "./call-fields.ts";
 import { type CallOwner, GrpcClientCall } from "./client-call.ts";
 import type { MethodFormat } from "./formats.ts";
 import { decodeIdentity, identityFrame } from "./own-frames.ts";
@@ -200,6 +200,9 @@ export class GrpcClientConnection implements ClientConnection, CallOwner {
 
   #blocksOf(method: Method): MethodBlocks {
     const format = this.#share.formats.of(method);
+    for (const [name, value] of Object.entries({ ":path": format.path, ...format.fields })) {
+      assertFieldValue(`Header ${name}`, value);
+    }
     const packs = method.compress && this.#readsPacked;
     const isPlain = method.kind === "unary" && !packs;
     const blocks = {
@@ -248,7 +251,8 @@ export class GrpcClientConnection implements ClientConnection, CallOwner {
       ":method": "POST",
       ":scheme": this.#share.scheme,
       ":path": path,
-      ":authority": authority,
+      // Non-ASCII characters of a host are percent-encoded (RFC 3986, section 3.2.2).
+      ":authority": authority.replace(/[^\x21-\x7e]+/g, (text) => encodeURIComponent(text)),
       te: "trailers",
       "content-type": "application/grpc",
       "user-agent": userAgent,

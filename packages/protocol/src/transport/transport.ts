@@ -280,8 +280,8 @@ export interface IncomingCall {
   /** The one request message, encoded; empty for streams of requests, and after `decodeRequest`. */
   readonly requestBytes: Uint8Array;
   /**
-   * Tells apart requests of `once` calls that use the same key: text that is equal for equal requests. Needed where equal requests may have different
-   * bytes, as in Protobuf. Default: the SHA-256 of `requestBytes`, in hex.
+   * Tells apart requests of `once` calls that use the same key: text that is equal for equal requests. By default
+   * two requests are equal if their `requestBytes` or their decoded values are.
    */
   readonly requestDigest?: string | undefined;
   /** Whether the call has not ended. */

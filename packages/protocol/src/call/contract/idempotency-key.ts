@@ -1,0 +1,25 @@
+import { RpcError } from "../errors/rpc-error.ts";
+
+/** Longest idempotency key on any protocol, in bytes of UTF-8. */
+const maxKeyBytes = 256;
+
+/** With the `u` flag, a surrogate pair is one character and does not match. */
+const loneSurrogate = /[\ud800-\udfff]/u;
+
+/**
+ * Checks an idempotency key, at the client and at the server. UTF-8 cannot represent lone surrogates, so keys that
+ * differ only in them would become equal.
+ *
+ * @throws RpcError `invalid_argument` if the key is too long or has a lone surrogate
+ */
+export function assertIdempotencyKey(key: string): void {
+  if (loneSurrogate.test(key)) throw invalid("with a lone surrogate: expected well-formed Unicode");
+  // A UTF-16 code unit takes at most three bytes.
+  if (key.length * 3 <= maxKeyBytes) return;
+  const { length } = new TextEncoder().encode(key);
+  if (length > maxKeyBytes) throw invalid(`of ${length} bytes: at most ${maxKeyBytes} are allowed`);
+}
+
+function invalid(problem: string): RpcError {
+  return new RpcError("invalid_argument", `Idempotency key ${problem}`, { handled: "no" });
+}
