@@ -1,6 +1,12 @@
 import { type Code, isRpcError, RpcError, systemClock } from "@pipit/protocol";
 import { sha256Hex } from "./once/digest.ts";
-import type { ReplyClaim, ReplyClaimRequest, ReplyStore, StoredReply } from "./once/reply-store.ts";
+import {
+  isSameRequest,
+  type ReplyClaim,
+  type ReplyClaimRequest,
+  type ReplyStore,
+  type StoredReply,
+} from "./once/reply-store.ts";
 
 /** What the store needs of a connection: `PoolClient` of `pg` has it. */
 export interface PostgresConnection {
@@ -50,6 +56,11 @@ const findTable = `SELECT format('%I.%I', nspname, relname) AS name FROM pg_clas
 WHERE pg_class.oid = to_regclass('pipit_reply')`;
 
 interface Row {
+  /**
+   * JSON of `[caller, method, key, valueDigest?]`. The value digest is here because older servers that share the table
+   * never read this column, and compare `digest` with the hash of the request's bytes.
+   */
+  readonly call: string;
   readonly digest: string;
   /** JSON, which has an escape for the one character that PostgreSQL does not store. */
   readonly error: string | null;
@@ -112,13 +123,14 @@ class PostgresReplyStore implements ReplyStore {
   }
 
   async #claim(
-    { caller, method, key, requestDigest, remainingMs }: ReplyClaimRequest,
+    { caller, method, key, requestDigest, valueDigest, remainingMs }: ReplyClaimRequest,
     table: string,
     transaction: Transaction,
     connection: PostgresConnection,
   ): Promise<ReplyClaim> {
-    const call = JSON.stringify([caller, method, key]);
-    const id = sha256Hex(new TextEncoder().encode(call));
+    const name = [caller, method, key];
+    const id = sha256Hex(JSON.stringify(name));
+    const call = JSON.stringify(valueDigest === undefined ? name : [...name, valueDigest]);
     const keepMs = Math.max(this.#ttlMs, Number.isFinite(remainingMs) ? remainingMs + marginMs : 0);
     const lockMs = Math.ceil(Math.min(Math.max(remainingMs, 1), maxWaitMs));
     // A server that hangs must not keep its call from others for ever.
@@ -152,11 +164,12 @@ class PostgresReplyStore implements ReplyStore {
       };
     }
     await connection.query("ROLLBACK");
-    const { rows } = await connection.query(`SELECT digest, error, body FROM ${table} WHERE id = $1`, [id]);
+    const { rows } = await connection.query(`SELECT call, digest, error, body FROM ${table} WHERE id = $1`, [id]);
     transaction.end();
     const row = rows[0] as Row | undefined;
     if (row === undefined) throw unavailable("An earlier sending has just ended without a reply");
-    if (row.digest !== requestDigest) return { type: "mismatch" };
+    const stored = { requestDigest: row.digest, valueDigest: (JSON.parse(row.call) as string[])[3] };
+    if (!isSameRequest(stored, { requestDigest, valueDigest })) return { type: "mismatch" };
     const reply = replyOf(row);
     // A handler had committed the transaction itself, and its server then crashed.
     return reply === undefined ? { type: "lost" } : { type: "replied", reply };

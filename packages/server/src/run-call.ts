@@ -26,13 +26,16 @@ export function runCall(call: Call, host: OnceHost): void {
   else runHandler(call, undefined);
 }
 
-/** @param once for `once` calls: stores the reply before it is sent */
-function runHandler(call: Call, once: OnceEnd | undefined): void {
+/**
+ * @param once for `once` calls: stores the reply before it is sent
+ * @param takeRequest for `once` calls, whose request is decoded already
+ */
+function runHandler(call: Call, once: OnceEnd | undefined, takeRequest?: () => unknown): void {
   const isIntercepted = call.core.interceptors.length > 0;
   let hasInput = false;
   let result: unknown;
   try {
-    const input = call.entry.isPlain ? call.incoming.decodeRequest() : takeInput(call);
+    const input = call.entry.isPlain ? call.incoming.decodeRequest() : (takeRequest ?? takeInput)(call);
     hasInput = true;
     result = contextEnabled() ? invokeInContext(call, input) : invoke(call, input);
   } catch (error) {
@@ -57,7 +60,7 @@ function takeInput(call: Call): unknown {
 }
 
 function runOnceCall(call: Call, host: OnceHost): void {
-  runOnce(call, host, (once) => runHandler(call, once));
+  runOnce(call, host, (once, takeRequest) => runHandler(call, once, takeRequest));
 }
 
 function invokeInContext(call: Call, input: unknown): unknown {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -85,7 +86,7 @@ test("a call that reaches two servers runs at one of them, and both have its rep
     const options = { idempotencyKey: item };
     const [first, second] = await Promise.all(shops.map((shop) => shop.buy(item, options)));
     assert.deepEqual([second, runs, await paidFor(item)], [first, 1, 1]);
-    assert.equal(await outcome(shops[0].buy("pot", options)), "invalid_argument, handled no", "another request");
+    assert.equal(await outcome(shops[0].buy("pot", options)), "invalid_argument, handled maybe", "another request");
   }
 });
 
@@ -211,6 +212,28 @@ test("the table is made by the first of several servers, and takes any text and 
       assert.deepEqual(await store.claim({ ...request, key: `\0${index}` }), { type: "replied", reply });
     }),
   );
+});
+
+test("a request matches by either digest, and the columns id and digest are what older servers expect", async () => {
+  const store = postgresReplyStore(owner);
+  const names = { caller: "", owner: "", method: "Shop/buy", remainingMs: 1000 };
+  const claim = (key: string, requestDigest: string, valueDigest?: string) =>
+    store.claim({ ...names, key, requestDigest, valueDigest });
+  for (const valueDigest of ["value", undefined]) {
+    const key = `stored with ${valueDigest}`;
+    const first = await claim(key, "bytes", valueDigest);
+    assert.ok(first.type === "claimed");
+    await first.commit({ type: "reply", bytes: Uint8Array.of(1) });
+    const id = createHash("sha256").update(`["","Shop/buy","${key}"]`).digest("hex");
+    assert.deepEqual((await owner.query("SELECT digest FROM pipit_reply WHERE id = $1", [id])).rows, [
+      { digest: "bytes" },
+    ]);
+    assert.equal((await claim(key, "bytes")).type, "replied");
+    assert.equal((await claim(key, "bytes", "other")).type, "replied");
+    assert.equal((await claim(key, "reordered", "value")).type, valueDigest === undefined ? "mismatch" : "replied");
+    assert.equal((await claim(key, "other", "other")).type, "mismatch");
+    assert.equal((await claim(key, "other")).type, "mismatch");
+  }
 });
 
 test("what has expired is deleted", async () => {

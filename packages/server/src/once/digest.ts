@@ -13,7 +13,7 @@ function load(): Crypto {
   return (loaded ??= (process.getBuiltinModule ?? createRequire(process.execPath))("node:crypto") as Crypto);
 }
 
-/** SHA-256 (FIPS 180-4) in hexadecimal. */
-export function sha256Hex(bytes: Uint8Array): string {
-  return load().createHash("sha256").update(bytes).digest("hex");
+/** SHA-256 (FIPS 180-4) in hexadecimal. A string is hashed as UTF-8. */
+export function sha256Hex(data: Uint8Array | string): string {
+  return load().createHash("sha256").update(data).digest("hex");
 }

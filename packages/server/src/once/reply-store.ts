@@ -27,6 +27,12 @@ export interface ReplyClaimRequest {
   readonly key: string;
   /** SHA-256 of the encoded request, in hex. The same key with another request is an error of the caller. */
   readonly requestDigest: string;
+  /**
+   * SHA-256 of the decoded request, in hex. Unlike `requestDigest` it does not depend on the order of fields, map
+   * entries or set elements. Two requests are the same if either digest is present in both and equal. Absent if the
+   * request does not decode to plain data. A store that ignores it answers `mismatch` to a reordered request.
+   */
+  readonly valueDigest?: string | undefined;
   /** Time that the call has left, in milliseconds. The entry must be kept for longer. */
   readonly remainingMs: number;
 }
@@ -73,4 +79,12 @@ export type ReplyClaim =
 export interface ReplyStore {
   /** Claims a call before its handler runs. If it rejects, the handler does not run, and the caller gets `internal`. */
   claim(request: ReplyClaimRequest): Awaitable<ReplyClaim>;
+}
+
+/** The digests that identify a request. */
+export type RequestDigests = Pick<ReplyClaimRequest, "requestDigest" | "valueDigest">;
+
+/** Whether two attempts with the same key carry the same request. */
+export function isSameRequest(a: RequestDigests, b: RequestDigests): boolean {
+  return a.requestDigest === b.requestDigest || (a.valueDigest !== undefined && a.valueDigest === b.valueDigest);
 }

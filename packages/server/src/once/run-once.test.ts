@@ -59,6 +59,32 @@ test("a once call without a key runs, and each sending is a call of its own", as
   await server.close();
 });
 
+test("the server refuses a key of more than 256 bytes from any protocol, before it asks the store", async () => {
+  const server = createServer({ replyStore: { claim: () => assert.fail() } });
+  server.handle(Orders, { place: () => assert.fail() });
+  const transport = new ListeningTransport();
+  await server.listen({ transport });
+  for (const idempotencyKey of ["k".repeat(257), "上".repeat(86), "\ud800"]) {
+    const { error } = transport.call(Orders.methods.place, "", { idempotencyKey });
+    assert.deepEqual([error?.code, error?.handled, server.stats().inFlight], ["invalid_argument", "no", 0]);
+  }
+  await server.close();
+});
+
+test("a retry gets its stored reply even if its request no longer validates", async () => {
+  const server = createServer().handle(Orders, { place: () => "placed" });
+  const transport = new ListeningTransport();
+  await server.listen({ transport });
+  const decodeRequest = (): never => {
+    throw new RpcError("invalid_argument", "The date is in the past");
+  };
+  assert.equal(transport.call(Orders.methods.place, "", { idempotencyKey: "k" }).replied, "placed");
+  assert.equal(transport.call(Orders.methods.place, "", { idempotencyKey: "k", decodeRequest }).replied, "placed");
+  const { error } = transport.call(Orders.methods.place, "", { idempotencyKey: "new", decodeRequest });
+  assert.deepEqual([error?.code, error?.handled], ["invalid_argument", "no"]);
+  await server.close();
+});
+
 test("callers whom callerKey does not name are refused, and get no reply of each other", async () => {
   let name: unknown;
   const reported: string[] = [];

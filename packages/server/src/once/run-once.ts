@@ -2,14 +2,17 @@ import {
   decodeMessageBytes,
   describeValue,
   encodeMessage,
+  type IncomingCall,
   isRpcError,
   isTemporary,
   isThenable,
   type Peer,
   RpcError,
 } from "@pipit/protocol";
+import { assertIdempotencyKey } from "@pipit/protocol/wire";
 import { hostOf } from "../call/caller-host.ts";
 import { sha256Hex } from "./digest.ts";
+import { valueDigest } from "./value-digest.ts";
 import { endWith, endWithReply, endWithThrown } from "../call/end-call.ts";
 import { unsendable } from "../call/handler-error.ts";
 import type { ReplyClaim, ReplyStore, StoredReply } from "./reply-store.ts";
@@ -29,10 +32,13 @@ export interface OnceEnd {
   fail(error: RpcError, thrown?: unknown): void;
 }
 
+/** Runs the handler of a claimed call. `takeRequest` returns the decoded request, or throws what decoding threw. */
+type RunHandler = (end: OnceEnd, takeRequest: () => unknown) => void;
+
 /**
  * Claims a `once` call in the reply store, and runs it only if it is new. Every other one gets the stored reply.
  */
-export function runOnce(call: Call, host: OnceHost, run: (end: OnceEnd) => void): void {
+export function runOnce(call: Call, host: OnceHost, runHandler: RunHandler): void {
   const { incoming } = call;
   // Clients in other languages, and those with a contract from before the method was `once`, send no key: each sending is a call of its own.
   const key = incoming.idempotencyKey ?? call.core.createId() + call.core.createId();
@@ -42,20 +48,27 @@ export function runOnce(call: Call, host: OnceHost, run: (end: OnceEnd) => void)
     return;
   }
   let claim: ReplyClaim | PromiseLike<ReplyClaim>;
+  let request: DecodedRequest;
   try {
+    assertIdempotencyKey(key);
     const caller = host.callerKey === undefined ? callerKey(call) : given(host.callerKey(call.peer));
+    // Decoding releases the bytes, so they are hashed first.
+    const requestDigest = incoming.requestDigest ?? sha256Hex(incoming.requestBytes);
+    request = decode(incoming);
     claim = host.replyStore.claim({
       caller,
       owner: caller === "" ? `host ${hostOf(call.peer.address)}` : `caller ${caller}`,
       method: `${call.method.service}/${call.method.name}`,
       key,
-      requestDigest: incoming.requestDigest ?? sha256Hex(incoming.requestBytes),
+      requestDigest,
+      valueDigest: request.digest,
       remainingMs: call.remainingMs(),
     });
   } catch (error) {
     endWithThrown(call, error);
     return;
   }
+  const run = (end: OnceEnd): void => runHandler(end, request.take);
   if (!isThenable(claim)) {
     followClaim(call, claim, run);
     return;
@@ -65,6 +78,27 @@ export function runOnce(call: Call, host: OnceHost, run: (end: OnceEnd) => void)
     (answer) => followClaim(call, answer, run),
     (error: unknown) => endWithStoreError(call, error),
   );
+}
+
+/** A request that was decoded before its claim. */
+interface DecodedRequest {
+  readonly take: () => unknown;
+  readonly digest: string | undefined;
+}
+
+/** Defers a decoding error until the call is claimed: a retry gets its stored reply even if it no longer validates. */
+function decode(incoming: IncomingCall): DecodedRequest {
+  try {
+    const value = incoming.decodeRequest();
+    // Without a key there is no retry to compare with, and a protocol with its own digest defines equality itself.
+    const needsDigest = incoming.idempotencyKey !== undefined && incoming.requestDigest === undefined;
+    return { take: () => value, digest: needsDigest ? valueDigest(value) : undefined };
+  } catch (error) {
+    const take = (): never => {
+      throw error;
+    };
+    return { take, digest: undefined };
+  }
 }
 
 /** Ends a call that its store has failed. What the caller is not told, such as the address of a database, is for the server's log. */
@@ -92,12 +126,15 @@ function followClaim(call: Call, claim: ReplyClaim, run: (end: OnceEnd) => void)
       awaitReply(call, claim.reply);
       return;
     case "mismatch":
+      // Not "no", which invites the caller to send the request again under a new key: the earlier call may have been
+      // the same operation, encoded differently. Clients never retry invalid_argument.
       endWith(
         call,
         new RpcError(
           "invalid_argument",
-          "The idempotency key was used for another request, or with another version of the contract",
-          { handled: "no" },
+          "The idempotency key was used for another request, or with another version of the contract. " +
+            "That call may have run; this one did not",
+          { handled: "maybe" },
         ),
       );
       return;

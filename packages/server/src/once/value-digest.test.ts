@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { test } from "node:test";
+import { valueDigest } from "./value-digest.ts";
+
+test("the digest is that of a fixed canonical text, since stores keep it", () => {
+  const value = { b: new Map([[2n, new Set(["y", "x"])]]), a: [1.5, null, true, new Date(7)] };
+  const text = '{"a":[1.5,null,true,Date(7)],"b":Map(2n:Set("x","y"))}';
+  assert.equal(valueDigest(value), createHash("sha256").update(text).digest("hex"));
+});
+
+test("the order of keys, entries and elements does not count, at any depth and size", () => {
+  const pairs = Array.from({ length: 2000 }, (_, i) => [`key ${i}`, { i }] as const);
+  const nested = (list: typeof pairs): unknown => [
+    { map: new Map(list), record: Object.fromEntries(list), set: new Set(list.map(([, value]) => value)) },
+  ];
+  assert.match(valueDigest(nested(pairs)) ?? "", /^[0-9a-f]{64}$/);
+  assert.equal(valueDigest(nested(pairs)), valueDigest(nested(pairs.toReversed())));
+  assert.equal(valueDigest(Buffer.from("tea")), valueDigest(new TextEncoder().encode("tea")));
+});
+
+test("different values have different digests", () => {
+  const long = "x".repeat(1000);
+  const values = [
+    [0, -0, 0n, "0", Number.NaN, null, "null", undefined, false, "", "\ud800", "\ud801", "\ufffd", new Date(0)],
+    [[], {}, new Map(), new Set(), [[]], [undefined], [1, 2], [2, 1], [12], ["1,2"], [[1], 2], [1, [2]]],
+    [{ a: 1, b: 2 }, { a: 2, b: 1 }, { 'a":1,"b': 2 }, new Map([["a", 1]]), { a: 1 }, new Set([1, 2])],
+    [[long, 1], [long, 2], Uint8Array.of(1), Int8Array.of(1), Uint8Array.of(1, 2).subarray(1), new Uint8Array(1000)],
+  ].flat();
+  const digests = new Set(values.map(valueDigest));
+  assert.equal(digests.size, values.length);
+  assert.ok(!digests.has(undefined));
+});
+
+test("a value that is not plain data has no digest", () => {
+  const cycle: unknown[] = [];
+  cycle.push(cycle, cycle);
+  for (const value of [new URL("http://a"), () => 1, Promise.resolve(1), { [Symbol("a")]: 1 }, cycle]) {
+    assert.equal(valueDigest({ value }), undefined);
+  }
+});
+
+test("a large object that is referred to many times is read once", () => {
+  let reads = 0;
+  const shared = {
+    get text() {
+      reads++;
+      return "x".repeat(100_000);
+    },
+  };
+  assert.notEqual(valueDigest(Array.from({ length: 1000 }, () => shared)), undefined);
+  assert.equal(reads, 1);
+});

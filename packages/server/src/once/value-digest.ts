@@ -1,0 +1,69 @@
+import { sha256Hex } from "./digest.ts";
+
+/** A longer canonical text is replaced by its hash, so that the work is linear in the size of a deeply nested value. */
+const maxTextLength = 512;
+
+/** The hashes of large objects. A Hessian2 message can refer to one object many times. */
+type Hashes = Map<object, string>;
+
+/**
+ * SHA-256 of a decoded request, in hex. It does not depend on the order of object keys, map entries or set elements.
+ * Digests are stored, so the canonical text must never change.
+ *
+ * Returns undefined unless the value is plain data: a validator may return class instances, whose state can be private.
+ */
+export function valueDigest(value: unknown): string | undefined {
+  try {
+    return sha256Hex(canonicalText(value, new Map()));
+  } catch {
+    // Not plain data, or a cycle that has overflowed the stack.
+    return undefined;
+  }
+}
+
+/** Text that is equal only for equal values. JSON escapes lone surrogates, so its UTF-8 is unambiguous too. */
+function canonicalText(value: unknown, hashes: Hashes): string {
+  if (typeof value === "string") return JSON.stringify(value);
+  if (typeof value === "number") return Object.is(value, -0) ? "-0" : String(value);
+  if (typeof value === "bigint") return `${value}n`;
+  if (typeof value === "boolean" || value === undefined || value === null) return String(value);
+  if (typeof value !== "object") throw new TypeError("Not plain data");
+  const known = hashes.get(value);
+  if (known !== undefined) return known;
+  const text = objectText(value, hashes);
+  const size = ArrayBuffer.isView(value) ? value.byteLength : text.length;
+  if (size <= maxTextLength) return text;
+  const hash = `#${sha256Hex(text)}`;
+  hashes.set(value, hash);
+  return hash;
+}
+
+function objectText(value: object, hashes: Hashes): string {
+  const text = (part: unknown): string => canonicalText(part, hashes);
+  const entry = ([key, part]: readonly [unknown, unknown]): string => `${text(key)}:${text(part)}`;
+  if (ArrayBuffer.isView(value)) {
+    // The tag of a Buffer is Uint8Array.
+    const type = (value as Uint8Array)[Symbol.toStringTag];
+    return `${type}(${sha256Hex(new Uint8Array(value.buffer, value.byteOffset, value.byteLength))})`;
+  }
+  switch (Object.getPrototypeOf(value)) {
+    case Array.prototype:
+      return `[${Array.from(value as unknown[], text).join()}]`;
+    case Set.prototype:
+      return `Set(${unordered(Array.from(value as Set<unknown>, text))})`;
+    case Map.prototype:
+      return `Map(${unordered(Array.from(value as Map<unknown, unknown>, entry))})`;
+    // oxlint-disable-next-line no-restricted-globals -- a type of value, not the current time
+    case Date.prototype:
+      return `Date(${(value as Date).getTime()})`;
+    case Object.prototype:
+    case null:
+      return `{${unordered(Reflect.ownKeys(value).map((key) => entry([key, Reflect.get(value, key)])))}}`;
+    default:
+      throw new TypeError("Not plain data");
+  }
+}
+
+function unordered(texts: string[]): string {
+  return texts.toSorted().join();
+}
