@@ -3,4 +3,4 @@ import { laws } from "../laws/all.ts";
 import { grpcFormats } from "../support/grpc-formats.ts";
 import { holdsOver } from "../support/law-suite.ts";
 
-holdsOver({ transport: (streams) => createGrpcTransport(streams, grpcFormats), cannot: ["room"] }, laws);
+holdsOver({ transport: (streams) => createGrpcTransport(streams, grpcFormats), cannot: ["schemas", "room"] }, laws);

@@ -12,6 +12,7 @@ holdsOver(
       "metadata",
       "deadlines",
       "cancels",
+      "keys",
       "once",
       "retries",
       "criticality",

@@ -1,5 +1,18 @@
 import assert from "node:assert/strict";
-import { type Context, type Interceptor, optional, RpcError, service, string, struct, unary } from "pipit";
+import {
+  array,
+  type Context,
+  type Interceptor,
+  map,
+  optional,
+  record,
+  RpcError,
+  service,
+  set,
+  string,
+  struct,
+  unary,
+} from "pipit";
 import { memoryReplyStore, type ReplyStore } from "@pipit/server";
 import { Probe } from "../support/contracts.ts";
 import type { Law } from "../support/law-suite.ts";
@@ -101,13 +114,68 @@ export const lawFive: Law = (it) => {
     await world.until(() => server.stats().inFlight === 0);
   });
 
-  it("the same key with another request is invalid_argument", { needs: ["once"] }, async (world) => {
+  it("the same key with another request is invalid_argument", { needs: ["keys"] }, async (world) => {
     const server = world.server().handle(Probe, { once: ({ text }: { text: string }) => ({ text }) } as never);
     const client = world.client(await world.listen(server));
     const options = { idempotencyKey: "same" };
     await world.run(client.call(Probe.methods.once, { text: "a" }, options));
     const error = await world.run(failure(client.call(Probe.methods.once, { text: "b" }, options)));
-    assert.equal(error.code, "invalid_argument");
+    assert.deepEqual([error.code, error.handled, error.record?.attempts.length], ["invalid_argument", "maybe", 1]);
+  });
+
+  it("maps, records and sets in another order are the same request", { needs: ["keys"] }, async (world) => {
+    const Order = struct({ prices: map(string, record(string)), tags: set(string), lines: array(string) });
+    const Orders = service("laws.Orders", { place: unary(Order, string, { idempotency: "once" }) });
+    let runs = 0;
+    const server = world.server().handle(Orders, { place: () => `receipt ${++runs}` });
+    const client = world.client(await world.listen(server));
+    const names = Array.from({ length: 40 }, (_, i) => `name ${i}`);
+    const place = (keys: string[], lines: string[]): Promise<string> => {
+      const prices = new Map(keys.map((key) => [key, Object.fromEntries(keys.map((name) => [name, key + name]))]));
+      return client.call(Orders.methods.place, { prices, tags: new Set(keys), lines }, { idempotencyKey: "k" });
+    };
+    const both = await world.run(Promise.all([place(names, names), place(names.toReversed(), names)]));
+    assert.deepEqual(both, ["receipt 1", "receipt 1"]);
+    for (const other of [() => place(names, names.toReversed()), () => place(names.slice(1), names)]) {
+      assert.equal((await world.run(failure(other()))).code, "invalid_argument");
+    }
+    assert.equal(runs, 1);
+  });
+
+  it("an idempotency key arrives unchanged, or is refused before it is sent", { needs: ["keys"] }, async (world) => {
+    const arrived: unknown[] = [];
+    const server = world.server().handle(Probe, {
+      once: (request: unknown, { idempotencyKey }: Context) => (arrived.push(idempotencyKey), request),
+    } as never);
+    const client = world.client(await world.listen(server));
+    const send = async (idempotencyKey: string): Promise<boolean> => {
+      const end = await world.run(outcome(client.call(Probe.methods.once, { text: "a" }, { idempotencyKey })));
+      assert.deepEqual(arrived.splice(0), "value" in end ? [idempotencyKey] : []);
+      if ("value" in end) return true;
+      assert.deepEqual([end.error.code, end.error.handled], ["invalid_argument", "no"]);
+      assert.match(end.error.message, /idempotency key/i);
+      return false;
+    };
+    for (const key of ["B-1", "a", "a b", "%", "%C5%82-1", "a,b", "é", "k".repeat(256), "é".repeat(128)]) {
+      assert.equal(await send(key), true, key);
+    }
+    for (const key of ["ł-1", "上-1", "🔑", " a", "a ", "a\t", "a\0", "a\r\nb: c", "\x7f", "\ufeffa", "\ufffd"]) {
+      await send(key);
+    }
+    for (const key of ["\ud800", "a\udc00", "k".repeat(257), "é".repeat(129), "k".repeat(20_000)]) {
+      assert.equal(await send(key), false, key);
+    }
+  });
+
+  it("a number as a key is its text, and a plain object is refused", { needs: ["keys"] }, async (world) => {
+    const server = world.server().handle(Probe, {
+      once: (_: unknown, { idempotencyKey }: Context) => ({ text: idempotencyKey }),
+    } as never);
+    const client = world.client(await world.listen(server));
+    const send = async (key: unknown): Promise<unknown> =>
+      client.call(Probe.methods.once, { text: "a" }, { idempotencyKey: key as string });
+    assert.deepEqual(await world.run(send(17)), { text: "17" });
+    await assert.rejects(send({ id: 17 }), /Option idempotencyKey: expected a string/);
   });
 
   it("the store also keeps errors, declared or not", { needs: ["once"] }, async (world) => {
@@ -235,7 +303,7 @@ export const lawFive: Law = (it) => {
     assert.equal(runs, 2);
   });
 
-  it("a repeated call of a client whose contract has grown does not run again, and the error names the contract", {
+  it("a repeated call of a client whose contract has grown gets the stored reply, unless its request differs", {
     needs: ["once", "schemas"],
   }, async (world) => {
     let runs = 0;
@@ -247,7 +315,8 @@ export const lawFive: Law = (it) => {
     }).methods;
     const options = { idempotencyKey: "k" };
     await world.run(world.client(address).call(Probe.methods.once, { text: "a" }, options));
-    const error = await world.run(failure(world.client(address).call(once, { text: "a" }, options)));
+    assert.deepEqual(await world.run(world.client(address).call(once, { text: "a" }, options)), { text: "a" });
+    const error = await world.run(failure(world.client(address).call(once, { text: "b" }, options)));
     assert.equal(error.code, "invalid_argument");
     assert.match(error.message, /another version of the contract/);
     assert.equal(runs, 1);

@@ -11,6 +11,7 @@ holdsOver(
       "metadata",
       "deadlines",
       "declared errors",
+      "keys",
       "once",
       "retries",
       "criticality",

@@ -9,12 +9,13 @@ import { type MakeTransport, type MakeWorld, type World, worlds, worldsOf } from
  * - `deadlines`: the server learns how much time a call has
  * - `cancels`: the server learns that the caller has given a call up
  * - `declared errors`: errors with a name and data
+ * - `keys`: idempotency keys
  * - `once`: idempotency keys, and which process has answered
  * - `retries`: how many retries a call tree has left, and when to retry
  * - `criticality`: which calls matter more
  * - `keepalive`: a silent peer is noticed while calls are open
  * - `go-away`: a closing server tells which calls it has not taken
- * - `schemas`: the requests of a contract that has changed differ from those of the old one
+ * - `schemas`: the server reads the requests of a contract that has changed
  * - `room`: a connection takes calls before it is open, and the server says how many bytes of messages it holds
  */
 export type Promised =
@@ -23,6 +24,7 @@ export type Promised =
   | "deadlines"
   | "cancels"
   | "declared errors"
+  | "keys"
   | "once"
   | "retries"
   | "criticality"

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
 import type { RpcError } from "@pipit/protocol";
 import { virtualClock } from "@pipit/simulation";
 import { memoryReplyStore } from "./memory-reply-store.ts";
@@ -13,6 +13,9 @@ const request: ReplyClaimRequest = {
   requestDigest: "d",
   remainingMs: 1000,
 };
+// Stores this small warn at once. The warning is tested in memory-reply-store.long.test.ts.
+mock.method(process, "emitWarning", () => {});
+
 /** The prototype of the iterators over maps. */
 const mapIterator = Object.getPrototypeOf(new Map().entries()) as { next: Iterator<unknown>["next"] };
 
@@ -148,7 +151,7 @@ test("20 calls a second with replies of 10 kB fill no store, however long they g
 test("a caller can fill only its share of the store, by entries or bytes, and has room again when its entries expire", async () => {
   const clock = virtualClock();
   const reply = { type: "reply", bytes: new Uint8Array(1000) } as const;
-  for (const options of [{ maxEntries: 100 }, { maxBytes: 140_000 }]) {
+  for (const options of [{ maxEntries: 100 }, { maxBytes: 200_000 }]) {
     const store = memoryReplyStore({ clock, ...options });
     let calls = 0;
     const callUntilFull = async (owner: string): Promise<number> => {

@@ -1,27 +1,41 @@
 import { type Clock, RpcError, systemClock } from "@pipit/protocol";
 import { ExpiryQueue } from "./expiry-queue.ts";
+import { FillForecast } from "./fill-forecast.ts";
 import { mayTake } from "../admission/fair-share.ts";
-import type { ReplyClaim, ReplyClaimRequest, ReplyStore, StoredReply } from "./reply-store.ts";
+import {
+  isSameRequest,
+  type ReplyClaim,
+  type ReplyClaimRequest,
+  type ReplyStore,
+  type RequestDigests,
+  type StoredReply,
+} from "./reply-store.ts";
 
 /** Options of {@link memoryReplyStore}. Each caller gets its fair share of entries and bytes: 94 % when it is alone. */
 export interface MemoryReplyStoreOptions {
   /** How long a reply is kept, in milliseconds; always longer than the call had left. Default 600,000. */
   readonly ttlMs?: number | undefined;
-  /** Most entries, including running calls; past it new calls are refused. Default 100,000. */
+  /**
+   * Most entries, including running calls; past it new calls are refused. One caller can make
+   * 0.94 × `maxEntries` calls per `ttlMs`: 313 a second by default. Default 200,000.
+   */
   readonly maxEntries?: number | undefined;
   /**
-   * Bytes of keys and replies. Past it the oldest replies whose callers' deadlines have passed are dropped, but never their keys; new calls are
-   * refused if that is not enough. Replies of calls that are running by then are still kept, in addition. Default 64 MiB.
+   * Memory for entries, in bytes: each counts about 1 kB plus its reply. Past it the oldest replies whose callers'
+   * deadlines have passed are dropped, but never their keys; new calls are refused if that is not enough. Replies of
+   * calls that are running by then are still kept, in addition. Default 256 MiB.
    */
   readonly maxBytes?: number | undefined;
   readonly clock?: Clock | undefined;
 }
 
 const defaultTtlMs = 600_000;
-const defaultMaxEntries = 100_000;
-const defaultMaxBytes = 64 * 1024 * 1024;
-/** Estimated size of an entry without its reply, for keys, map and object. */
-const entryOverheadBytes = 256;
+const defaultMaxEntries = 200_000;
+const defaultMaxBytes = 256 * 1024 * 1024;
+/** Memory of an entry without its key and reply: objects, digests, map and queue slots. Measured on Node 20. */
+const entryOverheadBytes = 560;
+/** Memory of a reply besides its content: the object, a `Uint8Array` and its `ArrayBuffer`. */
+const replyOverheadBytes = 280;
 /** An entry outlives its call's deadline by this much, in milliseconds, since the client's deadline may be later by the network delay. */
 const deadlineMarginMs = 60_000;
 
@@ -32,24 +46,24 @@ const waitAgainMs = 1000;
 
 /** What one caller uses of the store. */
 interface Share {
+  readonly owner: string;
   entries: number;
   bytes: number;
 }
 
 /** A running call. */
-interface Running {
-  readonly owner: string;
-  readonly requestDigest: string;
+interface Running extends RequestDigests {
+  readonly share: Share;
   readonly weightBytes: number;
   readonly waiting: Waiting[];
 }
 
 /** A call that has ended, with its reply, or with {@link droppedReply} in its place. */
-interface Finished {
+interface Finished extends RequestDigests {
   readonly key: string;
-  readonly owner: string;
-  readonly requestDigest: string;
-  weightBytes: number;
+  readonly share: Share;
+  /** Without the reply. */
+  readonly weightBytes: number;
   reply: StoredReply;
   readonly replyBytes: number;
   readonly expiresAtMs: number;
@@ -77,6 +91,7 @@ interface Waiting {
 /**
  * A {@link ReplyStore} in the memory of one process. Its entries are lost with the process, so clients retry a `once` call only at the same
  * process. No key is removed before it expires: if the store is full, or the caller has used up its share, new calls are refused.
+ * It emits one process warning as soon as the current rate of calls would fill it.
  */
 export function memoryReplyStore(options: MemoryReplyStoreOptions = {}): ReplyStore {
   return new MemoryReplyStore(options);
@@ -91,9 +106,9 @@ class MemoryReplyStore implements ReplyStore {
   readonly #finished = new Map<string, Finished>();
   /** The finished ones by time of expiry, which depends on the deadline that each caller chose. */
   readonly #expiring = new ExpiryQueue<Finished>();
-  /** Replies that may still be waited for, by deadline, and then those that may be dropped, the oldest first. */
-  readonly #awaited = new ExpiryQueue<Unread>();
-  readonly #droppable = new Map<string, Finished>();
+  /** The replies by the deadline of their call, after which they may be dropped. */
+  readonly #replies = new ExpiryQueue<Unread>();
+  readonly #forecast: FillForecast;
   /** By owner. Only owners with entries are in it. */
   readonly #shares = new Map<string, Share>();
   #bytes = 0;
@@ -109,26 +124,26 @@ class MemoryReplyStore implements ReplyStore {
     for (const [name, value] of Object.entries(given)) {
       if (!(value > 0)) throw new RangeError(`Option ${name}: expected more than 0, got ${value}`);
     }
+    this.#forecast = new FillForecast(given);
   }
 
   claim(request: ReplyClaimRequest): ReplyClaim {
-    const { owner, requestDigest, remainingMs } = request;
+    const { owner, requestDigest, valueDigest, remainingMs } = request;
     const now = this.#clock.now();
     this.#expire(now);
     const key = JSON.stringify([request.caller, request.method, request.key]);
     const running = this.#running.get(key);
-    if (running !== undefined) return running.requestDigest === requestDigest ? waitFor(running) : { type: "mismatch" };
+    if (running !== undefined) return isSameRequest(running, request) ? waitFor(running) : { type: "mismatch" };
     const finished = this.#finished.get(key);
     if (finished !== undefined) {
-      return finished.requestDigest === requestDigest
-        ? { type: "replied", reply: finished.reply }
-        : { type: "mismatch" };
+      return isSameRequest(finished, request) ? { type: "replied", reply: finished.reply } : { type: "mismatch" };
     }
+    const share = this.#shares.get(owner) ?? { owner, entries: 0, bytes: 0 };
     const weightBytes = entryOverheadBytes + 2 * key.length;
-    if (!this.#makeRoom(owner, weightBytes)) return { type: "full", retryAfterMs: this.#untilExpiry(now) };
-    const claimed: Running = { owner, requestDigest, weightBytes, waiting: [] };
+    if (!this.#makeRoom(share, weightBytes, now)) return { type: "full", retryAfterMs: this.#untilExpiry(now) };
+    const claimed: Running = { share, requestDigest, valueDigest, weightBytes, waiting: [] };
     this.#running.set(key, claimed);
-    this.#charge(owner, 1, weightBytes);
+    this.#charge(share, 1, weightBytes);
     return {
       type: "claimed",
       commit: (reply) => this.#commit(key, claimed, reply, now + remainingMs),
@@ -137,83 +152,85 @@ class MemoryReplyStore implements ReplyStore {
   }
 
   #commit(key: string, running: Running, reply: StoredReply, deadlineMs: number): void {
-    const { owner, requestDigest, weightBytes, waiting } = running;
+    const { share, requestDigest, valueDigest, weightBytes, waiting } = running;
     const now = this.#clock.now();
     const replyBytes =
-      reply.type === "reply" ? reply.bytes.length : reply.message.length * 2 + (reply.data?.length ?? 0);
+      replyOverheadBytes +
+      (reply.type === "reply" ? reply.bytes.length : reply.message.length * 2 + (reply.data?.length ?? 0));
     this.#running.delete(key);
     const finished: Finished = {
       key,
-      owner,
+      share,
       requestDigest,
-      weightBytes: weightBytes + replyBytes,
-      reply,
+      valueDigest,
+      weightBytes,
+      reply: ownCopy(reply),
       replyBytes,
       expiresAtMs: Math.max(now + this.#ttlMs, Number.isFinite(deadlineMs) ? deadlineMs + deadlineMarginMs : 0),
     };
     this.#finished.set(key, finished);
     this.#expiring.add(finished);
-    this.#awaited.add({ finished, expiresAtMs: Math.min(deadlineMs, finished.expiresAtMs) });
-    this.#charge(owner, 0, replyBytes);
+    this.#replies.add({ finished, expiresAtMs: Math.min(deadlineMs, finished.expiresAtMs) });
+    this.#charge(share, 0, replyBytes);
+    this.#forecast.add(now, finished.expiresAtMs - now, weightBytes + replyBytes);
     for (const { resolve } of waiting.splice(0)) resolve(reply);
   }
 
-  #release(key: string, { owner, weightBytes, waiting }: Running): void {
+  #release(key: string, { share, weightBytes, waiting }: Running): void {
     this.#running.delete(key);
-    this.#charge(owner, -1, -weightBytes);
+    this.#charge(share, -1, -weightBytes);
     const error = new RpcError("unavailable", "The sending that was waited for was turned away before its handler ran");
     for (const { reject } of waiting.splice(0)) reject(error);
   }
 
-  /** Removes expired entries, and finds replies that nobody waits for any more. */
+  /** Removes expired entries. */
   #expire(now: number): void {
-    while ((this.#awaited.first?.expiresAtMs ?? Number.POSITIVE_INFINITY) <= now) {
-      const { finished } = this.#awaited.takeFirst() as Unread;
-      this.#droppable.set(finished.key, finished);
-    }
     while ((this.#expiring.first?.expiresAtMs ?? Number.POSITIVE_INFINITY) <= now) {
-      const { key, owner, weightBytes } = this.#expiring.takeFirst() as Finished;
-      this.#finished.delete(key);
-      this.#droppable.delete(key);
-      this.#charge(owner, -1, -weightBytes);
+      const finished = this.#expiring.takeFirst() as Finished;
+      this.#finished.delete(finished.key);
+      this.#dropReply(finished);
+      this.#charge(finished.share, -1, -finished.weightBytes);
     }
+    while (this.#replies.first?.finished.reply === droppedReply) this.#replies.takeFirst();
   }
 
-  /** Whether there is room for an entry of the owner, if need be after dropping replies. */
-  #makeRoom(owner: string, weightBytes: number): boolean {
-    const entries = this.#shares.get(owner)?.entries ?? 0;
-    if (!mayTake(entries, this.#maxEntries - this.#running.size - this.#finished.size, this.#maxEntries)) return false;
-    while (!mayTake(this.#shares.get(owner)?.bytes ?? 0, this.#maxBytes - this.#bytes, this.#maxBytes, weightBytes)) {
-      if (!this.#dropReply()) return false;
+  /** Whether there is room for another entry of a caller, if need be after dropping replies. */
+  #makeRoom(share: Share, weightBytes: number, now: number): boolean {
+    const freeEntries = this.#maxEntries - this.#running.size - this.#finished.size;
+    if (!mayTake(share.entries, freeEntries, this.#maxEntries)) return false;
+    while (!mayTake(share.bytes, this.#maxBytes - this.#bytes, this.#maxBytes, weightBytes)) {
+      const oldest = this.#replies.first;
+      if (oldest === undefined || oldest.expiresAtMs > now) return false;
+      this.#replies.takeFirst();
+      this.#dropReply(oldest.finished);
     }
     return true;
   }
 
-  /** Drops the oldest reply that may be dropped. Returns whether there was one. */
-  #dropReply(): boolean {
-    const oldest = this.#droppable.values().next();
-    if (oldest.done === true) return false;
-    const finished = oldest.value;
-    this.#droppable.delete(finished.key);
+  #dropReply(finished: Finished): void {
+    if (finished.reply === droppedReply) return;
+    this.#charge(finished.share, 0, -finished.replyBytes);
     finished.reply = droppedReply;
-    finished.weightBytes -= finished.replyBytes;
-    this.#charge(finished.owner, 0, -finished.replyBytes);
-    return true;
   }
 
-  #charge(owner: string, entries: number, bytes: number): void {
-    const share = this.#shares.get(owner) ?? { entries: 0, bytes: 0 };
+  #charge(share: Share, entries: number, bytes: number): void {
     share.entries += entries;
     share.bytes += bytes;
     this.#bytes += bytes;
-    if (share.entries > 0) this.#shares.set(owner, share);
-    else this.#shares.delete(owner);
+    if (share.entries > 0) this.#shares.set(share.owner, share);
+    else this.#shares.delete(share.owner);
   }
 
   #untilExpiry(now: number): number {
     const { first } = this.#expiring;
     return first === undefined ? this.#ttlMs : Math.max(1, Math.ceil(first.expiresAtMs - now));
   }
+}
+
+/** Encoded messages are views of a shared buffer of 64 KiB or more, which a stored view would keep in memory. */
+function ownCopy(reply: StoredReply): StoredReply {
+  if (reply.type === "reply") return { type: "reply", bytes: new Uint8Array(reply.bytes) };
+  return reply.data === undefined ? reply : { ...reply, data: new Uint8Array(reply.data) };
 }
 
 function waitFor({ waiting }: Running): ReplyClaim {
