@@ -10,7 +10,7 @@ type Hashes = Map<object, string>;
  * SHA-256 of a decoded request, in hex. It does not depend on the order of object keys, map entries or set elements.
  * Digests are stored, so the canonical text must never change.
  *
- * Returns undefined unless the value is plain data: a validator may return class instances, whose state can be private.
+ * Returns undefined unless the value is plain data: the state of a class instance can be private.
  */
 export function valueDigest(value: unknown): string | undefined {
   try {
