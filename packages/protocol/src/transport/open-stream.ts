@@ -1,6 +1,10 @@
-import { RpcError } from "../call/errors/rpc-error.ts";
+import { messageOf, RpcError } from "../call/errors/rpc-error.ts";
+import { isPrintableError } from "../call/support/user-function.ts";
 import type { ByteStream, ByteTransport } from "./byte-stream.ts";
 import type { ConnectOptions } from "./transport.ts";
+
+/** How long a transport gets to react to the abort signal before its attempt is abandoned, in milliseconds. */
+const abortGraceMs = 1000;
 
 /**
  * Opens a stream to a server within the time that a client gives it.
@@ -14,15 +18,22 @@ export async function openStream(
   { clock, serverName, connectTimeoutMs }: Pick<ConnectOptions, "clock" | "serverName" | "connectTimeoutMs">,
   connecting: AbortController,
 ): Promise<ByteStream> {
-  const stopTimer = clock.after(connectTimeoutMs, () => {
-    const text = `No connection to ${address} within ${connectTimeoutMs} ms`;
-    connecting.abort(new RpcError("unavailable", text, { handled: "no" }));
+  let stopTimer: (() => void) | undefined;
+  const abandoned = new Promise<never>((_, reject) => {
+    stopTimer = clock.after(connectTimeoutMs, () => {
+      const text = `No connection to ${address} within ${connectTimeoutMs} ms`;
+      const timeout = new RpcError("unavailable", text, { handled: "no" });
+      stopTimer = clock.after(abortGraceMs, () => reject(timeout));
+      connecting.abort(timeout);
+    });
   });
+  const opening = (async () => streams.connect(address, { signal: connecting.signal, clock, serverName }))();
   try {
-    return await streams.connect(address, { signal: connecting.signal, clock, serverName });
+    return await Promise.race([opening, abandoned]);
   } catch (error) {
-    throw RpcError.from(error, "unavailable");
+    opening.then((late) => late.destroy()).catch(() => undefined);
+    throw RpcError.from(isPrintableError(error) ? error : messageOf(error), "unavailable");
   } finally {
-    stopTimer();
+    stopTimer?.();
   }
 }

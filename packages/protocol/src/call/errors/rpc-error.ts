@@ -102,11 +102,10 @@ Object.defineProperty(RpcError.prototype, "name", { value: "RpcError", configura
 // Bundlers rename classes, ours too, and Node prints an error under the name of its class.
 Object.defineProperty(RpcError, "name", { value: "RpcError", configurable: true });
 
-/** The message of an error; of anything else that was thrown, its text. Does not throw, as `String` does for `Object.create(null)`. */
+/** The message of an error, or the text of any other thrown value. Never throws, even if the value's getters do. */
 export function messageOf(thrown: unknown): string {
-  if (thrown instanceof Error) return thrown.message;
   try {
-    return String(thrown);
+    return String(thrown instanceof Error ? (thrown.message as unknown) : thrown);
   } catch {
     return describeValue(thrown);
   }
@@ -135,8 +134,16 @@ export function isRpcError(value: unknown): value is RpcError;
 /** Whether `value` is an error that `method` declares: then `error` is its name and `data` is typed. */
 export function isRpcError<E>(value: unknown, method: { readonly errors: E }): value is DeclaredError<E>;
 export function isRpcError(value: unknown, method?: { readonly errors?: object }): boolean {
-  if (typeof value !== "object" || value === null || !(brand in value)) return false;
+  if (!hasBrand(value)) return false;
   if (method === undefined) return true;
   const { error } = value as RpcError;
   return error !== undefined && Object.hasOwn(method.errors ?? {}, error);
+}
+
+function hasBrand(value: unknown): boolean {
+  try {
+    return typeof value === "object" && value !== null && brand in value;
+  } catch {
+    return false; // a revoked Proxy
+  }
 }

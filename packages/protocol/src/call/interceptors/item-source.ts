@@ -1,4 +1,5 @@
 import type { Items } from "../contract/contract.ts";
+import { syncResult } from "../support/user-function.ts";
 
 type AnyIterator = AsyncIterator<unknown> | Iterator<unknown>;
 
@@ -29,8 +30,8 @@ export function assertIterable(source: unknown, wanted: string): asserts source 
 export function iterateSource(source: Items<unknown>): AnyIterator {
   // A string is iterable too, and `in` does not take it.
   const items = source as Partial<AsyncIterable<unknown>> & Iterable<unknown>;
-  const iterator = items[Symbol.asyncIterator]?.();
-  if (iterator === undefined) return items[Symbol.iterator]();
+  const iterator = syncResult("[Symbol.asyncIterator]()", items[Symbol.asyncIterator]?.());
+  if (iterator === undefined) return syncResult("[Symbol.iterator]()", items[Symbol.iterator]());
   return isNodeStream(source) ? new ClosingIterator(source, iterator) : iterator;
 }
 

@@ -1,4 +1,5 @@
 import { isThenable } from "../support/iteration.ts";
+import { emitWarning } from "../support/user-function.ts";
 import { messageOf } from "../errors/rpc-error.ts";
 import type { ClientCallWatch, ObservedCall, Observer, ServerCallWatch } from "./observer.ts";
 import type { Context } from "../contract/context.ts";
@@ -83,7 +84,7 @@ export function runWatched<T>(watch: ServerCallWatch, fn: () => T): T {
 
 /** Takes what a function of the user returned that need not return anything. If that is a promise, its rejection becomes a warning, as an error would. */
 export function warnIfRejected(returned: unknown): void {
-  if (isThenable(returned)) returned.then(undefined, warn);
+  if (isThenable(returned)) Promise.resolve(returned).catch(warn);
 }
 
 /** Tells a watch, if there is one, that its call has ended. */
@@ -111,7 +112,7 @@ export function warn(error: unknown): undefined {
   const text = messageOf(error);
   if (warnings.has(text) || warnings.size >= maxWarnings) return;
   warnings.add(text);
-  process.emitWarning(error instanceof Error ? error : text);
+  emitWarning(error);
 }
 
 function together(observers: readonly Observer[]): Observer | undefined {

@@ -1,8 +1,16 @@
 import { describeValue } from "./check-options.ts";
 
-/** Whether a value is a promise in the sense of `await`. */
+/**
+ * Whether a value is a promise in the sense of `await`. Never throws: a `then` getter that throws counts as a promise
+ * that rejects. Subscribe with `Promise.resolve(value)`, since a foreign `then` may throw or call back twice.
+ */
 export function isThenable(value: unknown): value is PromiseLike<unknown> {
-  return typeof value === "object" && value !== null && typeof (value as { then?: unknown }).then === "function";
+  if (typeof value !== "object" || value === null) return false;
+  try {
+    return typeof (value as { then?: unknown }).then === "function";
+  } catch {
+    return true;
+  }
 }
 
 /**
