@@ -12,10 +12,10 @@ import {
   toHex,
   type Transport,
 } from "@pipit/protocol";
+import { emitWarning } from "@pipit/protocol/internal";
 import type { Lease } from "@pipit/registry";
 import { addBuiltIns, userServices } from "./built-in.ts";
 import { defaultTransport } from "./default-transport.ts";
-import { warn } from "./call/handler-error.ts";
 import { HandlerTable } from "./call/handler-table.ts";
 import {
   checkListenOptions,
@@ -235,7 +235,9 @@ class PipitServer implements Server {
   /** Releases leases. An error of the registry becomes a warning, since the server must end, and must not hide an earlier error. */
   #release(leases: readonly Lease[]): Promise<void> {
     const release = async (lease: Lease): Promise<void> => lease.release();
-    return this.#settled(leases.map((lease) => this.#core.home.runInAsyncScope(release, undefined, lease).catch(warn)));
+    return this.#settled(
+      leases.map((lease) => this.#core.home.runInAsyncScope(release, undefined, lease).catch(emitWarning)),
+    );
   }
 
   /** Waits until all answers of the registry have come, good or bad, or {@link registryPatienceMs} have passed. */

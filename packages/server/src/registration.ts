@@ -1,6 +1,6 @@
 import { type Clock, type Listener, RpcError } from "@pipit/protocol";
+import { emitWarning } from "@pipit/protocol/internal";
 import type { Lease, Registry } from "@pipit/registry";
-import { warn } from "./call/handler-error.ts";
 import type { ServerListenOptions, ServerOptions } from "./options.ts";
 
 /**
@@ -63,7 +63,7 @@ function inTime(answer: Promise<Lease>, clock: Clock, service: string): Promise<
     const cancel = clock.after(registerPatienceMs, () => {
       const text = `Cannot announce ${service}: option registry has not answered register() for ${registerPatienceMs} ms`;
       reject(new RpcError("unavailable", `${text}; see whether it is up and can be reached, then listen again`));
-      answer.then((lease) => lease.release()).catch(warn);
+      answer.then((lease) => lease.release()).catch(emitWarning);
     });
     answer.then(resolve, reject).finally(cancel);
   });

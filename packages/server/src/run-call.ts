@@ -69,7 +69,7 @@ function invokeInContext(call: Call, input: unknown): unknown {
 
 function finishLater(call: Call, once: OnceEnd | undefined, result: PromiseLike<unknown>): void {
   call.watch();
-  result.then(
+  Promise.resolve(result).then(
     (value) => finishWithResult(call, once, value),
     (error: unknown) => finishWithError(call, once, error),
   );

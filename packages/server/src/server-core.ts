@@ -20,9 +20,10 @@ import {
   toHex,
   type WheelEntry,
 } from "@pipit/protocol";
+import { callListener } from "@pipit/protocol/internal";
 import { Admission, type Decision } from "./admission/admission.ts";
 import { callEnd, callStart, connectionRefused } from "./diagnostics.ts";
-import { judgeHandlerError, printHandlerError, tellOnError, unrun } from "./call/handler-error.ts";
+import { judgeHandlerError, printHandlerError, unrun } from "./call/handler-error.ts";
 import { userServices } from "./built-in.ts";
 import type { HandlerTable } from "./call/handler-table.ts";
 import { LoopDelayMeter } from "./admission/loop-delay-meter.ts";
@@ -164,6 +165,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   release(call: Call): void {
+    if (call.releasedEarly) return;
     call.onHandlerEnd();
     tellEnd(call);
     if (call.failedWith !== undefined) this.counts.failed++;
@@ -206,7 +208,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     const { onError } = this.options;
     if (call.observed !== undefined) tellWatch(call, error, id);
     if (onError === undefined) printHandlerError(error, methodPath(call.method), id);
-    else call.run(() => tellOnError(onError, error, { method: call.method, id, peer: call.peer }));
+    else call.run(() => callListener(() => onError(error, { method: call.method, id, peer: call.peer })));
   }
 
   #admit(call: Call): void {

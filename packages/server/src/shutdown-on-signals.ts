@@ -1,4 +1,5 @@
-import { checkOptions, type Clock, keepScope, type OptionNames, systemClock } from "@pipit/protocol";
+import { checkOptions, type Clock, keepScope, messageOf, type OptionNames, systemClock } from "@pipit/protocol";
+import { isPrintableError } from "@pipit/protocol/internal";
 import type { CloseOptions, Server } from "./create-server.ts";
 import { defaultGraceMs } from "./options.ts";
 
@@ -48,7 +49,9 @@ export function shutdownOnSignals(server: Server, options: ShutdownOptions = {})
         clock.after(silentMs, tellWhatIsOpen, { background: true });
       },
       (error: unknown) => {
-        process.stderr.write(`The server could not close: ${String(error)}\n`);
+        process.stderr.write(
+          `The server could not close: ${isPrintableError(error) ? String(error) : messageOf(error)}\n`,
+        );
         process.exitCode = 1;
       },
     );

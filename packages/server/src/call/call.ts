@@ -43,6 +43,8 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
   set claimed(claimed: ClaimedCall);
   /** When the call arrived; undefined if nothing had subscribed to its end by then. */
   readonly arrivedAtMs: number | undefined;
+  /** Whether the concurrency slot was released while a hook was still pending. Later releases do nothing. */
+  releasedEarly: boolean;
   /** The one function that is called when the call has ended for its caller. */
   set whenEnded(callback: (() => void) | undefined);
   /** The one function that is called whenever there is room for more reply items. */

@@ -1,4 +1,5 @@
-import { isRpcError, isThenable, messageOf, type Method, type Peer, RpcError, untraced } from "@pipit/protocol";
+import { isRpcError, messageOf, type Method, type Peer, RpcError, untraced } from "@pipit/protocol";
+import { isPrintableError } from "@pipit/protocol/internal";
 
 /** What `onError` of the server gets with the error. */
 export interface HandlerFailure {
@@ -46,25 +47,6 @@ export function unsendable({ error }: RpcError, cause: unknown): Error {
 
 /** The default `onError`: prints a line with method and id, and the stack, to stderr. */
 export function printHandlerError(error: unknown, method: string, id: string): void {
-  const stack = (error instanceof Error ? error.stack : undefined) ?? messageOf(error);
+  const stack = (isPrintableError(error) ? error.stack : undefined) ?? messageOf(error);
   process.stderr.write(`Handler of ${method} failed, id ${id}\n${stack}\n`);
-}
-
-/** Calls the user's `onError`. If it throws or rejects, that becomes a warning, since the call must still end. */
-export function tellOnError(
-  onError: (error: unknown, failure: HandlerFailure) => void,
-  error: unknown,
-  failure: HandlerFailure,
-): void {
-  try {
-    const told: unknown = onError(error, failure);
-    if (isThenable(told)) told.then(undefined, warn);
-  } catch (thrown) {
-    warn(thrown);
-  }
-}
-
-/** Emits an error as a warning of the process, where it must not stop anything. */
-export function warn(thrown: unknown): void {
-  process.emitWarning(thrown instanceof Error ? thrown : messageOf(thrown));
 }

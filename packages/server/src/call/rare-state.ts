@@ -18,6 +18,8 @@ export class RareState {
   outlived = false;
   /** Whether the handler of a cancelled call has ended, too. */
   handlerEnded = false;
+  /** Whether the concurrency slot was released while a hook was still pending. */
+  releasedEarly = false;
   /** Why the call was cancelled. */
   cancelled: RpcError | undefined = undefined;
   /** Controls the handler's `signal`. */

@@ -65,7 +65,7 @@ export class ReplyPump {
     }
     if (!isThenable(step)) return step;
     this.#state = "asking";
-    step.then(this.#onStep, this.#onThrow);
+    Promise.resolve(step).then(this.#onStep, this.#onThrow);
     return undefined;
   }
 
@@ -122,7 +122,7 @@ export class ReplyPump {
     const threw = (error: unknown): void => (failure === undefined ? this.#end.onError(error) : settle());
     try {
       const left = this.#call.run(this.#return);
-      if (isThenable(left)) left.then(settle, threw);
+      if (isThenable(left)) Promise.resolve(left).then(settle, threw);
       else settle();
     } catch (error) {
       threw(error);

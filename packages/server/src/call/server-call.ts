@@ -210,6 +210,14 @@ export class ServerCall implements Call {
     this.#useRare().arrivedAtMs = timeMs;
   }
 
+  get releasedEarly(): boolean {
+    return this.#rare?.releasedEarly === true;
+  }
+
+  set releasedEarly(isReleased: boolean) {
+    this.#useRare().releasedEarly = isReleased;
+  }
+
   set whenEnded(callback: (() => void) | undefined) {
     this.#useRare().whenEnded = callback;
   }

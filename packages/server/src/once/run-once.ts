@@ -10,6 +10,8 @@ import {
   RpcError,
 } from "@pipit/protocol";
 import { assertIdempotencyKey } from "@pipit/protocol/wire";
+import { ignoreRejection } from "@pipit/protocol/internal";
+import { awaitHook } from "../call/await-hook.ts";
 import { hostOf } from "../call/caller-host.ts";
 import { sha256Hex } from "./digest.ts";
 import { valueDigest } from "./value-digest.ts";
@@ -73,8 +75,9 @@ export function runOnce(call: Call, host: OnceHost, runHandler: RunHandler): voi
     followClaim(call, claim, run);
     return;
   }
-  call.watch();
-  claim.then(
+  awaitHook(
+    call,
+    claim,
     (answer) => followClaim(call, answer, run),
     (error: unknown) => endWithStoreError(call, error),
   );
@@ -180,7 +183,7 @@ function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>,
       endWithStoreError(call, error);
       return;
     }
-    if (isThenable(kept)) kept.then(give, (error: unknown) => endWithStoreError(call, error));
+    if (isThenable(kept)) awaitHook(call, kept, give, (error: unknown) => endWithStoreError(call, error));
     else give();
   };
   const keep = (stored: StoredReply, give: () => void, thrown?: unknown): void =>
@@ -228,16 +231,13 @@ function storedError(call: Call, { code, message, error, data }: RpcError): Stor
   return { type: "error", code, message, error, data: encodeMessage(call.method, { error }, data) };
 }
 
-/** An earlier attempt is running: waits for its reply. There is no handler to wait for, so the place is free as soon as this call ends. */
+/** An earlier attempt is running: waits for its reply. */
 function awaitReply(call: Call, reply: PromiseLike<StoredReply>): void {
-  const free = (): void => call.core.release(call);
-  // The call may have ended while the store was asked.
-  if (!call.open) return free();
-  call.watch();
-  call.whenEnded = free;
-  Promise.resolve(reply).then(
-    (stored) => answer(call, stored),
-    (error: unknown) => call.fail(call.core.judge(call, error)),
+  awaitHook(
+    call,
+    reply,
+    (stored) => replay(call, stored),
+    (error: unknown) => endWithThrown(call, error),
   );
 }
 
@@ -284,6 +284,7 @@ function callerKey({ peer, incoming }: Call): string {
  * Programs without types also give numbers and objects. These serve as names if their JSON, which the store compares, tells callers apart.
  */
 function given(name: string): string {
+  ignoreRejection(name);
   if (typeof name === "string" || !/^(undefined|null|\{\}|\[\])$/.test(JSON.stringify(name))) return name;
   throw new TypeError(`Option callerKey gave ${describeValue(name)} for a caller, where a string is expected`);
 }
