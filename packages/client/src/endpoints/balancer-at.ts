@@ -7,14 +7,15 @@ import type {
   PolicyBalancer,
   Tier,
 } from "@pipit/balancer";
-import type { AsyncScope } from "@pipit/protocol";
+import { type AsyncScope, warn, warnIfRejected } from "@pipit/protocol";
+import { syncResult } from "@pipit/protocol/internal";
 
 /**
  * Makes a balancer of the user's choice, and runs it in `home`: all calls share it, so it must not see what an `AsyncLocalStorage` has for the call
- * that it picks for.
+ * that it picks for. `pick` and `done` run in timers and socket callbacks, so their errors become process warnings.
  */
 export function balancerAt<E extends Endpoint>(home: AsyncScope, make: () => Balancer<E>): Balancer<E> {
-  return new BalancerAt(home, home.runInAsyncScope(make));
+  return new BalancerAt(home, syncResult("Option balancer", home.runInAsyncScope(make)));
 }
 
 class BalancerAt<E extends Endpoint> implements Balancer<E> {
@@ -30,12 +31,16 @@ class BalancerAt<E extends Endpoint> implements Balancer<E> {
   }
 
   update(endpoints: readonly E[]): void {
-    this.#home.runInAsyncScope(this.#balancer.update, this.#balancer, endpoints);
+    warnIfRejected(this.#home.runInAsyncScope(this.#balancer.update, this.#balancer, endpoints));
   }
 
   pick(request?: PickRequest<E>): EndpointPick<E> | undefined {
-    const pick = this.#home.runInAsyncScope(this.#balancer.pick, this.#balancer, request);
-    return pick && new PickAt(this.#home, pick);
+    try {
+      const pick = this.#home.runInAsyncScope(this.#balancer.pick, this.#balancer, request);
+      return pick && new PickAt(this.#home, syncResult("balancer.pick()", pick));
+    } catch (error) {
+      return warn(error);
+    }
   }
 }
 
@@ -57,6 +62,10 @@ class PickAt<E extends Endpoint> implements EndpointPick<E> {
   }
 
   done(outcome: Outcome): void {
-    this.#home.runInAsyncScope(this.#pick.done, this.#pick, outcome);
+    try {
+      warnIfRejected(this.#home.runInAsyncScope(this.#pick.done, this.#pick, outcome));
+    } catch (error) {
+      warn(error);
+    }
   }
 }

@@ -1,6 +1,7 @@
 import type { Balancer, Endpoint, EndpointState, Pick as EndpointPick, PolicyBalancer, Result } from "@pipit/balancer";
 import type { Breaker } from "./breaker.ts";
-import { type Clock, type Method, RpcError } from "@pipit/protocol";
+import { type Clock, type Method, RpcError, warn } from "@pipit/protocol";
+import { callListener, isPrintableError, syncResult } from "@pipit/protocol/internal";
 import type { EndpointChannel } from "./endpoint-channel.ts";
 import type { Registry } from "@pipit/registry";
 import { restartMs } from "./reconnects.ts";
@@ -106,7 +107,7 @@ export class Route implements WaitPlace {
   /** Whether nobody serves it, for no other reason than that no server may have started yet. */
   get isUnserved(): boolean {
     if (!this.#resolved || this.#endpoints.length > 0 || this.#whyNone !== "") return false;
-    return this.#options.registry?.obstacle?.(this.text) === undefined;
+    return this.#registryObstacle() === undefined;
   }
 
   /**
@@ -228,7 +229,7 @@ export class Route implements WaitPlace {
       : count === 0
         ? `Nobody serves ${this.text}${this.#whyNone}`
         : `None of the ${count} endpoints of ${this.text} takes calls`;
-    const why = cause instanceof Error ? cause.message : this.#options.registry?.obstacle?.(this.text);
+    const why = isPrintableError(cause) ? cause.message : this.#registryObstacle();
     return new RpcError("unavailable", why ? `${text}: ${why}` : text, { handled: "no", cause });
   }
 
@@ -241,9 +242,17 @@ export class Route implements WaitPlace {
   close(error: RpcError): void {
     const channels = this.#endpoints.map(({ channel }) => channel);
     this.#endpoints = [];
-    this.#options.balancer.update([]);
+    callListener(() => this.#options.balancer.update([]));
     this.#waiters.giveUp(error);
     for (const channel of channels) this.#options.closeChannel(channel);
+  }
+
+  #registryObstacle(): string | undefined {
+    try {
+      return syncResult("registry.obstacle()", this.#options.registry?.obstacle?.(this.text));
+    } catch (error) {
+      return warn(error);
+    }
   }
 
   /** While calls wait, endpoints are tried again without the pauses that otherwise grow to minutes. */

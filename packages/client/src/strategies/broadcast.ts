@@ -1,8 +1,8 @@
 import { type CallOptions, type CallOf, isRpcError, RpcError } from "@pipit/protocol";
+import { callListener } from "@pipit/protocol/internal";
 import type { PipitClient } from "../create-client.ts";
 import type { RouteEndpoint } from "../endpoints/route.ts";
 import { type EndpointResult, senderOf, type UnaryMethod } from "./send-to.ts";
-import { tellObserver } from "../support/tell-observer.ts";
 
 /** Options of {@link broadcast}. */
 export interface BroadcastOptions<T = unknown> extends CallOptions {
@@ -57,7 +57,7 @@ export async function broadcast<Q, S, E>(
     const results = await Promise.all(
       endpoints.map(async (endpoint) => {
         const result = await ask(endpoint);
-        if (onResult !== undefined) tellObserver(() => onResult(result));
+        if (onResult !== undefined) callListener(() => onResult(result));
         return result;
       }),
     );

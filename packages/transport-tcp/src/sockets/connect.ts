@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { ByteConnectOptions, ByteStream, StreamPeer } from "@pipit/protocol";
+import { type ByteConnectOptions, type ByteStream, messageOf, type StreamPeer } from "@pipit/protocol";
 import { isLoopback, parseAddress, type TcpAddress } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
 import { type Attempt, happyEyeballs } from "./happy-eyeballs.ts";
@@ -94,8 +94,7 @@ function ignoreError(): void {}
 
 /** Throws an error without the original's `code`: `ENOENT` of a certificate file would be reported as a missing Unix socket. */
 function throwLoadError(reason: unknown): never {
-  const why = reason instanceof Error ? reason.message : String(reason);
-  throw new Error(`the certificates of option tls do not load: ${why}`, { cause: reason });
+  throw new Error(`the certificates of option tls do not load: ${messageOf(reason)}`, { cause: reason });
 }
 
 async function startTls(

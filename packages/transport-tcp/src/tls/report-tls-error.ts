@@ -1,4 +1,5 @@
-import { keepScope, warnIfRejected } from "@pipit/protocol";
+import { keepScope } from "@pipit/protocol";
+import { callListener } from "@pipit/protocol/internal";
 import type { TlsErrorEvent, TlsOptions } from "./tls-options.ts";
 
 /**
@@ -16,11 +17,7 @@ export function tlsErrorReporter({ onTlsError }: TlsOptions): ReportTlsError {
   const home = keepScope();
   const told = new Set<string>();
   return (event, certificateFault) => {
-    try {
-      if (onTlsError !== undefined) return warnIfRejected(home.runInAsyncScope(onTlsError, undefined, event));
-    } catch (error) {
-      return process.emitWarning(error instanceof Error ? error : String(error));
-    }
+    if (onTlsError !== undefined) return home.runInAsyncScope(callListener, undefined, () => onTlsError(event));
     if (event.type === "reload") {
       process.emitWarning(
         `The TLS certificate could not be loaded again; the earlier one stays: ${event.error.message}`,

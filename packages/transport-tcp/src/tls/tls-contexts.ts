@@ -1,5 +1,6 @@
 import type { SecureContext, SecureContextOptions } from "node:tls";
-import { type AsyncScope, type Clock, keepScope } from "@pipit/protocol";
+import { type AsyncScope, type Clock, keepScope, messageOf } from "@pipit/protocol";
+import { isPrintableError } from "@pipit/protocol/internal";
 import { builtin } from "../support/builtin.ts";
 import { certificateHost } from "../support/host-name.ts";
 import type { Pem, PemSource, TlsOptions } from "./tls-options.ts";
@@ -111,7 +112,7 @@ export class TlsContextCache {
       this.#cache = used;
     } catch (error) {
       if (this.#current === undefined) throw error;
-      this.#onReloadError(error instanceof Error ? error : new Error(String(error)));
+      this.#onReloadError(isPrintableError(error) ? error : new Error(messageOf(error)));
     } finally {
       this.#loading = undefined;
     }

@@ -1,7 +1,7 @@
 import type { Metadata } from "@pipit/protocol";
+import { callListener } from "@pipit/protocol/internal";
 import { runForCall } from "./call-scope.ts";
 import type { Call } from "../state/call.ts";
-import { tellObserver } from "../../support/tell-observer.ts";
 
 /** Metadata came before the first reply. The caller is told of the first ones, even if the call is sent again later. */
 export function takeMetadata(call: Call, metadata: Metadata): void {
@@ -12,7 +12,7 @@ export function takeMetadata(call: Call, metadata: Metadata): void {
   rare.replyMetadata = { metadata, attempt: call.latest };
   const isFirst = before === undefined && rare.rival?.rare?.replyMetadata === undefined;
   const onMetadata = call.options?.onMetadata;
-  if (isFirst && onMetadata !== undefined) tellObserver(() => runForCall(call, () => onMetadata(metadata)));
+  if (isFirst && onMetadata !== undefined) callListener(() => runForCall(call, () => onMetadata(metadata)));
 }
 
 /** Metadata of the latest attempt only, even if an earlier one had received some. */

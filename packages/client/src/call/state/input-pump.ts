@@ -1,4 +1,5 @@
 import { assertIterable, assertStep, guardSource, isThenable, type Items, iterateSource } from "@pipit/protocol";
+import { ignoreRejection } from "@pipit/protocol/internal";
 
 /** Where an {@link InputPump} sends the caller's items. */
 export interface InputSink {
@@ -52,10 +53,13 @@ export class InputPump {
         this.#fail(error);
         return;
       }
-      if (this.#isOver()) return this.#leave();
+      if (this.#isOver()) {
+        ignoreRejection(step);
+        return this.#leave();
+      }
       if (isThenable(step)) {
         this.#state = "asking";
-        step.then(this.#onStep, this.#onThrow);
+        Promise.resolve(step).then(this.#onStep, this.#onThrow);
         return;
       }
       this.#held = undefined;
@@ -131,8 +135,7 @@ export class InputPump {
 /** Ends an iteration early. What its clean-up throws has nowhere to go, since the call has ended. */
 export function leave(iterator: () => AsyncIterator<unknown> | Iterator<unknown>): void {
   try {
-    const left: unknown = iterator().return?.();
-    if (isThenable(left)) left.then(undefined, () => undefined);
+    ignoreRejection(iterator().return?.());
   } catch {
     // As above.
   }

@@ -1,4 +1,5 @@
 import { RpcError } from "@pipit/protocol";
+import { isPrintableError } from "@pipit/protocol/internal";
 import { runForCall } from "../report/call-scope.ts";
 import type { Call } from "../state/call.ts";
 import type { InputSink } from "../state/input-pump.ts";
@@ -30,7 +31,7 @@ export class CallInput implements InputSink {
   }
 
   onInputError(error: unknown): void {
-    const text = error instanceof Error ? `: ${error.message}` : "";
+    const text = isPrintableError(error) ? `: ${error.message}` : "";
     this.#call.cancel(new RpcError("cancelled", `The stream of requests threw${text}`, { cause: error }));
   }
 

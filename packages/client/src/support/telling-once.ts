@@ -1,0 +1,17 @@
+import type { CallOptions } from "@pipit/protocol";
+import { callListener } from "@pipit/protocol/internal";
+
+/** Options for inner calls that are one call to the user: only the first to receive metadata calls `onMetadata`. */
+export function tellingOnce(options: CallOptions | undefined): CallOptions | undefined {
+  const onMetadata = options?.onMetadata;
+  if (onMetadata === undefined) return options;
+  let isTold = false;
+  return {
+    ...options,
+    onMetadata(metadata) {
+      if (isTold) return;
+      isTold = true;
+      callListener(() => onMetadata(metadata));
+    },
+  };
+}
