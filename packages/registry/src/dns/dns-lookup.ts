@@ -1,3 +1,4 @@
+import { syncResult } from "../support/user-function.ts";
 import { ipVersion, joinHostPort, parseAddress } from "../support/address.ts";
 import type { Clock } from "../system/clock.ts";
 import { type KnownAnswer, type DnsOutcome, nothingKnown, updateKnownAnswer } from "./dns-known-answer.ts";
@@ -112,7 +113,7 @@ export class DnsLookup {
     const round = new Round();
     const question = this.#question;
     const ask = (name: string) => (question.type === "srv" ? this.#askSrv(name, round) : this.#askHost(name, round));
-    const fullName = await this.#search(ask);
+    const fullName = await this.#search(ask, round);
     this.#fullName = fullName;
     if (fullName === undefined) return round.finish(round.hasFailed ? undefined : [], false);
     const targets = this.#targets(fullName);
@@ -131,17 +132,27 @@ export class DnsLookup {
    *
    * @param ask asks for one full name, and says whether records are known; `undefined` if there is no answer yet.
    */
-  async #search(ask: (name: string) => Promise<boolean | undefined>): Promise<string | undefined> {
+  async #search(ask: (name: string) => Promise<boolean | undefined>, round: Round): Promise<string | undefined> {
     const last = this.#fullName;
     if (last !== undefined && (await ask(last)) !== false) return last;
-    const { name } = this.#question;
-    const isAddress = ipVersion(name) !== 0;
-    for (const fullName of (isAddress ? undefined : this.#resolver.fullNames?.(name)) ?? [name]) {
+    for (const fullName of this.#fullNames(round)) {
       if (fullName === last) continue;
       const hasRecords = await ask(fullName);
       if (hasRecords !== false) return hasRecords === true ? fullName : undefined;
     }
     return undefined;
+  }
+
+  /** The names to search. If the resolver throws, there are none, and the round has failed. */
+  #fullNames(round: Round): readonly string[] {
+    const { name } = this.#question;
+    if (ipVersion(name) !== 0) return [name];
+    try {
+      return [...(syncResult("resolver.fullNames()", this.#resolver.fullNames?.(name)) ?? [name])];
+    } catch (error) {
+      round.add(name, { type: "failure", error });
+      return [];
+    }
   }
 
   async #askSrv(name: string, round: Round): Promise<boolean | undefined> {
@@ -261,8 +272,12 @@ async function outcomeOf<T extends object>(ask: () => Promise<readonly T[]>): Pr
 
 /** The error codes of c-ares for NXDOMAIN, and for a name without records of this type. */
 function isNegative(error: unknown): boolean {
-  const code = (error as { readonly code?: unknown } | null)?.code;
-  return code === "ENOTFOUND" || code === "ENODATA";
+  try {
+    const { code } = error as { readonly code?: unknown };
+    return code === "ENOTFOUND" || code === "ENODATA";
+  } catch {
+    return false; // a custom resolver may reject with any value
+  }
 }
 
 /** The outcome for a name that is an IP address. */

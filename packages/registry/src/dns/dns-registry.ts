@@ -1,5 +1,5 @@
 import { boundHere } from "../support/bound-here.ts";
-import { listenerHere } from "../support/listener.ts";
+import { listenerHere } from "../support/user-function.ts";
 import { messageOf } from "../support/message-of.ts";
 import { checkOptions, type OptionNames } from "../support/check-options.ts";
 import type { Clock } from "../system/clock.ts";
@@ -137,7 +137,7 @@ class DnsRegistry implements Registry {
     return this.#hub.list(service, (fail) =>
       this.#pollers.get(service)?.afterRound(({ endpoints, failures: [failure] }) => {
         if (endpoints !== undefined) return;
-        const name = failure?.name ?? this.#settings.nameOf(service);
+        const name = failure?.name ?? service;
         fail(new Error(`Cannot list service "${service}": looking up "${name}" failed`, { cause: failure?.error }));
       }),
     );
@@ -189,6 +189,8 @@ function questionOf(service: string, settings: Settings): ReturnType<typeof pars
 /** Looks up one service periodically, while it is watched. */
 class ServicePoller {
   readonly #service: string;
+  /** The DNS name, read once: option `names` may throw, which only the caller of `watch` or `list` can catch. */
+  readonly #name: string;
   readonly #settings: Settings;
   readonly #publish: (views: InstanceView[]) => void;
   readonly #lookup: DnsLookup;
@@ -209,7 +211,8 @@ class ServicePoller {
     this.#service = service;
     this.#settings = settings;
     this.#publish = publish;
-    this.#lookup = new DnsLookup(questionOf(service, settings), settings);
+    this.#name = settings.nameOf(service);
+    this.#lookup = new DnsLookup(parseDnsQuestion(this.#name), settings);
   }
 
   start(): void {
@@ -243,7 +246,7 @@ class ServicePoller {
     this.#isReported = false;
     const round = await this.#settings.inOwnContext(() => this.#lookup.run());
     if (this.#stopped) return;
-    this.obstacle = obstacleOf(round, this.#settings.nameOf(this.#service));
+    this.obstacle = obstacleOf(round, this.#name);
     this.#report(round);
     if (round.endpoints !== undefined) this.#publishEndpoints(round.endpoints);
     for (const listener of this.#listeners.splice(0)) listener(round);
@@ -284,7 +287,7 @@ class ServicePoller {
     this.#publishedKey = key;
     this.#publishedIds = new Set(published.map(({ id }) => id));
     if (published.length === 0) {
-      onEvent({ type: "noAddress", service: this.#service, name: this.#settings.nameOf(this.#service) });
+      onEvent({ type: "noAddress", service: this.#service, name: this.#name });
     }
     if (endpoints.length > limit) {
       onEvent({ type: "tooManyInstances", service: this.#service, found: endpoints.length, limit });

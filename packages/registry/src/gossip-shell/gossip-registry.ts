@@ -1,5 +1,5 @@
 import { boundHere } from "../support/bound-here.ts";
-import { listenerHere } from "../support/listener.ts";
+import { listenerHere } from "../support/user-function.ts";
 import { isLoopback, joinHostPort, parseIpPort } from "../support/address.ts";
 import { builtin } from "../system/builtin.ts";
 import { checkOptions } from "../support/check-options.ts";

@@ -1,4 +1,5 @@
 import { ipVersion, joinHostPort, parseAddress } from "../support/address.ts";
+import { callWithTimeout } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
 
 /** Time between two look-ups while no other member is known. Short, since the first member may just be starting. */
@@ -54,10 +55,10 @@ export class SeedFinder {
   }
 
   async #find(): Promise<string[]> {
-    const { seeds } = this.#options;
+    const { seeds, clock } = this.#options;
     let texts: readonly string[];
     try {
-      texts = typeof seeds === "function" ? namedSeeds(await seeds()) : seeds;
+      texts = typeof seeds === "function" ? namedSeeds(await callWithTimeout("Option seeds", seeds, clock)) : seeds;
     } catch (error) {
       this.#fail("seeds()", error);
       return [];
@@ -73,7 +74,8 @@ export class SeedFinder {
     try {
       const { host, port } = parseAddress(text);
       if (ipVersion(host) !== 0) return [joinHostPort(host, port)];
-      const found = await this.#options.lookup(host);
+      const { lookup, clock } = this.#options;
+      const found = await callWithTimeout("Option lookup", () => lookup(host), clock);
       this.#failing.delete(text);
       return found.map((address) => joinHostPort(address, port));
     } catch (error) {

@@ -1,3 +1,5 @@
+import { syncResult } from "../support/user-function.ts";
+
 /** The names under which services are looked up elsewhere, as an object or a function. */
 export type ServiceNames = Readonly<Record<string, string>> | ((service: string) => string);
 
@@ -8,7 +10,12 @@ export type ServiceNames = Readonly<Record<string, string>> | ((service: string)
  */
 export function nameIn(names: ServiceNames | undefined, service: string): string {
   if (names === undefined) return service;
-  const name = typeof names === "function" ? names(service) : Object.hasOwn(names, service) ? names[service] : "";
+  const name =
+    typeof names === "function"
+      ? syncResult("Option names", names(service))
+      : Object.hasOwn(names, service)
+        ? names[service]
+        : "";
   if (typeof name === "string" && name !== "") return name;
   throw new TypeError(`Cannot look up service "${service}": the option names has no name for it`);
 }

@@ -1,4 +1,4 @@
-import { listenerHere } from "../support/listener.ts";
+import { listenerHere } from "../support/user-function.ts";
 import { messageOf } from "../support/message-of.ts";
 import type { Clock } from "../system/clock.ts";
 import type { GossipRandom } from "../system/random.ts";

@@ -1,4 +1,5 @@
 import { boundHere } from "../support/bound-here.ts";
+import { callWithTimeout } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
 
 /** A value, or a function that gives the current one. With a function, a renewed file is used without a restart. */
@@ -8,7 +9,8 @@ export type Renewable<T> = T | (() => T | Promise<T>);
 const minReloadMs = 1_000;
 
 /**
- * Returns a function that gives the current value. If the user's function fails later on, the earlier value stays in use.
+ * Returns a function that gives the current value. If the user's function fails or times out later on,
+ * the earlier value stays in use.
  *
  * @param check returns the value in the form that is needed, or throws an error that does not show it.
  */
@@ -24,7 +26,9 @@ export function renewing<T, R>(source: Renewable<T>, check: (value: T) => R, clo
     if (current !== undefined && clock.now() - loadedAtMs < minReloadMs) return current;
     loadedAtMs = clock.now();
     const earlier = current;
-    current = (async () => check(await load()))().catch((error: unknown) => earlier ?? Promise.reject(error));
+    current = callWithTimeout("The function for a token, password or certificate", load, clock)
+      .then(check)
+      .catch((error: unknown) => earlier ?? Promise.reject(error));
     return current;
   };
 }

@@ -1,4 +1,8 @@
-/** The message of an error; of anything else that was thrown, its text. */
+/** The message of an error, or the text of any other thrown value. Never throws, even if the value's getters do. */
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  try {
+    return String(error instanceof Error ? (error.message as unknown) : error);
+  } catch {
+    return typeof error;
+  }
 }

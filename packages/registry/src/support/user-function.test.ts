@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
-import { listenerHere } from "./listener.ts";
+import { listenerHere } from "./user-function.ts";
 
 test("a listener runs where it was given, and is warned of if it throws or rejects", async () => {
   const place = new AsyncLocalStorage<string>();
