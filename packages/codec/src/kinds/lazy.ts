@@ -2,6 +2,7 @@ import { childDef } from "../engine/children.ts";
 import { makeCodec } from "../engine/codec.ts";
 import { fail } from "../bytes/fault.ts";
 import type { Def } from "../engine/node.ts";
+import { syncResult } from "../engine/sync-result.ts";
 import type { AnyCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
 
 /** Types of a lazy `C`. */
@@ -23,7 +24,7 @@ export function lazy<C extends AnyCodec>(get: () => C): LazyCodec<C> {
   let busy = false;
   const resolve = (): Def => {
     if (busy) fail("schema", "lazy codecs refer to each other and to nothing else");
-    target ??= childDef(get(), "lazy");
+    target ??= childDef(syncResult("The function of lazy", get()), "lazy");
     return target;
   };
   const guarded = <T>(work: (def: Def) => T): T => {

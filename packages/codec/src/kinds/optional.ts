@@ -1,6 +1,7 @@
 import { assertOptions } from "../engine/assert-options.ts";
 import { childDef, type OptionalDef } from "../engine/children.ts";
 import { makeField } from "../engine/codec.ts";
+import { syncResult } from "../engine/sync-result.ts";
 import type { AnyCodec, Infer, OptionalField } from "../engine/types.ts";
 
 /** Options of {@link optional}. */
@@ -25,7 +26,8 @@ export function optional<C extends AnyCodec>(
   if (options !== undefined) {
     assertOptions("optional", options, "default");
     const value = options.default;
-    makeDefault = typeof value === "function" ? (value as () => unknown) : () => value;
+    makeDefault =
+      typeof value === "function" ? () => syncResult("Option default", (value as () => unknown)()) : () => value;
   }
   const def: OptionalDef = {
     kind: "optional",
