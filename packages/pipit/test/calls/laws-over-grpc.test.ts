@@ -1,6 +1,5 @@
-import { createGrpcTransport } from "@pipit/grpc/wire";
 import { laws } from "../laws/all.ts";
-import { grpcFormats } from "../support/grpc-formats.ts";
 import { holdsOver } from "../support/law-suite.ts";
+import { protocols } from "../support/protocols.ts";
 
-holdsOver({ transport: (streams) => createGrpcTransport(streams, grpcFormats), cannot: ["schemas", "room"] }, laws);
+holdsOver(protocols.grpc, laws);

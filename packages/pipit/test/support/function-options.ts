@@ -1,15 +1,16 @@
 import { readdirSync, readFileSync } from "node:fs";
 
 /** Packages whose options users give to clients, servers, calls, registries and transports. */
-const packages = ["balancer", "client", "protocol", "registry", "server", "transport-tcp"];
+const callPackages = ["balancer", "client", "protocol", "registry", "server", "transport-tcp"];
 
 /** Types of options that hold no function. */
 const data = `string number boolean undefined null unknown true false readonly in N Name Readonly Record Partial Uint8Array
-  CallRecord Code Criticality E GossipTiming Handled Idempotency Metadata MetadataInit ServerIdentity SessionLimits Signal`;
+  CallRecord Code Criticality E GossipTiming Handled Idempotency Metadata MetadataInit ServerIdentity
+  SessionLimits Signal Overload ProtoSource ThriftSource T V Omit`;
 /** Their functions have nothing to do with who runs them. */
 const tools = "AbortSignal BalancerRandom CallContext Clock Compression GossipRandom Pool Random";
-/** What Pipit itself gives to a transport. */
-const ours = "CallAcceptor ConnectionHandler";
+/** Implemented by Pipit itself. */
+const ours = "CallAcceptor CallDurations ConnectionHandler";
 /** Options that Pipit itself gives, to a wire. */
 const ownOptions = new Set(["ServeOptions"]);
 const plain = new Set(`${data} ${tools} ${ours}`.split(/\s+/));
@@ -18,7 +19,7 @@ const plain = new Set(`${data} ${tools} ${ours}`.split(/\s+/));
  * The options that are functions or hold some, such as `CallOptions.onEnd`: of every interface `…Options` that a package exports. Expects the layout
  * of our formatter.
  */
-export function functionOptions(): string[] {
+export function functionOptions(packages: readonly string[] = callPackages): string[] {
   const found: string[] = [];
   for (const name of packages) {
     const source = new URL(`../../../${name}/src/`, import.meta.url);
