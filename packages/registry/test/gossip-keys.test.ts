@@ -38,3 +38,25 @@ test("keys rotate without losing anybody", { timeout }, (t) =>
     }
   }),
 );
+
+test("keys are copied at once, so the caller may clear its Buffers", { timeout }, (t) =>
+  withCluster(t, async (cluster) => {
+    const first = Buffer.from(key(1));
+    const adding = cluster.add("a", { keys: [first] });
+    first.fill(0);
+    const a = await adding;
+    const b = await cluster.add("b", { keys: [key(1)] });
+    await b.registry.register(greeter("b"));
+    await sees(a.registry, "b up");
+    await b.registry.close();
+
+    const second = Buffer.from(key(2));
+    const setting = a.registry.setKeys([second]);
+    second.fill(0);
+    await setting;
+    const c = await cluster.add("c", { keys: [key(2)] });
+    await c.registry.register(greeter("c"));
+    await sees(a.registry, "c up");
+    await assert.rejects(a.registry.setKeys(["32" as never]), TypeError);
+  }),
+);

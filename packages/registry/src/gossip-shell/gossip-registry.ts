@@ -4,6 +4,7 @@ import { isLoopback, joinHostPort, parseIpPort } from "../support/address.ts";
 import { builtin } from "../system/builtin.ts";
 import { checkOptions } from "../support/check-options.ts";
 import type { Clock } from "../system/clock.ts";
+import { checkKeys } from "../gossip/interface/config.ts";
 import type { GossipEvent, MemberView } from "../gossip/interface/types.ts";
 import type { GossipRandom } from "../system/random.ts";
 import { checkGossipOptions } from "./check-gossip-options.ts";
@@ -82,7 +83,8 @@ class SocketGossipRegistry implements GossipRegistry {
     checkOptions("gossipRegistry", options, gossipOptionNames);
     const { lookup } = options;
     const seeds = Array.isArray(options.seeds) ? namedSeeds(options.seeds) : options.seeds;
-    this.#options = { ...options, seeds: boundHere(seeds), lookup: boundHere(lookup) };
+    const keys = options.keys && copyKeys(options.keys);
+    this.#options = { ...options, keys, seeds: boundHere(seeds), lookup: boundHere(lookup) };
     this.#clock = options.clock ?? systemClock;
     this.#random = options.random ?? systemRandom();
     this.#generation = options.generation ?? Math.floor(this.#clock.now());
@@ -162,8 +164,9 @@ class SocketGossipRegistry implements GossipRegistry {
 
   async setKeys(keys: readonly Uint8Array[]): Promise<void> {
     this.#hub.assertOpen("set gossip keys");
+    const copies = copyKeys(keys);
     const node = await this.#ensureOpen();
-    node.run((core) => core.setKeys(keys.map((key) => key.slice())));
+    node.run((core) => core.setKeys(copies));
   }
 
   keyUsage(): ReadonlyMap<number, number> {
@@ -242,7 +245,7 @@ class SocketGossipRegistry implements GossipRegistry {
         advertise: this.#advertise,
         generation: this.#generation,
         cluster,
-        keys: keys?.map((key) => key.slice()),
+        keys,
         member,
         timing,
         clock: this.#clock,
@@ -396,4 +399,10 @@ async function lookupAll(host: string): Promise<readonly string[]> {
 
 function hex(bytes: Uint8Array): string {
   return [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+/** Copies keys, so that the caller may clear its own. Validates first: `new Uint8Array("32")` is a key of zeros. */
+function copyKeys(keys: readonly Uint8Array[]): Uint8Array[] {
+  checkKeys(keys);
+  return keys.map((key) => new Uint8Array(key));
 }

@@ -61,7 +61,7 @@ export function forgedRumor(
 function written(write: (w: Writer) => void): Uint8Array {
   const w = new Writer(1_000, 1 << 24);
   write(w);
-  return w.bytes.slice(0, w.pos);
+  return new Uint8Array(w.bytes.subarray(0, w.pos));
 }
 
 /** Where the sizes that a reader must stand come from: small ones, and those next to each limit. */

@@ -70,7 +70,7 @@ test("a seed's address that leads back to the member itself is not taken for a c
         datagram: () => {},
         stream(to, bytes) {
           if (to !== "#1") asked++;
-          const copy = bytes.slice();
+          const copy = new Uint8Array(bytes);
           arrivals.push(() => core.receiveStream(to === "#1" ? "10.0.0.99:1" : "#1", copy, nowMs));
         },
         wake: () => {},
@@ -254,7 +254,7 @@ test("a member that was asked to ping another one passes on the ack, although it
   collect(asker, answers, "receive");
   helper.core.receive(
     asker.address,
-    forgedPacket([MessageType.pingRequest, body.bytes.slice(0, body.pos)]),
+    forgedPacket([MessageType.pingRequest, new Uint8Array(body.bytes.subarray(0, body.pos))]),
     world.nowMs,
   );
   helper.core.leave(world.nowMs);
@@ -297,7 +297,7 @@ test("records that arrive after their owner has left or died are not announced",
     const receive = late.core.receiveStream.bind(late.core);
     late.core.receiveStream = (from, bytes, nowMs) => {
       if (bytes[6] !== MessageType.records) return receive(from, bytes, nowMs);
-      const copy = bytes.slice();
+      const copy = new Uint8Array(bytes);
       world.after(2_000, () => receive(from, copy, world.nowMs));
     };
     world.start(late);
@@ -675,7 +675,7 @@ function collect(node: SimNode, into: Uint8Array[], by: "receive" | "receiveStre
   const core = node.core;
   const receive = core[by].bind(core);
   core[by] = (from, bytes, nowMs) => {
-    into.push(bytes.slice());
+    into.push(new Uint8Array(bytes));
     receive(from, bytes, nowMs);
   };
   return node;

@@ -306,7 +306,7 @@ export class World {
     if (target === undefined || target.state !== "up") return;
     const delays = this.network.deliveries(from.address, to);
     if (delays.length === 0) return;
-    const copy = bytes.slice();
+    const copy = new Uint8Array(bytes);
     for (const delayMs of delays) this.#arrive(target, delayMs, { kind: "datagram", from: from.address, bytes: copy });
   }
 
@@ -314,7 +314,7 @@ export class World {
     if (from.state !== "up") return;
     from.bytes += bytes.length;
     this.trace = mixTrace(this.trace, this.nowMs, from.index, bytes);
-    const copy = bytes.slice();
+    const copy = new Uint8Array(bytes);
     if (to.startsWith("#")) this.#reply(from, to, copy);
     else this.#dialOrReuse(from, to, copy, fresh);
   }

@@ -65,12 +65,15 @@ export class Claims {
       if (update.incarnation === known.incarnation && rank <= known.rank) {
         if (rank === Rank.suspect && known.rank === Rank.suspect && reader.ok && known.suspicion !== undefined) {
           const body = reader.bytes.subarray(start, reader.end);
-          this.#parts.suspicions.addAccuser(known, update.accuser, nowMs, () => node.gossipUpdate(known, body.slice()));
+          this.#parts.suspicions.addAccuser(known, update.accuser, nowMs, () =>
+            node.gossipUpdate(known, new Uint8Array(body)),
+          );
         }
         return;
       }
     }
-    if (readUpdateRest(reader, update)) this.apply(update, reader.bytes.slice(start, reader.end), nowMs);
+    if (readUpdateRest(reader, update))
+      this.apply(update, new Uint8Array(reader.bytes.subarray(start, reader.end)), nowMs);
     else node.stats.packetsDropped++;
   }
 

@@ -70,7 +70,7 @@ export class RecordStore {
       throw new RangeError(
         `Cannot register ${JSON.stringify(key)}: expected a key of 1 to 255 printable ASCII characters`,
       );
-    const entry: RecordEntry = { version: 0, key, value: value.slice(), extra: noBytes };
+    const entry: RecordEntry = { version: 0, key, value: new Uint8Array(value), extra: noBytes };
     const size = recordBytes(entry);
     const limit = node.timing.maxRecordBytes;
     if (size > limit)
@@ -128,7 +128,12 @@ export class RecordStore {
     writer.u32(owner.recordVersion);
     writer.u8(entries.length);
     for (const entry of entries) writeRecord(writer, entry);
-    this.#node.gossip(rumorSubject(owner), MessageType.rumor, writer.bytes.slice(0, writer.pos), true);
+    this.#node.gossip(
+      rumorSubject(owner),
+      MessageType.rumor,
+      new Uint8Array(writer.bytes.subarray(0, writer.pos)),
+      true,
+    );
   }
 
   /** Called for a rumor. `body` is the whole message. */
@@ -147,7 +152,7 @@ export class RecordStore {
     }
     const entries = this.#readRecords(reader, count);
     if (entries === undefined) return;
-    const forward = body.slice();
+    const forward = new Uint8Array(body);
     this.#apply(owner, entries, nowMs);
     owner.recordVersion = version;
     node.table.rehash(owner, nowMs);

@@ -49,7 +49,8 @@ export class Trust {
       const at = reader.pos;
       reader.skip(length);
       if (!reader.ok) return;
-      if (type === MessageType.challenge && length === saltBytes) theirChallenge = reader.bytes.slice(at, at + length);
+      if (type === MessageType.challenge && length === saltBytes)
+        theirChallenge = new Uint8Array(reader.bytes.subarray(at, at + length));
       if (type !== MessageType.echo || !packet.addressed) continue;
       if (!this.#acceptEcho(packet.peer, reader.bytes.subarray(at, at + length))) continue;
       if (theirChallenge !== undefined) this.#answer(theirChallenge, packet);
@@ -89,7 +90,7 @@ export class Trust {
   /** A trusted peer does not trust this node yet. */
   onChallenge(reader: Reader, from: string, byStream: boolean, peer: Peer | undefined): void {
     if (peer === undefined || reader.left !== saltBytes) return;
-    this.#answer(reader.view(saltBytes).slice(), { from, byStream, peer });
+    this.#answer(new Uint8Array(reader.view(saltBytes)), { from, byStream, peer });
   }
 
   #answer(challenge: Uint8Array, { from, byStream, peer }: Pick<UntrustedPacket, "from" | "byStream" | "peer">): void {

@@ -187,7 +187,7 @@ export class Node {
     const writer = scratch;
     writer.pos = 0;
     writeUpdate(writer, updateOf(member, this.self.idHash));
-    this.gossipUpdate(member, writer.bytes.slice(0, writer.pos));
+    this.gossipUpdate(member, new Uint8Array(writer.bytes.subarray(0, writer.pos)));
   }
 
   /**

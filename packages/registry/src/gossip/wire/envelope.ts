@@ -215,7 +215,7 @@ export class Envelope {
     const body = key.open(counter, associated, bytes.subarray(sealedHeadBytes));
     if (body === undefined) return undefined;
     if (peer === undefined) {
-      peer = newPeer(bytes.slice(saltAt, saltAt + saltBytes));
+      peer = newPeer(new Uint8Array(bytes.subarray(saltAt, saltAt + saltBytes)));
       peer.keys.set(keyId, key);
       this.#peers.set(index, peer);
       this.#addUnnamed(peer);
@@ -242,7 +242,7 @@ export class Envelope {
     if (known !== undefined) return known;
     const clusterKey = this.#keys.find(({ id }) => id === keyId);
     if (clusterKey === undefined || this.#aead === undefined) return undefined;
-    const key = this.#aead.derive(clusterKey.key, bytes.slice(saltAt, saltAt + saltBytes));
+    const key = this.#aead.derive(clusterKey.key, new Uint8Array(bytes.subarray(saltAt, saltAt + saltBytes)));
     peer?.keys.set(keyId, key);
     return key;
   }

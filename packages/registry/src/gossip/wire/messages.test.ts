@@ -50,7 +50,7 @@ const record: fc.Arbitrary<RecordEntry> = fc
 function written(write: (w: Writer) => void): Uint8Array {
   const w = new Writer(4_096);
   write(w);
-  return w.bytes.slice(0, w.pos);
+  return new Uint8Array(w.bytes.subarray(0, w.pos));
 }
 
 function readUpdate(bytes: Uint8Array): Update | undefined {

@@ -136,8 +136,8 @@ export function readUpdateRest(reader: Reader, into: Update): boolean {
   into.address = reader.name();
   const flags = into.rank;
   into.rank = flags & rankBits;
-  into.salt = (flags & hasSaltFlag) !== 0 ? reader.view(16).slice() : undefined;
-  into.extra = reader.left > 0 ? reader.view(reader.left).slice() : noBytes;
+  into.salt = (flags & hasSaltFlag) !== 0 ? new Uint8Array(reader.view(16)) : undefined;
+  into.extra = reader.left > 0 ? new Uint8Array(reader.view(reader.left)) : noBytes;
   return (
     reader.ok &&
     into.id.length > 0 &&
@@ -208,9 +208,9 @@ export function readRecord(reader: Reader): RecordEntry | undefined {
   const version = reader.u32();
   const flags = reader.u8();
   const key = reader.name();
-  const value = reader.view(reader.u16()).slice();
+  const value = new Uint8Array(reader.view(reader.u16()));
   const extraLength = reader.u16();
-  const extra = extraLength > 0 ? reader.view(extraLength).slice() : noBytes;
+  const extra = extraLength > 0 ? new Uint8Array(reader.view(extraLength)) : noBytes;
   if (!reader.ok || key.length === 0) return undefined;
   const entry = { version, key, value: (flags & tombstoneFlag) !== 0 ? undefined : value, extra };
   return recordBytes(entry) <= recordBytesLimit ? entry : undefined;

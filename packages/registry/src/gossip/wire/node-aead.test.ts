@@ -43,6 +43,6 @@ test("packets are encrypted with AES-256-GCM and a key from HKDF-SHA-256, with t
 
 test("key ids differ between keys and are stable", () => {
   const aead = nodeAead();
-  assert.equal(aead.keyId(key), aead.keyId(key.slice()));
+  assert.equal(aead.keyId(key), aead.keyId(new Uint8Array(key)));
   assert.notEqual(aead.keyId(key), aead.keyId(new Uint8Array(32)));
 });

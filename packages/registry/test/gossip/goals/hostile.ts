@@ -24,7 +24,7 @@ function replayAll(seed: number, replays: number, timing: Partial<GossipTiming> 
     seed,
     timing,
     onDatagram: (from, to, bytes) => {
-      if (recording && packets.length < 200_000) packets.push({ from: from.address, to, bytes: bytes.slice() });
+      if (recording && packets.length < 200_000) packets.push({ from: from.address, to, bytes: new Uint8Array(bytes) });
     },
     onEvent: (_node, event) => {
       if (event.type !== "member" || recording) return;
@@ -215,7 +215,7 @@ export const goal10: Goal = {
 function mutate(random: ReturnType<typeof seededRandom>, bytes: Uint8Array): Uint8Array {
   const roll = random.u32() % 4;
   if (roll === 0) return bytes.subarray(0, random.u32() % (bytes.length + 1));
-  const copy = roll === 1 ? new Uint8Array(bytes.length + (random.u32() % 64)) : bytes.slice();
+  const copy = roll === 1 ? new Uint8Array(bytes.length + (random.u32() % 64)) : new Uint8Array(bytes);
   copy.set(bytes.subarray(0, copy.length));
   const changes = 1 + (random.u32() % 8);
   for (let i = 0; i < changes && copy.length > 0; i++) copy[random.u32() % copy.length] = random.u32();
@@ -234,7 +234,7 @@ function hostile(seed: number, count: number, keyed: boolean): Samples {
     seed,
     ...(keyed ? { keys: [oldKey], aead: nodeAead() } : {}),
     onDatagram: (from, to, bytes) => {
-      if (packets.length < 5_000) packets.push({ from: from.address, to, bytes: bytes.slice() });
+      if (packets.length < 5_000) packets.push({ from: from.address, to, bytes: new Uint8Array(bytes) });
     },
   });
   const members = world.bootstrap(8);
@@ -339,7 +339,7 @@ function hostileToTheLiving(seed: number, count: number, keyed: boolean): Sample
     ...(keyed ? { keys: [oldKey], aead: nodeAead() } : {}),
     onDatagram: (from, to, bytes) => {
       if (to === stranger) outBytes += bytes.length;
-      if (packets.length < 5_000) packets.push({ from: from.address, to, bytes: bytes.slice() });
+      if (packets.length < 5_000) packets.push({ from: from.address, to, bytes: new Uint8Array(bytes) });
     },
     onEvent: (_node, event) => {
       if (quiet && (event.type === "member" || event.type === "record")) changed++;
