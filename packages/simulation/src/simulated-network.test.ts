@@ -40,6 +40,21 @@ describe("simulated network:", () => {
     assert.deepEqual(Buffer.from(far.bytes()), Buffer.from(text));
   });
 
+  test("a borrowed chunk is a Buffer that is overwritten afterwards; the written bytes are not", async () => {
+    const { clock, near, far } = await connected({ pieceBytes: 65_536 });
+    const borrowed: Uint8Array[] = [];
+    far.onBorrowed = (chunk) => {
+      borrowed.push(chunk);
+      far.onData(new Uint8Array(chunk));
+    };
+    const written = new Uint8Array(text);
+    near.write(written);
+    await clock.runUntil(far.received(text.length));
+    assert.deepEqual(far.bytes(), Buffer.from(text));
+    assert.deepEqual(borrowed, [Buffer.alloc(text.length, 0xff)]);
+    assert.deepEqual(written, text);
+  });
+
   test("one seed gives one trace, another seed another", async () => {
     assert.deepEqual(await trace(5), await trace(5));
     assert.notDeepEqual(await trace(5), await trace(6));
@@ -66,9 +81,9 @@ describe("faults of a link:", () => {
           onLink: (link) => link.cutAfterBytes(direction, count),
         });
         const [writer, reader] = direction === "toServer" ? [near, far] : [far, near];
-        writer.writeAll([text.slice(0, 5), text.slice(5)]);
+        writer.writeAll([text.subarray(0, 5), text.subarray(5)]);
         await clock.runUntil(Promise.all([near.closed(), far.closed()]));
-        assert.deepEqual(reader.bytes(), Buffer.from(text.slice(0, count)));
+        assert.deepEqual(reader.bytes(), Buffer.from(text.subarray(0, count)));
         assert.match(String(near.closeError), /^RpcError: The connection to server:7 was reset by the peer$/u);
         assert.match(String(far.closeError), /^RpcError: The connection to client:\d+ was reset by the peer$/u);
       }

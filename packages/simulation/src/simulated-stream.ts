@@ -187,7 +187,6 @@ export class SimulatedStream implements ByteStream {
       this.#unsentBytes -= count;
       this.#inFlightBytes += count;
       const taken = first.subarray(0, count);
-      // Not `slice`, which for a Buffer gives a view.
       send({ type: "data", bytes: this.copiesWrites ? new Uint8Array(taken) : taken });
     }
     if (this.#owesDrain) this.#environment.turn(() => this.#reportDrain());
@@ -202,7 +201,7 @@ export class SimulatedStream implements ByteStream {
     while (this.#mayRead() && this.#inbox.length > 0) {
       const chunk = this.#shiftChunk();
       this.#acknowledgeRead(chunk.byteLength);
-      this.#handler?.onData(chunk);
+      if (this.#handler !== undefined) deliver(chunk, this.#handler);
     }
     if (this.#isFinReceived && !this.#isEndReported && this.#inbox.length === 0 && this.#mayRead()) {
       this.#isEndReported = true;
@@ -273,4 +272,17 @@ function concatenate(pieces: readonly Uint8Array[], sizeBytes: number): Uint8Arr
     at += piece.byteLength;
   }
   return whole;
+}
+
+/**
+ * Passes a read to the handler. A borrowed chunk is a `Buffer`, as over TCP, and is overwritten afterwards, so that a
+ * handler that keeps a view of it fails in tests too.
+ */
+function deliver(chunk: Uint8Array, handler: ByteStreamHandler): void {
+  if (handler.onBorrowed === undefined) return handler.onData(chunk);
+  const NodeBuffer = globalThis.Buffer as typeof Buffer | undefined;
+  const borrowed = NodeBuffer?.allocUnsafeSlow(chunk.length) ?? new Uint8Array(chunk.length);
+  borrowed.set(chunk);
+  handler.onBorrowed(borrowed);
+  borrowed.fill(0xff);
 }

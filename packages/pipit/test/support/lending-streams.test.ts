@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ByteStream, ByteStreamHandler, ByteTransport } from "@pipit/protocol";
 import { lendingStreams } from "./lending-streams.ts";
 
-test("borrowed bytes are overwritten afterwards, but not the original ones, even if they are a Buffer", async () => {
+test("borrowed chunks are Buffers that are overwritten afterwards; the original bytes are not", async () => {
   let told: ByteStreamHandler | undefined;
   const stream = { start: (handler: ByteStreamHandler) => void (told = handler) } as unknown as ByteStream;
   const streams = lendingStreams({ name: "one", connect: async () => stream } as unknown as ByteTransport);
@@ -18,6 +18,7 @@ test("borrowed bytes are overwritten afterwards, but not the original ones, even
     told?.onData(chunk);
     assert.deepEqual([...chunk], [1, 2]);
   }
+  assert.ok(lent.every((chunk) => Buffer.isBuffer(chunk)));
   assert.deepEqual(seen, ["1,2", "1,2"]);
   assert.deepEqual(
     lent.map((chunk) => chunk.join()),

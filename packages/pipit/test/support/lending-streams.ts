@@ -1,6 +1,9 @@
 import type { ByteStream, ByteTransport } from "@pipit/protocol";
 
-/** Byte streams that lend what they read, as TCP often does: the memory is overwritten when the callback returns. */
+/**
+ * Wraps byte streams so that every read is the worst case that the contract allows: a `Buffer`, alone in its memory, which is
+ * overwritten when `onBorrowed` returns. TCP only does this for some reads.
+ */
 export function lendingStreams(inner: ByteTransport): ByteTransport {
   return {
     name: inner.name,
@@ -13,11 +16,11 @@ function lending(stream: ByteStream): ByteStream {
   const start = stream.start.bind(stream);
   stream.start = (handler) => {
     const lend = (chunk: Uint8Array): void => {
-      if (handler.onBorrowed === undefined) return handler.onData(chunk);
-      // Not `slice`, which for a Buffer gives a view of the same memory.
-      const lent = new Uint8Array(chunk);
-      handler.onBorrowed(lent);
-      lent.fill(0xff);
+      const buffer = Buffer.alloc(chunk.length);
+      buffer.set(chunk);
+      if (handler.onBorrowed === undefined) return handler.onData(buffer);
+      handler.onBorrowed(buffer);
+      buffer.fill(0xff);
     };
     start({
       onData: lend,
