@@ -70,8 +70,11 @@ export function assertBytes(value: unknown): void {
   if (!isBytes(value)) throw new TypeError("decode takes a Uint8Array");
 }
 
-/** A copy of `size` bytes at `start`, as a plain `Uint8Array` even if `bytes` is a `Buffer`. */
-export function copyBytes(bytes: Uint8Array, start: number, size: number): Uint8Array {
+/**
+ * Copies `size` bytes at `start` (by default all) into a new plain `Uint8Array`. Use this instead of `slice`, which
+ * returns a view if `bytes` is a `Buffer`.
+ */
+export function copyBytes(bytes: Uint8Array, start = 0, size: number = bytes.length - start): Uint8Array {
   // `bytes.buffer.slice` takes seven times as long for a few bytes.
   return new Uint8Array(new Uint8Array(bytes.buffer, bytes.byteOffset + start, size));
 }

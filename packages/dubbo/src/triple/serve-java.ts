@@ -1,3 +1,4 @@
+import { copyBytes } from "@pipit/codec/internal";
 import type { ServeCall } from "@pipit/grpc/wire";
 import { type IncomingCall, RpcError, streamsInput, streamsOutput } from "@pipit/protocol";
 import type { DubboShare } from "../calls/dubbo-share.ts";
@@ -26,7 +27,7 @@ export function serveNamed(share: DubboShare): ServeCall {
 export function serveDispatched(share: DubboShare): ServeCall {
   return orRefuse((call, acceptor) => {
     const { method } = call;
-    const bytes = call.idempotencyKey === undefined ? noBytes : call.requestBytes.slice();
+    const bytes = call.idempotencyKey === undefined ? noBytes : copyBytes(call.requestBytes);
     const request = call.decodeRequest() as JavaRequest;
     if (method.name === echoName) {
       const value = anyTypes.toRequest(request.given, request.messageBytes);

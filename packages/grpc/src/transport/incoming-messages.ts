@@ -1,3 +1,4 @@
+import { copyBytes } from "@pipit/codec/internal";
 import { u32 } from "../http2/frames.ts";
 import { messageHeadBytes } from "../messages/message-reader.ts";
 import { MessageIntake, type MessageReceiver } from "./message-intake.ts";
@@ -10,6 +11,11 @@ import { MessageIntake, type MessageReceiver } from "./message-intake.ts";
 /** Receives a part of a call's body. Only calls with more than one whole message need a {@link MessageIntake}. */
 export function receiveData(call: MessageReceiver, bytes: Uint8Array, start: number, end: number): void {
   const { share } = call;
+  // A message that is alone in its buffer may be decoded as a view (`ownsBuffer`), but this buffer is borrowed. It
+  // happens when the header of the DATA frame came in an earlier read.
+  if (start === 0 && end === bytes.buffer.byteLength && isOneMessage(bytes, 0, end, share.maxMessageBytes)) {
+    bytes = copyBytes(bytes);
+  }
   if (call.intake === undefined && !call.isStream && isOneMessage(bytes, start, end, share.maxMessageBytes)) {
     share.session.consume(call.stream, end - start);
     call.deliver(bytes, start + messageHeadBytes, end, 0);

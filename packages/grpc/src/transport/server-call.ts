@@ -1,3 +1,4 @@
+import { copyBytes } from "@pipit/codec/internal";
 import {
   type CallSource,
   type IncomingCall,
@@ -227,7 +228,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   /** Copies a request that is decoded later, since its bytes belong to the connection. */
   #keepRequest(): void {
     if (this.#request === noBytes) return;
-    this.#request = new Uint8Array(this.requestBytes);
+    this.#request = copyBytes(this.requestBytes);
     this.#start = 0;
     this.#end = this.#request.length;
   }

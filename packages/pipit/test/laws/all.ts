@@ -1,4 +1,5 @@
 import type { Law } from "../support/law-suite.ts";
+import { bufferOwnership } from "./buffer-ownership.ts";
 import { lawOne } from "./law-1-settles.ts";
 import { lawTwo } from "./law-2-deadlines.ts";
 import { lawThree } from "./law-3-cancel.ts";
@@ -9,5 +10,16 @@ import { lawSeven } from "./law-7-drain.ts";
 import { lawEight } from "./law-8-errors-say.ts";
 import { lawNine } from "./law-9-unexpected.ts";
 
-/** The nine laws of a call, for another wire protocol: `holdsOver({ transport, cannot }, laws)`. */
-export const laws: readonly Law[] = [lawOne, lawTwo, lawThree, lawFour, lawFive, lawSix, lawSeven, lawEight, lawNine];
+/** The call guarantees, for another protocol: `holdsOver({ transport, cannot }, laws)`. */
+export const laws: readonly Law[] = [
+  lawOne,
+  lawTwo,
+  lawThree,
+  lawFour,
+  lawFive,
+  lawSix,
+  lawSeven,
+  lawEight,
+  lawNine,
+  bufferOwnership,
+];

@@ -59,7 +59,8 @@ function lineReader(
 ): (chunk: Uint8Array) => void {
   let rest = "";
   return (chunk) => {
-    const parts = (rest + Buffer.from(chunk).toString("latin1")).split("\n");
+    const parts = Buffer.from(chunk).toString("latin1").split("\n");
+    parts[0] = rest + (parts[0] ?? "");
     rest = parts.pop() ?? "";
     if (rest.length > 2 * maxMessageBytes) return stream.destroy(new Error("A line is too long"));
     try {

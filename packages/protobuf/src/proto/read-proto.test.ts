@@ -39,7 +39,7 @@ test("files in UTF-16 are read, too", () => {
   const text = "\uFEFFmessage A {} // ä";
   const bytes = new Uint8Array(Uint16Array.from(text, (character) => character.charCodeAt(0)).buffer);
   assert.deepEqual(readFrom({ "/a.proto": bytes }, "/a.proto"), ["A"]);
-  assert.deepEqual(readFrom({ "/a.proto": bytes.slice().map((_, i) => bytes[i ^ 1] as number) }, "/a.proto"), ["A"]);
+  assert.deepEqual(readFrom({ "/a.proto": bytes.map((_, i) => bytes[i ^ 1] as number) }, "/a.proto"), ["A"]);
 });
 
 test("an import by a path from its own file is the same file as one by its name", () => {

@@ -1,4 +1,4 @@
-import { copyOf } from "./frames/bytes.ts";
+import { copyBytes } from "@pipit/codec/internal";
 import type { Output } from "./output/output.ts";
 import { pingFrame } from "./flow/pace-mark.ts";
 import { ProtocolFault } from "./frames/protocol-fault.ts";
@@ -25,7 +25,7 @@ export class Pings {
     const output = this.#output;
     // Answers must not pile up for a peer that sends pings and does not read: only the last ping is answered later.
     if (output.behind) {
-      this.#owed = copyOf(bytes, from, end);
+      this.#owed = copyBytes(bytes, from, end - from);
       return;
     }
     const start = output.begin(FrameType.pong, 0);

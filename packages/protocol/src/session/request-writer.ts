@@ -1,5 +1,6 @@
+import { copyBytes } from "@pipit/codec/internal";
 import type { OutgoingCall } from "../transport/transport.ts";
-import { copyOf, writeRaw, writeVarint } from "./frames/bytes.ts";
+import { writeRaw, writeVarint } from "./frames/bytes.ts";
 import { type StreamAtClient, unwritten } from "./stream-at-client.ts";
 import { BulkSend } from "./output/bulk-send.ts";
 import type { Output } from "./output/output.ts";
@@ -94,7 +95,7 @@ export class RequestWriter {
     if (stream.apart instanceof BulkSend) stream.apart = stream.apart.body;
     if (stream.apart !== undefined || stream.batch === lasting) return stream.apart;
     const bytes = stream.batch?.bytes ?? (this.#closed ? undefined : this.#output.writer.bytes);
-    return bytes && copyOf(bytes, stream.bodyStart, stream.bodyEnd);
+    return bytes && copyBytes(bytes, stream.bodyStart, stream.bodyEnd - stream.bodyStart);
   }
 
   /** Writes a request's frame up to its message, and sets `#flagsAt`. @throws RpcError when the head does not fit */
@@ -145,7 +146,7 @@ export class RequestWriter {
     if (this.#output.direct) {
       stream.bodyStart = bodyStart;
       stream.bodyEnd = bodyEnd;
-    } else stream.apart = copyOf(this.#output.writer.bytes, bodyStart, bodyEnd);
+    } else stream.apart = copyBytes(this.#output.writer.bytes, bodyStart, bodyEnd - bodyStart);
     this.#addToBatch(stream);
   }
 

@@ -60,7 +60,10 @@ export function byteTransportSuite(name: string, open: () => Promise<ByteTranspo
       const cuts = [0, 1, 2, 3, 10, 1_000, 1_001, 66_537, 66_538, 200_000, 300_000];
       for (const end of [near, far]) {
         for (let i = 0; i + 2 < cuts.length; i += 2) {
-          end.writeAll([sent.slice(cuts[i], cuts[i + 1]), sent.slice(cuts[i + 1], cuts[i + 2])]);
+          end.writeAll([
+            new Uint8Array(sent.subarray(cuts[i], cuts[i + 1])),
+            new Uint8Array(sent.subarray(cuts[i + 1], cuts[i + 2])),
+          ]);
         }
       }
       await Promise.all([near.received(sent.byteLength), far.received(sent.byteLength)]);
@@ -75,7 +78,7 @@ export function byteTransportSuite(name: string, open: () => Promise<ByteTranspo
         end.start();
       }
       const sent = pattern(3_000_000);
-      for (const end of [near, far]) end.write(sent.slice());
+      for (const end of [near, far]) end.write(new Uint8Array(sent));
       await Promise.all([near.received(sent.byteLength), far.received(sent.byteLength)]);
       assertSame(near.bytes(), sent);
       assertSame(far.bytes(), sent);
@@ -109,7 +112,7 @@ export function byteTransportSuite(name: string, open: () => Promise<ByteTranspo
         const sent = pattern(65_536);
         let accepted = true;
         for (let count = 0; count < floodBytes; count += sent.byteLength)
-          accepted = near.write(sent.slice()) && accepted;
+          accepted = near.write(new Uint8Array(sent)) && accepted;
         assert.equal(accepted, false);
         await roundTrips(bench, patienceTrips);
         assert.ok(near.stream.unsentBytes > 0, "the flood was swallowed though nobody read");

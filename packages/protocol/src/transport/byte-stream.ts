@@ -26,11 +26,17 @@ export interface PeerCertificate {
 
 /** Events of a stream, for its one owner. They come from the event loop, never from inside a method of the stream. */
 export interface ByteStreamHandler {
-  /** Bytes arrived. The chunk belongs to the receiver from now on and is never rewritten. */
+  /**
+   * Bytes arrived. The handler owns the chunk: it may keep it, or views of it, since the stream never overwrites or
+   * frees it. The chunk may be a `Buffer`.
+   */
   onData(chunk: Uint8Array): void;
   /**
-   * Bytes arrived in memory that the stream will reuse or free when this returns: keep only copies. A stream with such reads calls this in
-   * place of `onData`, which saves allocating memory for each read; if the owner does not have it, the stream copies and calls `onData`.
+   * Bytes arrived in memory that the stream overwrites or frees when this method returns. Copy whatever is needed
+   * later with `new Uint8Array(view)`. `slice()` does not copy, since the chunk may be a `Buffer`.
+   *
+   * Implement this to save an allocation per read. A stream may then call either method for any read. A handler
+   * without it gets every read through `onData`, as a copy if necessary.
    */
   onBorrowed?(chunk: Uint8Array): void;
   /** Unsent bytes fell to zero after {@link ByteStream.write} had returned false. */
@@ -54,8 +60,9 @@ export interface ByteStream {
   /** Attaches the one owner and lets data flow. Called exactly once. */
   start(handler: ByteStreamHandler): void;
   /**
-   * Sends bytes in order; the stream owns the array from now on. Returns false when unsent bytes passed the high-water
-   * mark: `onDrain` will follow. After `end`, `destroy` or close the bytes are dropped.
+   * Sends bytes in order. The stream owns the array from now on: do not change it (but see {@link copiesWrites}), and
+   * do not pass a view of a borrowed chunk. Returns false when unsent bytes passed the high-water mark: `onDrain` will
+   * follow. After `end`, `destroy` or close the bytes are dropped.
    */
   write(bytes: Uint8Array): boolean;
   /** As {@link write}, for several arrays in one system call. */

@@ -1,3 +1,4 @@
+import { copyBytes } from "@pipit/codec/internal";
 import type { ByteStream, ByteStreamHandler, StreamPeer } from "./byte-stream.ts";
 
 /** Who decides whose stream it is. */
@@ -94,7 +95,7 @@ export class PeekedStream implements ByteStream, ByteStreamHandler {
   }
 
   onBorrowed(chunk: Uint8Array): void {
-    if (this.#owner?.onBorrowed === undefined) this.onData(chunk.slice());
+    if (this.#owner?.onBorrowed === undefined) this.onData(copyBytes(chunk));
     else this.#owner.onBorrowed(chunk);
   }
 

@@ -277,7 +277,11 @@ export interface IncomingCall {
   readonly protocol?: string | undefined;
   /** As {@link Transport.wireName}. */
   readonly wireName?: string | undefined;
-  /** The one request message, encoded; empty for streams of requests, and after `decodeRequest`. */
+  /**
+   * The one request message, encoded; empty for streams of requests, and after `decodeRequest`. The server may read or
+   * decode it long after `onCall` has returned, so a request that is still a view of a borrowed chunk must be copied
+   * then. A reader that keeps these bytes must copy them.
+   */
   readonly requestBytes: Uint8Array;
   /**
    * Tells apart requests of `once` calls that use the same key: text that is equal for equal requests. By default

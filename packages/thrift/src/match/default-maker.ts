@@ -1,3 +1,4 @@
+import { copyBytes } from "@pipit/codec/internal";
 import type { ThriftStruct, ThriftType, ThriftValue } from "../idl/model.ts";
 import type { MemberPlan, ScalarPlan, StructPlan, ValuePlan } from "./plan.ts";
 
@@ -43,7 +44,7 @@ function partOf(type: ThriftType): ThriftType {
 }
 
 function convertScalar(value: ThriftValue, { type }: ScalarPlan): unknown {
-  if (value instanceof Uint8Array) return value.slice();
+  if (value instanceof Uint8Array) return copyBytes(value);
   if (type === "date") return new Date(Number(value));
   if (typeof value !== "bigint" && typeof value !== "number") return value;
   if (type === "u64" || type === "i64") return BigInt(value);

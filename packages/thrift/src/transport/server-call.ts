@@ -1,4 +1,5 @@
 import { CodecError } from "@pipit/codec";
+import { copyBytes } from "@pipit/codec/internal";
 import {
   type CallSource,
   type IncomingCall,
@@ -138,7 +139,7 @@ export class ThriftServerCall implements IncomingCall, Numbered, MessageOwner {
   /** Copies a request that is decoded later, since its bytes belong to the connection. */
   keepRequest(): void {
     if (this.#request === noBytes) return;
-    this.#request = this.requestBytes.slice();
+    this.#request = copyBytes(this.requestBytes);
     this.#start = 0;
     this.#end = this.#request.length;
   }

@@ -184,7 +184,7 @@ export class ThriftServerConnection implements WireConnection, ByteStreamHandler
     if (type !== MessageType.call) return;
     // Without the name of the service, as others reply.
     const owner = {
-      name: bytes.slice(bytes.subarray(0, nameEnd).indexOf(colon, nameStart) + 1 || nameStart, nameEnd),
+      name: bytes.subarray(bytes.subarray(0, nameEnd).indexOf(colon, nameStart) + 1 || nameStart, nameEnd),
       seqid,
     };
     const format = applicationErrorFormat(this.style.protocol);

@@ -109,6 +109,8 @@ const asView = { views: true } as const;
 /**
  * Whether a long message is alone in its buffer, but for a head of `headBytes`. If it is only bytes, a view of it then keeps no more memory alive than
  * a copy would, and a program may transfer it to another thread without emptying other messages.
+ *
+ * Only the size is checked: a transport must copy a borrowed chunk that would pass this test before it decodes it.
  */
 export function ownsBuffer({ bytes, pos, end }: Reader, headBytes: number): boolean {
   const size = end - pos;

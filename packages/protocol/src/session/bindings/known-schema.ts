@@ -1,7 +1,7 @@
 import { any, codecFromSchema, type Decoder, fingerprintOf, readerOf, type Schema } from "@pipit/codec";
+import { copyBytes } from "@pipit/codec/internal";
 import type { MessageType } from "../../call/contract/message-type.ts";
 import { RpcError } from "../../call/errors/rpc-error.ts";
-import { copyOf } from "../frames/bytes.ts";
 import { WeakTable } from "./weak-table.ts";
 
 /** Longest encoded schema of one message. Schemas come from peers that need not be trusted. */
@@ -78,7 +78,7 @@ export function knownSchema(bytes: Uint8Array): KnownSchema {
   let text = "";
   for (let at = 0; at < bytes.length; at += stepBytes)
     text += String.fromCharCode.apply(null, bytes.subarray(at, at + stepBytes) as unknown as number[]);
-  return schemas.get(text, () => new KnownSchema(++schemaCount, copyOf(bytes)));
+  return schemas.get(text, () => new KnownSchema(++schemaCount, copyBytes(bytes)));
 }
 
 const ownSchemas = new WeakMap<OwnCodec, KnownSchema>();

@@ -1,4 +1,5 @@
 import { type Reader, Writer } from "@pipit/codec";
+import { copyBytes } from "@pipit/codec/internal";
 import { Metadata, maxMetadataBytes } from "../../call/errors/metadata.ts";
 import { RpcError } from "../../call/errors/rpc-error.ts";
 import { ProtocolFault } from "./protocol-fault.ts";
@@ -169,7 +170,7 @@ export function readMetadata(reader: Reader): Metadata {
     const kind = readByte(reader);
     const block = readBlock(reader, maxMetadataBytes);
     try {
-      metadata.set(name, kind === 0 ? decodeText(block) : copyOf(block));
+      metadata.set(name, kind === 0 ? decodeText(block) : copyBytes(block));
     } catch (error) {
       throw new ProtocolFault(error instanceof Error ? error.message : "Bad metadata");
     }
@@ -189,11 +190,6 @@ const NodeBuffer = globalThis.Buffer as typeof Buffer | undefined;
 /** Allocates memory that will be overwritten completely: it is not zeroed where that can be avoided. */
 export function allocate(size: number): Uint8Array {
   return NodeBuffer === undefined ? new Uint8Array(size) : NodeBuffer.allocUnsafeSlow(size);
-}
-
-/** Copies bytes. (`slice` would not: for a `Buffer` it returns a view.) */
-export function copyOf(bytes: Uint8Array, start = 0, end: number = bytes.length): Uint8Array {
-  return new Uint8Array(bytes.subarray(start, end));
 }
 
 export function concat(a: Uint8Array, b: Uint8Array): Uint8Array {

@@ -240,8 +240,7 @@ for (const seed of [1, 2, 3, 4]) {
         const { bytes, filled } = stream.state.assembly;
         receiver.part(
           stream,
-          bytes
-            .slice(filled)
+          new Uint8Array(bytes.length - filled)
             .fill(stream.sent.at(-1) ?? 0)
             .subarray(0, 1 + below(bytes.length - filled)),
         );

@@ -1,8 +1,9 @@
 import { CodecError, type Writer } from "@pipit/codec";
+import { copyBytes } from "@pipit/codec/internal";
 import type { Compression, CompressionAlgorithm } from "../../system/compression.ts";
 import { RpcError } from "../../call/errors/rpc-error.ts";
 import { BulkSend } from "../output/bulk-send.ts";
-import { copyOf, writeByte, writeRaw, writeU32 } from "../frames/bytes.ts";
+import { writeByte, writeRaw, writeU32 } from "../frames/bytes.ts";
 import type { MessageType } from "../../call/contract/message-type.ts";
 import type { Output } from "../output/output.ts";
 import { leastPackedBytes, numberOf, type Packing, sharedAlgorithm } from "./packing.ts";
@@ -166,7 +167,7 @@ export class OutgoingMessages<S extends SessionStream> {
       throw new RpcError("resource_exhausted", text, { handled: "no" });
     }
     if (packs) {
-      const body = apart?.bytes.subarray(0, size) ?? copyOf(output.writer.bytes, bodyStart, bodyStart + size);
+      const body = apart?.bytes.subarray(0, size) ?? copyBytes(output.writer.bytes, bodyStart, size);
       output.undo(start);
       this.#pack(stream, body, again);
       return size;

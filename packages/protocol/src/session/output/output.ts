@@ -1,7 +1,7 @@
 import { Writer } from "@pipit/codec";
+import { copyBytes } from "@pipit/codec/internal";
 import type { ByteStream } from "../../transport/byte-stream.ts";
 import { type BulkSend, nextParts } from "./bulk-send.ts";
-import { copyOf } from "../frames/bytes.ts";
 import { LentSlabs } from "./lent-slabs.ts";
 import { mostAtOnceAlone, Pace } from "../flow/pace.ts";
 import { markFrame, noMark } from "../flow/pace-mark.ts";
@@ -250,7 +250,7 @@ export class Output {
   takeBody(bodyStart: number): Uint8Array {
     const { writer } = this;
     if (!this.direct) {
-      const copy = copyOf(writer.bytes, bodyStart, writer.pos);
+      const copy = copyBytes(writer.bytes, bodyStart, writer.pos - bodyStart);
       writer.pos = bodyStart;
       return copy;
     }

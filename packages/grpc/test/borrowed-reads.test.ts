@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { bytes } from "@pipit/codec";
+import { createGrpcTransport, ProtoFormats } from "@pipit/grpc/wire";
+import { parseProto } from "@pipit/protobuf";
+import { clientStream, service, unary } from "@pipit/protocol";
+import { createServer } from "@pipit/server";
+import { Flag, frameHeadBytes, FrameType } from "../src/http2/frames.ts";
+import { grpcWorld } from "./support/grpc-world.ts";
+import { frame } from "./support/raw-http2.ts";
+
+const proto = parseProto(`
+  syntax = "proto3";
+  package test;
+  import "google/protobuf/wrappers.proto";
+  service Blobs {
+    rpc put (google.protobuf.BytesValue) returns (google.protobuf.BytesValue);
+    rpc putAll (stream google.protobuf.BytesValue) returns (google.protobuf.BytesValue);
+  }
+`);
+const Blobs = service("test.Blobs", { put: unary(bytes, bytes), putAll: clientStream(bytes, bytes) });
+
+for (const method of ["put", "putAll"]) {
+  test(`${method}: a message that is only bytes, and fills one read exactly, outlives that read`, async () => {
+    const { clock, network, stranger } = grpcWorld(65_536);
+    const received: Uint8Array[] = [];
+    const server = createServer({ clock }).handle(Blobs, {
+      put: (data) => (received.push(data), new Uint8Array(0)),
+      async putAll(items) {
+        for await (const data of items) received.push(data);
+        return new Uint8Array(0);
+      },
+    });
+    const transport = createGrpcTransport(network.host("server"), new ProtoFormats([proto], false));
+    const { host, port } = await clock.runUntil(server.listen({ transport }));
+    const peer = await stranger(`${host}:${port}`);
+
+    const data = Buffer.alloc(8192, "data");
+    // The gRPC prefix for 8195 bytes, then field 1 with its length as a varint.
+    const message = Buffer.concat([Buffer.of(0, 0, 0, 0x20, 0x03, 0x0a, 0x80, 0x40), data]);
+    const dataFrame = frame(FrameType.data, Flag.endStream, 1, message);
+    const path = `/test.Blobs/${method}`;
+    const fields = [":method", "POST", ":scheme", "http", ":path", path, "content-type", "application/grpc"];
+    peer.send(peer.request(1, 0, fields), dataFrame.subarray(0, frameHeadBytes));
+    await clock.advance(20);
+    peer.send(dataFrame.subarray(frameHeadBytes));
+    await clock.advance(20);
+
+    assert.deepEqual(
+      received.map((kept) => data.equals(kept)),
+      [true],
+    );
+  });
+}

@@ -1,0 +1,102 @@
+// Real sockets without test wrappers: TCP frees the memory of reads of 16 KiB and more, and clients share one buffer.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { type TestContext, test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { createClient, createServer, type ServerOptions, service, string, struct, unary } from "pipit";
+import { dubbo } from "@pipit/dubbo";
+import { grpc } from "@pipit/grpc";
+import { parseProto } from "@pipit/protobuf";
+import { systemClock, type Transport, type Wire } from "@pipit/protocol";
+import { parseThrift, thrift } from "@pipit/thrift";
+import { tcp, tcpStreams } from "@pipit/transport-tcp";
+import { deferred, failure } from "../support/outcome.ts";
+import { lines } from "./line-wire.ts";
+
+const Note = struct({ text: string });
+const proto = parseProto(`
+  syntax = "proto3";
+  package test;
+  service Notes { rpc save (Note) returns (Note); }
+  message Note { string text = 1; }
+`);
+const idl = parseThrift("struct Note { 1: string text } service Notes { Note save(1: string text) }");
+
+const protocols: Readonly<Record<string, () => Transport>> = {
+  native: () => tcp(),
+  gRPC: () => grpc({ proto }),
+  Thrift: () => thrift({ idl }),
+  "dubbo://": () => dubbo({ protocol: "dubbo" }),
+  Triple: () => dubbo(),
+};
+
+const authorize = (): Promise<boolean> => setImmediate(true);
+
+/** Returns a client of an echo server, after a first call: a port copies the first read of a connection. */
+async function connect(t: TestContext, transport: () => Transport, options: ServerOptions, idempotency?: "once") {
+  const Notes = service("test.Notes", { save: unary(Note, Note, { idempotency }) });
+  const server = createServer(options).handle(Notes, { save: (note) => setImmediate(note) });
+  const { port } = await server.listen({ transport: transport() });
+  const client = createClient({ target: `127.0.0.1:${port}`, transport: transport(), defaults: { timeoutMs: 60_000 } });
+  t.after(() => client.close().then(() => server.close()));
+  const notes = client.service(Notes);
+  await notes.save({ text: "first" });
+  return notes;
+}
+
+for (const [name, transport] of Object.entries(protocols)) {
+  test(`${name}: a burst of requests that wait for authorize and in the queue keeps its bytes`, async (t) => {
+    const notes = await connect(t, transport, { authorize, maxConcurrentCalls: 4, maxQueueWaitMs: 60_000 });
+    const texts = Array.from({ length: 30 }, (_, i) => `${i}`.padEnd(i % 2 === 0 ? 1_000 : 20_000, `${i};`));
+    const intact = await Promise.all(texts.map(async (text) => (await notes.save({ text })).text === text));
+    assert.ok(intact.every(Boolean));
+  });
+
+  // Thrift has no idempotency keys.
+  if (name === "Thrift") continue;
+  test(`${name}: a key that is reused for another large request does not get the first reply`, async (t) => {
+    const notes = await connect(t, transport, { authorize }, "once");
+    const save = (letter: string) => notes.save({ text: letter.repeat(20_000) }, { idempotencyKey: "order-1" });
+    await save("a");
+    assert.equal((await failure(save("b").then(({ text }) => text[0]))).code, "invalid_argument");
+    assert.ok((await save("a")).text === "a".repeat(20_000));
+  });
+}
+
+const certificate = (name: string): Buffer =>
+  readFileSync(new URL(`../../../transport-tcp/test/certificates/${name}`, import.meta.url));
+
+for (const isTls of [false, true]) {
+  test(`a custom protocol may keep the chunks of onData, over ${isTls ? "TLS" : "TCP"}`, async (t) => {
+    const chunks: Uint8Array[] = [];
+    const ended = deferred();
+    const wire: Wire = {
+      protocol: "keeper",
+      recognises: () => true,
+      serve(stream, { onGone }) {
+        const onEnd = (): void => {
+          stream.end();
+          ended.resolve();
+        };
+        stream.start({ onData: (chunk) => void chunks.push(chunk), onDrain() {}, onEnd, onClose: () => onGone() });
+        return { drain: () => stream.end(), destroy: () => stream.destroy() };
+      },
+    };
+    const streams = tcpStreams(
+      isTls ? { tls: { cert: certificate("server.pem"), key: certificate("server.key") } } : {},
+    );
+    const server = createServer();
+    t.after(() => server.close());
+    const { port } = await server.listen({ transport: [{ ...lines(streams), wire }, tcp()] });
+
+    const client = tcpStreams(isTls ? { tls: { ca: certificate("authority.pem") } } : {});
+    const { signal } = new AbortController();
+    const stream = await client.connect(`127.0.0.1:${port}`, { signal, clock: systemClock });
+    stream.start({ onData() {}, onDrain() {}, onEnd() {}, onClose() {} });
+    const sent = Buffer.alloc(1_000_000, "keep me;");
+    stream.write(sent);
+    stream.end();
+    await ended.promise;
+    assert.ok(Buffer.concat(chunks).equals(sent));
+  });
+}
