@@ -20,6 +20,7 @@ interface Fixture {
 const imports = "eslint(no-restricted-imports)";
 const globals = "eslint(no-restricted-globals)";
 const properties = "eslint(no-restricted-properties)";
+const deprecated = "typescript(no-deprecated)";
 const builtins = "import(no-nodejs-modules)";
 
 const fixtures: readonly Fixture[] = [
@@ -135,6 +136,13 @@ const fixtures: readonly Fixture[] = [
     'import { test } from "node:test";\ntest("a", () => {});',
     "a.test.ts",
   ),
+  bad("no slice on a Uint8Array", "packages/client/src", slicing("Uint8Array"), deprecated),
+  bad("no slice on a Buffer", "packages/client/src", slicing("Buffer"), deprecated),
+  bad("no slice on bytes that may be absent", "packages/client/src", slicing("Uint8Array | undefined"), deprecated),
+  bad("no slice on bytes in a test", "packages/client/src", slicing("Uint8Array"), deprecated, "a.test.ts"),
+  bad("no slice on bytes in an app", "apps/demo/src", slicing("Uint8Array"), deprecated),
+  good("slice on a string", "packages/client/src", slicing("string")),
+  good("slice on an array", "packages/client/src", slicing("number[]")),
   bad("no any", "packages/client/src", "export const x = (y: any): unknown => y;", "typescript(no-explicit-any)"),
   bad(
     "no generated code",
@@ -204,14 +212,25 @@ function use(specifier: string): string {
   return `import { x } from "${specifier}";\nexport const y: unknown = x;`;
 }
 
+function slicing(type: string): string {
+  return `export const x = (y: ${type}): unknown => y?.slice(1);`;
+}
+
 function useType(specifier: string): string {
   return `import type { X } from "${specifier}";\nexport type Y = X;`;
 }
 
 /** Writes all fixtures into a copy of the repository's structure and lints it once. Returns the rules that reported something, by path. */
 function lint(): Map<string, string[]> {
-  for (const name of [".oxlintrc.json", "tsconfig.base.json", "tsconfig.json"])
-    cpSync(join(root, name), join(folder, name));
+  const configuration = [
+    ".oxlintrc.json",
+    "tsconfig.base.json",
+    "tsconfig.json",
+    // Type-aware rules check the sources of a package with its own configuration.
+    "packages/client/tsconfig.json",
+    "scripts/no-byte-slice.d.ts",
+  ];
+  for (const name of configuration) cpSync(join(root, name), join(folder, name));
   symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
   for (const { path, code } of fixtures) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });

@@ -22,7 +22,7 @@ export function round(random: Random): void {
     return bytes;
   });
   for (let length = 0; length < encoded.length; length += 1 + below(random, 8)) {
-    const cut = encoded.slice(0, length);
+    const cut = new Uint8Array(encoded.subarray(0, length));
     explained(codec, cut, () => assert.ok("code" in outcome(codec, slow, cut), "a cut message decodes"));
   }
   for (let i = 0; i < mutantsPerRound; i++) {

@@ -332,7 +332,7 @@ for (const engine of engines) {
         const bytes = codec.encode(value);
         for (let length = 0; length < bytes.length; length++) {
           assert.throws(
-            () => codec.decode(bytes.slice(0, length)),
+            () => codec.decode(new Uint8Array(bytes.subarray(0, length))),
             (error: CodecError) => error.code === "truncated" && (error.offset ?? Number.NaN) <= length,
             `${name}, ${length} bytes`,
           );

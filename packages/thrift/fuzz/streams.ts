@@ -61,7 +61,7 @@ function read(random: Random, style: Style, bytes: Uint8Array): { messages: stri
   } satisfies MessageSink & { faults: number };
   const splitter = style.isFramed ? new FrameSplitter(sink) : new BufferedSplitter(style.protocol, sink);
   for (let at = 0; at < bytes.length && sink.isReading; ) {
-    const chunk = bytes.slice(at, at + 1 + below(random, below(random, 3) === 0 ? 3 : 3000));
+    const chunk = new Uint8Array(bytes.subarray(at, at + 1 + below(random, below(random, 3) === 0 ? 3 : 3000)));
     at += chunk.length;
     splitter.push(chunk);
     chunk.fill(0xaa);

@@ -45,7 +45,7 @@ test("a long message may take minutes, as long as more of it comes", async () =>
   const peer = await connect(clock);
   const bytes = request(100_000);
   for (let at = 0; at < bytes.length; at += 10_000) {
-    peer.stream.write(bytes.slice(at, at + 10_000));
+    peer.stream.write(bytes.subarray(at, at + 10_000));
     await clock.advance(20_000);
   }
   assert.match(peer.received, /xxx/);
@@ -68,7 +68,7 @@ test("a peer that stops in the middle of a message is given up", async () => {
   ] as const) {
     const clock = virtualClock();
     const peer = await connect(clock);
-    peer.stream.write(request(10_000).slice(0, sent));
+    peer.stream.write(request(10_000).subarray(0, sent));
     await clock.advance(5000);
     assert.equal(peer.isClosed, false);
     await clock.advance(ms);
@@ -84,7 +84,7 @@ test("a server may close idle connections: the next call opens another one, and 
     connections++;
     stream.start({
       onData(chunk) {
-        const seqid = Buffer.from(chunk.slice(16, 20)).toString("hex");
+        const seqid = Buffer.from(chunk.subarray(16, 20)).toString("hex");
         stream.write(Buffer.from(`0000001a80010002000000046563686f${seqid}0b0000000000026f6b00`, "hex"));
         clock.after(60_000, () => stream.end());
       },

@@ -34,7 +34,7 @@ describe("TCP", () => {
       far.onData(new Uint8Array(chunk));
     };
     const sent = new Uint8Array(1_000_000).map((_, at) => at % 251);
-    near.write(sent.slice());
+    near.write(new Uint8Array(sent));
     await far.received(sent.byteLength);
     assert.equal(Buffer.compare(far.bytes(), sent), 0);
     assert.ok(lent.length > 0);

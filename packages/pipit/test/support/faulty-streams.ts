@@ -169,7 +169,7 @@ class FaultyStream implements ByteStream, ByteStreamHandler {
       budget.byteCount -= bytes.length;
       return bytes;
     }
-    const kept = bytes.slice(0, budget.byteCount);
+    const kept = bytes.subarray(0, budget.byteCount);
     this.budget = { direction, byteCount: 0 };
     this.frozen = true;
     if (direction === "sent" && kept.length > 0) this.#inner.write(kept);

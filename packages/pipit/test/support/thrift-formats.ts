@@ -49,6 +49,7 @@ function inField(id: number, source: unknown): MessageFormat {
       writer.bytes[pos + 7 + bytes.length] = 0;
       writer.pos = pos + 8 + bytes.length;
     },
-    decodeFrom: ({ bytes, view, pos }: Reader) => codec.decode(bytes.slice(pos + 7, pos + 7 + view.getInt32(pos + 3))),
+    decodeFrom: ({ bytes, view, pos }: Reader) =>
+      codec.decode(bytes.subarray(pos + 7, pos + 7 + view.getInt32(pos + 3))),
   };
 }

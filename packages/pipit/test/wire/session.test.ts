@@ -194,7 +194,7 @@ test("long messages are sent in interleaved chunks and arrive whole, and small c
   const order: string[] = [];
   const pair = await wirePair({ contract: Echo, onCall: answer });
   const long = Uint8Array.from({ length: 3_000_000 }, (_, i) => i % 251);
-  const blobs = [long, long.slice(0, 2_000_000)].map((request) => new RecordedCall(Echo.methods.blob, request));
+  const blobs = [long, long.subarray(0, 2_000_000)].map((request) => new RecordedCall(Echo.methods.blob, request));
   for (const [index, call] of blobs.entries()) {
     call.onEvent = () => order.push(`blob ${index}`);
     pair.connection.start(call);

@@ -58,7 +58,7 @@ test("a connection is served although its first bytes come one by one", async ()
       const stream = await tcpStreams().connect(address, options);
       const { write } = stream;
       const drop = (bytes: Uint8Array): boolean => {
-        for (let index = 0; index < bytes.length; index++) write.call(stream, bytes.slice(index, index + 1));
+        for (let index = 0; index < bytes.length; index++) write.call(stream, bytes.subarray(index, index + 1));
         return true;
       };
       return Object.assign(stream, {
