@@ -15,3 +15,5 @@ export { readLatin1, readUtf8, writeUtf8 } from "./bytes/text-encodings.ts";
 export { readUuid, toUuid, writeUuid } from "./kinds/uuid.ts";
 export { assertBytes, copyBytes, isBytes, mapPairs, recordPairs, setElements, toMs } from "./engine/values.ts";
 export { childrenOf, type TypeGraph, typeGraphOf } from "./engine/schema.ts";
+export { AsyncSchemaError, requireSync, runSchema, runSchemas, type Validation } from "./engine/run-schema.ts";
+export { type Checks, issuePath } from "./kinds/checked.ts";

@@ -231,6 +231,13 @@ test("a checked codec says of no value whether it is one when its validator is a
   assert.equal(checked(string, z.string().includes("@")).is("x"), false);
 });
 
+test("a checked codec refuses a validator that rejects, and leaves no unhandled rejection", async () => {
+  const rejecting = z.string().refine(() => Promise.reject(new Error("down")));
+  const codec = checked(string, rejecting);
+  assert.throws(() => codec.decode(codec.encode("x")), { name: "TypeError", message: /returned a promise/ });
+  await assert.rejects(async () => checked(codec, z.any())["~standard"].validate("x"), /down/);
+});
+
 test("toJsonSchema describes every type, recursion through $defs", () => {
   assert.deepEqual(toJsonSchema(Tree), {
     $schema: "https://json-schema.org/draft/2020-12/schema",

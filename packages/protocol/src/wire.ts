@@ -3,7 +3,9 @@
  * For packages that implement another wire protocol: what every connection needs. This sub-path may change in any release.
  */
 export { assertIdempotencyKey } from "./call/contract/idempotency-key.ts";
-export { ownsBuffer } from "./call/contract/message-type.ts";
+export { requireSync, type Validation } from "@pipit/codec/internal";
+export { notDecoded, ownsBuffer } from "./call/contract/message-type.ts";
+export { describeIssues, type Validator, validatorOf } from "./call/contract/validator.ts";
 export { FloodGuard } from "./session/guards/flood-guard.ts";
 export { BytePool, HeldBytes } from "./session/guards/held-bytes.ts";
 export { Keepalive, type Watched } from "./session/connection/keepalive.ts";
@@ -22,5 +24,6 @@ export {
   encodeWhole,
   type MessageFormat,
   rawMessages,
+  roundTrip,
   setReader,
 } from "./transport/whole-messages.ts";

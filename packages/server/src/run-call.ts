@@ -3,16 +3,18 @@ import {
   type InterceptorReply,
   isThenable,
   type Method,
-  type RpcError,
+  RpcError,
   runInContext,
   streamsOutput,
 } from "@pipit/protocol";
+import type { Validator } from "@pipit/protocol/wire";
 import { endStream, endWithReply, endWith } from "./call/end-call.ts";
 import { intercept, resultOf } from "./call/interceptor-chain.ts";
 import { ReplyPump } from "./call/reply-pump.ts";
 import { beginHandler } from "./call/claimed-call.ts";
 import { unrun } from "./call/handler-error.ts";
 import { type OnceEnd, type OnceHost, runOnce } from "./once/run-once.ts";
+import { ValidatedRequests, validateRequest, type ValidRequest } from "./validation/validate-request.ts";
 import type { Call } from "./call/call.ts";
 
 /**
@@ -31,17 +33,49 @@ export function runCall(call: Call, host: OnceHost): void {
  * @param takeRequest for `once` calls, whose request is decoded already
  */
 function runHandler(call: Call, once: OnceEnd | undefined, takeRequest?: () => unknown): void {
+  let input: unknown;
+  try {
+    input = takeRequest === undefined ? (call.requests ?? call.incoming.decodeRequest()) : takeRequest();
+  } catch (error) {
+    return rejectRequest(call, once, error);
+  }
+  const validator = call.entry.validators?.request;
+  if (validator === undefined) runWithInput(call, once, input);
+  else if (call.requests === undefined) validateAndRun(call, once, validator, input);
+  else runWithInput(call, once, new ValidatedRequests(call, validator, call.requests));
+}
+
+function validateAndRun(call: Call, once: OnceEnd | undefined, validator: Validator, request: unknown): void {
+  let valid: ValidRequest | Promise<ValidRequest>;
+  try {
+    valid = validateRequest(call, validator, request);
+  } catch (error) {
+    return rejectRequest(call, once, error);
+  }
+  if (!(valid instanceof Promise)) return runWithInput(call, once, valid.value);
+  // A temporary error, so that a `once` call releases its key and a retry can run.
+  const abandon = (): void =>
+    rejectRequest(call, once, new RpcError("unavailable", "The call ended during validation"));
+  call.watch();
+  valid.then(
+    ({ value }) => (call.open ? runWithInput(call, once, value) : abandon()),
+    (error: unknown) => (call.open ? rejectRequest(call, once, error) : abandon()),
+  );
+}
+
+/** Ends a call before any interceptor or handler has run. */
+function rejectRequest(call: Call, once: OnceEnd | undefined, error: unknown): void {
+  endWithError(call, once, unrun(call.core.judge(call, error)));
+}
+
+function runWithInput(call: Call, once: OnceEnd | undefined, input: unknown): void {
   const isIntercepted = call.core.interceptors.length > 0;
-  let hasInput = false;
   let result: unknown;
   try {
-    const input = call.entry.isPlain ? call.incoming.decodeRequest() : (takeRequest ?? takeInput)(call);
-    hasInput = true;
+    if (!call.entry.isPlain) acceptStream(call);
     result = contextEnabled() ? invokeInContext(call, input) : invoke(call, input);
   } catch (error) {
-    if (hasInput) finishWithError(call, once, error);
-    else endWithError(call, once, unrun(call.core.judge(call, error)));
-    return;
+    return finishWithError(call, once, error);
   }
   if (isIntercepted) finishIntercepted(call, once, result as Promise<InterceptorReply>);
   else if (isThenable(result)) finishLater(call, once, result);
@@ -49,14 +83,11 @@ function runHandler(call: Call, once: OnceEnd | undefined, takeRequest?: () => u
   else finish(call, once, result);
 }
 
-/** The one request, or the stream of requests. From here on, a call with any stream is watched for cancellation. */
-function takeInput(call: Call): unknown {
-  const input = call.requests ?? call.incoming.decodeRequest();
-  if (call.requests !== undefined || streamsOutput(call.method)) {
-    call.watch();
-    call.incoming.accept();
-  }
-  return input;
+/** From here on, a call with any stream is watched for cancellation. */
+function acceptStream(call: Call): void {
+  if (call.requests === undefined && !streamsOutput(call.method)) return;
+  call.watch();
+  call.incoming.accept();
 }
 
 function runOnceCall(call: Call, host: OnceHost): void {

@@ -3,5 +3,6 @@
  */
 export { createThriftTransport, type ThriftTransportOptions } from "./transport/create-thrift-transport.ts";
 export type { Formats, MethodFormat } from "./transport/formats.ts";
+export { IdlFormats } from "./transport/idl-formats.ts";
 export { type StructCodec } from "./codec/struct-codec.ts";
 export type { Protocol } from "./protocol/protocol.ts";

@@ -1,5 +1,6 @@
 import { CodecError, fieldSegment } from "../bytes/codec-error.ts";
 import type { Def } from "../engine/node.ts";
+import { requireSync, runSchema, runSchemas } from "../engine/run-schema.ts";
 import type { Reader } from "../bytes/reader.ts";
 import type {
   Codec,
@@ -23,6 +24,14 @@ export interface CheckedTypes<X extends Types, S> {
 /** A codec whose decoded values are validated. */
 export interface CheckedCodec<X extends Types, S> extends CodecOf<CheckedTypes<X, S>> {}
 
+/** The parts of a checked codec, for a server, which decodes and validates in separate steps. */
+export interface Checks {
+  /** The innermost codec, which validates nothing. */
+  readonly codec: Codec<unknown, unknown>;
+  /** The schemas, in the order in which they run. */
+  readonly schemas: readonly StandardSchemaV1[];
+}
+
 /** The codec that is checked, which may be a checked one itself. */
 interface Inner extends Codec<unknown, unknown> {
   /**
@@ -30,30 +39,28 @@ interface Inner extends Codec<unknown, unknown> {
    * this.
    */
   readonly "~wrapDecoder"?: (decoder: Decoder<unknown>) => Decoder<unknown>;
+  readonly "~checks"?: Checks;
 }
 
 /**
- * Validates decoded values with any synchronous Standard Schema (Zod, Valibot, ArkType). Bytes and schema are those of
- * the codec, decoded values those of the validator. Values are not validated when encoding, as it is the receiver who
- * cannot trust them. A checked codec cannot be a part of another codec: check the whole value instead.
+ * Validates decoded values with a Standard Schema (Zod, Valibot, ArkType). Bytes and schema are those of the codec,
+ * decoded values those of the validator. `encode` does not validate. A checked codec cannot be a part of another codec:
+ * check the whole value instead. The schema may be asynchronous only if the codec is the request of a method.
  *
  * @throws CodecError `invalid` with the first issue and its path, and all issues as `cause`, when the validator refuses a decoded value
- * @throws TypeError when the validator returns a promise
+ * @throws TypeError from `decode` and `is` when the validator returns a promise
  */
 export function checked<X extends Types, S extends StandardSchemaV1>(codec: CodecOf<X>, schema: S): CheckedCodec<X, S> {
   const inner = codec as unknown as Inner;
-  const { validate } = schema["~standard"];
-  const run = (value: unknown): StandardResult<unknown> => {
-    const result = validate(value);
-    if (result instanceof Promise) throw new TypeError("checked takes a synchronous Standard Schema");
-    return result;
-  };
+  if (typeof schema["~standard"].validate !== "function") throw new TypeError("checked takes a Standard Schema");
+  const run = (value: unknown): StandardResult<unknown> => requireSync(runSchema(schema, value));
+  const checks = inner["~checks"] ?? { codec: inner, schemas: [] };
   const check = (value: unknown): unknown => {
     const result = run(value);
     if (result.issues === undefined) return result.value;
     const [issue] = result.issues;
     const text = issue?.message ?? "refused by the validator";
-    throw new CodecError("invalid", text, pathOf(issue), undefined, { cause: result.issues });
+    throw new CodecError("invalid", text, issuePath(issue), undefined, { cause: result.issues });
   };
   const withCheck = (decoder: Decoder<unknown>): Decoder<unknown> => ({
     decode: (bytes: Uint8Array, options?: DecodeOptions) => check(decoder.decode(bytes, options)),
@@ -68,26 +75,17 @@ export function checked<X extends Types, S extends StandardSchemaV1>(codec: Code
       return inner.schema;
     },
     get "~standard"() {
-      return { ...inner["~standard"], validate: (value: unknown) => validateEncodable(inner, validate, value) };
+      return { ...inner["~standard"], validate: (value: unknown) => runSchemas([inner, schema], value) } as never;
     },
     "~def": { ...inner["~def"], checked: true } as Def,
+    "~checks": { codec: checks.codec, schemas: [...checks.schemas, schema] },
     "~wrapDecoder": (decoder) => withCheck(inner["~wrapDecoder"]?.(decoder) ?? decoder),
   };
   return checkedCodec as unknown as CheckedCodec<X, S>;
 }
 
-/** Validates as the codec does, and what that returns as the validator does. */
-function validateEncodable(
-  inner: Codec<unknown>,
-  validate: StandardSchemaV1["~standard"]["validate"],
-  value: unknown,
-): never {
-  const result = inner["~standard"].validate(value) as { value: unknown; issues?: readonly StandardIssue[] };
-  return (result.issues === undefined ? validate(result.value) : result) as never;
-}
-
 /** The path of an issue in the form that {@link CodecError} has. */
-function pathOf(issue: StandardIssue | undefined): string {
+export function issuePath(issue: StandardIssue | undefined): string {
   let path = "$";
   for (const part of issue?.path ?? []) {
     const key = typeof part === "object" ? part.key : part;

@@ -1,5 +1,6 @@
 import { CodecError } from "@pipit/codec";
 import { type Method, RpcError } from "@pipit/protocol";
+import { notDecoded, roundTrip } from "@pipit/protocol/wire";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";
 import { classOf } from "../hessian/java-classes.ts";
 import { JavaList } from "../hessian/java-values.ts";
@@ -77,6 +78,12 @@ export class MethodTypes {
     encoding("internal", () => this.#response.write(to, reply));
   }
 
+  /** What the caller would decode from a reply, or from the data of a declared error. @throws CodecError */
+  roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
+    const type = part === "response" ? this.#response : (this.errors.get(part.error) as ErrorType).type;
+    return roundTrip(type.format, message);
+  }
+
   /** @throws RpcError `internal` when the reply does not fit the contract */
   toReply(sent: unknown, messageBytes: number): unknown {
     if (sent === null && this.isVoid) return {};
@@ -105,7 +112,6 @@ function decoding(code: "invalid_argument" | "internal", what: string, read: () 
   try {
     return read();
   } catch (error) {
-    if (!(error instanceof CodecError)) throw error;
-    throw new RpcError(code, `${what} ${error.message}`, { cause: error });
+    throw notDecoded(error, code, what);
   }
 }

@@ -95,6 +95,10 @@ export class ClassicServerCall implements IncomingCall {
     return this.#types.toRequest(request.invocation.given, request.argumentBytes.length);
   }
 
+  roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
+    return this.#types.roundTrip(part, message);
+  }
+
   accept(): void {
     // Only streams are told.
   }

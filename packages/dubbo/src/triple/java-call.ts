@@ -52,6 +52,10 @@ export class JavaCall implements IncomingCall {
     return this.#types.toRequest(request.given, request.messageBytes);
   }
 
+  roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
+    return this.#types.roundTrip(part, message);
+  }
+
   /** They go out with the answer, since Java reads them elsewhere, and since an exception needs one more. */
   sendMetadata(metadata: Metadata): void {
     this.#metadata = metadata;

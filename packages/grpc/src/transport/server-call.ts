@@ -10,7 +10,7 @@ import {
   streamsInput,
   streamsOutput,
 } from "@pipit/protocol";
-import { decodeWhole } from "@pipit/protocol/wire";
+import { decodeWhole, roundTrip } from "@pipit/protocol/wire";
 import { CodecError, Writer } from "@pipit/codec";
 import { ErrorCode } from "../http2/frames.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";
@@ -135,6 +135,13 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
       this.#end,
       "invalid_argument",
     );
+  }
+
+  roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
+    const { response, errors } = this.#route.format;
+    const format = part === "response" ? response : errors.get(part.error)?.format;
+    // Data without a format are not sent.
+    return format === undefined ? message : roundTrip(format, message);
   }
 
   /** Passes the call on to who serves it. */

@@ -169,7 +169,7 @@ function serverOf(world: World, registry: Registry, seen: Seen, { firstAttempt }
     assert.equal(metadata.text("token"), metadata.text("user"));
     return { text };
   };
-  server.handle(validatedBy(seen), {
+  server.handle(validatedBy(seen, " at the server"), {
     find(text: string, context: { error(name: string, data: unknown): Error }) {
       if (text === "throw") throw context.error("wrong", text);
       return text;
@@ -211,14 +211,16 @@ function serverOf(world: World, registry: Registry, seen: Seen, { firstAttempt }
 }
 
 /** A contract with validators, as Zod's schemas are. */
-function validatedBy(seen: Seen) {
+function validatedBy(seen: Seen, repliesAt = "") {
   const noting = (what: string) => {
     const validate = (value: unknown): { value: unknown } => (seen.note(`validator of ${what}`), { value });
     return checked(string, { "~standard": { version: 1, vendor: "test", validate } } satisfies StandardSchemaV1);
   };
   return service("laws.Validated", {
-    find: unary(noting("a request"), noting("a reply"), { errors: { wrong: noting("an error") } }),
-    list: serverStream(string, noting("an item")),
+    find: unary(noting("a request"), noting(`a reply${repliesAt}`), {
+      errors: { wrong: noting(`an error${repliesAt}`) },
+    }),
+    list: serverStream(string, noting(`an item${repliesAt}`)),
   });
 }
 

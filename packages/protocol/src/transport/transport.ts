@@ -211,7 +211,10 @@ export interface ListenOptions extends EndOptions {
 
 /** Accepts connections and calls. The server implements it. */
 export interface CallAcceptor {
-  /** The method as this server declares it; undefined if it has none. */
+  /**
+   * The method as this server declares it; undefined if it has none. Its messages lack the validators of the contract:
+   * the server runs those itself.
+   */
   lookup(service: string, method: string): Method | undefined;
   /** All services that users added, for wires with names of their own, health checks or reflection. */
   services?(): readonly Service[];
@@ -297,6 +300,11 @@ export interface IncomingCall {
    *   gets `internal`
    */
   decodeRequest(): unknown;
+  /**
+   * Encodes a reply, or the data of a declared error, and returns what the caller would decode. The server validates
+   * that value before it sends the message. Default: a round trip through the native encoding.
+   */
+  roundTrip?(part: "response" | { readonly error: string }, message: unknown): unknown;
   /** Gets the later events of the call. Set it before `onCall` returns, if there can be any. */
   handler: IncomingHandler | undefined;
   /** Tells the caller of a stream that the handler starts. The caller may send its first item only then. */

@@ -1,4 +1,5 @@
-import { CodecError, type Reader, Writer } from "@pipit/codec";
+import { CodecError, Reader, Writer } from "@pipit/codec";
+import { notDecoded } from "../call/contract/message-type.ts";
 import { RpcError } from "../call/errors/rpc-error.ts";
 import type { OutgoingCall } from "./transport.ts";
 
@@ -36,9 +37,7 @@ export function decodeWhole(
   try {
     return format.decodeFrom(setReader(reader, bytes, start, end));
   } catch (error) {
-    if (!(error instanceof CodecError)) throw error;
-    const what = code === "internal" ? "Reply" : "Request";
-    throw new RpcError(code, `${what} ${error.message}`, { cause: error });
+    throw error instanceof RpcError ? error : notDecoded(error, code, code === "internal" ? "Reply" : "Request");
   } finally {
     if (bytes.length > mostKeptBytes) reader.reset(noBytes);
   }
@@ -72,6 +71,13 @@ export function encodeWhole(
     throw new RpcError(code, error.message, { cause: error, handled: "no" });
   }
   return writer.take();
+}
+
+/** Encodes a message and decodes it again. @throws CodecError */
+export function roundTrip(format: MessageFormat, message: unknown): unknown {
+  const writer = new Writer(256);
+  format.encodeTo(writer, message);
+  return format.decodeFrom(new Reader(writer.take()));
 }
 
 /** Messages that are encoded already. */

@@ -1,6 +1,7 @@
 import type {
   AsyncScope,
   CallContext,
+  CallDependent,
   Code,
   Context,
   IncomingCall,
@@ -52,6 +53,8 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
 
   // Steps.
 
+  addDependent(dependent: CallDependent): void;
+  removeDependent(dependent: CallDependent): void;
   /** Runs a function of the handler, such as the next step of its generator, in the handler's async context. */
   run<T>(fn: () => T): T;
   /** From now on the call gets its events: cancellation, deadline, request items. */

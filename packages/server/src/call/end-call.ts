@@ -1,4 +1,5 @@
 import { RpcError } from "@pipit/protocol";
+import { InvalidReplyError, replyToSend } from "../validation/validate-reply.ts";
 import type { Call } from "./call.ts";
 
 /* Each of these but the last ends a call for its caller, and then lets another one run in its place. */
@@ -7,7 +8,7 @@ import type { Call } from "./call.ts";
 export function endWithReply(call: Call, value: unknown): void {
   try {
     if (call.method.kind === "oneway") call.end();
-    else call.reply(value);
+    else if (call.open) call.reply(replyToSend(call, value));
   } catch (error) {
     failUnsent(call, error);
   }
@@ -36,8 +37,15 @@ export function endWithThrown(call: Call, thrown: unknown): void {
 
 /** A reply, an item or the trailers do not encode, or are too long: a bug in the handler, so it is also reported to `onError`. */
 export function failUnsent(call: Call, error: unknown): void {
-  call.core.reportError(call, error, call.core.createId());
-  const unsent = RpcError.from(error, "internal");
+  const unsent = reportUnsent(call, error);
   // A wire knows that nothing was sent. But the handler has run, so the client must not try another server.
   call.fail(RpcError.with(unsent, unsent.message, { handled: "yes" }));
+}
+
+/** Reports a reply that cannot be sent to `onError`. Returns the error for the caller. */
+export function reportUnsent(call: Call, error: unknown): RpcError {
+  const id = call.core.createId();
+  call.core.reportError(call, error, id);
+  if (error instanceof InvalidReplyError) return new RpcError("internal", `Reply failed validation, id ${id}`);
+  return RpcError.from(error, "internal");
 }

@@ -1,4 +1,5 @@
 import { assertContract, type Context, describeValue, type Method, type Service } from "@pipit/protocol";
+import { type MethodValidators, validatorsOf } from "../validation/method-validators.ts";
 
 /** A handler of any kind. The contract's types say what it gets and returns. */
 export type AnyHandler = (input: unknown, context: Context) => unknown;
@@ -7,6 +8,7 @@ export type AnyHandler = (input: unknown, context: Context) => unknown;
 export interface HandlerEntry {
   readonly method: Method;
   readonly handler: AnyHandler;
+  readonly validators: MethodValidators | undefined;
   /** Whether the method is unary and not `once`, as most are. Calls of these take the fast path. */
   readonly isPlain: boolean;
 }
@@ -20,6 +22,7 @@ export class HandlerTable {
   readonly #byMethod = new Map<Method, HandlerEntry>();
   /** The entry that was found last. Calls of one method often follow each other, and this saves them the map. */
   #last: HandlerEntry | undefined;
+  #lastMethod: Method | undefined;
 
   /**
    * Adds the handlers of a service.
@@ -48,19 +51,36 @@ export class HandlerTable {
         );
       }
       const isPlain = method.kind === "unary" && method.idempotency !== "once";
-      entries.set(name, { method, handler: handler.bind(implementation) as AnyHandler, isPlain });
+      entries.set(name, {
+        method,
+        handler: handler.bind(implementation) as AnyHandler,
+        validators: validatorsOf(method),
+        isPlain,
+      });
     }
     this.#services.set(contract.name, { contract, entries });
-    for (const entry of entries.values()) this.#byMethod.set(entry.method, entry);
+    for (const entry of entries.values()) {
+      const { method, validators } = entry;
+      if (validators === undefined) this.#byMethod.set(method, entry);
+      else {
+        this.#byMethod.set(validators.unvalidated, entry);
+        // A transport that takes the method from the contract, and not from `lookup`, decodes with its validators.
+        this.#byMethod.set(method, { ...entry, validators: { ...validators, request: undefined } });
+      }
+    }
   }
 
-  /** The method as this server declares it; undefined if it has no handler. */
+  /** The method as transports get it, without validators; undefined if it has no handler. */
   lookup(service: string, method: string): Method | undefined {
-    return this.#services.get(service)?.entries.get(method)?.method;
+    const entry = this.#services.get(service)?.entries.get(method);
+    return entry?.validators?.unvalidated ?? entry?.method;
   }
 
   entryOf(method: Method): HandlerEntry | undefined {
-    if (this.#last?.method !== method) this.#last = this.#byMethod.get(method);
+    if (this.#lastMethod !== method || this.#last === undefined) {
+      this.#lastMethod = method;
+      this.#last = this.#byMethod.get(method);
+    }
     return this.#last;
   }
 

@@ -1,4 +1,5 @@
 import { assertStep, isThenable } from "@pipit/protocol";
+import { replyToSend } from "../validation/validate-reply.ts";
 import { failUnsent } from "./end-call.ts";
 import { iteratorOf } from "./items.ts";
 import type { Call } from "./call.ts";
@@ -95,7 +96,7 @@ export class ReplyPump {
     }
     try {
       this.#call.sendMetadata();
-      this.#call.incoming.send(step.value);
+      this.#call.incoming.send(replyToSend(this.#call, step.value));
     } catch (error) {
       this.#leave(error);
     }

@@ -20,6 +20,7 @@ import {
   type WheelEntry,
   type WheelSlot,
 } from "@pipit/protocol";
+import { errorToSend } from "../validation/validate-reply.ts";
 import type { Call } from "./call.ts";
 import type { CallHost } from "./call-host.ts";
 import { unsendable } from "./handler-error.ts";
@@ -272,7 +273,7 @@ export class ServerCall implements Call {
   fail(error: RpcError): void {
     if (this.#ended) return;
     try {
-      this.incoming.fail(error, trailersWith(error, this.#rare?.trailers), this.#retriesLeft());
+      this.incoming.fail(errorToSend(this, error), trailersWith(error, this.#rare?.trailers), this.#retriesLeft());
     } catch (thrown) {
       return this.fail(this.core.judge(this, unsendable(error, thrown)));
     }

@@ -15,8 +15,9 @@ import { awaitHook } from "../call/await-hook.ts";
 import { hostOf } from "../call/caller-host.ts";
 import { sha256Hex } from "./digest.ts";
 import { valueDigest } from "./value-digest.ts";
-import { endWith, endWithReply, endWithThrown } from "../call/end-call.ts";
+import { endWith, endWithReply, endWithThrown, reportUnsent } from "../call/end-call.ts";
 import { unsendable } from "../call/handler-error.ts";
+import { encodedMethod, errorToSend, replyToSend } from "../validation/validate-reply.ts";
 import type { ReplyClaim, ReplyStore, StoredReply } from "./reply-store.ts";
 import type { ClaimedCall } from "../call/claimed-call.ts";
 import type { Call } from "../call/call.ts";
@@ -199,7 +200,7 @@ function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>,
     if (claim.release === undefined || !mayRunAgain) {
       let stored: StoredReply;
       try {
-        stored = storedError(call, error);
+        stored = storedError(call, errorToSend(call, error));
       } catch (failure) {
         return fail(call.core.judge(call, unsendable(error, failure)));
       }
@@ -213,10 +214,9 @@ function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>,
     reply(value) {
       let bytes: Uint8Array;
       try {
-        bytes = encodeMessage(call.method, "response", value);
+        bytes = encodeMessage(call.method, "response", replyToSend(call, value));
       } catch (error) {
-        call.core.reportError(call, error, call.core.createId());
-        fail(new RpcError("internal", RpcError.from(error).message));
+        fail(new RpcError("internal", reportUnsent(call, error).message));
         return;
       }
       keep({ type: "reply", bytes }, () => endWithReply(call, value));
@@ -250,14 +250,15 @@ function replay(call: Call, stored: StoredReply): void {
 function answer(call: Call, stored: StoredReply): void {
   try {
     if (stored.type === "reply") {
-      call.reply(decodeMessageBytes(call.method, "response", stored.bytes));
+      // An earlier release may have stored fields that the schema strips.
+      call.reply(replyToSend(call, decodeMessageBytes(encodedMethod(call), "response", stored.bytes)));
       return;
     }
     const { code, message, error, data } = stored;
     const declared =
       error === undefined || data === undefined
         ? {}
-        : { error, data: decodeMessageBytes(call.method, { error }, data) };
+        : { error, data: decodeMessageBytes(encodedMethod(call), { error }, data) };
     call.fail(new RpcError(code, message, declared));
   } catch (failure) {
     call.fail(call.core.judge(call, failure));

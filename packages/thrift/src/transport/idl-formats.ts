@@ -38,7 +38,7 @@ export class IdlFormats implements Formats {
     for (const service of acceptor.services?.() ?? []) {
       if (colon >= 0 && lastPart(service.name) !== name.slice(0, colon)) continue;
       const method = this.#functionsOf(service).get(name.slice(colon + 1));
-      if (method !== undefined) found.push(method);
+      if (method !== undefined) found.push(acceptor.lookup(service.name, method.name) ?? method);
     }
     const [method, other] = found;
     if (method === undefined || other === undefined) return method;

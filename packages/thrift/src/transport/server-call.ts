@@ -9,7 +9,7 @@ import {
   RpcError,
   type StreamPeer,
 } from "@pipit/protocol";
-import { decodeWhole, encodeWhole, rawMessages, type MessageFormat } from "@pipit/protocol/wire";
+import { decodeWhole, encodeWhole, rawMessages, roundTrip, type MessageFormat } from "@pipit/protocol/wire";
 import { MessageType } from "../protocol/message-head.ts";
 import { applicationErrorFormat, declaredErrorFormat, toApplicationError } from "./application-error.ts";
 import type { Numbered } from "./call-ring.ts";
@@ -134,6 +134,13 @@ export class ThriftServerCall implements IncomingCall, Numbered, MessageOwner {
     this.#request = noBytes;
     const { reader } = this.#connection.share;
     return decodeWhole(reader, this.#format.request, bytes, this.#start, this.#end, "invalid_argument");
+  }
+
+  roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
+    const { response, errors } = this.#format;
+    const format = part === "response" ? response : errors.get(part.error)?.format;
+    // Data without a format are not sent.
+    return format === undefined ? message : roundTrip(format, message);
   }
 
   /** Copies a request that is decoded later, since its bytes belong to the connection. */

@@ -5,11 +5,12 @@ import {
   type Decoder,
   type Reader,
   type Schema,
-  type StandardIssue,
   type StandardSchemaV1,
 } from "@pipit/codec";
+import { AsyncSchemaError, requireSync, runSchema } from "@pipit/codec/internal";
 import type { MessageSource, Method } from "./contract.ts";
 import { RpcError } from "../errors/rpc-error.ts";
+import { describeIssues, isCodec } from "./validator.ts";
 
 /** How this side encodes and decodes one kind of message of a method: its requests, its replies, or the data of an error. */
 export interface MessageType {
@@ -81,25 +82,10 @@ function messageType(source: MessageSource | undefined): MessageType {
   return { ...anyType, longBytes: 0, validate: (value) => validated(source as StandardSchemaV1, value) };
 }
 
-function isCodec(source: MessageSource): source is Codec<unknown, unknown> & MessageSource {
-  return "decodeFrom" in source && "encodeTo" in source;
-}
-
 function validated(schema: StandardSchemaV1, value: unknown): unknown {
-  const result = schema["~standard"].validate(value);
-  if (result instanceof Promise) {
-    throw new RpcError("internal", "The schema validates asynchronously; a method needs a synchronous one");
-  }
+  const result = requireSync(runSchema(schema, value));
   if (result.issues === undefined) return result.value;
-  const issues = result.issues.map(({ message, path }) => `${pathText(path)}: ${message}`);
-  throw new RpcError("invalid_argument", issues.slice(0, 8).join("; "));
-}
-
-function pathText(path: StandardIssue["path"]): string {
-  return (path ?? []).reduce<string>((text, part) => {
-    const key = typeof part === "object" ? part.key : part;
-    return typeof key === "number" ? `${text}[${key}]` : `${text}.${String(key)}`;
-  }, "$");
+  throw new RpcError("invalid_argument", describeIssues(result.issues));
 }
 
 /** Messages shorter than this are always copied. */
@@ -140,9 +126,11 @@ export function decodeMessage(
   }
 }
 
-function notDecoded(error: unknown, code: "invalid_argument" | "internal", what: string): RpcError {
-  const isTold = error instanceof CodecError || error instanceof RpcError;
-  return isTold
-    ? new RpcError(code, `${what} ${error.message}`, { cause: error })
-    : new RpcError("internal", `${what} could not be validated`, { cause: error });
+/** The error for a message that does not decode. What a validator threw may be confidential: it is only the cause. */
+export function notDecoded(error: unknown, code: "invalid_argument" | "internal", what: string): RpcError {
+  if (error instanceof CodecError || error instanceof RpcError) {
+    return new RpcError(code, `${what} ${error.message}`, { cause: error });
+  }
+  const why = error instanceof AsyncSchemaError ? `. ${error.message}` : "";
+  return new RpcError("internal", `${what} could not be validated${why}`, { cause: error });
 }

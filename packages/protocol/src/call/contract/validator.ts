@@ -1,0 +1,38 @@
+import type { Codec, StandardIssue, StandardSchemaV1 } from "@pipit/codec";
+import { type Checks, issuePath, runSchemas, type Validation } from "@pipit/codec/internal";
+import type { MessageSource } from "./contract.ts";
+
+/** The validation of one kind of message, separated from its encoding. */
+export interface Validator {
+  /** Describes the same bytes as the contract does, but validates nothing. */
+  readonly unvalidated: MessageSource;
+  /** @throws what the user's schema throws */
+  validate(value: unknown): Validation;
+}
+
+const acceptsAll: StandardSchemaV1 = {
+  "~standard": { version: 1, vendor: "pipit", validate: (value: unknown) => ({ value }) },
+};
+
+/** The validator of a Standard Schema or of a `checked` codec; undefined for other codecs. */
+export function validatorOf(source: unknown): Validator | undefined {
+  if (source === undefined) return undefined;
+  const checks = isCodec(source as MessageSource)
+    ? (source as { readonly "~checks"?: Checks })["~checks"]
+    : { codec: acceptsAll, schemas: [source as StandardSchemaV1] };
+  if (checks === undefined) return undefined;
+  return { unvalidated: checks.codec as MessageSource, validate: (value) => runSchemas(checks.schemas, value) };
+}
+
+/** Whether a message type encodes by itself, as opposed to a Standard Schema, whose messages are CBOR. */
+export function isCodec(source: MessageSource): source is Codec<unknown, unknown> & MessageSource {
+  return "decodeFrom" in source && "encodeTo" in source;
+}
+
+/** The first eight issues with their paths, such as `$.lines[0].price: Too small`. */
+export function describeIssues(issues: readonly StandardIssue[]): string {
+  return issues
+    .slice(0, 8)
+    .map((issue) => `${issuePath(issue)}: ${issue.message}`)
+    .join("; ");
+}

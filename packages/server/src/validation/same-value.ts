@@ -1,0 +1,69 @@
+/** Allows a field of two results to differ if it is a default that changes from run to run, such as an id or a time. */
+export interface Rerun {
+  /** The first value once more, from a later run with the same input. */
+  readonly value: unknown;
+  /** The names of the fields that can have got a default. */
+  readonly defaults: ReadonlySet<string>;
+}
+
+/** Whether two values are known to be deeply equal. Objects with hidden state are equal only to themselves. */
+export function isSameValue(a: unknown, b: unknown, rerun?: Rerun): boolean {
+  if (Object.is(a, b)) return true;
+  if (!isObject(a) || !isObject(b) || Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)) return false;
+  if (isOpaque(a)) return false;
+  const [first, second] = [contentOf(a), contentOf(b)];
+  const again = isObject(rerun?.value) ? contentOf(rerun.value) : undefined;
+  const isSameAt = (key: string | number): boolean => {
+    if (rerun === undefined || again === undefined) return isSameValue(first[key], second[key]);
+    if (isSameValue(first[key], second[key], { value: again[key], defaults: rerun.defaults })) return true;
+    const isDefault = typeof key === "string" && rerun.defaults.has(key) && isScalar(first[key]);
+    return isDefault && !isSameValue(first[key], again[key]);
+  };
+  if (Array.isArray(first) || ArrayBuffer.isView(first)) {
+    const length = first["length"] as number;
+    for (let i = 0; i < length; i++) if (!isSameAt(i)) return false;
+    return length === second["length"];
+  }
+  const keys = Object.keys(first);
+  return keys.length === Object.keys(second).length && keys.every((key) => Object.hasOwn(second, key) && isSameAt(key));
+}
+
+function isDate(value: object): value is Date {
+  // oxlint-disable-next-line no-restricted-globals -- does not read the time
+  return value instanceof Date;
+}
+
+function isScalar(value: unknown): boolean {
+  return isObject(value) ? isDate(value) || ArrayBuffer.isView(value) : typeof value !== "function";
+}
+
+/** An object or an array, to be read by key. */
+export type Fields = Record<string | number, unknown>;
+
+/** The data of an object: its own fields, or an array for those that keep their data elsewhere. */
+export function contentOf(value: object): Fields {
+  if (value instanceof Map) return [...value].flat() as unknown as Fields;
+  if (value instanceof Set) return [...value] as unknown as Fields;
+  if (isDate(value)) return [value.getTime()] as unknown as Fields;
+  if (value instanceof URL) return [value.href] as unknown as Fields;
+  return value as Fields;
+}
+
+/** Whether a value shows none of its state: a function, or an instance with only private fields. */
+export function isOpaque(value: unknown): boolean {
+  if (!isObject(value)) return typeof value === "function";
+  if (isPlainObject(value) || Array.isArray(value) || ArrayBuffer.isView(value)) return false;
+  return contentOf(value) === value && Object.keys(value).length === 0;
+}
+
+/** Whether a value is an object literal, and not an instance of a class. */
+export function isPlainObject(value: unknown): value is Fields {
+  if (!isObject(value)) return false;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === Object.prototype || prototype === null;
+}
+
+/** Whether a value is an object of any kind. */
+export function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
+}

@@ -1,0 +1,160 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import { inspect } from "node:util";
+import { any, type StandardSchemaV1 } from "@pipit/codec";
+import { requireSync, validatorOf } from "@pipit/protocol/wire";
+import * as v from "valibot";
+import { z } from "zod";
+import { stripFields } from "./strip-fields.ts";
+
+const receive = (value: unknown): unknown => any.decode(any.encode(value));
+
+/** Returns what the receiver decodes, and how often the schema ran. */
+function send(schema: StandardSchemaV1, message: unknown): { readonly sent: unknown; readonly runs: number } {
+  let runs = 0;
+  const validate = (value: unknown): unknown => {
+    runs++;
+    const result = requireSync(validatorOf(schema)?.validate(value) ?? { value });
+    if (result.issues !== undefined) throw new Error("invalid");
+    return result.value;
+  };
+  const before = inspect(message, { depth: 10 });
+  const sent = receive(stripFields(message, { receive, validate }));
+  assert.equal(inspect(message, { depth: 10 }), before);
+  return { sent, runs };
+}
+
+class Row {
+  name = "Ada";
+  hash = "x";
+}
+
+class Money {
+  readonly #cents: number;
+  constructor(cents: number) {
+    this.#cents = cents;
+  }
+  get cents(): number {
+    return this.#cents;
+  }
+}
+
+let ticks = 0;
+const Name = z.object({ name: z.string() });
+const VName = v.object({ name: v.string() });
+const Admin = z.object({ hash: z.string(), level: z.number() });
+const row = { name: "Ada", hash: "x" };
+const name = { name: "Ada" };
+const nested = (item: unknown): unknown => ({
+  list: [item],
+  record: { key: item },
+  map: new Map([[1, item]]),
+  keys: new Map([[item, 1]]),
+  set: new Set([item]),
+});
+
+const cases: Readonly<Record<string, readonly [schema: StandardSchemaV1, message: unknown, sent: unknown]>> = {
+  "collections of Zod": [
+    z.object({
+      list: z.array(Name),
+      record: z.record(z.string(), Name),
+      map: z.map(z.number(), Name),
+      keys: z.map(Name, z.number()),
+      set: z.set(Name),
+    }),
+    nested(row),
+    nested(name),
+  ],
+  "collections of Valibot": [
+    v.object({
+      list: v.array(VName),
+      record: v.record(v.string(), VName),
+      map: v.map(v.number(), VName),
+      keys: v.map(VName, v.number()),
+      set: v.set(VName),
+    }),
+    nested(new Row()),
+    nested(name),
+  ],
+  "a toJSON": [
+    z.array(Name),
+    [
+      new (class {
+        toJSON = () => row;
+      })(),
+    ],
+    [name],
+  ],
+  "dates and bytes": [
+    z.object({ at: z.date(), data: z.instanceof(Uint8Array) }),
+    { at: new Date(5000), data: Buffer.from("a"), hash: "x" },
+    { at: new Date(5000), data: Uint8Array.of(97) },
+  ],
+  "an empty object": [z.object({}), row, {}],
+  "a union whose other member reads the field": [
+    z.array(z.union([Admin, Name])),
+    [row, { ...row, level: 1 }],
+    [name, { hash: "x", level: 1 }],
+  ],
+  "a union of Valibot": [v.union([v.object({ hash: v.string(), level: v.number() }), VName]), row, name],
+  "an intersection": [Name.and(z.object({ id: z.number() })), { ...row, id: 1 }, { ...name, id: 1 }],
+  "loose objects": [z.looseObject({ user: Name }), { user: row, more: row }, { user: name, more: row }],
+  "unknown values": [z.object({ data: z.unknown() }), { data: row, hash: "x" }, { data: row }],
+  "a renamed optional field": [
+    z.object({ name: z.string().optional() }).transform((user) => ({ title: user.name })),
+    row,
+    name,
+  ],
+  "objects under a renamed field": [
+    z.object({ users: z.array(z.union([Admin, Name])) }).transform(({ users }) => ({ items: users })),
+    { users: [row], hash: "x" },
+    { users: [name] },
+  ],
+  "a transform to a string": [Name.transform((user) => user.name), row, name],
+  "a transform that omits a field": [z.looseObject({}).transform(({ hash: _hash, ...rest }) => rest), row, name],
+  "a transform that deletes a field of its input": [z.any().transform((user) => (delete user.hash, user)), row, name],
+  "a transform that overwrites a field": [Name.transform((user) => ({ ...user, hash: "***" })), row, name],
+  "a transform that clones": [z.preprocess((user) => structuredClone(user), Name), row, name],
+  "a transform that counts keys": [z.any().transform((user) => Object.keys(user).length), row, row],
+  "a transform to private fields": [
+    z.object({ cents: z.number().default(0) }).transform(({ cents }) => new Money(cents)),
+    { cents: 5, hash: "x" },
+    { cents: 5 },
+  ],
+  "a transform that keeps its input in a closure": [z.any().transform((user) => () => user), row, row],
+  "a random value derived from an optional field": [
+    z.object({ name: z.string().optional() }).transform((user) => ({ id: `${user.name}${randomUUID()}` })),
+    row,
+    name,
+  ],
+  "a default that is not applied": [z.object({ name: z.string().default("Bob") }), row, name],
+  "a random default": [z.union([Admin, Name.extend({ id: z.string().default(randomUUID) })]), row, name],
+  "a default of a clock that ticks between runs": [
+    z.union([Admin, Name.extend({ at: z.number().default(() => ticks++ >> 1) })]),
+    row,
+    name,
+  ],
+  "a field named __proto__": [Name, JSON.parse('{"name":"Ada","__proto__":{"hash":"x"}}'), name],
+};
+
+for (const [what, [schema, message, sent]] of Object.entries(cases)) {
+  test(`only the fields that matter are sent: ${what}`, () => assert.deepEqual(send(schema, message).sent, sent));
+}
+
+test("a message without extra fields is validated once, and one with extra fields twice", () => {
+  assert.equal(send(z.array(Name), [row, row]).runs, 2);
+  assert.equal(send(z.array(Name), [name, name]).runs, 1);
+});
+
+test("the number of validations does not grow with the message", () => {
+  const Renamed = z.object({ name: z.string().optional() }).transform((user) => ({ title: user.name }));
+  const record = (item: unknown, size: number): unknown =>
+    Object.fromEntries(Array.from({ length: size }, (_, i) => [`key${i}`, item]));
+  const Users = z.record(z.string(), Renamed);
+  assert.deepEqual(send(Users, record(row, 2000)), { sent: record(name, 2000), runs: 4 });
+  // Every key is needed, and can only be tried by itself.
+  const { sent, runs } = send(Users.transform(Object.entries), record(row, 1000));
+  assert.deepEqual(sent, record(name, 1000));
+  assert.ok(runs <= 3 + 2 * 32, `${runs} runs`);
+});

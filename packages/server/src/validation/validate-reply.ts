@@ -1,0 +1,54 @@
+import { decodeMessageBytes, encodeMessage, messageOf, type Method, RpcError } from "@pipit/protocol";
+import { describeIssues, requireSync, type Validator } from "@pipit/protocol/wire";
+import type { Call } from "../call/call.ts";
+import { stripFields } from "./strip-fields.ts";
+
+/** An outgoing message failed validation. Its text is for the log only, since issues may quote the message. */
+export class InvalidReplyError extends Error {
+  override readonly name: string = "InvalidReplyError";
+}
+
+/** A reply or stream item without the fields that its schema strips. @throws InvalidReplyError */
+export function replyToSend(call: Call, reply: unknown): unknown {
+  const validator = call.entry.validators?.response;
+  return validator === undefined ? reply : messageToSend(call, validator, "response", reply);
+}
+
+/** An error whose declared data lack the fields that their schema strips. @throws InvalidReplyError */
+export function errorToSend(call: Call, failure: RpcError): RpcError {
+  const { code, message, error, metadata, handled, retryAfterMs } = failure;
+  if (error === undefined || failure.data === undefined) return failure;
+  const validator = call.entry.validators?.errors.get(error);
+  if (validator === undefined) return failure;
+  const data = messageToSend(call, validator, { error }, failure.data);
+  return new RpcError(code, message, { error, data, metadata, handled, retryAfterMs });
+}
+
+/** The method of a call without its validators, to encode and decode messages without transforming them. */
+export function encodedMethod({ entry }: Call): Method {
+  return entry.validators?.unvalidated ?? entry.method;
+}
+
+function messageToSend(
+  call: Call,
+  validator: Validator,
+  part: "response" | { error: string },
+  message: unknown,
+): unknown {
+  const { incoming } = call;
+  const method = encodedMethod(call);
+  const receive = (value: unknown): unknown =>
+    incoming.roundTrip === undefined
+      ? decodeMessageBytes(method, part, encodeMessage(method, part, value))
+      : incoming.roundTrip(part, value);
+  const validate = (value: unknown): unknown => {
+    const result = requireSync(validator.validate(value));
+    if (result.issues !== undefined) throw new Error(describeIssues(result.issues));
+    return result.value;
+  };
+  try {
+    return call.run(() => stripFields(message, { receive, validate }));
+  } catch (cause) {
+    throw new InvalidReplyError(`Reply failed validation: ${messageOf(cause)}`, { cause });
+  }
+}

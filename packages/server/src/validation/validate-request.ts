@@ -1,0 +1,101 @@
+import { isRpcError, type ItemStream, RpcError } from "@pipit/protocol";
+import { describeIssues, type Validation, type Validator } from "@pipit/protocol/wire";
+import type { Call } from "../call/call.ts";
+
+/** What the handler gets for a valid request. Boxed, since the output of a schema may itself have a `then`. */
+export interface ValidRequest {
+  readonly value: unknown;
+}
+
+/**
+ * Validates a request in the context of its call. A returned promise rejects as soon as the call is cancelled, even if
+ * the validator never settles.
+ *
+ * @throws RpcError for the caller, and rejects with nothing else
+ */
+export function validateRequest(
+  call: Call,
+  validator: Validator,
+  request: unknown,
+): ValidRequest | Promise<ValidRequest> {
+  let result: Validation;
+  try {
+    result = call.run(() => validator.validate(request));
+  } catch (thrown) {
+    throw validatorFailure(call, thrown);
+  }
+  if (!(result instanceof Promise)) return requireValid(result);
+  const pending = result;
+  return new Promise((resolve, reject) => {
+    const dependent = { onParentCancelled: reject };
+    call.addDependent(dependent);
+    pending
+      .then(requireValid, (thrown: unknown) => Promise.reject(validatorFailure(call, thrown)))
+      .finally(() => call.removeDependent(dependent))
+      .then(resolve, reject);
+  });
+}
+
+function requireValid(result: Awaited<Validation>): ValidRequest {
+  if (result.issues === undefined) return result;
+  throw new RpcError("invalid_argument", `Request ${describeIssues(result.issues)}`);
+}
+
+/** As with handlers, an `RpcError` is meant for the caller. Anything else may be confidential, and is only logged. */
+function validatorFailure(call: Call, thrown: unknown): RpcError {
+  if (isRpcError(thrown)) return call.core.judge(call, thrown);
+  const id = call.core.createId();
+  if (call.cancelled === undefined) call.core.reportError(call, thrown, id);
+  return new RpcError("internal", `Request could not be validated: the schema threw, id ${id}`);
+}
+
+/**
+ * A stream of requests that are validated one at a time, when the handler reads them. A slow validator therefore
+ * applies backpressure as a slow handler does. An invalid request ends the call, and the handler's loop throws.
+ */
+export class ValidatedRequests implements AsyncIterableIterator<unknown> {
+  readonly #call: Call;
+  readonly #validator: Validator;
+  readonly #items: ItemStream<unknown>;
+  /** The previous `next()`, so that concurrent ones settle in order. */
+  #previous: Promise<unknown> = Promise.resolve();
+
+  constructor(call: Call, validator: Validator, items: ItemStream<unknown>) {
+    this.#call = call;
+    this.#validator = validator;
+    this.#items = items;
+  }
+
+  [Symbol.asyncIterator](): this {
+    this.#items[Symbol.asyncIterator]();
+    return this;
+  }
+
+  next(): Promise<IteratorResult<unknown, undefined>> {
+    const step = this.#previous.then(() => this.#read());
+    this.#previous = step.catch(() => undefined);
+    return step;
+  }
+
+  return(): Promise<IteratorResult<unknown, undefined>> {
+    return this.#items.return();
+  }
+
+  throw(error?: unknown): Promise<IteratorResult<unknown, undefined>> {
+    return this.#items.throw(error);
+  }
+
+  async #read(): Promise<IteratorResult<unknown, undefined>> {
+    const step = await this.#items.next();
+    if (step.done === true) return step;
+    try {
+      const { value } = await validateRequest(this.#call, this.#validator, step.value);
+      return { value, done: false };
+    } catch (thrown) {
+      const error = RpcError.from(thrown);
+      this.#call.cancel(RpcError.with(error, error.message, { handled: "yes" }));
+      await this.#items.return();
+      throw error;
+    }
+  }
+}
