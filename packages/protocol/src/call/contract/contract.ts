@@ -12,7 +12,8 @@ export type MethodKind = "unary" | "server_stream" | "client_stream" | "bidi" | 
  *
  * - `none`: running it twice may do harm. Never retried if it may have run. The default.
  * - `safe`: it only reads.
- * - `idempotent`: running it again changes nothing more.
+ * - `idempotent`: running it again does no harm, even after later calls. A plain "set" or "delete" does not qualify: a
+ *   delayed attempt can undo a later write. Give such a method a version to compare and set, or declare it `once`.
  * - `once`: the server keeps the reply under a key, and answers a retry with it instead of running again. For unary methods.
  */
 export type Idempotency = "none" | "safe" | "idempotent" | "once";
