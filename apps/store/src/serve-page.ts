@@ -6,7 +6,7 @@ import { damage } from "./start-store.ts";
 import type { NodeView, StoreView } from "./view.ts";
 
 /** What the tables have at first, so that there is something to damage. */
-const stock = { apples: "12 left", pears: "7 left", plums: "30 left" };
+const settings = { theme: "dark", language: "English", "time zone": "Europe/Lisbon" };
 
 /** Serves a page that shows the tables of all nodes side by side. */
 export async function serveStorePage(store: RunningNodes, port: number): Promise<NodesPage> {
@@ -60,7 +60,7 @@ export async function serveStorePage(store: RunningNodes, port: number): Promise
     },
     act,
   });
-  for (const [i, [id, value]] of Object.entries(stock).entries()) {
+  for (const [i, [id, value]] of Object.entries(settings).entries()) {
     await nodes[i]?.client.service(Store).put({ id, value });
   }
   return page;
