@@ -81,6 +81,20 @@ test("versions have no gap, and each renewal tells what was written since", asyn
   await database.close();
 });
 
+test("of simultaneous writes that expect the same version, one is committed", async () => {
+  const database = await openPostgres(url);
+  for (let round = 0; round < 5; round++) {
+    const { version } = await database.read("disputed");
+    const writes = Array.from({ length: 8 }, (_, i) => database.write("disputed", `${i}`, version));
+    const results = await Promise.allSettled(writes);
+    const codes = results.flatMap((result) => (result.status === "rejected" ? [result.reason.code] : []));
+    assert.deepEqual(codes, Array(7).fill("aborted"));
+    const winner = results.findIndex(({ status }) => status === "fulfilled");
+    assert.deepEqual(await database.read("disputed"), { value: `${winner}`, version: (await writes[winner])?.version });
+  }
+  await database.close();
+});
+
 test("nodes that share it are never stale while one of them is killed, frozen and cut off", async (t) => {
   const cache = await startCache(url);
   t.after(() => cache.close());

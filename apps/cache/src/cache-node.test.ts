@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { testSimulatedFreezes } from "nodes/freeze-tests";
 import { createClient, createServer, memoryRegistry, type Random, RpcError } from "pipit";
 import { between, createTransport, fakeClock, seededRandom, type SimulatedHost, simulatedNetwork } from "pipit/testing";
+import { api } from "../test/api.ts";
 import { CacheNode, leaseMs } from "./cache-node.ts";
 import { type Database, openSqlite } from "./database.ts";
 import { connectPeers, servePeers } from "./peers.ts";
+import { serveCache } from "./serve-cache.ts";
 
 /*
  * Three nodes and their database in virtual time. The nodes freeze, are cut off from each other, and have their clocks set; the database is
@@ -170,6 +173,27 @@ for (const [seed, what] of [
     assert.ok(isAllBroken || seen.longestMs < leaseMs * 1.3, `a write took ${seen.longestMs} ms`);
   });
 }
+
+testSimulatedFreezes(api, async () => {
+  const { clock, network, nodes } = await cluster(1);
+  return {
+    clock,
+    network,
+    nodes: nodes.map(({ host, node }) => ({ host, serve: (server) => serveCache(server, node, host.clock) })),
+  };
+});
+
+test("simultaneous writes of one key at all nodes are all committed, each node's in their order", async () => {
+  const { clock, nodes } = await cluster(1);
+  const writes = nodes.map(({ node }) => Promise.all(Array.from({ length: 20 }, () => node.put("key", "value"))));
+  const versions = (await clock.runUntil(Promise.all(writes))).map((changes) => changes.map(({ version }) => version));
+  assert.equal(new Set(versions.flat()).size, 60);
+  for (const own of versions)
+    assert.deepEqual(
+      own,
+      own.toSorted((a, b) => a - b),
+    );
+});
 
 test("a key that SQLite or PostgreSQL would change is refused", async () => {
   const [first] = (await cluster(1)).nodes;

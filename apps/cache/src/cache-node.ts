@@ -1,7 +1,8 @@
+import { sleep } from "nodes/input-barrier";
 import { checkText } from "nodes/sqlite";
-import { type Clock, detached, RpcError } from "pipit";
+import { type Clock, detached, isRpcError, RpcError } from "pipit";
 import type { Change, Counts, Entry } from "./contracts.ts";
-import type { Database } from "./database.ts";
+import type { Commit, Database } from "./database.ts";
 import { Shelf } from "./shelf.ts";
 
 /*
@@ -61,6 +62,8 @@ export class CacheNode {
   /** Values that it owns, and those that it got from other owners. */
   readonly #owned = new Shelf<Entry>();
   readonly #near = new Shelf<Entry>();
+  /** The last queued commit of each key. They run one at a time, or they would conflict with each other. */
+  readonly #commits = new Map<string, Promise<Commit>>();
   #known = 0;
   #leaseEnds = { atMs: Number.NEGATIVE_INFINITY, wallMs: Number.NEGATIVE_INFINITY };
   /** The last renewal told of writes that no other node had. Somebody may wait for this one to say that it knows them. */
@@ -108,14 +111,36 @@ export class CacheNode {
     return this.#near.get(key, () => detached(load));
   }
 
-  /** Writes a value; resolves when no node can return an older one any more. */
-  async put(key: string, value: string): Promise<Change> {
+  /**
+   * Writes a value; resolves when no node can return an older one any more.
+   *
+   * @param confirm rejects if the caller no longer waits. The write never replaces one that was committed after that
+   */
+  async put(key: string, value: string, confirm: () => Promise<void> = async () => {}): Promise<Change> {
     // A key that comes back from the database as another one would never be dropped.
     checkText(key, value);
-    const { version, holders } = await this.#database.write(key, value);
+    const start = (): Promise<Commit> => this.#commit(key, value, confirm);
+    const commit = this.#commits.get(key)?.then(start, start) ?? start();
+    this.#commits.set(key, commit);
+    const { version, holders } = await commit.finally(() => {
+      if (this.#commits.get(key) === commit) this.#commits.delete(key);
+    });
     const change = { key, version };
     await this.#settle(change, new Set(holders));
     return change;
+  }
+
+  /** Compare-and-set against a version that was read while the caller still waited: see `InputBarrier`. */
+  async #commit(key: string, value: string, confirm: () => Promise<void>): Promise<Commit> {
+    for (;;) {
+      const { version } = await this.#database.read(key);
+      await confirm();
+      try {
+        return await this.#database.write(key, value, version);
+      } catch (error) {
+        if (!isRpcError(error) || error.code !== "aborted") throw error;
+      }
+    }
   }
 
   /** Resolves when none of the holders can answer with an older value: each has dropped the key, or its lease is over. */
@@ -130,11 +155,11 @@ export class CacheNode {
         };
         void this.#peers.drop(change, onDropped, ending.signal);
       });
-      await Promise.race([told, this.#pause(pollMs)]);
+      await Promise.race([told, sleep(this.#clock, pollMs)]);
       while (holders.size > 0 && this.#clock.now() < deadlineMs) {
         const behind = await this.#database.behind(change.version);
         for (const holder of holders) if (!behind.includes(holder)) holders.delete(holder);
-        if (holders.size > 0) await Promise.race([told, this.#pause(pollMs)]);
+        if (holders.size > 0) await Promise.race([told, sleep(this.#clock, pollMs)]);
       }
       // Later writes need not wait for these.
       if (holders.size > 0) await this.#database.expire(change.version);
@@ -196,11 +221,5 @@ export class CacheNode {
       else for (const key of keys) shelf.drop(key);
     }
     this.#known = Math.max(this.#known, version);
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.#clock.after(ms, resolve);
-    });
   }
 }

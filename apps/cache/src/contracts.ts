@@ -11,8 +11,11 @@ export type Change = Infer<typeof Change>;
 /** What users call, at any node. */
 export const Cache = service("cache.Cache", {
   get: unary(struct({ key: string }), Entry, { idempotency: "safe" }),
-  /** Replies when no node can return an older value any more. */
-  put: unary(struct({ key: string, value: string }), Change, { idempotency: "idempotent" }),
+  /**
+   * Replies when no node can return an older value any more.
+   * Not `idempotent`: a retry would get a new version, and undo what was written since the first attempt.
+   */
+  put: unary(struct({ key: string, value: string }), Change),
 });
 
 /** What the nodes call. */

@@ -1,4 +1,5 @@
 import { type Database as Sqlite, openDatabase, transaction } from "nodes/sqlite";
+import { RpcError } from "pipit";
 import type { Entry } from "./contracts.ts";
 
 /** Most changes that a node is told by their keys. One that missed more forgets all that it has. */
@@ -12,14 +13,26 @@ export interface News {
   readonly keys: readonly string[] | undefined;
 }
 
+/** A committed write. */
+export interface Commit {
+  readonly version: number;
+  /** The nodes that had a lease at that moment. */
+  readonly holders: readonly string[];
+}
+
+/** The error of a conditional write whose key has another version. */
+export function versionConflict(): RpcError {
+  return new RpcError("aborted", "The key was written since its version was read");
+}
+
 /**
  * The database behind the cache. It also keeps the leases, as it is the one place that all nodes agree on. Writes and renewals happen one
  * after the other: a renewal either reports a write, or is seen by it.
  */
 export interface Database {
   read(key: string): Promise<Entry>;
-  /** Writes a value. `holders` are those who have a lease at this moment. */
-  write(key: string, value: string): Promise<{ readonly version: number; readonly holders: readonly string[] }>;
+  /** Writes a value. @throws RpcError `aborted` if `ifVersion` is given and the key has another version */
+  write(key: string, value: string, ifVersion?: number): Promise<Commit>;
   /** Begins or extends a lease. `known` is the version up to which the holder has dropped everything that was written. */
   renew(holder: string, known: number): Promise<News>;
   /** Holders that have not said yet that they know of this write. */
@@ -64,8 +77,10 @@ function sqliteDatabase(sqlite: Sqlite): Database {
       const row = select.get(key) as Entry | undefined;
       return row === undefined ? { value: null, version: 0 } : { value: row.value, version: row.version };
     },
-    write: async (key, value) =>
+    write: async (key, value, ifVersion) =>
       transaction(sqlite, () => {
+        const current = (select.get(key) as Entry | undefined)?.version ?? 0;
+        if (ifVersion !== undefined && ifVersion !== current) throw versionConflict();
         const version = lastVersion() + 1;
         upsert.run(key, value, version);
         return { version, holders: names(holders.all()) };

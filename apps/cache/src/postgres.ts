@@ -1,7 +1,7 @@
 import { createRequire } from "node:module";
 import type pg from "pg";
 import { RpcError } from "pipit";
-import { type Database, maxChanges } from "./database.ts";
+import { type Database, maxChanges, versionConflict } from "./database.ts";
 
 /** A query without an answer fails after this time, in milliseconds, so that the next renewal can use another connection. */
 const queryMs = 3000;
@@ -28,6 +28,16 @@ BEGIN
   INSERT INTO cache_entry VALUES (new_key, new_value, last)
     ON CONFLICT (key) DO UPDATE SET value = excluded.value, version = excluded.version;
   holders := ARRAY(SELECT holder FROM cache_lease);
+END $$ LANGUAGE plpgsql;
+
+-- Returns nulls if the key has another version than if_version. A null if_version matches any.
+CREATE OR REPLACE FUNCTION cache_write_if(
+  new_key text, new_value text, if_version bigint, OUT last bigint, OUT holders text[]
+) AS $$
+BEGIN
+  PERFORM FROM cache_clock FOR UPDATE;
+  IF if_version <> coalesce((SELECT version FROM cache_entry WHERE key = new_key), 0) THEN RETURN; END IF;
+  SELECT * INTO last, holders FROM cache_write(new_key, new_value);
 END $$ LANGUAGE plpgsql;
 
 CREATE OR REPLACE FUNCTION cache_renew(new_holder text, new_known bigint, OUT last bigint, OUT keys text[]) AS $$
@@ -67,8 +77,10 @@ export async function openPostgres(url: string): Promise<Database> {
       const row = await first<{ value: string; version: string }>(text, [key]);
       return row === undefined ? { value: null, version: 0 } : { value: row.value, version: Number(row.version) };
     },
-    async write(key, value) {
-      const row = await first<{ last: string; holders: string[] }>("SELECT * FROM cache_write($1, $2)", [key, value]);
+    async write(key, value, ifVersion) {
+      const text = "SELECT * FROM cache_write_if($1, $2, $3)";
+      const row = await first<{ last: string | null; holders: string[] }>(text, [key, value, ifVersion ?? null]);
+      if (row?.last === null) throw versionConflict();
       return { version: Number(row?.last), holders: row?.holders ?? [] };
     },
     async renew(holder, known) {

@@ -36,7 +36,7 @@ export async function openDatabase(path: string, schema: string): Promise<Databa
   for (let attempt = 1; ; attempt++) {
     try {
       // With a write-ahead log, reads go on during a write. NORMAL syncs the log only from time to time: a killed process loses nothing,
-      // because the kernel has what it wrote, but after a power failure the last changes may be lost. FULL would prevent that.
+      // because the kernel has what it wrote, but after a power failure the last changes may be lost. See `durably`.
       database.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;");
       database.exec(schema);
       return database;
@@ -67,6 +67,16 @@ export function transaction<T>(database: Database, work: () => T): T {
   } catch (error) {
     database.exec("ROLLBACK");
     throw error;
+  }
+}
+
+/** Runs `work`, whose transactions end with an fsync. On macOS only `fullfsync` also flushes the drive's cache. */
+export function durably<T>(database: Database, work: () => T): T {
+  database.exec("PRAGMA synchronous = FULL; PRAGMA fullfsync = ON");
+  try {
+    return work();
+  } finally {
+    database.exec("PRAGMA synchronous = NORMAL");
   }
 }
 

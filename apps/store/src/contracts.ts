@@ -17,8 +17,11 @@ export type Row = Infer<typeof Row>;
 /** What users call, at any node. */
 export const Store = service("store.Store", {
   get: unary(struct({ id: string }), struct({ value: nullable(string) }), { idempotency: "safe" }),
-  /** Replies when this node has it on disk. The others get it after that. */
-  put: unary(struct({ id: string, value: nullable(string) }), struct({}), { idempotency: "idempotent" }),
+  /**
+   * Replies when this node has it on disk. The others get it after that.
+   * Not `idempotent`: a retry would get a new timestamp, and undo what was written since the first attempt.
+   */
+  put: unary(struct({ id: string, value: nullable(string) }), struct({})),
 });
 
 /** A place in a node's stream of changes. The file is named too, since a new one begins again. */

@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from "node:crypto";
-import { checkText, type Database, openDatabase, transaction } from "nodes/sqlite";
+import { checkText, type Database, durably, openDatabase, transaction } from "nodes/sqlite";
 import { RpcError } from "pipit";
 import type { Batch, Position, Row } from "./contracts.ts";
 
@@ -80,12 +80,22 @@ export class Table {
 
   /** Writes a row here. Null deletes it. @throws RpcError `invalid_argument` if no other node could get it */
   put(id: string, value: string | null): void {
+    this.commit([this.stamp(id, value)]);
+  }
+
+  /** The first half of {@link put}: gives a write its timestamp. {@link commit} stores the row. */
+  stamp(id: string, value: string | null): Row {
     checkText(id, value ?? "");
     if (id.length + (value?.length ?? 0) > maxLength) {
       throw new RpcError("invalid_argument", `A row has at most ${maxLength} characters, its id included`);
     }
-    const time = Math.max(this.#clock + 1, Math.round(this.#now() * 1000));
-    this.merge([signed({ id, value, time, node: this.#node })]);
+    this.#clock = Math.max(this.#clock + 1, Math.round(this.#now() * 1000));
+    return signed({ id, value, time: this.#clock, node: this.#node });
+  }
+
+  /** Stores this node's own writes, with one fsync. Replicated rows need none: the node that wrote them has them. */
+  commit(rows: readonly Row[]): void {
+    durably(this.#database, () => this.merge(rows));
   }
 
   /**

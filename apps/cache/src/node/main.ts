@@ -3,10 +3,11 @@ import { join } from "node:path";
 import { systemClock } from "@pipit/protocol";
 import { type NodeSettings, runNode } from "nodes/run";
 import { CacheNode } from "../cache-node.ts";
-import { Cache, Control } from "../contracts.ts";
+import { Control } from "../contracts.ts";
 import { openSqlite } from "../database.ts";
 import { connectPeers, servePeers } from "../peers.ts";
 import { openPostgres } from "../postgres.ts";
+import { serveCache } from "../serve-cache.ts";
 
 /* The process of one node. */
 
@@ -22,10 +23,7 @@ await runNode<Settings>(async ({ id, folder, postgres }, { client }) => {
   return {
     servePeers: (server) => servePeers(server, node),
     serveUsers(server) {
-      server.handle(Cache, {
-        get: ({ key }) => node.get(key),
-        put: ({ key, value }) => node.put(key, value),
-      });
+      serveCache(server, node, systemClock);
       server.handle(Control, { counts: () => node.counts });
     },
     start: () => node.start(),

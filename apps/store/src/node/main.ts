@@ -1,8 +1,10 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
+import { systemClock } from "@pipit/protocol";
 import { type NodeSettings, runNode } from "nodes/run";
-import { Control, Store } from "../contracts.ts";
+import { Control } from "../contracts.ts";
 import { Replicator, serveSync } from "../replicate.ts";
+import { serveStore } from "../serve-store.ts";
 import { bucketCount, Table } from "../table.ts";
 
 /* The process of one node. Its file is NAME.db in the common folder, which a real node would have on its own disk. */
@@ -16,13 +18,7 @@ await runNode<NodeSettings>(async ({ id, folder }, others) => {
   return {
     servePeers: (server) => serveSync(server, table),
     serveUsers(server) {
-      server.handle(Store, {
-        get: ({ id }) => ({ value: table.get(id)?.value ?? null }),
-        put({ id, value }) {
-          table.put(id, value);
-          return {};
-        },
-      });
+      serveStore(server, table, systemClock);
       server.handle(Control, {
         state() {
           const whole = createHash("sha256");

@@ -1,0 +1,5 @@
+import { testRealFreezes } from "nodes/freeze-tests";
+import { startCache } from "../src/start-cache.ts";
+import { api } from "./api.ts";
+
+testRealFreezes(api, startCache);

@@ -1,0 +1,5 @@
+import { testRealFreezes } from "nodes/freeze-tests";
+import { startStore } from "../src/start-store.ts";
+import { api } from "./api.ts";
+
+testRealFreezes(api, startStore);
