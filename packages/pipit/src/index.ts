@@ -138,6 +138,7 @@ export {
   type HandlerFailure,
   Health,
   type HealthReply,
+  type IdentifyRequest,
   memoryReplyStore,
   type MethodDescription,
   Reflection,

@@ -11,8 +11,10 @@ import {
   type Handler,
   type Implementation,
   type Infer,
+  type Interceptor,
   isRpcError,
   oneway,
+  type Server,
   serverStream,
   service,
   string,
@@ -139,3 +141,26 @@ client.service(Greeter, { methods: { plian: { timeoutMs: 5 } } });
 client.service(Greeter, { methods: { plain: { timeout: 5 } } });
 // @ts-expect-error connections belong to the client
 client.service(Greeter, { connection: {} });
+
+// The user that `identify` returns has its type in handlers and interceptors.
+interface Account {
+  readonly id: number;
+  readonly roles: readonly string[];
+}
+declare const accounts: Map<string | undefined, Account>;
+const Vault = service("types.Vault", { open: unary(string, string) });
+const guarded = createServer({ identify: async ({ metadata }) => accounts.get(metadata.text("authorization")) })
+  .use((request, next) => (same<typeof request.user, Account>(true), next(request)))
+  .handle(Vault, { open: (_, { user }) => (same<typeof user, Account>(true), user.roles.join()) });
+createServer({ identify: ({ metadata }) => metadata.text("user") }).handle(Vault, { open: (_, { user }) => user });
+declare const anyHandlers: Implementation<typeof Vault>;
+declare const anyInterceptor: Interceptor;
+guarded.handle(Vault, anyHandlers).use(anyInterceptor) satisfies Server;
+declare const accountHandlers: Implementation<typeof Vault, { user: Account }>;
+guarded.handle(Vault, accountHandlers);
+// @ts-expect-error a server without `identify` has no user
+server.handle(Vault, { open: (_, { user }) => user.id });
+// @ts-expect-error a flag is not a user
+createServer({ identify: () => accounts.get("")?.roles.includes("admin") });
+// @ts-expect-error a user needs an id
+createServer({ identify: () => ({ sub: "ada" }) });

@@ -18,6 +18,7 @@ export { lostConnection } from "./transport/lost-connection.ts";
 export { openStream } from "./transport/open-stream.ts";
 export { SlowReader } from "./transport/slow-reader.ts";
 export { probeStatus } from "./transport/stranger.ts";
+export type { BuiltInMethod } from "./transport/transport.ts";
 export {
   decodeReply,
   decodeWhole,

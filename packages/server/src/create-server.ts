@@ -43,8 +43,8 @@ export interface CloseOptions {
   readonly graceMs?: number | undefined;
 }
 
-/** Serves contracts. Made by {@link createServer}. */
-export interface Server extends AsyncDisposable {
+/** Serves contracts. Made by {@link createServer}. `X` is what `identify` adds to each context: `{ user: Account }`. */
+export interface Server<X = unknown> extends AsyncDisposable {
   /** Id of this process, which clients and the registry see. */
   readonly id: string;
   /**
@@ -53,9 +53,9 @@ export interface Server extends AsyncDisposable {
    *
    * @throws TypeError when the service is served already, a member is no function, or a plain object has one that is no method
    */
-  handle<S extends Service>(contract: S, implementation: Implementation<S>): this;
+  handle<S extends Service>(contract: S, implementation: Implementation<S, X>): this;
   /** Wraps every later call; the first one used is outermost. */
-  use(interceptor: Interceptor): this;
+  use(interceptor: Interceptor<X>): this;
   /**
    * Listens, and announces the services when there is a registry. May be called several times.
    *
@@ -86,8 +86,10 @@ export interface Server extends AsyncDisposable {
  * ```
  * @throws TypeError for an unknown option, RangeError for one out of range
  */
-export function createServer(options: ServerOptions = {}): Server {
-  return new PipitServer(options);
+export function createServer<U = unknown>(
+  options: ServerOptions<U> = {},
+): Server<unknown extends U ? unknown : { readonly user: U }> {
+  return new PipitServer(options) as never;
 }
 
 class PipitServer implements Server {

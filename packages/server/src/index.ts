@@ -5,6 +5,7 @@ export { Health, type HealthReply, type MethodDescription, Reflection, type Serv
 export { memoryReplyStore, type MemoryReplyStoreOptions } from "./once/memory-reply-store.ts";
 export { shutdownOnSignals, type ShutdownOptions } from "./shutdown-on-signals.ts";
 export type { Authorize, ServerListenOptions, ServerOptions } from "./options.ts";
+export type { IdentifyRequest } from "./access/user.ts";
 export type { HandlerFailure } from "./call/handler-error.ts";
 
 // For authors of reply stores and observers.

@@ -18,6 +18,7 @@ import {
   type Transport,
 } from "@pipit/protocol";
 import type { Registry } from "@pipit/registry";
+import type { Identify } from "./access/user.ts";
 import type { HandlerFailure } from "./call/handler-error.ts";
 import type { ReplyStore } from "./once/reply-store.ts";
 
@@ -33,7 +34,7 @@ const defaultMaxConnections = 10_000;
 export const defaultGraceMs = 10_000;
 
 /** Options of `createServer`. */
-export interface ServerOptions {
+export interface ServerOptions<U = unknown> {
   /** Id of this process for its clients and in the registry. Default: 64 random bits. */
   readonly id?: string | undefined;
   /**
@@ -54,14 +55,21 @@ export interface ServerOptions {
    */
   readonly authenticate?: ((peer: StreamPeer) => unknown) | undefined;
   /**
-   * Decides whether a call may run, before its message is decoded. Anything but `false` lets it run; for `false` the caller gets
-   * `permission_denied`, and for a thrown `RpcError` that error. May be asynchronous. Its `metadata` are the same object as those of the
-   * handler's context, so a `WeakMap` can hold what was found out about the caller.
+   * Authenticates and authorizes each call before its message is decoded, usually by a token in the metadata. Returns the
+   * user: an id, or an object with an `id`. Handlers get it as `context.user`, interceptors as `request.user`, and `once`
+   * keys are scoped by it. Fails closed: a falsy result rejects the call as `unauthenticated`, and a thrown `RpcError`
+   * rejects it with that error. May be asynchronous. Also called for health checks and reflection.
+   */
+  readonly identify?: Identify<U> | undefined;
+  /**
+   * Allows or denies each call, after `identify`. `false`, `null`, `0` and `""` deny it as `permission_denied`, and a thrown
+   * `RpcError` with that error. `undefined` allows it, with one warning, so prefer `identify`. May be asynchronous. Gets
+   * the result of `authenticate`, and the same metadata object as the handler.
    */
   readonly authorize?: Authorize | undefined;
   /**
-   * Gives the name under which a caller's `once` calls are stored. Default: its identity if that is a string and not empty, else its
-   * certificate's fingerprint, else "".
+   * Names the connection's scope for `once` keys, in addition to the user of `identify`. Default: none with `identify`;
+   * otherwise the result of `authenticate` if that is a non-empty string, else the certificate's fingerprint, else "".
    */
   readonly callerKey?: ((peer: Peer) => string) | undefined;
   /** Where replies of `once` methods are kept. Default: {@link memoryReplyStore}. */
@@ -138,6 +146,7 @@ const serverOptionNames = {
   maxQueuedCalls: 1,
   maxQueueWaitMs: 1,
   authenticate: 1,
+  identify: 1,
   authorize: 1,
   callerKey: 1,
   replyStore: 1,
@@ -182,6 +191,10 @@ export function resolveServerOptions(options: ServerOptions): ResolvedServerOpti
   checkOptions("createServer", options, serverOptionNames, givenElsewhere);
   if (options.registry !== undefined)
     assertHas("register", "registry", "a registry, such as gossipRegistry()", options.registry);
+  // A hook that is null or false, as from a failed lookup in plain JavaScript, must not turn the check off.
+  if (options.identify !== undefined && typeof options.identify !== "function") {
+    throw new TypeError(`Option identify: expected a function, got ${describeValue(options.identify)}`);
+  }
   const { clock = systemClock, random = systemRandom } = options;
   return {
     id: options.id || toHex(random.bytes(8)), // an empty one, as of an empty environment variable, would be that of many servers

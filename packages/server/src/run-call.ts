@@ -69,7 +69,7 @@ function rejectRequest(call: Call, once: OnceEnd | undefined, error: unknown): v
 }
 
 function runWithInput(call: Call, once: OnceEnd | undefined, input: unknown): void {
-  const isIntercepted = call.core.interceptors.length > 0;
+  const isIntercepted = hasInterceptors(call);
   let result: unknown;
   try {
     if (!call.entry.isPlain) acceptStream(call);
@@ -150,13 +150,18 @@ function endWithError(call: Call, once: OnceEnd | undefined, error: RpcError, th
 }
 
 function invoke(call: Call, input: unknown): unknown {
-  const { interceptors } = call.core;
-  if (interceptors.length > 0) return intercept(interceptors, call, input);
+  if (hasInterceptors(call)) return intercept(call.core.interceptors, call, input);
   if (call.claimed !== undefined) beginHandler(call.claimed);
   return call.entry.handler(input, call);
 }
 
+function hasInterceptors({ core, entry }: Call): boolean {
+  return core.interceptors.length > 0 && entry.builtIn?.isPublic !== true;
+}
+
 function pump(call: Call, items: unknown): void {
+  // Clients keep health watches and reflection streams open while they make other calls, which must not wait for them.
+  if (call.entry.builtIn !== undefined) call.core.releaseSlot(call);
   try {
     new ReplyPump(call, items, {
       onDone: () => endStream(call),

@@ -7,7 +7,6 @@ import {
   type IncomingCall,
   type Interceptor,
   isRpcError,
-  isThenable,
   keepScope,
   type LoadReport,
   Observers,
@@ -21,13 +20,15 @@ import {
   type WheelEntry,
 } from "@pipit/protocol";
 import { callListener } from "@pipit/protocol/internal";
+import { AccessControl } from "./access/access-control.ts";
 import { Admission, type Decision } from "./admission/admission.ts";
 import { callEnd, callStart, connectionRefused } from "./diagnostics.ts";
-import { judgeHandlerError, printHandlerError, unrun } from "./call/handler-error.ts";
+import { judgeHandlerError, printHandlerError } from "./call/handler-error.ts";
 import { userServices } from "./built-in.ts";
-import type { HandlerTable } from "./call/handler-table.ts";
+import { builtInEntry, type HandlerTable } from "./call/handler-table.ts";
 import { LoopDelayMeter } from "./admission/loop-delay-meter.ts";
 import type { ResolvedServerOptions, ServerOptions } from "./options.ts";
+import { callerScope } from "./once/caller-scope.ts";
 import { memoryReplyStore } from "./once/memory-reply-store.ts";
 import type { ReplyStore } from "./once/reply-store.ts";
 import type { OnceHost } from "./once/run-once.ts";
@@ -63,8 +64,9 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly authenticate?: (peer: StreamPeer) => unknown;
   readonly options: ServerOptions;
   readonly replyStore: ReplyStore;
-  readonly callerKey: ServerOptions["callerKey"];
+  readonly callerOf: (call: Call) => string;
   readonly resolved: ResolvedServerOptions;
+  readonly #access: AccessControl | undefined;
   readonly #admission: Admission<QueuedCall>;
   readonly #delay: LoopDelayMeter;
   readonly #overload = new OverloadWatch();
@@ -85,7 +87,10 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     this.options = options;
     this.resolved = resolved;
     this.replyStore = options.replyStore ?? memoryReplyStore({ clock: resolved.clock });
-    this.callerKey = options.callerKey;
+    this.callerOf = callerScope(options);
+    if (options.identify !== undefined || options.authorize !== undefined) {
+      this.#access = new AccessControl(options, (call) => runCall(call, this));
+    }
     this.#observers = new Observers(options.observer);
     this.clock = resolved.clock;
     this.wheel = new DeadlineWheel({ clock: resolved.clock });
@@ -107,6 +112,10 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
       onEvicted: (queued) =>
         this.#refuse(queued.leave(), "it gave way to a call that matters more, or of a caller with fewer"),
     });
+  }
+
+  get hookGraceMs(): number {
+    return this.resolved.limits.handshakeTimeoutMs;
   }
 
   get inFlight(): number {
@@ -139,7 +148,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 
   onCall(incoming: IncomingCall): void {
     this.counts.started++;
-    const entry = this.table.entryOf(incoming.method);
+    const entry = this.table.entryOf(incoming.method) ?? builtInEntry(incoming);
     if (entry === undefined) return failUnknown(incoming);
     const call = new ServerCall(this, incoming, entry, this.#newScope());
     call.scope.runInAsyncScope(this.#begin, this, call);
@@ -171,6 +180,11 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     if (call.failedWith !== undefined) this.counts.failed++;
     const { arrivedAtMs, entry } = call;
     if (arrivedAtMs !== undefined && entry.isPlain) this.#overload.ended(this.clock.now() - arrivedAtMs);
+    if (call.holdsSlot) this.#admission.free(call.incoming.source);
+  }
+
+  releaseSlot(call: Call): void {
+    call.holdsSlot = false;
     this.#admission.free(call.incoming.source);
   }
 
@@ -212,39 +226,8 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   #admit(call: Call): void {
-    const { authorize } = this.options;
-    if (authorize === undefined) runCall(call, this);
-    else this.#authorize(call, authorize);
-  }
-
-  #authorize(call: Call, authorize: NonNullable<ServerOptions["authorize"]>): void {
-    let allowed: unknown;
-    try {
-      allowed = authorize(call.method, call.incoming.identity, call.metadata);
-    } catch (error) {
-      this.#deny(call, error);
-      return;
-    }
-    if (!isThenable(allowed)) {
-      this.#runIf(call, allowed);
-      return;
-    }
-    call.watch();
-    allowed.then(
-      (answer) => this.#runIf(call, answer),
-      (error: unknown) => this.#deny(call, error),
-    );
-  }
-
-  #runIf(call: Call, allowed: unknown): void {
-    if (allowed === false) {
-      this.#deny(call, new RpcError("permission_denied", `Not allowed to call ${methodPath(call.method)}`));
-    } else runCall(call, this);
-  }
-
-  #deny(call: Call, error: unknown): void {
-    call.fail(unrun(isRpcError(error) ? error : this.judge(call, error)));
-    this.release(call);
+    if (this.#access === undefined) runCall(call, this);
+    else this.#access.check(call);
   }
 
   #queue(call: Call): void {

@@ -1,4 +1,5 @@
 import type { Law } from "../support/law-suite.ts";
+import { authentication } from "./authentication.ts";
 import { bufferOwnership } from "./buffer-ownership.ts";
 import { lawOne } from "./law-1-settles.ts";
 import { lawTwo } from "./law-2-deadlines.ts";
@@ -21,5 +22,6 @@ export const laws: readonly Law[] = [
   lawSeven,
   lawEight,
   lawNine,
+  authentication,
   bufferOwnership,
 ];

@@ -234,11 +234,16 @@ const serverRows: readonly CallRow[] = [
     setup: (hook) => ({ server: { authenticate: hook.fn() } }),
   },
   {
+    name: "ServerOptions.identify",
+    result: awaited("internal"),
+    isGuard: true,
+    setup: (hook) => ({ server: { identify: hook.fn(() => "ada") } }),
+  },
+  {
     name: "ServerOptions.authorize",
     result: awaited("internal"),
     isGuard: true,
-    keepsSlot: true,
-    setup: (hook) => ({ server: { authorize: async () => hook.fn(() => true)() } }),
+    setup: (hook) => ({ server: { authorize: hook.fn(() => true) } }),
   },
   {
     name: "ServerOptions.callerKey",

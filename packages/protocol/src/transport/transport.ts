@@ -1,6 +1,7 @@
 import type { ByteTransport, ListenAddress, StreamPeer } from "./byte-stream.ts";
 import type { Clock } from "../system/clock.ts";
 import type { AsyncScope } from "../call/support/async-scope.ts";
+import type { Context } from "../call/contract/context.ts";
 import type { Method, Service } from "../call/contract/contract.ts";
 import type { Metadata } from "../call/errors/metadata.ts";
 import type { Random } from "../system/random.ts";
@@ -261,9 +262,24 @@ export interface IncomingHandler {
   onCancel(reason: RpcError): void;
 }
 
+/**
+ * Implements a method that belongs to a protocol, such as gRPC's reflection. The server runs it like any handler: with its
+ * limits, access checks, interceptors, deadline and error handling.
+ */
+export interface BuiltInMethod {
+  /** A handler for the kind of {@link IncomingCall.method}. */
+  readonly handler: (input: unknown, context: Context) => unknown;
+  /** The method that `identify` and `authorize` are asked about. Default: the method of the call. */
+  readonly authorizeAs?: Method | undefined;
+  /** Skips `authorize` and interceptors, but not `identify`. Default false. */
+  readonly isPublic?: boolean | undefined;
+}
+
 /** A call at the server. Exactly one of `reply`, `end`, `fail`, `refuse` ends it; later ones are dropped. */
 export interface IncomingCall {
   readonly method: Method;
+  /** Set if the method belongs to the protocol, and did not come from {@link CallAcceptor.lookup}. */
+  readonly builtIn?: BuiltInMethod | undefined;
   readonly peer: StreamPeer;
   readonly source: CallSource;
   readonly identity: unknown;

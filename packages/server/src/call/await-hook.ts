@@ -1,9 +1,11 @@
 import type { Call } from "./call.ts";
 
 /**
- * Waits for the promise of a user-supplied hook, such as the reply store, while no handler is running. The hook gets
- * no abort signal and may never settle, so the call's concurrency slot is released as soon as the call ends.
- * `onValue` or `onError` still runs if the promise settles after that.
+ * Waits for the promise of a user-supplied hook, such as `identify` or the reply store, while no handler is running.
+ *
+ * A pending hook keeps the call's concurrency slot after the call has ended, or a client could start any number of
+ * lookups by cancelling calls. It keeps it only for `hookGraceMs`, or hooks that hung during an outage would block the
+ * server after it. `onValue` or `onError` still runs if the promise settles later.
  */
 export function awaitHook<T>(
   call: Call,
@@ -11,19 +13,21 @@ export function awaitHook<T>(
   onValue: (value: T) => void,
   onError: (error: unknown) => void,
 ): void {
-  if (call.open) {
-    call.watch();
-    call.whenEnded = () => releaseEarly(call);
-  } else releaseEarly(call);
+  const { core } = call;
+  let stopTimer: (() => void) | undefined;
+  const startTimer = (): void => {
+    stopTimer = core.clock.after(core.hookGraceMs, () => releaseEarly(call), { background: true });
+  };
+  const settle = (): void => {
+    call.whenEnded = undefined;
+    stopTimer?.();
+  };
+  call.watch();
+  if (call.open) call.whenEnded = startTimer;
+  else startTimer();
   Promise.resolve(pending).then(
-    (value) => {
-      call.whenEnded = undefined;
-      onValue(value);
-    },
-    (error: unknown) => {
-      call.whenEnded = undefined;
-      onError(error);
-    },
+    (value) => (settle(), onValue(value)),
+    (error: unknown) => (settle(), onError(error)),
   );
 }
 

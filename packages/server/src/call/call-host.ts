@@ -10,6 +10,8 @@ export interface CallHost {
   readonly outlived: Set<Call>;
   /** Whether the server takes calls; not once it drains or closes. */
   readonly accepting: boolean;
+  /** How long a pending hook keeps its concurrency slot after its call has ended, in milliseconds. */
+  readonly hookGraceMs: number;
   createId(): string;
   countDeadline(): void;
   /** The error that the caller gets for what a handler threw. Reports unexpected errors to `onError`. */
@@ -17,4 +19,6 @@ export interface CallHost {
   reportError(call: Call, error: unknown, id: string): void;
   /** The handler has ended: lets another call run in its place. */
   release(call: Call): void;
+  /** Frees the concurrency slot of a call that goes on. {@link release} must still follow. */
+  releaseSlot(call: Call): void;
 }

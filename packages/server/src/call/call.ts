@@ -37,6 +37,10 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
   /** Those of the request, or what an interceptor has passed on in their place. */
   get metadata(): Metadata;
   set metadata(metadata: Metadata);
+  /** The id of {@link Context.user}, as it was when `identify` returned. */
+  readonly userId: string | undefined;
+  /** Whether the call counts towards `maxConcurrentCalls`, once it is admitted. */
+  holdsSlot: boolean;
   /** The stream of requests, for methods that have one. */
   readonly requests: ItemStream<unknown> | undefined;
   /** The claim of a `once` call on its key in the reply store. */
@@ -57,6 +61,8 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
   removeDependent(dependent: CallDependent): void;
   /** Runs a function of the handler, such as the next step of its generator, in the handler's async context. */
   run<T>(fn: () => T): T;
+  /** Records the result of `identify`. */
+  setUser(user: unknown, id: string): void;
   /** From now on the call gets its events: cancellation, deadline, request items. */
   watch(): void;
   /** Sends the reply metadata, once, if the handler has set any. @throws RpcError when they are too long */

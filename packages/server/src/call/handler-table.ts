@@ -1,4 +1,11 @@
-import { assertContract, type Context, describeValue, type Method, type Service } from "@pipit/protocol";
+import {
+  assertContract,
+  type Context,
+  describeValue,
+  type IncomingCall,
+  type Method,
+  type Service,
+} from "@pipit/protocol";
 import { type MethodValidators, validatorsOf } from "../validation/method-validators.ts";
 
 /** A handler of any kind. The contract's types say what it gets and returns. */
@@ -11,6 +18,14 @@ export interface HandlerEntry {
   readonly validators: MethodValidators | undefined;
   /** Whether the method is unary and not `once`, as most are. Calls of these take the fast path. */
   readonly isPlain: boolean;
+  /** Set if the method belongs to a protocol, and not to a service of the server. */
+  readonly builtIn?: IncomingCall["builtIn"];
+}
+
+/** The entry for a call of a protocol's own method; undefined for any other call. */
+export function builtInEntry({ method, builtIn }: IncomingCall): HandlerEntry | undefined {
+  if (builtIn === undefined) return undefined;
+  return { method, handler: builtIn.handler, validators: undefined, isPlain: false, builtIn };
 }
 
 /** The services of one server. */

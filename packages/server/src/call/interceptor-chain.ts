@@ -47,12 +47,13 @@ class CallRequest {
   declare readonly signal: AbortSignal;
   declare readonly method: Method;
   declare readonly metadata: Metadata;
+  declare readonly user?: unknown;
   declare readonly streaming: boolean;
   declare readonly message?: unknown;
   declare readonly messages?: unknown;
   declare readonly [signalOf]: () => AbortSignal;
 
-  constructor({ method, metadata, requests }: Call, input: unknown, signal: () => AbortSignal) {
+  constructor({ method, metadata, requests, user }: Call, input: unknown, signal: () => AbortSignal) {
     // First: V8 takes three times as long to add a getter to an object that has other members.
     defineGetter.call(this, "signal", getSignal);
     this.method = method;
@@ -61,6 +62,7 @@ class CallRequest {
     if (this.streaming) this.messages = input;
     else this.message = input;
     this[signalOf] = signal;
+    if (user !== undefined) this.user = user;
   }
 }
 

@@ -30,6 +30,10 @@ export class RareState {
   trailers: Metadata | undefined = undefined;
   purse: RetryPurse | undefined = undefined;
   peer: Peer | undefined = undefined;
+  /** The result of `identify`, and its id. */
+  user: unknown = undefined;
+  userId: string | undefined = undefined;
+  holdsSlot = true;
   /** When the call arrived, if its end will be published. */
   arrivedAtMs: number | undefined = undefined;
 }

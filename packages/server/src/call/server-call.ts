@@ -121,6 +121,10 @@ export class ServerCall implements Call {
     return rare.peer;
   }
 
+  get user(): unknown {
+    return this.#rare?.user;
+  }
+
   get protocol(): string {
     return this.incoming.protocol ?? "pipit";
   }
@@ -185,6 +189,24 @@ export class ServerCall implements Call {
 
   onHandlerEnd(): void {
     if (this.#rare?.cancelled !== undefined) this.#rare.handlerEnded = true;
+  }
+
+  get userId(): string | undefined {
+    return this.#rare?.userId;
+  }
+
+  setUser(user: unknown, id: string): void {
+    const rare = this.#useRare();
+    rare.user = user;
+    rare.userId = id;
+  }
+
+  get holdsSlot(): boolean {
+    return this.#rare?.holdsSlot !== false;
+  }
+
+  set holdsSlot(holdsSlot: boolean) {
+    this.#useRare().holdsSlot = holdsSlot;
   }
 
   get cancelled(): RpcError | undefined {

@@ -6,11 +6,9 @@ import {
   isRpcError,
   isTemporary,
   isThenable,
-  type Peer,
   RpcError,
 } from "@pipit/protocol";
 import { assertIdempotencyKey } from "@pipit/protocol/wire";
-import { ignoreRejection } from "@pipit/protocol/internal";
 import { awaitHook } from "../call/await-hook.ts";
 import { hostOf } from "../call/caller-host.ts";
 import { sha256Hex } from "./digest.ts";
@@ -25,7 +23,8 @@ import type { Call } from "../call/call.ts";
 /** The server, as `once` calls see it. */
 export interface OnceHost {
   readonly replyStore: ReplyStore;
-  readonly callerKey: ((peer: Peer) => string) | undefined;
+  /** The name that scopes the idempotency keys of a call's caller. */
+  readonly callerOf: (call: Call) => string;
 }
 
 /** Ends a claimed call: stores the reply or error, then sends it. */
@@ -54,7 +53,7 @@ export function runOnce(call: Call, host: OnceHost, runHandler: RunHandler): voi
   let request: DecodedRequest;
   try {
     assertIdempotencyKey(key);
-    const caller = host.callerKey === undefined ? callerKey(call) : given(host.callerKey(call.peer));
+    const caller = host.callerOf(call);
     // Decoding releases the bytes, so they are hashed first.
     const requestDigest = incoming.requestDigest ?? sha256Hex(incoming.requestBytes);
     request = decode(incoming);
@@ -263,29 +262,4 @@ function answer(call: Call, stored: StoredReply): void {
   } catch (failure) {
     call.fail(call.core.judge(call, failure));
   }
-}
-
-/**
- * The default `callerKey`. Refuses an identity that is no string, since two callers must never share their keys by accident. An empty one is
- * none: it is what certificates without a common name have in common.
- */
-function callerKey({ peer, incoming }: Call): string {
-  if (typeof peer.identity === "string" && peer.identity !== "") return peer.identity;
-  const { certificate } = incoming.peer;
-  if (certificate !== undefined) return certificate.fingerprint256;
-  if (peer.identity === undefined || peer.identity === "") return "";
-  throw new RpcError(
-    "failed_precondition",
-    "A once call needs to know its caller: the identity is no string, set option callerKey of the server",
-  );
-}
-
-/**
- * What the user's `callerKey` gave. All callers for whom it is `undefined` or a promise would share their keys, and get each other's replies.
- * Programs without types also give numbers and objects. These serve as names if their JSON, which the store compares, tells callers apart.
- */
-function given(name: string): string {
-  ignoreRejection(name);
-  if (typeof name === "string" || !/^(undefined|null|\{\}|\[\])$/.test(JSON.stringify(name))) return name;
-  throw new TypeError(`Option callerKey gave ${describeValue(name)} for a caller, where a string is expected`);
 }

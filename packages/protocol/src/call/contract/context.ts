@@ -9,7 +9,10 @@ import type { RpcError } from "../errors/rpc-error.ts";
 export interface Peer {
   /** `host:port` or `unix:/path`. */
   readonly address: string;
-  /** Whether the connection is encrypted or cannot leave the machine. */
+  /**
+   * Whether this connection is encrypted or cannot leave the machine. Behind a proxy on the same machine it is always true,
+   * even if the caller reached the proxy in plaintext.
+   */
   readonly secure: boolean;
   /** What `authenticate` returned for this connection; undefined if the server has none. */
   readonly identity: unknown;
@@ -43,6 +46,8 @@ export interface Context<E = {}> extends CallContext {
   readonly trailers: Metadata;
   readonly method: Method;
   readonly peer: Peer;
+  /** The user that the server's `identify` returned for this call; undefined if the server has no such hook. */
+  readonly user?: unknown;
   /** Name of the wire protocol that the call came by: `pipit`, `grpc`, `thrift`, `dubbo`, or `tri` for Dubbo's Triple. */
   readonly protocol?: string | undefined;
   /** Full name of the method where that protocol spells it differently: `shop.Shop/GetPrice` over gRPC, for `getPrice` of the contract. */

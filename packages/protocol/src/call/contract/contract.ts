@@ -103,19 +103,22 @@ export type Awaitable<T> = T | Promise<T> | PromiseLike<T>;
 /** What a streaming side produces: anything that can be iterated. */
 export type Items<T> = Iterable<T> | AsyncIterable<T>;
 
-interface HandlerOf<Q, S, E> {
-  unary(request: Infer<Q>, context: Context<E>): Awaitable<InferInput<S>>;
-  server_stream(request: Infer<Q>, context: Context<E>): Items<InferInput<S>>;
-  client_stream(requests: AsyncIterable<Infer<Q>>, context: Context<E>): Awaitable<InferInput<S>>;
-  bidi(requests: AsyncIterable<Infer<Q>>, context: Context<E>): Items<InferInput<S>>;
-  oneway(request: Infer<Q>, context: Context<E>): Awaitable<void>;
+interface HandlerOf<Q, S, E, X> {
+  unary(request: Infer<Q>, context: Context<E> & X): Awaitable<InferInput<S>>;
+  server_stream(request: Infer<Q>, context: Context<E> & X): Items<InferInput<S>>;
+  client_stream(requests: AsyncIterable<Infer<Q>>, context: Context<E> & X): Awaitable<InferInput<S>>;
+  bidi(requests: AsyncIterable<Infer<Q>>, context: Context<E> & X): Items<InferInput<S>>;
+  oneway(request: Infer<Q>, context: Context<E> & X): Awaitable<void>;
 }
 
-/** The function that serves a method: `Handler<typeof Greeter.methods.sayHello>`. */
-export type Handler<M> = M extends MethodDef<infer K, infer Q, infer S, infer E> ? HandlerOf<Q, S, E>[K] : never;
+/** The function that serves a method: `Handler<typeof Greeter.methods.sayHello>`. `X` extends the context: `{ user: Account }`. */
+export type Handler<M, X = unknown> =
+  M extends MethodDef<infer K, infer Q, infer S, infer E> ? HandlerOf<Q, S, E, X>[K] : never;
 
-/** The handlers of a service, one per method: `Implementation<typeof Greeter>`. */
-export type Implementation<S extends Service> = { readonly [N in keyof S["methods"]]: Handler<S["methods"][N]> };
+/** The handlers of a service, one per method: `Implementation<typeof Greeter>`. `X` extends the context: `{ user: Account }`. */
+export type Implementation<S extends Service, X = unknown> = {
+  readonly [N in keyof S["methods"]]: Handler<S["methods"][N], X>;
+};
 
 /** The function that calls a method, by its kind. */
 export interface CallOf<Q, S> {

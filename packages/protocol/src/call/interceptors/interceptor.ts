@@ -9,6 +9,8 @@ interface RequestBase {
   readonly metadata: Metadata;
   /** Fires when the call is cancelled. An interceptor of a client may pass on another one, to cancel it; to a handler, that of its call counts. */
   readonly signal: AbortSignal;
+  /** On a server with `identify`: the user that it returned. Passing on another one does not change `context.user`. */
+  readonly user?: unknown;
 }
 
 /** A call with one request message. */
@@ -70,7 +72,7 @@ export type Next = (request: InterceptorRequest) => Promise<InterceptorReply>;
 
 /**
  * Wraps calls on either side. The first one given to `use` is outermost; on the client it wraps the whole call, retries
- * included.
+ * included. `X` extends the request on a server with `identify`: `{ user: Account }`.
  *
  * @example
  * ```ts
@@ -81,4 +83,4 @@ export type Next = (request: InterceptorRequest) => Promise<InterceptorReply>;
  * };
  * ```
  */
-export type Interceptor = (request: InterceptorRequest, next: Next) => Promise<InterceptorReply>;
+export type Interceptor<X = unknown> = (request: InterceptorRequest & X, next: Next) => Promise<InterceptorReply>;

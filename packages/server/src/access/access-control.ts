@@ -1,0 +1,117 @@
+import { isRpcError, isThenable, type Method, RpcError } from "@pipit/protocol";
+import { awaitHook } from "../call/await-hook.ts";
+import type { Call } from "../call/call.ts";
+import { endWith } from "../call/end-call.ts";
+import { unrun } from "../call/handler-error.ts";
+import type { ServerOptions } from "../options.ts";
+import { type IdentifyRequest, userId } from "./user.ts";
+
+/** One access check: asks a hook, and interprets its result. */
+interface Check {
+  ask(call: Call, method: Method): unknown;
+  /** @throws when the result rejects the call */
+  accept(call: Call, result: unknown, method: Method): void;
+  /** The error that the caller gets when `ask` or `accept` has failed. */
+  toError(call: Call, thrown: unknown): RpcError;
+}
+
+/** Runs `identify` and then `authorize` for each admitted call. A call goes on only if both accept it. */
+export class AccessControl {
+  readonly #checks: readonly Check[];
+  /** The checks for built-in methods that skip `authorize`. */
+  readonly #publicChecks: readonly Check[];
+  readonly #run: (call: Call) => void;
+
+  /** @param run runs an accepted call, and releases the slot of one that has ended */
+  constructor({ identify, authorize }: ServerOptions, run: (call: Call) => void) {
+    this.#publicChecks = identify === undefined ? [] : [identifyCheck(identify)];
+    this.#checks = authorize === undefined ? this.#publicChecks : [...this.#publicChecks, authorizeCheck(authorize)];
+    this.#run = run;
+  }
+
+  /** Runs the call, or rejects it and releases its slot. Synchronous if the hooks are. */
+  check(call: Call, index: number = 0): void {
+    const { builtIn, method: own } = call.entry;
+    const check = (builtIn?.isPublic === true ? this.#publicChecks : this.#checks)[index];
+    if (check === undefined || !call.open) return this.#run(call);
+    const method = builtIn?.authorizeAs ?? own;
+    const reject = (thrown: unknown): void => endWith(call, unrun(check.toError(call, thrown)));
+    const proceed = (result: unknown): void => {
+      try {
+        check.accept(call, result, method);
+      } catch (thrown) {
+        return reject(thrown);
+      }
+      this.check(call, index + 1);
+    };
+    let result: unknown;
+    try {
+      result = check.ask(call, method);
+    } catch (thrown) {
+      return reject(thrown);
+    }
+    if (isThenable(result)) awaitHook(call, result, proceed, reject);
+    else proceed(result);
+  }
+}
+
+function identifyCheck(identify: NonNullable<ServerOptions["identify"]>): Check {
+  return {
+    ask: (call, method) => identify(new CallToIdentify(call, method)),
+    accept(call, user, method) {
+      if (!user) throw new RpcError("unauthenticated", `Missing or invalid credentials for ${pathOf(method)}`);
+      const id = userId(user);
+      // The value itself stays out of the message: it may hold a token.
+      if (id === undefined) {
+        throw new TypeError(
+          `Option identify: expected a user id (a string) or an object with an id, got a value of type ${typeof user}`,
+        );
+      }
+      call.setUser(user, id);
+    },
+    toError: (call, thrown) => call.core.judge(call, thrown),
+  };
+}
+
+function authorizeCheck(authorize: NonNullable<ServerOptions["authorize"]>): Check {
+  let hasWarned = false;
+  return {
+    ask: (call, method) => authorize(method, call.incoming.identity, call.metadata),
+    accept(_call, allowed, method) {
+      if (allowed) return;
+      if (allowed !== undefined) throw new RpcError("permission_denied", `Not allowed to call ${pathOf(method)}`);
+      // Released programs have functions that only throw, or only return false, so undefined has to admit.
+      if (hasWarned) return;
+      hasWarned = true;
+      process.emitWarning(
+        `authorize returned undefined for ${pathOf(method)}, which allows the call. Return true or false, ` +
+          "or use the identify option, which rejects a call unless it returns a user",
+        "PipitWarning",
+      );
+    },
+    toError: (call, thrown) => (isRpcError(thrown) ? thrown : call.core.judge(call, thrown)),
+  };
+}
+
+/** A class, so that the abort signal is created only if the hook reads it. */
+class CallToIdentify implements IdentifyRequest {
+  readonly method: Method;
+  readonly metadata: IdentifyRequest["metadata"];
+  readonly peer: IdentifyRequest["peer"];
+  readonly #call: Call;
+
+  constructor(call: Call, method: Method) {
+    this.method = method;
+    this.metadata = call.metadata;
+    this.peer = call.peer;
+    this.#call = call;
+  }
+
+  get signal(): AbortSignal {
+    return this.#call.signal;
+  }
+}
+
+function pathOf({ service, name }: Method): string {
+  return `${service}/${name}`;
+}

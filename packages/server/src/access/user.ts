@@ -1,0 +1,28 @@
+import type { Metadata, Method, Peer } from "@pipit/protocol";
+
+/** The user behind a call: an id, or an object with an id. The id must be unique and must not change when a token is renewed. */
+export type User = string | { readonly id: string | number | bigint };
+
+/** What {@link Identify} knows about a call. The request message has not been decoded yet. */
+export interface IdentifyRequest {
+  readonly method: Method;
+  readonly metadata: Metadata;
+  /** The connection. Its `identity` is the result of `authenticate`. */
+  readonly peer: Peer;
+  /** Aborted when the call is cancelled or its deadline passes. */
+  readonly signal: AbortSignal;
+}
+
+/** The server's `identify` option. Returns the user, or a falsy value to reject the call. */
+export type Identify<U> = (request: IdentifyRequest) => IdentifyResult<U> | PromiseLike<IdentifyResult<U>>;
+
+type IdentifyResult<U> = (U & User) | undefined | null | false;
+
+/** The id of a user as text; undefined if the value is not a {@link User}. */
+export function userId(user: unknown): string | undefined {
+  if (typeof user === "string") return user === "" ? undefined : user;
+  if (typeof user !== "object" || user === null) return undefined;
+  const { id } = user as { readonly id?: unknown };
+  if (typeof id === "string") return id === "" ? undefined : id;
+  return typeof id === "bigint" || Number.isSafeInteger(id) ? String(id) : undefined;
+}
