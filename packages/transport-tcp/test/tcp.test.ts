@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -39,6 +40,22 @@ describe("TCP", () => {
     assert.equal(Buffer.compare(far.bytes(), sent), 0);
     assert.ok(lent.length > 0);
     assert.deepEqual(new Set(lent.map(({ length }) => length)), new Set([0]));
+  });
+
+  test("a handler that throws loses its connection and causes a warning, at either end", async () => {
+    await using station = await Station.open(transport);
+    for (const side of ["near", "far"] as const) {
+      const pair = await station.pair(transport);
+      const bug = new TypeError(`A bug at the ${side} end`);
+      const closed = new Promise<Error | undefined>((resolve) => (pair[side].onClose = resolve));
+      pair[side].onData = pair[side].onBorrowed = () => {
+        throw bug;
+      };
+      const warned = once(process, "warning");
+      pair[side === "near" ? "far" : "near"].write(Uint8Array.of(1));
+      assert.equal((await closed)?.cause, bug);
+      assert.deepEqual(await warned, [bug]);
+    }
   });
 
   test("a name with several addresses is tried until one answers", async () => {

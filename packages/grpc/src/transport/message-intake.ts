@@ -1,4 +1,4 @@
-import { RpcError } from "@pipit/protocol";
+import { RpcError, warn } from "@pipit/protocol";
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import { messageHeadBytes, type MessageSink, type PartialMessage, readMessages } from "../messages/message-reader.ts";
 import type { MessageShare } from "./message-share.ts";
@@ -66,9 +66,13 @@ export class MessageIntake implements MessageSink {
       if (this.#partial !== undefined || this.#heldBytes > 0) this.#hold();
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      this.#later = undefined;
-      call.onUnreadable(error);
+      this.#fail(error);
     }
+  }
+
+  #fail(error: RpcError): void {
+    this.#later = undefined;
+    this.#call.onUnreadable(error);
   }
 
   onMessage(bytes: Uint8Array, start: number, end: number, isCompressed: boolean): void {
@@ -135,12 +139,15 @@ export class MessageIntake implements MessageSink {
       this.#share.unpack(this.#call.encoding, packed, this.maxMessageBytes, (result) => {
         this.#isUnpacking = false;
         if (this.#later !== later || !this.isReading) return;
-        if (result instanceof RpcError) {
-          this.#later = undefined;
-          return this.#call.onUnreadable(result);
+        if (result instanceof RpcError) return this.#fail(result);
+        try {
+          this.#call.deliver(result, 0, result.length, charge);
+          this.#goOn(later);
+        } catch (error) {
+          // This runs in zlib's callback, outside the error boundary of the byte stream.
+          warn(error);
+          this.#fail(new RpcError("internal", "A compressed message could not be handled", { cause: error }));
         }
-        this.#call.deliver(result, 0, result.length, charge);
-        this.#goOn(later);
       });
     };
     if (isFirst) run();

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { type ByteStream, type ByteStreamHandler, type StreamPeer, systemClock } from "@pipit/protocol";
+import { type ByteStream, type ByteStreamHandler, RpcError, type StreamPeer, systemClock, warn } from "@pipit/protocol";
 import { isNode } from "../support/builtin.ts";
 import { freeMemory } from "./free-memory.ts";
 import { streamError } from "../support/node-error.ts";
@@ -62,14 +62,10 @@ export class TcpStream implements ByteStream {
     }
     const socket = this.#socket;
     socket.on("drain", () => this.#onSocketDrain());
-    socket.on("end", () => handler.onEnd());
-    if (this.#reads === undefined) socket.on("data", (chunk: Uint8Array<ArrayBuffer>) => passOn(chunk, handler));
-    else {
-      this.#reads.onBytes = (bytes) => {
-        if (handler.onBorrowed === undefined) handler.onData(Buffer.copyBytesFrom(bytes));
-        else handler.onBorrowed(bytes);
-      };
-    }
+    socket.on("end", () => this.#dispatch(passEnd, undefined, handler));
+    if (this.#reads === undefined) {
+      socket.on("data", (chunk: Uint8Array<ArrayBuffer>) => this.#dispatch(passOn, chunk, handler));
+    } else this.#reads.onBytes = (bytes) => this.#dispatch(passBorrowed, bytes, handler);
     socket.resume();
   }
 
@@ -116,6 +112,21 @@ export class TcpStream implements ByteStream {
     this.#socket.unref();
   }
 
+  /**
+   * The last error boundary of every protocol. A handler that throws has a bug, which the peer may be able to trigger at
+   * will. It costs this connection and a process warning, and not the process.
+   */
+  #dispatch<T>(pass: (value: T, handler: ByteStreamHandler) => void, value: T, handler: ByteStreamHandler): void {
+    try {
+      pass(value, handler);
+    } catch (error) {
+      warn(error);
+      this.destroy(
+        new RpcError("internal", `Unexpected error on the connection to ${this.peer.address}`, { cause: error }),
+      );
+    }
+  }
+
   /** `socket.write` returned false by Node's own limit. Whether there is room by ours: */
   #hasRoom(): boolean {
     if (this.#socket.writableLength < highWaterMarkBytes) return true;
@@ -126,7 +137,7 @@ export class TcpStream implements ByteStream {
   #onSocketDrain(): void {
     if (!this.#owesDrain) return;
     this.#owesDrain = false;
-    this.#handler?.onDrain();
+    if (this.#handler !== undefined) this.#dispatch(passDrain, undefined, this.#handler);
   }
 
   #onSocketClose(): void {
@@ -139,6 +150,19 @@ export class TcpStream implements ByteStream {
     const broken = this.#socketError ?? this.#socket.errored;
     handler.onClose(this.#destroyError ?? (broken ? streamError(this.peer.address, broken) : undefined));
   }
+}
+
+function passEnd(_: undefined, handler: ByteStreamHandler): void {
+  handler.onEnd();
+}
+
+function passDrain(_: undefined, handler: ByteStreamHandler): void {
+  handler.onDrain();
+}
+
+function passBorrowed(bytes: Uint8Array, handler: ByteStreamHandler): void {
+  if (handler.onBorrowed === undefined) handler.onData(Buffer.copyBytesFrom(bytes));
+  else handler.onBorrowed(bytes);
 }
 
 /** Passes on bytes that the socket read into memory of their own, and frees that if it can. */

@@ -1,5 +1,6 @@
 import { Reader } from "@pipit/codec";
 import type { Compression } from "../../system/compression.ts";
+import { warn } from "../../call/interceptors/observers.ts";
 import { RpcError } from "../../call/errors/rpc-error.ts";
 import { allocate, readByte, readU32 } from "../frames/bytes.ts";
 import { isPlain } from "../frames/frame-flags.ts";
@@ -190,8 +191,10 @@ export class IncomingMessages<S extends SessionStream> {
         else this.#held.giveBack(next.heldBytes);
       }
     } catch (error) {
-      if (!(error instanceof ProtocolFault)) throw error;
-      this.#sink.fault(error.message);
+      if (error instanceof ProtocolFault) return this.#sink.fault(error.message);
+      // This runs in zlib's callback, outside the error boundary of the byte stream.
+      warn(error);
+      this.#sink.fault("A compressed message could not be handled");
     }
   }
 }
