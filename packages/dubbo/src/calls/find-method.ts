@@ -1,6 +1,7 @@
 import { type CallAcceptor, type Method, RpcError } from "@pipit/protocol";
 import { JavaList } from "../hessian/java-values.ts";
 import type { DubboShare } from "./dubbo-share.ts";
+import { echoMethod, echoName } from "./echo.ts";
 import { genericMethod, typesOfDescriptor } from "./signatures.ts";
 
 /** What a request of any kind asks for. */
@@ -14,9 +15,6 @@ export interface Invocation {
 
 /** Methods that callers without classes of the service use. */
 export const genericNames: ReadonlySet<string> = new Set([genericMethod, "$invokeAsync"]);
-
-/** Every service of Dubbo answers this method with its argument, for checks whether it is there. */
-export const echoName = "$echo";
 
 /** The call inside a generic one; any other as it is. */
 export function unwrapGeneric(invocation: Invocation): Invocation {
@@ -38,6 +36,7 @@ export function findMethod(
   asked: Asked,
 ): Method {
   assertAsked(share, service, asked);
+  if (name === echoName) return echoMethod(acceptor, service);
   for (const one of share.signatures.find(service, name, types?.map(typeOfName))) {
     const method = acceptor.lookup(service, one);
     if (method !== undefined) return method;

@@ -1,7 +1,7 @@
 import { toCodecError } from "@pipit/codec/internal";
 import { RpcError } from "@pipit/protocol";
 import { type Attachments, toAttachments } from "../calls/attachments.ts";
-import { type Invocation, unwrapGeneric } from "../calls/find-method.ts";
+import { genericNames, type Invocation, unwrapGeneric } from "../calls/find-method.ts";
 import { typesOfDescriptor } from "../calls/signatures.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
 import type { Frame } from "./frames.ts";
@@ -9,6 +9,8 @@ import type { Frame } from "./frames.ts";
 /** A request as it has come. Its arguments are not converted yet. */
 export interface ReadRequest {
   readonly invocation: Invocation;
+  /** Whether the invocation came wrapped in `$invoke`. */
+  readonly isGeneric: boolean;
   readonly attachments: Attachments;
   readonly version: string | undefined;
   /** Whether the client reads attachments of replies. */
@@ -35,6 +37,7 @@ export function readRequest({ bytes, start, end }: Frame): ReadRequest {
     const attachments = toAttachments(from.isAtEnd ? undefined : from.read());
     return {
       invocation: unwrapGeneric({ service, name, types, given }),
+      isGeneric: genericNames.has(name),
       attachments,
       version,
       readsAttachments: withReplyAttachments.test(protocol),

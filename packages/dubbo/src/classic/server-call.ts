@@ -7,6 +7,7 @@ import type {
   RpcError,
   StreamPeer,
 } from "@pipit/protocol";
+import type { BuiltInMethod } from "@pipit/protocol/wire";
 import {
   type Attachments,
   type CallFacts,
@@ -14,6 +15,7 @@ import {
   replyAttachments,
   writeAttachments,
 } from "../calls/attachments.ts";
+import { builtInOf } from "../calls/echo.ts";
 import { writeException } from "../calls/exceptions.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
@@ -70,6 +72,10 @@ export class ClassicServerCall implements IncomingCall {
     this.idempotencyKey = facts.idempotencyKey;
     this.retriesLent = facts.retriesLent;
     this.criticality = facts.criticality;
+  }
+
+  get builtIn(): BuiltInMethod | undefined {
+    return builtInOf(this.method);
   }
 
   get peer(): StreamPeer {

@@ -12,13 +12,15 @@ import {
 import { type Guarded, HeldBytes, Keepalive, PartialGuard, SlowReader, type Watched } from "@pipit/protocol/wire";
 import { readRequestAttachments } from "../calls/attachments.ts";
 import type { DubboShare } from "../calls/dubbo-share.ts";
-import { echoName, findMethod } from "../calls/find-method.ts";
+import { echoName } from "../calls/echo.ts";
+import { findMethod } from "../calls/find-method.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
+import { EchoTypes } from "./echo-types.ts";
 import { cancelEvent, drainedEvent, heartbeat, readEvent, readOnlyEvent, writeEvent } from "./events.ts";
 import { type Frame, Flag, hessian2, serializationMask, Status } from "./frames.ts";
 import { FrameOutput } from "./frame-output.ts";
 import { type FrameSink, FrameSplitter } from "./frame-splitter.ts";
-import { readRequest, type ReadRequest } from "./read-request.ts";
+import { readRequest } from "./read-request.ts";
 import { ClassicServerCall } from "./server-call.ts";
 
 /**
@@ -146,7 +148,6 @@ export class ClassicServerConnection implements WireConnection, ByteStreamHandle
       throw new RpcError("invalid_argument", `Serialization ${serialization}: only hessian2 is spoken here`);
     }
     const request = readRequest(frame);
-    if (request.invocation.name === echoName) return this.#echo(frame.id, hasReply, request);
     const { acceptor, clock } = this.#options;
     const { attachments, version } = request;
     const group = attachments.get("group");
@@ -154,7 +155,7 @@ export class ClassicServerConnection implements WireConnection, ByteStreamHandle
     const method = findMethod(this.share, acceptor, request.invocation, asked);
     const route = {
       method,
-      types: this.share.typesOf(method),
+      types: method.name === echoName && !request.isGeneric ? new EchoTypes(request) : this.share.typesOf(method),
       facts: readRequestAttachments(attachments),
       hasReply,
     };
@@ -177,16 +178,6 @@ export class ClassicServerConnection implements WireConnection, ByteStreamHandle
     const { maxStreams } = this.#options.limits;
     if (this.#calls.size <= maxStreams) return undefined;
     return new RpcError("resource_exhausted", `More than ${maxStreams} calls at once (limits.maxStreams)`);
-  }
-
-  #echo(id: bigint, hasReply: boolean, { argumentBytes }: ReadRequest): void {
-    if (!hasReply) return;
-    this.respond(id, Status.ok, (out) => {
-      new HessianWriter(out).int(1);
-      out.reserve(argumentBytes.length);
-      out.bytes.set(argumentBytes, out.pos);
-      out.pos += argumentBytes.length;
-    });
   }
 
   #onEvent(frame: Frame): void {

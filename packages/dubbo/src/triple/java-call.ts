@@ -7,8 +7,10 @@ import {
   type RpcError,
   type StreamPeer,
 } from "@pipit/protocol";
+import type { BuiltInMethod } from "@pipit/protocol/wire";
 import { type AttachmentNames, spellingsField } from "../calls/attachment-names.ts";
 import type { DubboShare } from "../calls/dubbo-share.ts";
+import { builtInOf } from "../calls/echo.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
 import { type FoundRequest, Thrown, TypedReply } from "./messages.ts";
 
@@ -123,6 +125,10 @@ export class JavaCall implements IncomingCall {
 
   set handler(handler: IncomingHandler | undefined) {
     this.#call.handler = handler;
+  }
+
+  get builtIn(): BuiltInMethod | undefined {
+    return builtInOf(this.method);
   }
 
   get peer(): StreamPeer {

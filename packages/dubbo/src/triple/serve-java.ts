@@ -2,15 +2,11 @@ import { copyBytes } from "@pipit/codec/internal";
 import type { ServeCall } from "@pipit/grpc/wire";
 import { type IncomingCall, RpcError, streamsInput, streamsOutput } from "@pipit/protocol";
 import type { DubboShare } from "../calls/dubbo-share.ts";
-import { type Asked, assertAsked, echoName, findMethod, unwrapGeneric } from "../calls/find-method.ts";
-import { MethodTypes } from "../calls/method-types.ts";
+import { type Asked, assertAsked, findMethod, unwrapGeneric } from "../calls/find-method.ts";
 import { JavaCall } from "./java-call.ts";
-import { type JavaRequest, TypedReply } from "./messages.ts";
+import type { JavaRequest } from "./messages.ts";
 
 const noBytes = new Uint8Array(0);
-
-/** Those of a method that takes and returns anything. */
-const anyTypes = /* @__PURE__ */ new MethodTypes({ request: undefined, response: undefined, errors: {} });
 
 /** Passes calls on to the server, which then need not know that Java makes them. */
 export function serveNamed(share: DubboShare): ServeCall {
@@ -29,10 +25,6 @@ export function serveDispatched(share: DubboShare): ServeCall {
     const { method } = call;
     const bytes = call.idempotencyKey === undefined ? noBytes : copyBytes(call.requestBytes);
     const request = call.decodeRequest() as JavaRequest;
-    if (method.name === echoName) {
-      const value = anyTypes.toRequest(request.given, request.messageBytes);
-      return call.reply(new TypedReply(anyTypes, value), undefined, 0);
-    }
     const invocation = unwrapGeneric({ service: method.service, name: method.name, ...request });
     const found = findMethod(share, acceptor, invocation, askedBy(call));
     const own = { ...request, given: invocation.given, bytes };

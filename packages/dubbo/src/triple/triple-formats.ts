@@ -2,7 +2,8 @@ import type { Formats, FoundMethod, Lookup, MethodFormat, ProtoFormats, ServeCal
 import { type Method, type Service, streamsInput, streamsOutput } from "@pipit/protocol";
 import { spellingsField } from "../calls/attachment-names.ts";
 import type { DubboShare } from "../calls/dubbo-share.ts";
-import { echoName, genericNames } from "../calls/find-method.ts";
+import { echoName } from "../calls/echo.ts";
+import { genericNames } from "../calls/find-method.ts";
 import { genericMethod } from "../calls/signatures.ts";
 import { javaRequests, requestFormat, responseFormat } from "./messages.ts";
 import { serveDispatched, serveNamed } from "./serve-java.ts";

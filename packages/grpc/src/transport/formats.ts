@@ -1,5 +1,5 @@
 import type { CallAcceptor, IncomingCall, Method, Service } from "@pipit/protocol";
-import type { MessageFormat } from "@pipit/protocol/wire";
+import type { BuiltInMethod, MessageFormat } from "@pipit/protocol/wire";
 
 /** How the calls of a method travel. */
 export interface MethodFormat {
@@ -45,9 +45,11 @@ export interface FoundMethod {
    * Whether clients of others lose calls when the server tells them that it leaves. So they get a moment to learn it from their registry before.
    */
   readonly needsNotice?: boolean | undefined;
-  /** Serves the call. Default: `acceptor.onCall`, the server's handlers. */
+  /** Set if the protocol implements the method itself. */
+  readonly builtIn?: BuiltInMethod | undefined;
+  /** Passes the call on to the server. Default: `acceptor.onCall`. */
   readonly serve?: ServeCall | undefined;
 }
 
-/** Serves a call by itself, or passes it on to the server. */
+/** Passes a call on to the server, perhaps adapted, or refuses it. Never answers it: that would bypass the server's checks. */
 export type ServeCall = (call: IncomingCall, acceptor: CallAcceptor) => void;

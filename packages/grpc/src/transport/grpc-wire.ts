@@ -39,7 +39,7 @@ export class GrpcWire implements Wire {
     const { http2 } = connection;
     stream.start(http2);
     return {
-      drain: (why) => (why === undefined ? connection.drain(false) : http2.turnAway()),
+      drain: (why) => (why === undefined ? connection.drain() : http2.turnAway()),
       destroy: () => http2.destroy(),
     };
   }

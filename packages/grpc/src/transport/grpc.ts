@@ -16,10 +16,10 @@ export interface GrpcOptions {
   /** Uses TLS with these options. `true` is TLS with all defaults, for clients of servers whose certificate Node trusts. Default: no TLS. */
   readonly tls?: Omit<TlsOptions, "alpn"> | true | undefined;
   /**
-   * Server: tells clients which services and messages it has, from the `.proto` files, for tools such as grpcurl. `authorize` is not asked. Default
-   * false.
+   * Server: serves gRPC reflection from the `.proto` files, for tools such as grpcurl. With `"authorized"` its calls pass
+   * through `authorize` and interceptors; with `true` they skip both. `identify` applies either way. Default false.
    */
-  readonly reflection?: boolean | undefined;
+  readonly reflection?: boolean | "authorized" | undefined;
   /**
    * Server: ends connections after about this time, in milliseconds, when their calls have ended. Clients in other languages keep a connection for
    * ever, and would never use servers that were added later. Default: never.
@@ -44,6 +44,10 @@ export function grpc(options: GrpcOptions): Transport {
     throw new RangeError(
       `grpc({ maxConnectionAgeMs }): expected a number above 0, got ${describeValue(maxConnectionAgeMs)}`,
     );
+  }
+  // A misspelling must not leave reflection open to everybody.
+  if (typeof reflection === "string" && /^auth/i.test(reflection) && reflection !== "authorized") {
+    throw new TypeError(`grpc({ reflection }): expected true, false or "authorized", got ${describeValue(reflection)}`);
   }
   const protos = loadProtos("grpc", proto);
   const streams = tcpStreams(tls === undefined ? {} : { tls: { ...(tls === true ? {} : tls), alpn: ["h2"] } });

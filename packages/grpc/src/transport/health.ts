@@ -1,6 +1,6 @@
 import { type Infer, enumeration, string, struct } from "@pipit/codec";
 import { parseProto, type Proto, protobuf, type ProtobufCodec } from "@pipit/protobuf";
-import { type IncomingCall, type Method, RpcError, serverStream, service } from "@pipit/protocol";
+import { type Context, type Method, RpcError, serverStream, service } from "@pipit/protocol";
 import type { MessageFormat } from "@pipit/protocol/wire";
 import type { FoundMethod, Lookup, MethodFormat } from "./formats.ts";
 
@@ -26,13 +26,13 @@ const Request = struct({ service: string });
 const Response = struct({ status: enumeration(["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"]) });
 type Status = Infer<typeof Response>["status"];
 
-/** What the health of a connection's server is found out from. */
+/** The state of a connection and its server, as `Watch` needs it. */
 export interface HealthSource {
   hasService(name: string): boolean;
-  /**
-   * Calls `onDrain` once, before the connection drains. `isServing`: only the connection ends. Returns a function that stops this.
-   */
-  watch(onDrain: (isServing: boolean) => void): () => void;
+  /** Whether the server accepts calls. */
+  isServing(): boolean;
+  /** Resolves when the connection drains, or when the signal is aborted. */
+  untilDrain(signal: AbortSignal): Promise<void>;
 }
 
 interface Messages {
@@ -60,7 +60,8 @@ function makeMessages(): Messages {
   return {
     request: protobuf(Request, file, "grpc.health.v1.HealthCheckRequest"),
     response: protobuf(Response, file, "grpc.health.v1.HealthCheckResponse"),
-    watch: service("grpc.health.v1.Health", { watch: serverStream(Request, Response) }).methods.watch,
+    // Named like `Check`, so that one rule in an interceptor covers both.
+    watch: service("pipit.Health", { check: serverStream(Request, Response) }).methods.check,
   };
 }
 
@@ -72,7 +73,9 @@ export function findHealth(path: string, lookup: Lookup, source: HealthSource): 
   const { request, response, watch } = (messages ??= makeMessages());
   if (question === "Check") return { method: check, format: checkFormat(path) };
   const format = { path, request, response, errors: new Map() } as MethodFormat;
-  return { method: watch, format, serve: (call) => serveWatch(call, source) };
+  const handler = (input: unknown, context: Context): unknown =>
+    watchHealth(input as Infer<typeof Request>, context, source);
+  return { method: watch, format, builtIn: { handler, authorizeAs: check } };
 }
 
 /** How `Check` travels: its messages, as those of `pipit.Health`. */
@@ -99,15 +102,19 @@ export function checkFormat(path = "/grpc.health.v1.Health/Check"): MethodFormat
   return { path, request: requests, response: replies, errors: new Map() };
 }
 
-function serveWatch(call: IncomingCall, source: HealthSource): void {
-  const { service: name } = call.decodeRequest() as Infer<typeof Request>;
-  const tell = (status: Status): void => call.send({ status });
-  const isKnown = name === "" || source.hasService(name);
-  tell(isKnown ? "SERVING" : "SERVICE_UNKNOWN");
-  const stop = source.watch((isServing) => {
-    stop();
-    if (isKnown && !isServing) tell("NOT_SERVING");
-    call.fail(new RpcError("unavailable", "The connection is closing"), undefined, 0);
-  });
-  call.handler = { onItem: stop, onInputEnd: () => undefined, onWritable: () => undefined, onCancel: stop };
+async function* watchHealth(
+  { service: name }: Infer<typeof Request>,
+  { signal }: Context,
+  source: HealthSource,
+): AsyncGenerator<Infer<typeof Response>> {
+  const current = (): Status => {
+    if (name !== "" && !source.hasService(name)) return "SERVICE_UNKNOWN";
+    return source.isServing() ? "SERVING" : "NOT_SERVING";
+  };
+  const first = current();
+  yield { status: first };
+  await source.untilDrain(signal);
+  const last = current();
+  if (last !== first) yield { status: last };
+  throw new RpcError("unavailable", "The connection is closing");
 }

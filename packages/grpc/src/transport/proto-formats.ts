@@ -18,9 +18,9 @@ export class ProtoFormats implements Formats {
   readonly #reflection: Reflection | undefined;
   readonly #known = new WeakMap<Method, MethodFormat>();
 
-  constructor(protos: readonly Proto[], hasReflection: boolean) {
+  constructor(protos: readonly Proto[], reflection: boolean | "authorized") {
     this.#protos = protos;
-    this.#reflection = hasReflection ? new Reflection(protos) : undefined;
+    this.#reflection = reflection ? new Reflection(protos, reflection !== "authorized") : undefined;
   }
 
   prepare(services: readonly Service[]): void {

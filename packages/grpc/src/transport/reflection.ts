@@ -1,5 +1,5 @@
 import type { Proto, ProtoFile } from "@pipit/protobuf";
-import { bidi, codeToNumber, type IncomingCall, type Method, service } from "@pipit/protocol";
+import { bidi, codeToNumber, type Method, RpcError, service } from "@pipit/protocol";
 import { rawMessages } from "@pipit/protocol/wire";
 import { delimited, fieldsOf, integerOf, varint } from "../messages/plain-fields.ts";
 import { DescribedFiles } from "./described-files.ts";
@@ -27,6 +27,9 @@ const Answer = { host: 1, question: 2, files: 4, extensionNumbers: 5, services: 
 const healthName = "grpc.health.v1.Health";
 const healthPath = "grpc/health/v1/health.proto";
 
+/** A request holds one file or symbol name. The response repeats the request, and is built byte by byte. */
+const maxQuestionBytes = 16 * 1024;
+
 const decoder = new TextDecoder();
 const encoder = new TextEncoder();
 
@@ -34,9 +37,14 @@ const encoder = new TextEncoder();
 export class Reflection {
   readonly #protos: readonly Proto[];
   readonly #files: DescribedFiles;
-  readonly #method: Method = service("grpc.reflection.ServerReflection", { info: bidi() }).methods.info;
+  readonly #isPublic: boolean;
+  /** Both versions have this name for `identify`, `authorize` and interceptors. */
+  readonly #method: Method = service("grpc.reflection.v1.ServerReflection", { serverReflectionInfo: bidi() }).methods
+    .serverReflectionInfo;
 
-  constructor(protos: readonly Proto[]) {
+  /** @param isPublic whether calls skip `authorize` and interceptors */
+  constructor(protos: readonly Proto[], isPublic: boolean) {
+    this.#isPublic = isPublic;
     this.#protos = protos;
     this.#files = new DescribedFiles(protos);
     if (this.#files.fileWith(healthName) === undefined) {
@@ -48,20 +56,18 @@ export class Reflection {
   find(path: string, lookup: Lookup): FoundMethod | undefined {
     if (!paths.test(path)) return undefined;
     const format = { path, request: rawMessages, response: rawMessages, errors: new Map() };
-    return { method: this.#method, format, serve: (call) => this.#serve(call, lookup) };
+    const handler = (questions: unknown): unknown => this.#answerAll(questions as AsyncIterable<Uint8Array>, lookup);
+    return { method: this.#method, format, builtIn: { handler, isPublic: this.#isPublic } };
   }
 
-  #serve(call: IncomingCall, lookup: Lookup): void {
-    call.handler = {
-      onItem: (question, bytes) => {
-        call.release(bytes);
-        call.send(this.#answer(question as Uint8Array, lookup));
-      },
-      onInputEnd: () => call.end(undefined, call.retriesLent),
-      onWritable: () => undefined,
-      onCancel: () => undefined,
-    };
-    call.accept();
+  async *#answerAll(questions: AsyncIterable<Uint8Array>, lookup: Lookup): AsyncGenerator<Uint8Array> {
+    for await (const question of questions) {
+      if (question.length > maxQuestionBytes) {
+        const text = `Reflection request of ${question.length} bytes: at most ${maxQuestionBytes} are accepted`;
+        throw new RpcError("resource_exhausted", text);
+      }
+      yield this.#answer(question, lookup);
+    }
   }
 
   #answer(question: Uint8Array, lookup: Lookup): Uint8Array {

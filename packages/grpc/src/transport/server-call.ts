@@ -10,7 +10,7 @@ import {
   streamsInput,
   streamsOutput,
 } from "@pipit/protocol";
-import { decodeWhole, roundTrip } from "@pipit/protocol/wire";
+import { type BuiltInMethod, decodeWhole, roundTrip } from "@pipit/protocol/wire";
 import { CodecError, Writer } from "@pipit/codec";
 import { ErrorCode } from "../http2/frames.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";
@@ -74,6 +74,10 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
 
   get method(): Method {
     return this.#route.method;
+  }
+
+  get builtIn(): BuiltInMethod | undefined {
+    return this.#route.builtIn;
   }
 
   get peer(): StreamPeer {

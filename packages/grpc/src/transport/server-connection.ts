@@ -58,7 +58,8 @@ export class GrpcServerConnection implements HealthSource {
   readonly #share: GrpcShare;
   readonly #clock: Clock;
   readonly #maxStreams: number;
-  #watchers: Set<(isServing: boolean) => void> | undefined = undefined;
+  #isDraining = false;
+  #drainListeners: Set<() => void> | undefined = undefined;
 
   constructor(stream: ByteStream, options: ServeOptions, share: GrpcShare) {
     const { clock, limits, acceptor } = options;
@@ -84,7 +85,7 @@ export class GrpcServerConnection implements HealthSource {
     });
     const { maxConnectionAgeMs: ageMs } = share;
     // Not all at the same time: those that came together would also come back together.
-    const drain = (): void => this.drain(true);
+    const drain = (): void => this.drain();
     const spread = 0.9 + 0.2 * uniform(options.random);
     const stopAging = ageMs === undefined ? undefined : clock.after(ageMs * spread, drain, { background: true });
     this.http2.session.sender.writeExtension(identityFrame, 0, encodeIdentity(options.identity));
@@ -100,9 +101,10 @@ export class GrpcServerConnection implements HealthSource {
     return this.http2.peer;
   }
 
-  /** Takes no more calls, and closes when the open ones have ended. `isServing`: the server goes on, and takes new connections. */
-  drain(isServing: boolean): void {
-    for (const end of Array.from(this.#watchers ?? [])) end(isServing);
+  /** Takes no more calls, and closes when the open ones have ended. */
+  drain(): void {
+    this.#isDraining = true;
+    for (const listener of this.#drainListeners ?? []) listener();
     if (!this.#needsNotice) return this.http2.drain();
     this.#clock.after(noticeMs, () => this.http2.drain(), { background: true });
   }
@@ -111,10 +113,21 @@ export class GrpcServerConnection implements HealthSource {
     return this.acceptor.services?.().some((service) => service.name === name) === true;
   }
 
-  watch(onDrain: (isServing: boolean) => void): () => void {
-    const watchers = (this.#watchers ??= new Set());
-    watchers.add(onDrain);
-    return () => void watchers.delete(onDrain);
+  isServing(): boolean {
+    return this.acceptor.ready();
+  }
+
+  untilDrain(signal: AbortSignal): Promise<void> {
+    if (this.#isDraining || signal.aborted) return Promise.resolve();
+    const listeners = (this.#drainListeners ??= new Set());
+    return new Promise((resolve) => {
+      const done = (): void => {
+        listeners.delete(done);
+        resolve();
+      };
+      listeners.add(done);
+      signal.addEventListener("abort", done, { once: true });
+    });
   }
 
   /** Writes a message without fields. */

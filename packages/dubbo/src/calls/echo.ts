@@ -1,0 +1,20 @@
+import { type CallAcceptor, type Method, RpcError, unary } from "@pipit/protocol";
+import type { BuiltInMethod } from "@pipit/protocol/wire";
+
+/** Every Dubbo service answers this method with its argument. Consumers use it to check that the service is available. */
+export const echoName = "$echo";
+
+const echo: BuiltInMethod = { handler: (argument) => argument };
+
+/** The `$echo` method of a service. @throws RpcError `unimplemented` when the server does not have the service */
+export function echoMethod(acceptor: CallAcceptor, service: string): Method {
+  if (acceptor.services?.().some(({ name }) => name === service) !== true) {
+    throw new RpcError("unimplemented", `No service ${service} here`, { handled: "no" });
+  }
+  return { ...unary({ idempotency: "safe" }), service, name: echoName };
+}
+
+/** The implementation of a method if it is `$echo`. */
+export function builtInOf({ name }: Method): BuiltInMethod | undefined {
+  return name === echoName ? echo : undefined;
+}
