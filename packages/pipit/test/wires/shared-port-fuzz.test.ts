@@ -1,0 +1,8 @@
+import { test } from "node:test";
+import { seededRandom } from "@pipit/simulation";
+import { round } from "../../fuzz/shared-port.ts";
+
+// Fixed seeds. `npm run fuzz -- --only shared-port` tries others.
+test("no damaged message to any method of a shared port ends the process or leaks a slot", async () => {
+  for (let seed = 1; seed <= 20; seed++) await round(seededRandom(seed));
+});
