@@ -112,6 +112,8 @@ function decoding(code: "invalid_argument" | "internal", what: string, read: () 
   try {
     return read();
   } catch (error) {
+    // The server logs unexpected errors in decoding a request, so it must get them unchanged.
+    if (code !== "internal" && !(error instanceof CodecError)) throw error;
     throw notDecoded(error, code, what);
   }
 }

@@ -37,7 +37,9 @@ export function decodeWhole(
   try {
     return format.decodeFrom(setReader(reader, bytes, start, end));
   } catch (error) {
-    throw error instanceof RpcError ? error : notDecoded(error, code, code === "internal" ? "Reply" : "Request");
+    // The server logs unexpected errors of a request's format, so it must get them unchanged.
+    if (error instanceof RpcError || (code !== "internal" && !(error instanceof CodecError))) throw error;
+    throw notDecoded(error, code, code === "internal" ? "Reply" : "Request");
   } finally {
     if (bytes.length > mostKeptBytes) reader.reset(noBytes);
   }

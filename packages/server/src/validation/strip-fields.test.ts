@@ -2,16 +2,17 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { any, type StandardSchemaV1 } from "@pipit/codec";
+import { decodeMessageBytes, encodeMessage, service, unary } from "@pipit/protocol";
 import { requireSync, validatorOf } from "@pipit/protocol/wire";
 import * as v from "valibot";
 import { z } from "zod";
 import { stripFields } from "./strip-fields.ts";
 
-const receive = (value: unknown): unknown => any.decode(any.encode(value));
+const { get } = service("test.Any", { get: unary(z.any(), z.any()) }).methods;
+const receive = (value: unknown): unknown => decodeMessageBytes(get, "response", encodeMessage(get, "response", value));
 
 /** Returns what the receiver decodes, and how often the schema ran. */
-function send(schema: StandardSchemaV1, message: unknown): { readonly sent: unknown; readonly runs: number } {
+function send(schema: object, message: unknown): { readonly sent: unknown; readonly runs: number } {
   let runs = 0;
   const validate = (value: unknown): unknown => {
     runs++;
@@ -54,7 +55,7 @@ const nested = (item: unknown): unknown => ({
   set: new Set([item]),
 });
 
-const cases: Readonly<Record<string, readonly [schema: StandardSchemaV1, message: unknown, sent: unknown]>> = {
+const cases: Readonly<Record<string, readonly [schema: object, message: unknown, sent: unknown]>> = {
   "collections of Zod": [
     z.object({
       list: z.array(Name),
