@@ -1,7 +1,7 @@
 // Random values and Java's × (valid bytes, mutants of them, noise): what is written is read again, and reading anything else gives a value that can be sent
 // on, or a CodecError, soon.
 import assert from "node:assert/strict";
-import { any, isCodecError } from "@pipit/codec";
+import { type AnyCodec, any, array, enumeration, i32, isCodecError, struct, tuple, uuid } from "@pipit/codec";
 import { type Random, uniform } from "@pipit/protocol";
 import { hessian, type HessianCodec } from "../src/index.ts";
 import { javaBytes, javaValues } from "../test/java-values.ts";
@@ -15,6 +15,7 @@ const typed = javaValues.flatMap(({ name, codec: own }) => {
 const mutantsPerRound = 40;
 
 export function round(random: Random): void {
+  roundWithClasses(random);
   const value = sample(random, 4);
   const bytes = codec.encode(value);
   assert.deepEqual(codec.decode(bytes), value);
@@ -25,6 +26,34 @@ export function round(random: Random): void {
     const java = typed[below(random, typed.length)] as (typeof typed)[number];
     tryDecode(mutate(random, java.bytes), java.codec);
   }
+}
+
+/** Only the first 16 classes of a message have a one-byte tag, and the first 48 a one-byte index. */
+function roundWithClasses(random: Random): void {
+  const classes = Array.from({ length: 1 + below(random, 70) }, (_, i) => sampleClass(random, `org.acme.C${i}`));
+  // Objects of classes that are already defined take few bytes, so the message ends right after a large index.
+  const repeated = Array.from({ length: below(random, 4) }, () => classes[below(random, classes.length)] as Typed);
+  const parts = [...classes, ...repeated];
+  const own = hessian(struct(Object.fromEntries(parts.map(([type], i) => [`f${i}`, type])), { name: "org.acme.All" }));
+  const value = Object.fromEntries(parts.map(([, part], i) => [`f${i}`, part]));
+  const bytes = own.encode(value);
+  assert.deepEqual(own.decode(bytes), value, hex(bytes));
+  for (let i = 0; i < 4; i++) tryDecode(mutate(random, bytes), own);
+}
+
+type Typed = readonly [type: AnyCodec, value: unknown];
+
+function sampleClass(random: Random, name: string): Typed {
+  const small = struct({ id: i32 }, { name });
+  const empty = struct({}, { name });
+  const choices: readonly Typed[] = [
+    [small, { id: 1 }],
+    [empty, {}],
+    [enumeration(["A", "B"], { name }), "B"],
+    [array(empty), Array.from({ length: below(random, 20) }, () => ({}))],
+    [tuple([small, uuid]), [{ id: 0 }, "123e4567-e89b-12d3-a456-426614174000"]],
+  ];
+  return choices[below(random, choices.length)] as Typed;
 }
 
 const below = (random: Random, end: number): number => Math.floor(uniform(random) * end);

@@ -103,7 +103,7 @@ export class HessianReader {
       case 0x4e: // N
         return null;
       case 0x4f: // O
-        return this.#object(this.#count());
+        return this.#object(this.#natural());
       case 0x51: // Q
         return this.#reference();
       case 0x52: // R
@@ -196,10 +196,16 @@ export class HessianReader {
     return joined(this.#bytes, bounds);
   }
 
+  /** An index or a count: an integer from 0. */
+  #natural(): number {
+    const value = this.#plain();
+    const isNatural = typeof value === "number" && Number.isInteger(value) && value >= 0;
+    return isNatural ? value : fail("malformed", "expected a count");
+  }
+
   /** A count of things that take a byte or more each, so that a huge one is refused before memory is taken for it. */
   #count(): number {
-    const count = this.#plain();
-    if (typeof count !== "number" || !Number.isInteger(count) || count < 0) fail("malformed", "expected a count");
+    const count = this.#natural();
     return count > this.#end - this.pos
       ? fail("limit", `${count} elements are more than the message has bytes`)
       : count;
@@ -241,7 +247,8 @@ export class HessianReader {
     if (this.#containers.length >= maxContainers) {
       fail("limit", `more than ${maxContainers} objects, lists and maps in one message`);
     }
-    if (++this.#depth > maxDepth) fail("depth", `nested deeper than ${maxDepth}`);
+    // The innermost value may be a container only in Java: a UUID, an enum constant or an array of numbers.
+    if (++this.#depth > maxDepth + 1) fail("depth", `nested deeper than ${maxDepth}`);
     this.#containers.push(container);
     return container;
   }

@@ -31,6 +31,7 @@ import {
   union,
   uuid,
 } from "@pipit/codec";
+import { maxDepth } from "@pipit/codec/internal";
 import { z } from "zod";
 import { ascii } from "../../test/java-frames.ts";
 import { javaBytes, javaValues } from "../../test/java-values.ts";
@@ -305,4 +306,21 @@ test("names from a stranger are only names", () => {
   const read = hessian(any).decode(fromHex(`48${ascii("__proto__")}480161915a5a`)) as Record<string, unknown>;
   assert.equal(Object.getPrototypeOf(read), Object.prototype);
   assert.deepEqual(Object.keys(read), ["__proto__"]);
+});
+
+test("a message with any number of classes is read back, also if it ends in a small object", () => {
+  for (const count of [15, 16, 17, 47, 48, 49, 300]) {
+    const names = Array.from({ length: count }, (_, i) => `part${i}`);
+    const parts = Object.fromEntries(names.map((name) => [name, struct({ id: i32 }, { name: `org.acme.${name}` })]));
+    const codec = hessian(struct(parts, { name: "org.acme.Order" }));
+    const order = Object.fromEntries(names.map((name) => [name, { id: 1 }]));
+    assert.deepEqual(codec.decode(codec.encode(order)), order);
+  }
+});
+
+test("the deepest value that can be written is read back, also if its innermost value is a Java object", () => {
+  const codec = hessian(any);
+  const nest = (depth: number): unknown => (depth === 0 ? Int32Array.of(1) : [nest(depth - 1)]);
+  assert.throws(() => codec.encode(nest(maxDepth + 1)), { code: "depth" });
+  assert.equal(JSON.stringify(codec.decode(codec.encode(nest(maxDepth)))).indexOf("1"), maxDepth + 1);
 });
