@@ -232,3 +232,45 @@ test("a handler whose reply cannot be sent is not run again by another server", 
   await client.close();
   await limited.close();
 });
+
+for (const framed of [true, false]) {
+  test(`maxMessageBytes is exact for requests and replies, at both ends, with framed: ${framed}`, async () => {
+    const file = parseThrift("service Texts { string pad(1: string text, 2: i32 size) }");
+    const Texts = service("Texts", { pad: unary(struct({ text: string, size: i32 }), string) });
+    const most = 70_000;
+    // The message header takes 15 bytes, a string field 7, an i32 field 7, and the end of the struct 1.
+    const [longestRequest, longestReply] = [most - 30, most - 23];
+    const transport = thrift({ idl: file, framed });
+    const limits = (isLimited: boolean): object => (isLimited ? { maxMessageBytes: most } : {});
+    for (const isServerLimited of [true, false]) {
+      const texts = createServer({ limits: limits(isServerLimited), onError: () => undefined });
+      const own = await texts.handle(Texts, { pad: ({ size }) => "x".repeat(size) }).listen({ transport });
+      const client = createClient({ target: `127.0.0.1:${own.port}`, transport, limits: limits(!isServerLimited) });
+      const { pad } = client.service(Texts);
+      try {
+        const tooLong = { code: "resource_exhausted", message: /70001 bytes/ };
+        await assert.rejects(pad({ text: "x".repeat(longestRequest + 1), size: 0 }), { ...tooLong, handled: "no" });
+        await assert.rejects(pad({ text: "", size: longestReply + 1 }), { ...tooLong, handled: "yes" });
+        assert.equal((await pad({ text: "x".repeat(longestRequest), size: longestReply })).length, longestReply);
+      } finally {
+        await client.close();
+        await texts.close();
+      }
+    }
+  });
+}
+
+test("a reply that waits for an earlier one and exceeds maxMessageBytes is answered with an error", async () => {
+  const file = parseThrift("service Texts { string pad(1: i32 size) }");
+  const Texts = service("Texts", { pad: unary(struct({ size: i32 }), string) });
+  const texts = createServer({ limits: { maxMessageBytes: 70_000 } }).handle(Texts, {
+    pad: ({ size }) => (size === 0 ? Promise.resolve("first") : "x".repeat(size)),
+  });
+  const socket = connect((await texts.listen({ transport: thrift({ idl: file }) })).port, "127.0.0.1");
+  const call = (size: number): string => `800100010000000370616400000000080001${size.toString(16).padStart(8, "0")}00`;
+  socket.write(Buffer.from(call(0) + call(70_000) + call(4), "hex"));
+  let answers = "";
+  for await (const chunk of socket) if ((answers += (chunk as Buffer).toString("latin1")).includes("xxxx")) break;
+  assert.match(answers, /first.*resource_exhausted.*xxxx/s);
+  await texts.close();
+});

@@ -60,7 +60,8 @@ export class BufferedSplitter implements MessageSplitter {
       }
       this.#scanner = undefined;
       this.#scanned = 0;
-      sink.onMessage(bytes, start, next);
+      if (next - start > sink.maxMessageBytes) sink.onTooLong(bytes, start, next, next - start);
+      else sink.onMessage(bytes, start, next);
       start = next;
     }
   }

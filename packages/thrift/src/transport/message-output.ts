@@ -73,9 +73,9 @@ export class MessageOutput {
     this.#isEncoding = true;
     try {
       format.encodeTo(writer, value);
-      const size = writer.pos - start;
+      const size = writer.pos - start - (isFramed ? 4 : 0);
       if (size > this.#maxMessageBytes) this.#refuse(size);
-      if (isFramed) writer.view.setInt32(start, size - 4);
+      if (isFramed) writer.view.setInt32(start, size);
     } catch (error) {
       writer.pos = start;
       throw error instanceof CodecError ? new RpcError(code, error.message, { cause: error, handled: "no" }) : error;

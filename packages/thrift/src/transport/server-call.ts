@@ -233,16 +233,25 @@ export class ThriftServerCall implements IncomingCall, Numbered, MessageOwner {
     const kept = next.#kept;
     if (kept === undefined) return;
     next.#kept = undefined;
-    this.#connection.write(kept.type, next, rawMessages, kept.bytes);
+    try {
+      this.#connection.write(kept.type, next, rawMessages, kept.bytes);
+    } catch (thrown) {
+      // The reply exceeds `maxMessageBytes`. Its handler has ended, so the error is sent from here.
+      const { code, message } = RpcError.from(thrown);
+      const format = applicationErrorFormat(this.#connection.style.protocol);
+      const error = toApplicationError(new RpcError(code, message), false);
+      this.#connection.write(MessageType.exception, next, format, error);
+    }
     next.#done();
   }
 
   /** The client has gone. */
   cancel(reason: RpcError): void {
     if (!this.open) return;
-    const { handler } = this;
-    this.#finish();
-    handler?.onCancel(reason);
+    // Keeps the request: a one-way call that is still waiting runs later.
+    this.open = false;
+    this.#connection.onCallEnd(this);
+    this.handler?.onCancel(reason);
   }
 }
 
