@@ -153,6 +153,7 @@ export class Http2ClientSession extends Http2Session {
   protected override onHalfEnded(stream: Http2Stream): void {
     // The response is complete, so the rest of the request is of no use.
     if (stream.remoteEnded) this.reset(stream, ErrorCode.noError);
+    else stream.handler?.onSent?.();
   }
 
   protected override onGoAway(lastStreamId: number, code: number, debug: Uint8Array): void {

@@ -12,6 +12,8 @@ export interface StreamHandler {
   onData(bytes: Uint8Array, start: number, end: number, isLast: boolean): void;
   /** At a client: the head of the response has come. Informational ones (1xx) are skipped. */
   onResponse?(head: ResponseHead): void;
+  /** At a client: the whole request has passed flow control, and leaves with the next flush. */
+  onSent?(): void;
   /** At a client: a frame of a type that HTTP/2 does not have. */
   onExtension?(type: number): void;
   /** The peer has ended its half. `trailers` are the fields after the body, if there were any. */

@@ -36,6 +36,8 @@ export interface CallOwner {
   readonly lostBy: RpcError | undefined;
   /** The server reads packed messages. */
   onReadsPacked(): void;
+  /** Settles a one-way call after the next flush. */
+  settleWhenWritten(call: GrpcClientCall): void;
 }
 
 /** What trailers say, found out once for equal ones. */
@@ -136,6 +138,10 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
 
   onExtension(type: number): void {
     if (type === acceptedFrame) this.accept();
+  }
+
+  onSent(): void {
+    if (this.#call.method.kind === "oneway") this.#owner.settleWhenWritten(this);
   }
 
   /** A one-way call ends for its caller when it is written. */

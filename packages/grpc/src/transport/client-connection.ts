@@ -76,7 +76,7 @@ export class GrpcClientConnection implements ClientConnection, CallOwner {
       keepaliveTimeoutMs: limits.keepaliveTimeoutMs,
       events: {
         onConnected: () => {
-          for (const call of this.#unwritten.splice(0)) this.#settleWhenWritten(call);
+          for (const call of this.#unwritten.splice(0)) this.settleWhenWritten(call);
           handler.onReady();
         },
         onRoom: () => handler.onRoom?.(),
@@ -150,12 +150,11 @@ export class GrpcClientConnection implements ClientConnection, CallOwner {
     grpcCall.stream = this.#http2.open(grpcCall, block, fields, false);
     if (streamsInput(method)) return this.#accepted(grpcCall);
     grpcCall.writeRequest();
-    if (method.kind === "oneway") this.#settleWhenWritten(grpcCall);
     return streamsOutput(method) ? this.#accepted(grpcCall) : grpcCall;
   }
 
   /** A one-way call ends for its caller when it is written, which is at the end of this turn. */
-  #settleWhenWritten(call: GrpcClientCall): void {
+  settleWhenWritten(call: GrpcClientCall): void {
     if (this.state === "connecting") this.#unwritten.push(call);
     else this.#options.clock.soon(() => call.settle());
   }

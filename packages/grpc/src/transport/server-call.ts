@@ -247,7 +247,9 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   onReset(_code: number, reason: string): void {
     if (!this.open) return;
     const { handler } = this;
-    this.#finish();
+    // Keeps the request: a one-way or `once` call that is still waiting runs later.
+    this.open = false;
+    this.intake?.drop();
     this.share.session.reset(this.stream, ErrorCode.cancel);
     const code = this.share.session.closed ? "unavailable" : "cancelled";
     handler?.onCancel(new RpcError(code, reason, { handled: "maybe" }));
