@@ -53,6 +53,11 @@ const own = {
   early: "pipit-early",
 } as const;
 
+/** Whether Dubbo or Pipit uses this attachment name, so that metadata cannot. */
+export function isReservedName(name: string): boolean {
+  return dubbosNames.has(name) || name.startsWith("pipit");
+}
+
 /** Most retries that a client would lend. */
 const maxRetriesLent = 1000;
 
@@ -64,7 +69,7 @@ function addMetadata(to: Attachments, metadata: Metadata | undefined): void {
     throw new RpcError("invalid_argument", text, { handled: "no" });
   }
   for (const [name, value] of metadata) {
-    if (dubbosNames.has(name) || name.startsWith("pipit")) {
+    if (isReservedName(name)) {
       throw new RpcError("invalid_argument", `Metadata "${name}" cannot be sent: Dubbo uses this name itself`, {
         handled: "no",
       });
@@ -189,7 +194,7 @@ function toMetadata(from: Iterable<[string, string | Uint8Array]>): Metadata | u
   let size = 0;
   for (const [name, value] of from) {
     const lower = name.toLowerCase();
-    if (dubbosNames.has(name) || name.startsWith("pipit") || !/^[a-z0-9_.-]{1,128}$/.test(lower)) continue;
+    if (isReservedName(name) || !/^[a-z0-9_.-]{1,128}$/.test(lower)) continue;
     size += lower.length + value.length + 4;
     if (size > maxMetadataBytes) break;
     metadata ??= new Metadata();

@@ -1,5 +1,6 @@
 import { Writer } from "@pipit/codec";
 import { type ByteTransport, openPort, type Transport, type Wire } from "@pipit/protocol";
+import { isReservedName } from "../calls/attachments.ts";
 import type { DubboShare } from "../calls/dubbo-share.ts";
 import { ClassicClientConnection } from "./client-connection.ts";
 import { beginsAsDubbo } from "./frames.ts";
@@ -27,6 +28,7 @@ export function createClassicTransport(streams: ByteTransport, share: DubboShare
       writeArguments(out, share, method, request);
       return out.take();
     },
+    canSendMetadata: (name) => !isReservedName(name),
     listen: (where, options) => openPort(streams, [wire], where, options),
   };
 }

@@ -32,6 +32,11 @@ export function metadataToFields(metadata: Metadata | undefined): string[] {
   return fields;
 }
 
+/** Whether {@link metadataToFields} accepts this entry. */
+export function isSendable(name: string, value: string): boolean {
+  return !reserved.test(name) && (name.endsWith("-bin") || printable.test(value));
+}
+
 /** Metadata among header fields; undefined if there is none. */
 export function fieldsToMetadata(fields: readonly string[]): Metadata | undefined {
   let metadata: Metadata | undefined;

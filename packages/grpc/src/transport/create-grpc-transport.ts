@@ -1,5 +1,6 @@
 import { type ByteTransport, type Method, openPort, type Transport } from "@pipit/protocol";
 import { encodeWhole } from "@pipit/protocol/wire";
+import { isSendable } from "../messages/metadata-fields.ts";
 import { systemPack, systemUnpack } from "../messages/system-packing.ts";
 import type { Pack, Unpack } from "../messages/packing.ts";
 import { GrpcClientConnection } from "./client-connection.ts";
@@ -46,6 +47,7 @@ export function createGrpcTransport(
     connect: (address, options) => new GrpcClientConnection(streams, address, options, share),
     ...(protocol === "grpc" ? { wireName: (method) => nameIn(formats, method) } : {}),
     encodeRequest: (method, request) => encodeWhole(formats.of(method).request, request),
+    canSendMetadata: isSendable,
     listen: (where, options) => openPort(streams, [wire], where, options),
   };
 }

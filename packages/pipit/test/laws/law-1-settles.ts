@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { seededRandom } from "@pipit/simulation";
-import { channel, memoryRegistry, RpcError } from "pipit";
+import { channel, type Context, memoryRegistry, RpcError } from "pipit";
 import type { Law } from "../support/law-suite.ts";
 import { Probe } from "../support/contracts.ts";
 import { collect, deferred, failure, outcome } from "../support/outcome.ts";
@@ -47,7 +47,7 @@ export const lawOne: Law = (it) => {
   });
 
   it("a one-way call was sent when it settles, even if the client is closed right after", {
-    needs: ["streams"],
+    needs: ["one-way"],
   }, async (world) => {
     for (const size of [1, 40_000, 200_000]) {
       const notes: string[] = [];
@@ -452,5 +452,50 @@ export const lawOne: Law = (it) => {
         await session().catch((error: unknown) => assert.fail(`${direction}, cut after ${place}: ${String(error)}`));
       }
     }
+  });
+
+  it("one-way calls that wait at the server run with their requests after the client has closed", {
+    needs: ["one-way"],
+  }, async (world) => {
+    for (const waitsIn of ["queue", "authorize"]) {
+      const notes: string[] = [];
+      const gate = deferred();
+      const options = waitsIn === "queue" ? { maxConcurrentCalls: 1 } : { authorize: () => gate.promise };
+      const server = world.server(options).handle(Probe, {
+        note: ({ text }: { text: string }) => (notes.push(text), gate.promise),
+      } as never);
+      const client = world.client(await world.listen(server));
+      const texts = Array.from({ length: 20 }, (_, i) => `${i}`.padEnd(i % 4 === 0 ? 20_000 : 2, "."));
+      const sent = Promise.all(texts.map((text) => client.call(Probe.methods.note, { text })));
+      await world.run(client.close());
+      await world.run(sent);
+      await world.until(() => server.stats().calls.started === texts.length);
+      // dubbo:// counts a connection until its one-way calls have ended, so the test cannot wait for that count.
+      await world.pass(50);
+      gate.resolve();
+      await world.until(() => server.stats().inFlight + server.stats().queued === 0);
+      assert.deepEqual(notes.toSorted(), texts.toSorted(), waitsIn);
+    }
+  });
+
+  it("metadata of an observer that the protocol cannot carry is left out, also in nested calls", async (world) => {
+    const metadata = { tracestate: "dd=s:1", baggage: "a=b", "grpc-trace-bin": "x", user: "Łukasz", version: "7" };
+    const observer = { clientCall: () => ({ metadata }) };
+    const inner = world.server().handle(Probe, { plain: (request: object) => request } as never);
+    const next = world.client(await world.listen(inner), { observer });
+    const outer = world.server().handle(Probe, {
+      plain: (request: { text: string }) => next.call(Probe.methods.plain, request),
+    } as never);
+    const client = world.client(await world.listen(outer), { observer });
+    assert.deepEqual(await world.run(client.call(Probe.methods.plain, { text: "a" })), { text: "a" });
+  });
+
+  it("metadata of an observer that the protocol can carry arrives", { needs: ["metadata"] }, async (world) => {
+    const observer = { clientCall: () => ({ metadata: { "grpc-trace-bin": "x", version: "7", baggage: "a=b" } }) };
+    const server = world.server().handle(Probe, {
+      plain: (_: unknown, { metadata }: Context) => ({ text: metadata.text("baggage") }),
+    } as never);
+    const client = world.client(await world.listen(server), { observer });
+    assert.deepEqual(await world.run(client.call(Probe.methods.plain, { text: "" })), { text: "a=b" });
   });
 };

@@ -119,7 +119,7 @@ export const lawThree: Law = (it) => {
   });
 
   it("the handler of a one-way call runs on when its caller has closed, until the server does", {
-    needs: ["streams"],
+    needs: ["one-way"],
   }, async (world) => {
     const [done, begun, stopped] = [deferred<boolean>(), deferred(), deferred<string>()];
     const server = world.server().handle(Probe, {

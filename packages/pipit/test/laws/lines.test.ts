@@ -8,6 +8,7 @@ holdsOver(
     transport: lines,
     cannot: [
       "streams",
+      "one-way",
       "metadata",
       "deadlines",
       "declared errors",

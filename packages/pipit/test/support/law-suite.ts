@@ -4,7 +4,8 @@ import { type MakeTransport, type MakeWorld, type World, worlds, worldsOf } from
 /**
  * What a wire protocol may be unable to promise:
  *
- * - `streams`: calls with more than one request or reply, and one-way calls
+ * - `streams`: calls with more than one request or reply
+ * - `one-way`: calls without a reply
  * - `metadata`: metadata and trailers
  * - `deadlines`: the server learns how much time a call has
  * - `cancels`: the server learns that the caller has given a call up
@@ -20,6 +21,7 @@ import { type MakeTransport, type MakeWorld, type World, worlds, worldsOf } from
  */
 export type Promised =
   | "streams"
+  | "one-way"
   | "metadata"
   | "deadlines"
   | "cancels"

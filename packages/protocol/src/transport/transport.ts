@@ -36,6 +36,11 @@ export interface Transport {
   encodeRequest?(method: Method, request: unknown): Uint8Array;
   /** The full name of a method where the protocol spells it differently: `shop.Shop/GetPrice` for `getPrice`. Default: that of the contract. */
   wireName?(method: Method): string | undefined;
+  /**
+   * Whether the protocol can carry this metadata entry. The client asks before it adds an observer's metadata, such as
+   * `baggage`, and leaves out what cannot be sent. Default: every entry can be sent.
+   */
+  canSendMetadata?(name: string, value: string): boolean;
   /** Rejects with an `RpcError` that names the address when it cannot listen. */
   listen(where: ListenAddress, options: ListenOptions): Promise<Listener>;
 }

@@ -40,6 +40,7 @@ export function createThriftTransport(
     wire,
     connect: (address, options) => new ThriftClientConnection(streams, address, options, share),
     encodeRequest: (method, request) => encodeWhole(formats.of(method, share.style.protocol).request, request),
+    canSendMetadata: () => false,
     listen: (where, options) => openPort(streams, [wire], where, options),
   };
 }

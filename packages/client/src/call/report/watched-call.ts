@@ -90,7 +90,7 @@ function addMetadata(call: Call, given: Readonly<Record<string, string>>): void 
     const room = Math.min(maxMetadataBytes / 2, maxMetadataBytes - own.byteLength);
     const added = new Metadata();
     for (const [name, value] of Object.entries(given)) {
-      if (own.has(name)) continue;
+      if (own.has(name) || !call.core.canSendMetadata(name, value)) continue;
       added.set(name, value);
       // Large baggage must not keep a trace state from the next service.
       if (added.byteLength > room) added.delete(name);

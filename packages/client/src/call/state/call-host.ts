@@ -28,6 +28,8 @@ export interface CallHost {
   readonly protocol: string;
   /** The full name of a method, if that protocol spells it differently from the contract. */
   wireName(method: Method): string | undefined;
+  /** Whether the protocol can carry this metadata entry. */
+  canSendMetadata(name: string, value: string): boolean;
   readonly clock: Clock;
   readonly turn: TurnClock;
   readonly stalls: StallMeter;
