@@ -130,6 +130,8 @@ test("responses without a result say whether the call has run", () => {
     [25, "Data length too large: 9000000, max payload: 8388608", "resource_exhausted", "yes"],
     [50, "Failed to send response", "internal", "yes"],
     [70, `${missing}\n\tat org.apache.dubbo`, "unimplemented", "no"],
+    [70, "org.apache.dubbo.remoting.RemotingException: Failed to send message", "unknown", "maybe"],
+    [70, `org.apache.dubbo.remoting.RemotingException: ${missing}`, "unknown", "maybe"],
     [70, "java.lang.IllegalStateException: Broken", "unknown", "maybe"],
     [80, "The server is closing", "unavailable", "maybe"],
     [100, "The thread pool is exhausted", "resource_exhausted", "no"],

@@ -3,9 +3,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { test } from "node:test";
+import { promisify } from "node:util";
 import { createClient } from "@pipit/client";
 import { grpc } from "@pipit/grpc";
 import { parseProto, protobuf, type ProtobufCodec } from "@pipit/protobuf";
+import { service } from "@pipit/protocol";
+import { createServer } from "@pipit/server";
 import { Greeter, greeterServer, protoFile } from "./greeter.ts";
 
 // grpc-js is installed outside of the workspaces, so its types are not there.
@@ -92,4 +95,30 @@ test("Pipit calls grpc-js", async () => {
   assert.equal(sum, 499_500);
   await client.close();
   server.forceShutdown();
+});
+
+test("a grpc-js handler that passes on Pipit's refusal of a nested call runs once", async () => {
+  const inner = createServer({ authorize: () => false }).handle(Greeter, { sayHello: () => ({}) } as never);
+  const { port } = await inner.listen({ transport: grpc({ proto: protoFile }) });
+  const missing = { ...definitions.sayHello, path: "/peers.Greeter/Missing" };
+  const Client = js.makeGenericClientConstructor({ ...definitions, missing }, "Greeter");
+  const next = new Client(`127.0.0.1:${port}`, js.credentials.createInsecure());
+  let runs = 0;
+  const server = new js.Server();
+  server.addService(definitions, {
+    sayHello: ({ request }: Untyped, done: Untyped) => (runs++, next[request.name](request, done)),
+  });
+  const bind = promisify(server.bindAsync.bind(server));
+  const target: string[] = [];
+  for (let i = 0; i < 3; i++)
+    target.push(`127.0.0.1:${await bind("127.0.0.1:0", js.ServerCredentials.createInsecure())}`);
+  const client = createClient({ target, transport: grpc({ proto: protoFile }) });
+  const greeter = client.service(service("peers.Greeter", { sayHello: { ...sayHello, idempotency: "none" } }));
+  await assert.rejects(greeter.sayHello({ name: "missing" }), { code: "unimplemented", handled: "maybe" });
+  await assert.rejects(greeter.sayHello({ name: "sayHello" }), { code: "permission_denied", handled: "maybe" });
+  assert.equal(runs, 2);
+  await client.close();
+  next.close();
+  server.forceShutdown();
+  await inner.close();
 });

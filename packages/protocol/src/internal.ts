@@ -2,6 +2,7 @@
 /*
  * For Pipit's own packages. Not for users: any release may change it.
  */
+export { isFromCall } from "./call/errors/rpc-error.ts";
 export {
   callListener,
   emitWarning,

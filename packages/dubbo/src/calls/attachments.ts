@@ -137,13 +137,18 @@ export function replyAttachments(
   return to;
 }
 
-/** What a failed call says beside its exception. */
+/**
+ * What a failed call says beside its exception.
+ *
+ * @param isForPipit only Pipit clients learn that no handler ran, since Java may pass attachments on to its own caller
+ */
 export function failureAttachments(
   { code, error, handled = "yes", retryAfterMs }: RpcError,
   metadata: Metadata | undefined,
   trailers: Metadata | undefined,
   retriesUsed: number,
   isRefused: boolean,
+  isForPipit: boolean,
 ): Attachments {
   let to: Attachments;
   try {
@@ -152,7 +157,8 @@ export function failureAttachments(
     // The error must reach its caller, also if its trailers cannot.
     to = replyAttachments(metadata, undefined, retriesUsed);
   }
-  to.set(own.code, code).set(own.handled, isRefused ? "refused" : handled);
+  to.set(own.code, code);
+  if (isForPipit || handled !== "no") to.set(own.handled, isRefused ? "refused" : handled);
   if (error !== undefined) to.set(own.error, error);
   if (retryAfterMs !== undefined) to.set(own.retryAfterMs, String(Math.ceil(retryAfterMs)));
   return to;

@@ -104,7 +104,8 @@ export function toRpcError(sent: unknown, facts: ReplyFacts, types: MethodTypes,
   if (isCode(code)) return new RpcError(code, exception.message, options);
   if (exception.className === rpcException || exception.className === oldRpcException) {
     if (exception.causeClass === noSuchMethod) {
-      return new RpcError("unimplemented", exception.message, { ...options, handled: "no" });
+      // A handler that passes on the exception of a nested generic call throws the same.
+      return new RpcError("unimplemented", exception.message, { ...options, handled: "maybe" });
     }
     return new RpcError(codes[exception.number] ?? "unknown", exception.message, options);
   }

@@ -39,7 +39,7 @@ function readResult(from: HessianReader, types: MethodTypes, messageBytes: numbe
   return { ...facts, error: undefined, reply: types.toReply(value, messageBytes) };
 }
 
-/** Codes for responses without a result, and whether the call has run. */
+/** Codes for responses without a result, and whether the call has run. Only the framework sets these statuses. */
 const codes: Readonly<Record<number, readonly [code: Code, handled: Handled]>> = {
   [Status.serializationError]: ["resource_exhausted", "yes"], // only sent for a reply that is too long
   [Status.clientTimeout]: ["deadline_exceeded", "maybe"],
@@ -52,10 +52,10 @@ const codes: Readonly<Record<number, readonly [code: Code, handled: Handled]>> =
 };
 
 /**
- * What Java throws, and sends as `serviceError`, if it does not have the service. That may also be because it is shutting down. The handler throws nothing that
- * comes in this way.
+ * What Java throws, and sends as `serviceError`, if it does not have the service, which may be because it is shutting
+ * down. Any other `RemotingException` may come from a nested call of a filter or a gateway.
  */
-const noService = /^(?:org\.apache|com\.alibaba)\.dubbo\.remoting\.RemotingException: /;
+const noService = /^(?:org\.apache|com\.alibaba)\.dubbo\.remoting\.RemotingException: Not found exported service: /;
 
 function failure(status: number, text: string): ReadReply {
   const isMissing = status === Status.serviceError && noService.test(text);

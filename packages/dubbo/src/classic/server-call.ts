@@ -166,7 +166,7 @@ export class ClassicServerCall implements IncomingCall {
   }
 
   #fail(error: RpcError, trailers: Metadata | undefined, retriesUsed: number, isRefused: boolean): void {
-    const attachments = failureAttachments(error, this.#metadata, trailers, retriesUsed, isRefused);
+    const attachments = failureAttachments(error, this.#metadata, trailers, retriesUsed, isRefused, this.#isOurs);
     this.#answer(Result.exception, attachments, (to) => writeException(to.out, this.#types, error));
   }
 

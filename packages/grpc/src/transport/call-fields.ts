@@ -119,15 +119,30 @@ export function replyFields(trailers: Metadata | undefined, retriesUsed: number)
   return fields;
 }
 
-/** The trailers of a failed call, beside its status. */
+/**
+ * The `grpc-message` for a path that no handler has. Clients take this exact text, with the path that they called, as
+ * proof that nothing ran, so it must not change.
+ */
+export function noMethodText(path: string): string {
+  return `No method ${path} here`;
+}
+
+/**
+ * The trailers of a failed call, beside its status.
+ *
+ * @param isForPipit only Pipit clients learn that no handler ran. A third-party handler may pass the trailers of a
+ *   nested call on as its own, and its caller would then repeat a call that has run.
+ */
 export function failureFields(
   error: RpcError,
   trailers: Metadata | undefined,
   retriesUsed: number,
   isRefused: boolean,
+  isForPipit: boolean,
 ): string[] {
   const fields = [...replyFields(sendable(trailers), retriesUsed)];
-  fields.push(field.handled, isRefused ? "refused" : (error.handled ?? "yes"));
+  const handled = isRefused ? "refused" : (error.handled ?? "yes");
+  if (isForPipit || (handled !== "refused" && handled !== "no")) fields.push(field.handled, handled);
   if (error.retryAfterMs !== undefined) fields.push(field.pushback, String(Math.ceil(error.retryAfterMs)));
   return fields;
 }

@@ -17,7 +17,7 @@ import { ownCopy } from "../messages/metadata-fields.ts";
 import { readsPacked } from "../messages/packing.ts";
 import { codeOfReset, type GrpcStatus, readStatus } from "../messages/status.ts";
 import { decodeStatusDetails } from "../messages/status-details.ts";
-import { type EndFields, readEndFields } from "./call-fields.ts";
+import { type EndFields, noMethodText, readEndFields } from "./call-fields.ts";
 import type { MethodFormat } from "./formats.ts";
 import { isOneMessage, receiveData } from "./incoming-messages.ts";
 import type { MessageIntake, MessageReceiver } from "./message-intake.ts";
@@ -256,7 +256,8 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     if (this.#isOver) return;
     const { lostBy } = this.#owner;
     if (lostBy !== undefined) return this.#fail(lostBy, lostBy.handled ?? "maybe", false);
-    const isRefused = code === ErrorCode.refusedStream;
+    // A server that has begun its response has processed the stream, whatever it says later.
+    const isRefused = code === ErrorCode.refusedStream && this.#head === undefined;
     this.#fail(
       new RpcError(codeOfReset(code), `${reason}: ${nameOfError(code)}`),
       isRefused ? "no" : "maybe",
@@ -276,7 +277,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
         ? readEnd(this.#head?.fields ?? [], false)
         : (trailers.note ??= readEnd(trailers.fields, trailers.isCut));
     const { status, fields } = end as CallEnd;
-    if (status?.code !== undefined) return this.#failWith(status, fields);
+    if (status?.code !== undefined) return this.#failWith(status, fields, trailers === undefined);
     if (trailers?.isCut === true) return this.#fail(tooLong("trailers"), "maybe", false);
     if (status === undefined) return this.#fail(new RpcError("unknown", withoutStatus), "maybe", false);
     if (this.intake?.isCutShort === true)
@@ -294,12 +295,13 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     this.#fail(known, error.handled ?? "yes", false, this.#call.retriesLent - retriesUsed);
   }
 
-  #failWith({ code = "unknown", message, details }: GrpcStatus, fields: EndFields): void {
+  #failWith({ code = "unknown", message, details }: GrpcStatus, fields: EndFields, isTrailersOnly: boolean): void {
     const { retryAfterMs } = fields;
     const metadata = ownCopy(fields.metadata);
-    // A method that does not exist has not run.
     const isUnknown = code === "unimplemented" && fields.handled === undefined;
-    const isRefused = fields.isRefused || isUnknown;
+    // No status proves that no handler ran (gRFC A6). Pipit's refusals do, and they are always trailers-only.
+    const isRefused =
+      isTrailersOnly && (fields.isRefused || (isUnknown && message === noMethodText(this.#format.path)));
     const handled = isRefused ? "no" : (fields.handled ?? "maybe");
     const declared = details === undefined ? undefined : this.#declaredError(details);
     const { ifUnimplemented: advice } = this.#format;

@@ -305,11 +305,13 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   }
 
   fail(error: RpcError, trailers: Metadata | undefined, retriesReturned: number): void {
-    if (this.open) this.#failWith(error, failureFields(error, trailers, this.retriesLent - retriesReturned, false));
+    if (!this.open) return;
+    const retriesUsed = this.retriesLent - retriesReturned;
+    this.#failWith(error, failureFields(error, trailers, retriesUsed, false, this.#route.isOurs));
   }
 
   refuse(error: RpcError): void {
-    if (this.open) this.#failWith(error, failureFields(error, undefined, 0, true));
+    if (this.open) this.#failWith(error, failureFields(error, undefined, 0, true, this.#route.isOurs));
   }
 
   #write(message: unknown): void {

@@ -17,7 +17,7 @@ import { Http2ServerConnection } from "../http2/server-connection.ts";
 import { statusToFields } from "../messages/status.ts";
 import { parseTimeout } from "../messages/timeout.ts";
 import { acceptedEncodings, packedBy, readsPacked } from "../messages/packing.ts";
-import { noFields, readCallFields, userAgent } from "./call-fields.ts";
+import { failureFields, noFields, noMethodText, readCallFields, userAgent } from "./call-fields.ts";
 import type { Formats, Lookup } from "./formats.ts";
 import type { GrpcShare } from "./grpc-share.ts";
 import { findHealth, type HealthSource } from "./health.ts";
@@ -167,6 +167,8 @@ export class GrpcServerConnection implements HealthSource {
     if (isForOthers && this.#share.others?.({ session, stream, head, hasBody }) === true) return;
     if (answer instanceof HeaderBlock) return session.sender.sendHeaders(stream, answer, [], true);
     const status = statusToFields(answer?.code ?? "internal", answer?.message ?? "", undefined);
+    const isForPipit = fieldOf(head.fields, "user-agent") === userAgent;
+    if (answer?.code === "unimplemented") status.push(...failureFields(answer, undefined, 0, true, isForPipit));
     session.sender.sendHeaders(stream, this.okHead, status, true);
   }
 
@@ -193,7 +195,7 @@ export class GrpcServerConnection implements HealthSource {
     if (timeoutMs === undefined) return new RpcError("internal", "The grpc-timeout is malformed");
     const lookup: Lookup = (service, name) => this.acceptor.lookup(service, name);
     const found = formats.find(path, lookup) ?? findHealth(path, lookup, this);
-    if (found === undefined) return new RpcError("unimplemented", `No method ${path} here`);
+    if (found === undefined) return new RpcError("unimplemented", noMethodText(path));
     const encoding = fieldOf(fields, "grpc-encoding");
     const isOurs = fieldOf(fields, "user-agent") === userAgent;
     const packs = found.method.compress && readsPacked(fields);

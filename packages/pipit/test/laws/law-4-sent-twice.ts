@@ -422,4 +422,33 @@ export const lawFour: Law = (it) => {
     const error = await world.run(failure(sum([{ text: "a" }], { waitForReady: true, timeoutMs: 1000 })));
     assert.deepEqual([error.code, runs], ["unavailable", 1]);
   });
+
+  it("a handler that passes on the error of a nested call has run, and its call is not sent again", async (world) => {
+    const lacking = world.client(await world.listen(world.server().handle(Probe, {} as never)));
+    const closed = world.client("127.0.0.1:1");
+    await world.run(closed.close());
+    const reword = (error: RpcError): RpcError => RpcError.with(error, "Cannot send the receipt", {});
+    for (const [next, code] of [
+      [lacking, "unimplemented"],
+      [closed, "unavailable"],
+    ] as const) {
+      for (const passOn of [(error: RpcError) => error, reword, (error: RpcError) => reword(reword(error))]) {
+        const ran: string[] = [];
+        const nested = async (): Promise<never> => {
+          throw passOn(await failure(next.call(Probe.methods.plain, { text: "" })));
+        };
+        const client = world.client([await replica(world, "a", ran, nested), await replica(world, "b", ran, nested)]);
+        const error = await world.run(failure(client.call(Probe.methods.plain, { text: "" })));
+        assert.deepEqual([error.code, error.handled, ran.length], [code, "yes", 1]);
+      }
+    }
+  });
+
+  it("a call that is not safe goes on to a server that has its method", async (world) => {
+    const old = await world.listen(world.server().handle(Probe, {} as never));
+    const client = world.client([old, await replica(world, "new", [])], { balancer: roundRobin, retries: false });
+    for (let i = 0; i < 4; i++) {
+      assert.deepEqual(await world.run(client.call(Probe.methods.plain, { text: "" })), { text: "new" });
+    }
+  });
 };

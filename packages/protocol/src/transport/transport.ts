@@ -178,6 +178,10 @@ export interface OutgoingCall {
 export interface CallFailure {
   /** Code, message, declared error, data, trailers; `handled` says whether it may have run. */
   readonly error: RpcError;
+  /**
+   * `"no"` needs proof that no application can produce, such as a refused stream. A status code alone is `"maybe"`,
+   * also `unimplemented`: the client then tries other servers for `safe` and `idempotent` methods.
+   */
   readonly handled: Handled;
   /** The server refused it before any interceptor or handler saw it, so it may be sent elsewhere at no cost. */
   readonly refused: boolean;

@@ -1,5 +1,5 @@
 import { isRpcError, messageOf, type Method, type Peer, RpcError, untraced } from "@pipit/protocol";
-import { isPrintableError } from "@pipit/protocol/internal";
+import { isFromCall, isPrintableError } from "@pipit/protocol/internal";
 
 /** What `onError` of the server gets with the error. */
 export interface HandlerFailure {
@@ -26,7 +26,11 @@ export function judgeHandlerError(
   thrown: unknown,
   createId: () => string,
 ): HandlerErrorVerdict & { readonly id: string } {
-  if (isRpcError(thrown) && thrown.record === undefined) return { reply: thrown, unexpected: false, id: "" };
+  if (isRpcError(thrown) && thrown.record === undefined) {
+    // A copy by `RpcError.with` has the `handled` of the nested call, which says nothing about this one.
+    const reply = isFromCall(thrown) ? RpcError.with(thrown, thrown.message, { handled: "yes" }) : thrown;
+    return { reply, unexpected: false, id: "" };
+  }
   const id = createId();
   if (isRpcError(thrown)) {
     const text = `A call made for this one failed: ${thrown.service}/${thrown.method} with ${thrown.code}, id ${id}`;

@@ -5,6 +5,7 @@ import { StructCodec } from "../codec/struct-codec.ts";
 import type { MemberPlan, ScalarPlan, StructPlan } from "../match/plan.ts";
 import { binary, compact, type Protocol } from "../protocol/protocol.ts";
 import { WireType } from "../protocol/wire-type.ts";
+import { namesAnotherFunction } from "./unknown-method.ts";
 
 /*
  * How calls fail that end in no declared error: by a `TApplicationException`, with a message and a type. Ours has more fields, which other
@@ -81,13 +82,13 @@ const codes: readonly Code[] = [
   "unimplemented",
 ];
 
-/** Types of failures that come before any handler: unknown method, invalid message type, bad arguments, unsupported protocol or client. */
-const unhandledTypes: ReadonlySet<number> = new Set([1, 2, 7, 8, 9, 10]);
+/** The type UNKNOWN_METHOD. */
+const unknownMethod = 1;
 
 /** The struct for the error of a call. */
 export function toApplicationError(error: RpcError, isRefused: boolean): object {
   const { code, message, retryAfterMs } = error;
-  const type = code === "unimplemented" ? 1 : code === "invalid_argument" ? 7 : 6;
+  const type = code === "unimplemented" ? unknownMethod : code === "invalid_argument" ? 7 : 6;
   const fields: ApplicationError = { message, type, code, handled: isRefused ? "refused" : (error.handled ?? "yes") };
   return retryAfterMs === undefined
     ? fields
@@ -122,8 +123,8 @@ export interface ServerFailure {
   readonly isRefused: boolean;
 }
 
-/** Reads a `TApplicationException`. */
-export function readApplicationError(protocol: Protocol, reader: Reader): ServerFailure {
+/** Reads a `TApplicationException`. `calledAs` is the function's name as the request had it. */
+export function readApplicationError(protocol: Protocol, reader: Reader, calledAs: Uint8Array): ServerFailure {
   let fields: ApplicationError;
   try {
     fields = applicationErrorFormat(protocol).decodeFrom(reader) as ApplicationError;
@@ -132,7 +133,10 @@ export function readApplicationError(protocol: Protocol, reader: Reader): Server
     const text = `The server's error cannot be read: ${error.message}`;
     return { error: new RpcError("internal", text, { cause: error }), handled: "maybe", isRefused: false };
   }
-  return toFailure(fields);
+  // Handlers throw every type too, or pass on that of a nested call. Only the name in the message tells them apart.
+  const isUnknown = fields.type === unknownMethod && fields.handled === undefined;
+  const isRefused = isUnknown && !namesAnotherFunction(fields.message ?? "", new TextDecoder().decode(calledAs));
+  return toFailure(isRefused ? { ...fields, handled: "refused" } : fields);
 }
 
 function toFailure(fields: ApplicationError): ServerFailure {
@@ -144,5 +148,5 @@ function toFailure(fields: ApplicationError): ServerFailure {
   const { handled } = fields;
   if (handled === "refused") return { error, handled: "no", isRefused: true };
   if (handled === "yes" || handled === "no" || handled === "maybe") return { error, handled, isRefused: false };
-  return { error, handled: unhandledTypes.has(type) ? "no" : "maybe", isRefused: type === 1 };
+  return { error, handled: "maybe", isRefused: false };
 }

@@ -71,6 +71,7 @@ export class ThriftClientCall implements OutgoingStream, Numbered, MessageOwner 
       const { error, handled, isRefused } = readApplicationError(
         protocol,
         setReader(this.#owner.share.reader, bytes, start, end),
+        this.#format.calledAs,
       );
       return this.fail(error, handled, isRefused);
     }

@@ -3,6 +3,7 @@ import { type CallFailure, type Metadata, RpcError, untraced } from "@pipit/prot
 import { reportOutcome } from "../report/call-pick.ts";
 import { noteAttempt, wantsRecord } from "../report/call-report.ts";
 import { lose } from "./call-rival.ts";
+import { mayLackMethod } from "./retry-policy.ts";
 import type { Call } from "../state/call.ts";
 
 /*
@@ -44,7 +45,8 @@ export function noteGivenUp(call: Call, result: Result): void {
 }
 
 /** What a failed attempt tells the balancer about the endpoint. */
-function resultOf({ error, refused, handled }: CallFailure): Result {
+function resultOf(failure: CallFailure): Result {
+  const { error, refused, handled } = failure;
   if (error.error !== undefined) return "ok";
   switch (error.code) {
     case "resource_exhausted":
@@ -57,6 +59,6 @@ function resultOf({ error, refused, handled }: CallFailure): Result {
     case "cancelled":
       return "cancelled";
     default:
-      return refused || handled === "no" ? "refused" : "ok";
+      return refused || handled === "no" || mayLackMethod(failure) ? "refused" : "ok";
   }
 }

@@ -5,7 +5,14 @@ import { noteDecision, sinceStartMs } from "../report/call-report.ts";
 import type { Attempt } from "../state/attempt.ts";
 import { waitAt, waitsForReady } from "../waiting/call-wait.ts";
 import type { Call } from "../state/call.ts";
-import { belongsWhereItWas, type CallTies, isReplayable, judgeRetry, type RetryVerdict } from "./retry-policy.ts";
+import {
+  belongsWhereItWas,
+  type CallTies,
+  isReplayable,
+  judgeRetry,
+  mayLackMethod,
+  type RetryVerdict,
+} from "./retry-policy.ts";
 import { watchSilence } from "../waiting/watch-silence.ts";
 
 /** Pause of a `once` call before it checks again whether the server has sent its identity, in milliseconds. */
@@ -38,7 +45,7 @@ export class CallRetry {
     const { channel, id } = pick.endpoint;
     if (failure.rebinds === true && this.#isReplayable()) return this.#sendAtOnce(id, failure);
     this.#tried.add(id);
-    if (failure.refused && failure.error.code === "unimplemented") channel.learnLack(call.method);
+    if (mayLackMethod(failure)) channel.learnLack(call.method);
     const instance = connection?.server;
     const verdict = this.#judge(failure, instance);
     if (verdict === "no") return this.#endOrWait(failure);

@@ -32,6 +32,7 @@ test("calls are retried exactly as law 4 says", () => {
   const down: Case = { code: "unavailable", handled: "yes" };
   const unsent: Case = { code: "unavailable", handled: "no" };
   const refused: Case = { code: "unimplemented", handled: "no", refused: true };
+  const unproven: Case = { code: "unimplemented", handled: "maybe" };
   const pushed: Case = { code: "resource_exhausted", handled: "yes", retryAfterMs: 5 };
   const full: Case = { code: "resource_exhausted", handled: "yes" };
   const table: [Case, Idempotency, string, Partial<RetrySituation>?][] = [
@@ -54,6 +55,12 @@ test("calls are retried exactly as law 4 says", () => {
     [unsent, "none", "elsewhere", { unreachable: true, untried: true }],
     [refused, "none", "elsewhere", { untried: true }],
     [refused, "safe", "no"],
+    [unproven, "none", "no", { untried: true }],
+    [unproven, "once", "no", { untried: true, sharedStore: true }],
+    [unproven, "safe", "elsewhere", { untried: true }],
+    [unproven, "idempotent", "elsewhere", { untried: true }],
+    [unproven, "safe", "no"],
+    [{ ...unproven, handled: "yes" }, "safe", "no", { untried: true }],
     [pushed, "safe", "again"],
     [pushed, "none", "no"],
     [full, "safe", "no"],

@@ -26,7 +26,8 @@ export interface RetrySituation extends CallTies {
 /**
  * What may follow a failed attempt.
  *
- * - `elsewhere`: send it to an untried endpoint, at once and at no cost: it was provably not handled.
+ * - `elsewhere`: send it to an untried endpoint, at once and at no cost: it was provably not handled, or it may run
+ *   twice and the server seems to lack its method.
  * - `again`: send it again after a backoff, at the cost of one retry.
  * - `same instance`: as `again`, but only to the process that got it before.
  * - `no`: the call fails.
@@ -53,6 +54,7 @@ export function judgeRetry(situation: RetrySituation): RetryVerdict {
     if (untried) return "elsewhere";
     return retriable && !situation.unreachable ? "again" : "no";
   }
+  if (mayLackMethod(failure)) return untried && isRepeatable(idempotency) ? "elsewhere" : "no";
   if (!retriable) return "no";
   switch (idempotency) {
     case "safe":
@@ -66,6 +68,14 @@ export function judgeRetry(situation: RetrySituation): RetryVerdict {
     default:
       return idempotency satisfies never;
   }
+}
+
+/**
+ * Whether the server seems to lack the method. Unless it refused the call, this does not prove that no handler ran:
+ * applications answer `unimplemented` too, for example with the status of a nested call (gRFC A6).
+ */
+export function mayLackMethod({ error, handled, refused }: CallFailure): boolean {
+  return error.code === "unimplemented" && error.error === undefined && (refused || handled === "maybe");
 }
 
 /** Law 5: whether this is a `once` call that may have run at one instance, and no other instance could tell. */

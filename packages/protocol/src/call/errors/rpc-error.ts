@@ -42,6 +42,7 @@ const details = [
 ] as const satisfies readonly (keyof RpcErrorOptions)[];
 
 const brand: symbol = Symbol.for("@pipit/protocol.RpcError");
+const copiedFromCall: symbol = Symbol.for("@pipit/protocol.RpcError.copiedFromCall");
 
 /**
  * The error of a failed call. For the caller it has the details of the call: target, service, method, attempt, time. A handler throws one
@@ -91,7 +92,10 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
 
   /** A copy of the error with another message and more details; those that `options` leaves out stay. */
   static with(error: RpcError, message: string, options: RpcErrorOptions): RpcError {
-    return new RpcError(error.code, message, { ...options, ...kept(error, options) });
+    const copy = new RpcError(error.code, message, { ...options, ...kept(error, options) });
+    if (options.handled === undefined && isFromCall(error))
+      Object.defineProperty(copy, copiedFromCall, { value: true });
+    return copy;
   }
 
   static override [Symbol.hasInstance](value: unknown): boolean {
@@ -109,6 +113,11 @@ export function messageOf(thrown: unknown): string {
   } catch {
     return describeValue(thrown);
   }
+}
+
+/** Whether `error.handled` describes a call that this process made: the error is a client's, or a copy of one. */
+export function isFromCall(error: RpcError): boolean {
+  return error.record !== undefined || copiedFromCall in error;
 }
 
 function unknownCode(code: unknown): TypeError {
