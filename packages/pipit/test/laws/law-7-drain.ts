@@ -79,7 +79,7 @@ export const lawSeven: Law = (it) => {
   });
 
   it("a one-way call that has settled runs, although its server was closing when it came", {
-    needs: ["one-way", "go-away"],
+    needs: ["streams"],
   }, async (world) => {
     const ran = new Set<string>();
     const start = async (port?: number) => {

@@ -4,7 +4,7 @@ import { type MakeTransport, type MakeWorld, type World, worlds, worldsOf } from
 /**
  * What a wire protocol may be unable to promise:
  *
- * - `streams`: calls with more than one request or reply
+ * - `streams`: calls with more than one request or reply, and one-way calls that reach a closing server
  * - `one-way`: calls without a reply
  * - `metadata`: metadata and trailers
  * - `deadlines`: the server learns how much time a call has
