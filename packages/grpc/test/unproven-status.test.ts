@@ -63,7 +63,7 @@ for (const [name, answer, handled] of answers) {
   });
 }
 
-test("only Pipit clients get the marker that no handler ran, so that no third-party handler passes it on", async (t) => {
+test("only Pipit clients get the marker that no handler ran, since other handlers could pass it on", async (t) => {
   const server = createServer({ authorize: () => false }).handle(Bank, { pay: () => "" } as never);
   const session = connect(`http://127.0.0.1:${(await server.listen({ transport })).port}`);
   t.after(() => (session.close(), server.close()));
