@@ -467,7 +467,7 @@ export const lawOne: Law = (it) => {
       const client = world.client(await world.listen(server));
       const texts = Array.from({ length: 20 }, (_, i) => `${i}`.padEnd(i % 4 === 0 ? 20_000 : 2, "."));
       const sent = Promise.all(texts.map((text) => client.call(Probe.methods.note, { text })));
-      await world.run(client.close());
+      await world.run(client.close({ graceMs: 60_000 }));
       await world.run(sent);
       await world.until(() => server.stats().calls.started === texts.length);
       // dubbo:// counts a connection until its one-way calls have ended, so the test cannot wait for that count.
