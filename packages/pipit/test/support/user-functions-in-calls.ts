@@ -414,6 +414,17 @@ const clientRows: readonly CallRow[] = [
     setup: (hook) => ({ client: { observer: { clientCall: () => ({ onEnd: hook.fn() }) } } }),
   },
   {
+    name: "ClientOptions.transport: connect of a protocol",
+    result: "unavailable",
+    setup: (hook, { transports: { client: real } }) => ({
+      client: {
+        transport: new Proxy(real, {
+          get: (_, key) => (key === "connect" ? hook.fn(real.connect.bind(real)) : Reflect.get(real, key)),
+        }),
+      },
+    }),
+  },
+  {
     name: "ClientOptions.serverName",
     result: "deadline_exceeded",
     isGuard: true,

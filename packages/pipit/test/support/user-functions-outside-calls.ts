@@ -141,7 +141,7 @@ const lifecycleRows: readonly OtherRow[] = [
     },
   },
   {
-    name: "ClientOptions.transport: connect",
+    name: "ClientOptions.transport: connect of a byte transport",
     async check(hook, clock) {
       const server = serverWith(clock);
       const transport = createTransport(streamsWith((real) => ({ connect: hook.fn(real.connect.bind(real)) })));
