@@ -1,3 +1,4 @@
+import { checked } from "@pipit/codec";
 import {
   broadcast,
   type CallOptions,
@@ -12,6 +13,11 @@ import {
   type ReplyStore,
   RpcError,
   type ServerOptions,
+  type Service,
+  service,
+  string,
+  struct,
+  unary,
 } from "pipit";
 import { roundRobin } from "pipit/balancer";
 import { Probe } from "./contracts.ts";
@@ -29,6 +35,8 @@ interface Setup {
   readonly client?: Omit<ClientOptions, "target">;
   /** Connects client and server, in place of an address. */
   readonly registry?: Registry;
+  /** Served in place of `Probe`. It has only the method `plain`. */
+  readonly contract?: Service;
   readonly handlers?: Partial<Record<keyof typeof Probe.methods, unknown>>;
   readonly serverInterceptor?: Interceptor;
   readonly clientInterceptor?: Interceptor;
@@ -91,6 +99,13 @@ const withStore = (claim: ReplyStore["claim"]): Setup => ({ server: { replyStore
 function withMetadata(_: unknown, { replyMetadata }: Context): unknown {
   replyMetadata.set("name", "value");
   return message;
+}
+
+/** `Probe.plain` with a Standard Schema for its request or its reply. */
+function validating(part: "request" | "reply", hook: FailingHook): Service {
+  const Text = struct({ text: string });
+  const Checked = checked(Text, { "~standard": { version: 1, vendor: "test", validate: hook.fn((value) => ({ value })) } });
+  return service(Probe.name, { plain: part === "request" ? unary(Checked, Text) : unary(Text, Checked) });
 }
 
 /** A memory registry with some methods replaced. */
@@ -226,6 +241,18 @@ const serverRows: readonly CallRow[] = [
     isGuard: true,
     keepsSlot: true,
     setup: (hook) => ({ serverInterceptor: hook.fn(passOn), call: callItems }),
+  },
+  {
+    name: "validator of a request",
+    result: awaited("internal"),
+    isGuard: true,
+    keepsSlot: true,
+    setup: (hook) => ({ contract: validating("request", hook) }),
+  },
+  {
+    name: "validator of a reply, on the server",
+    result: "internal",
+    setup: (hook) => ({ contract: validating("reply", hook) }),
   },
   {
     name: "ServerOptions.authenticate",
@@ -397,6 +424,14 @@ const clientRows: readonly CallRow[] = [
       },
     ];
   }),
+  {
+    name: "validator of a reply, on the client",
+    result: "internal",
+    setup(hook) {
+      const plain = validating("reply", hook).methods["plain"] as typeof methods.plain;
+      return { call: (client, options) => client.call(plain, message, options) };
+    },
+  },
   {
     name: "ClientOptions.credentials",
     result: awaited("unauthenticated"),

@@ -78,7 +78,8 @@ async function checkCall(row: CallRow, hook: FailingHook, { transport, cannot }:
     return reply();
   };
   const handlers = { plain: reply, safe: reply, once: reply, items: () => [reply()], sum, ...setup.handlers };
-  server.handle(Probe, handlers as never);
+  if (setup.contract === undefined) server.handle(Probe, handlers as never);
+  else server.handle(setup.contract, { plain: reply } as never);
   if (setup.serverInterceptor !== undefined) server.use(setup.serverInterceptor);
   const address = await world.listen(server);
   const client = world.client(registry === undefined ? address : { registry }, setup.client);
