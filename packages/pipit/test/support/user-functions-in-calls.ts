@@ -104,7 +104,9 @@ function withMetadata(_: unknown, { replyMetadata }: Context): unknown {
 /** `Probe.plain` with a Standard Schema for its request or its reply. */
 function validating(part: "request" | "reply", hook: FailingHook): Service {
   const Text = struct({ text: string });
-  const Checked = checked(Text, { "~standard": { version: 1, vendor: "test", validate: hook.fn((value) => ({ value })) } });
+  const Checked = checked(Text, {
+    "~standard": { version: 1, vendor: "test", validate: hook.fn((value) => ({ value })) },
+  });
   return service(Probe.name, { plain: part === "request" ? unary(Checked, Text) : unary(Text, Checked) });
 }
 

@@ -10,6 +10,7 @@ import {
 import { AsyncSchemaError, requireSync, runSchema } from "@pipit/codec/internal";
 import type { MessageSource, Method } from "./contract.ts";
 import { RpcError } from "../errors/rpc-error.ts";
+import { isPrintableError } from "../support/user-function.ts";
 import { describeIssues, isCodec } from "./validator.ts";
 
 /** How this side encodes and decodes one kind of message of a method: its requests, its replies, or the data of an error. */
@@ -128,6 +129,7 @@ export function decodeMessage(
 
 /** The error for a message that does not decode. What a validator threw may be confidential: it is only the cause. */
 export function notDecoded(error: unknown, code: "invalid_argument" | "internal", what: string): RpcError {
+  if (!isPrintableError(error)) return new RpcError("internal", `${what} could not be validated`, { cause: error });
   if (error instanceof CodecError || error instanceof RpcError) {
     return new RpcError(code, `${what} ${error.message}`, { cause: error });
   }
