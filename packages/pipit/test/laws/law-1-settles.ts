@@ -460,7 +460,8 @@ export const lawOne: Law = (it) => {
     for (const waitsIn of ["queue", "authorize"]) {
       const notes: string[] = [];
       const gate = deferred();
-      const options = waitsIn === "queue" ? { maxConcurrentCalls: 1 } : { authorize: () => gate.promise };
+      const options =
+        waitsIn === "queue" ? { maxConcurrentCalls: 1 } : { authorize: () => gate.promise.then(() => true) };
       const server = world.server(options).handle(Probe, {
         note: ({ text }: { text: string }) => (notes.push(text), gate.promise),
       } as never);
