@@ -17,3 +17,40 @@ export { assertBytes, copyBytes, isBytes, mapPairs, recordPairs, setElements, to
 export { childrenOf, type TypeGraph, typeGraphOf } from "./engine/schema.ts";
 export { AsyncSchemaError, requireSync, runSchema, runSchemas, type Validation } from "./engine/run-schema.ts";
 export { type Checks, issuePath } from "./kinds/checked.ts";
+
+// Shared by the Protobuf and Thrift codecs.
+export { assemble } from "./formats/assemble.ts";
+export { budgetFor, budgetPerByte } from "./formats/budget.ts";
+export { CompilingCodec, type CompilingOptions } from "./formats/compiling-codec.ts";
+export { itemsOf, toContainer, type TypedArrayName } from "./formats/containers.ts";
+export { type CompiledDecoder, compileDecoderProgram } from "./formats/decoder-program.ts";
+export { type CompiledEncoder, compileEncoderProgram } from "./formats/encoder-program.ts";
+export { findName, findNumber, numberOf, tablesOf } from "./formats/enums.ts";
+export { contractRanges, isBigintType, isOutside, type Range, type ScalarType } from "./formats/integers.ts";
+export {
+  absentValue,
+  caseOf,
+  isAbsent,
+  mayBeLeftOut,
+  mayBeNull,
+  mayBeUndefined,
+  type MemberBase,
+  refuseOtherClass,
+} from "./formats/members.ts";
+export { isPlainName, Source } from "./formats/source.ts";
+export { asciiWriter, lengthPrefixedWriters, varintReader } from "./formats/text-and-varints.ts";
+export { writeText } from "./formats/text.ts";
+export {
+  highHalf,
+  highHalfOfBigint,
+  lowHalfOfBigint,
+  maxVarintBytes,
+  toBigint,
+  toNumber,
+  writeInteger,
+  writeVarint32,
+  writeVarint64,
+  writeZigzag,
+  writeZigzagHalves,
+} from "./formats/varint.ts";
+export { type MaybeChecked, withValidation } from "./formats/with-validation.ts";

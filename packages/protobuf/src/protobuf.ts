@@ -1,18 +1,15 @@
 import {
   type AnyCodec,
-  checked,
   CodecError,
-  type CodecOf,
-  type Decoder,
   type DecodeOptions,
   type EncodeOptions,
   type Infer,
   type InferInput,
   type Reader,
   type StandardSchemaV1,
-  type Types,
   type Writer,
 } from "@pipit/codec";
+import { type MaybeChecked, withValidation } from "@pipit/codec/internal";
 import { MessageCodec } from "./codec/message-codec.ts";
 import { matchMessage } from "./match/match-message.ts";
 import type { ValuePlan } from "./match/plan.ts";
@@ -73,24 +70,4 @@ function messageOf({ types }: Proto, name: string): ProtoMessage {
   throw new TypeError(
     `The .proto has no message ${name}${similar === undefined ? "" : `. Did you mean ${similar.name}?`}`,
   );
-}
-
-/** What codecs of `checked` have, and Standard Schemas lack. */
-export interface MaybeChecked {
-  readonly "~def"?: unknown;
-  readonly "~wrapDecoder"?: (decoder: Decoder<unknown>) => Decoder<unknown>;
-}
-
-/** Adds the validation of a checked codec, or of a Standard Schema, to what is decoded. */
-export function withValidation(codec: MaybeChecked, messages: ProtobufCodec<unknown>): ProtobufCodec<unknown> {
-  if (codec["~def"] === undefined) {
-    return checked(messages as unknown as CodecOf<Types>, codec as unknown as StandardSchemaV1);
-  }
-  const decoder = codec["~wrapDecoder"]?.(messages) ?? messages;
-  return {
-    encode: (value, options) => messages.encode(value, options),
-    decode: (bytes, options) => decoder.decode(bytes, options),
-    encodeTo: (writer, value) => messages.encodeTo(writer, value),
-    decodeFrom: (reader, options) => decoder.decodeFrom(reader, options),
-  };
 }

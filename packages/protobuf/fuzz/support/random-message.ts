@@ -1,14 +1,6 @@
+import type { ScalarType, TypedArrayName } from "@pipit/codec/internal";
 import { below, pick, type Random } from "../../../codec/fuzz/support/random.ts";
-import type {
-  CasePlan,
-  EnumPlan,
-  MemberPlan,
-  MessagePlan,
-  ScalarPlan,
-  ScalarType,
-  TypedArrayName,
-  ValuePlan,
-} from "../../src/match/plan.ts";
+import type { CasePlan, EnumPlan, MemberPlan, MessagePlan, ScalarPlan, ValuePlan } from "../../src/match/plan.ts";
 import type { ProtoScalar } from "../../src/proto/model/proto.ts";
 
 /** A type of message as a plan and as the text of a `.proto` file, with a maker of values. */

@@ -1,5 +1,5 @@
+import { maxVarintBytes, writeVarint32 } from "@pipit/codec/internal";
 import type { MemberPlan, MessagePlan, ValuePlan } from "../../src/match/plan.ts";
-import { maxVarintBytes, writeVarint32 } from "../../src/codec/wire/varint.ts";
 import { Wire, tagOf, wireTypeOf } from "../../src/codec/wire/wire-type.ts";
 import { conversionOf } from "../../src/codec/nodes/well-known.ts";
 import { below, type Random } from "../../../codec/fuzz/support/random.ts";

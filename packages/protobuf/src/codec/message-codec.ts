@@ -1,5 +1,5 @@
+import { CompilingCodec, type CompilingOptions } from "@pipit/codec/internal";
 import type { ValuePlan } from "../match/plan.ts";
-import { CompilingCodec, type CompilingOptions } from "./compiling-codec.ts";
 import { compileDecoder } from "./generate/compile-decoder.ts";
 import { compileEncoder } from "./generate/compile-encoder.ts";
 import { createNodes } from "./nodes/create-nodes.ts";

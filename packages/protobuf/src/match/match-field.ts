@@ -1,21 +1,11 @@
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
+import type { MemberBase, ScalarType, TypedArrayName } from "@pipit/codec/internal";
 import type { ProtoField, ProtoMessage, ProtoOneof, ProtoScalar } from "../proto/model/proto.ts";
 import { defaultMaker } from "./default-maker.ts";
 import { matchScalar } from "./match-scalar.ts";
 import { describeField, type Matching, misfit } from "./matching.ts";
 import { findByName, nameKey } from "./names.ts";
-import type {
-  FieldPlan,
-  ListPlan,
-  MapPlan,
-  MemberBase,
-  MemberPlan,
-  OneofPlan,
-  ScalarPlan,
-  ScalarType,
-  TypedArrayName,
-  ValuePlan,
-} from "./plan.ts";
+import type { FieldPlan, ListPlan, MapPlan, MemberPlan, OneofPlan, ScalarPlan, ValuePlan } from "./plan.ts";
 
 /** Matches a field of a struct with a field of the `.proto` that is in no oneof. */
 export function matchField(matching: Matching, given: FieldSchema, field: ProtoField, path: string): MemberPlan {

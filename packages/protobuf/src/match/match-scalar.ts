@@ -1,8 +1,9 @@
 import type { Schema } from "@pipit/codec";
+import type { ScalarType } from "@pipit/codec/internal";
 import type { ProtoEnum, ProtoScalar } from "../proto/model/proto.ts";
 import { matchChoices } from "./match-choices.ts";
 import { type Matching, misfit } from "./matching.ts";
-import type { ScalarType, ValuePlan } from "./plan.ts";
+import type { ValuePlan } from "./plan.ts";
 
 const integers: readonly ScalarType[] = ["u8", "u16", "u32", "uint", "u64", "i8", "i16", "i32", "int", "i64"];
 

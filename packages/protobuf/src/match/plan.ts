@@ -5,30 +5,11 @@
  * Plans are plain data, but for functions that make defaults. Types that contain themselves make cycles: create the {@link MessagePlan}
  * first, and add its members when they are known.
  */
+import type { MemberBase, ScalarType, TypedArrayName } from "@pipit/codec/internal";
 import type { ProtoScalar } from "../proto/model/proto.ts";
 
 /** What one value is: in a field, in a list, in a map, or as the whole message. */
 export type ValuePlan = ScalarPlan | EnumPlan | MessagePlan | WellKnownPlan;
-
-/** Types of a contract that a scalar can have. `integer` is for 64-bit integers without a contract: a bigint past 2^53, else a number. */
-export type ScalarType =
-  | "bool"
-  | "string"
-  | "uuid"
-  | "bytes"
-  | "f32"
-  | "f64"
-  | "u8"
-  | "u16"
-  | "u32"
-  | "i8"
-  | "i16"
-  | "i32"
-  | "uint"
-  | "int"
-  | "u64"
-  | "i64"
-  | "integer";
 
 /** A scalar. Integers are checked against the range of both types, also when they are read. */
 export interface ScalarPlan {
@@ -88,24 +69,6 @@ export type WellKnownPlan =
 /** A member of a message, as the contract sees it. */
 export type MemberPlan = FieldPlan | ListPlan | MapPlan | OneofPlan;
 
-/** What all members have. */
-export interface MemberBase {
-  /** Name of the property in the contract. Unused in tuples, and in messages of the form `value`. */
-  readonly name: string;
-  /**
-   * What the contract has for an absent value. With `undefined` the property is then left out; `refused` demands a value, and a message
-   * without it is refused, unless the `.proto` says what its absence means: zero, an empty list, or a default.
-   */
-  readonly absent: "undefined" | "null" | "refused";
-  /**
-   * Makes the value that is read if the field is absent: the contract's default, else the one of proto2. If it is there, `undefined`
-   * may be sent. Fields whose absence cannot be told (`implicit`, lists, maps) are then sent with this value, and read as zero or empty.
-   */
-  readonly makeDefault?: (() => unknown) | undefined;
-  /** Whether `undefined` and `null` leave the member out when a message is written: without a contract, nothing demands a value. */
-  readonly mayBeOmitted?: boolean | undefined;
-}
-
 /** A field with one value. */
 export interface FieldPlan extends MemberBase {
   readonly kind: "field";
@@ -129,20 +92,6 @@ export interface ListPlan extends MemberBase {
   /** What the contract has for the list. `entries` is a `Map`; others than the first three are the names of typed arrays. */
   readonly container: "array" | "set" | "entries" | TypedArrayName;
 }
-
-/** The typed arrays that a list of numbers can be. */
-export type TypedArrayName =
-  | "Int8Array"
-  | "Uint8Array"
-  | "Uint8ClampedArray"
-  | "Int16Array"
-  | "Uint16Array"
-  | "Int32Array"
-  | "Uint32Array"
-  | "Float32Array"
-  | "Float64Array"
-  | "BigInt64Array"
-  | "BigUint64Array";
 
 /** A `map<K, V>`. */
 export interface MapPlan extends MemberBase {

@@ -1,5 +1,6 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
-import { findByName, matchChoices, Misfits, type TypedArrayName, typedArrayItems } from "@pipit/protobuf/internal";
+import type { TypedArrayName } from "@pipit/codec/internal";
+import { findByName, matchChoices, Misfits, typedArrayItems } from "@pipit/protobuf/internal";
 import { describeType } from "../idl/describe-type.ts";
 import type {
   ThriftEnum,

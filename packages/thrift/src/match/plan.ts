@@ -4,7 +4,7 @@
  *
  * Plans are plain data, but for functions that make defaults. Types that contain themselves make cycles.
  */
-import type { ScalarType as ProtobufScalarType, TypedArrayName } from "@pipit/protobuf/internal";
+import type { ScalarType as ProtobufScalarType, TypedArrayName } from "@pipit/codec/internal";
 import type { ThriftScalar } from "../idl/model.ts";
 
 /** What one value is: in a field, in a container, or as a whole reply. */

@@ -2,8 +2,14 @@
  * The compact protocol: integers in base 128, the lowest 7 bits first, and numbers of fields as the difference to the one before. Signed integers
  * are in zigzag form: 0, -1, 1, -2 … become 0, 1, 2, 3 ….
  */
-import { fail, failTruncated } from "@pipit/codec/internal";
-import { maxVarintBytes, writeText, writeVarint32, writeZigzagHalves } from "@pipit/protobuf/internal";
+import {
+  fail,
+  failTruncated,
+  maxVarintBytes,
+  writeText,
+  writeVarint32,
+  writeZigzagHalves,
+} from "@pipit/codec/internal";
 import { Input } from "./input.ts";
 import { Output } from "./output.ts";
 import { compactFalse, compactTrue, fromCompact, leastBytes, toCompact, WireType } from "./wire-type.ts";

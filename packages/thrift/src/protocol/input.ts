@@ -1,5 +1,4 @@
-import { fail, failTruncated, maxDepth, viewOf } from "@pipit/codec/internal";
-import { budgetFor } from "@pipit/protobuf/internal";
+import { budgetFor, fail, failTruncated, maxDepth, viewOf } from "@pipit/codec/internal";
 import { WireType } from "./wire-type.ts";
 
 /**

@@ -1,7 +1,6 @@
 /** What stands before the arguments or the result of a call: the kind of the message, the name of the function, and a number for its reply. */
 import type { Writer } from "@pipit/codec";
-import { readUtf8 } from "@pipit/codec/internal";
-import { maxVarintBytes, writeVarint32 } from "@pipit/protobuf/internal";
+import { maxVarintBytes, readUtf8, writeVarint32 } from "@pipit/codec/internal";
 import type { Protocol } from "./protocol.ts";
 
 export const MessageType = { call: 1, reply: 2, exception: 3, oneway: 4 } as const;

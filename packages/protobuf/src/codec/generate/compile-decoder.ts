@@ -1,8 +1,6 @@
-import { maxDepth } from "@pipit/codec/internal";
+import { type CompiledDecoder, compileDecoderProgram, maxDepth, varintReader } from "@pipit/codec/internal";
 import type { ValuePlan } from "../../match/plan.ts";
 import { DecoderGenerator } from "./decoder-generator.ts";
-import { type CompiledDecoder, compileDecoderProgram } from "./decoder-program.ts";
-import { varintReader } from "./text-and-varints.ts";
 
 /** Compiles the decoder of a message. */
 export function compileDecoder(plan: ValuePlan): CompiledDecoder {

@@ -1,8 +1,7 @@
+import { type CompiledEncoder, compileEncoderProgram, lengthPrefixedWriters } from "@pipit/codec/internal";
 import type { ValuePlan } from "../../match/plan.ts";
 import { insertLength } from "../wire/output.ts";
 import { EncoderGenerator } from "./encoder-generator.ts";
-import { type CompiledEncoder, compileEncoderProgram } from "./encoder-program.ts";
-import { lengthPrefixedWriters } from "./text-and-varints.ts";
 
 /** Compiles the encoder of a message. */
 export function compileEncoder(plan: ValuePlan): CompiledEncoder {

@@ -22,7 +22,20 @@
  * What only few writers send is left to the interpreter: a message in several pieces, a group where the `.proto` has none, or the other way round, a
  * field of a map that is absent twice.
  */
-import { copyBytes, defineOwn, maxDepth, toUuid } from "@pipit/codec/internal";
+import {
+  absentValue,
+  assemble,
+  copyBytes,
+  defineOwn,
+  findName,
+  isBigintType,
+  isOutside,
+  maxDepth,
+  mayBeLeftOut,
+  Source,
+  toContainer,
+  toUuid,
+} from "@pipit/codec/internal";
 import type {
   CasePlan,
   EnumPlan,
@@ -35,14 +48,10 @@ import type {
   ValuePlan,
 } from "../../match/plan.ts";
 import { costOf } from "../wire/costs.ts";
-import { absentValue, isZeroIfAbsent, mayBeLeftOut } from "../nodes/fields.ts";
-import { type WireInteger, isBigintType, isOutside, joinHalves, wireIntegers } from "../nodes/integers.ts";
-import { toContainer } from "../nodes/lists.ts";
+import { isZeroIfAbsent } from "../nodes/fields.ts";
+import { joinHalves, type WireInteger, wireIntegers } from "../nodes/integers.ts";
 import { createNodes } from "../nodes/create-nodes.ts";
 import { leavesOut } from "../nodes/scalars.ts";
-import { assemble } from "./assemble.ts";
-import { findName } from "./enums.ts";
-import { Source } from "./source.ts";
 import { conversionOf } from "../nodes/well-known.ts";
 import { Wire, tagOf, wireTypeOf } from "../wire/wire-type.ts";
 

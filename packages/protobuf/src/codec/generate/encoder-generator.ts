@@ -16,7 +16,26 @@
  * Each function reserves what its fields take at most, except for texts, lists and messages. These reserve what they take, and again that
  * of the fields that follow.
  */
-import { getOwn, isBytes, mapPairs, maxDepth, recordPairs, toUuid } from "@pipit/codec/internal";
+import {
+  findNumber,
+  getOwn,
+  isBytes,
+  isOutside,
+  isPlainName,
+  itemsOf,
+  mapPairs,
+  maxDepth,
+  maxVarintBytes,
+  mayBeNull,
+  mayBeUndefined,
+  recordPairs,
+  refuseOtherClass,
+  Source,
+  toUuid,
+  writeInteger,
+  writeVarint32,
+  writeZigzag,
+} from "@pipit/codec/internal";
 import type {
   FieldPlan,
   ListPlan,
@@ -27,13 +46,7 @@ import type {
   ScalarPlan,
   ValuePlan,
 } from "../../match/plan.ts";
-import { mayBeNull, mayBeUndefined } from "../nodes/fields.ts";
-import { isOutside, writeBigint } from "../nodes/integers.ts";
-import { itemsOf } from "../nodes/lists.ts";
-import { refuseOtherClass } from "../nodes/messages.ts";
-import { findNumber } from "./enums.ts";
-import { Source, isPlainName } from "./source.ts";
-import { maxVarintBytes, writeInteger, writeVarint32, writeZigzag } from "../wire/varint.ts";
+import { writeBigint } from "../nodes/integers.ts";
 import { conversionOf } from "../nodes/well-known.ts";
 import { Wire, tagOf, wireTypeOf } from "../wire/wire-type.ts";
 

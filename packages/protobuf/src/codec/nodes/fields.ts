@@ -1,39 +1,11 @@
 /** Fields with one value, and oneofs: what they have in common is that a message may come in several pieces. */
-import { expected, fail, withSegment } from "@pipit/codec/internal";
-import type { CasePlan, FieldPlan, MemberBase, OneofPlan } from "../../match/plan.ts";
+import { absentValue, caseOf, fail, isAbsent, withSegment } from "@pipit/codec/internal";
+import type { CasePlan, FieldPlan, OneofPlan } from "../../match/plan.ts";
 import type { Input } from "../wire/input.ts";
 import type { MemberNode, NodeOf, Pieces, ValueNode } from "./node.ts";
 import type { Output } from "../wire/output.ts";
 import { leavesOut } from "./scalars.ts";
 import { Wire, tagOf } from "../wire/wire-type.ts";
-
-/** Whether the contract allows to leave out `value`. */
-export function isAbsent(plan: MemberBase, value: unknown): boolean {
-  if (value === undefined) return mayBeUndefined(plan);
-  return value === null && mayBeNull(plan);
-}
-
-/** Whether `undefined` leaves the member out, or stands for its default. */
-export function mayBeUndefined({ absent, makeDefault, mayBeOmitted }: MemberBase): boolean {
-  return absent === "undefined" || makeDefault !== undefined || mayBeOmitted === true;
-}
-
-/** Whether `null` leaves the member out. */
-export function mayBeNull({ absent, mayBeOmitted }: MemberBase): boolean {
-  return absent === "null" || mayBeOmitted === true;
-}
-
-/** What the contract has for a member that is absent, where its absence has no value of its own. */
-export function absentValue({ absent, makeDefault }: MemberBase): unknown {
-  if (makeDefault !== undefined) return makeDefault();
-  if (absent === "refused") fail("missing", "is missing");
-  return absent === "null" ? null : undefined;
-}
-
-/** Whether decoded objects lack the member if it is absent. */
-export function mayBeLeftOut({ absent, makeDefault }: MemberBase): boolean {
-  return absent === "undefined" && makeDefault === undefined;
-}
 
 /** Whether an absent field is read as zero. */
 export function isZeroIfAbsent({ presence, absent, makeDefault }: FieldPlan): boolean {
@@ -160,13 +132,4 @@ export function oneofNode(plan: OneofPlan, nodeOf: NodeOf): MemberNode {
       }
     },
   };
-}
-
-/** The case of a `{ type, value }`. */
-export function caseOf<C>(cases: ReadonlyMap<string, C>, value: unknown): C {
-  if (typeof value !== "object" || value === null) expected("{ type, value }", value);
-  const { type } = value as { type: unknown };
-  const one = cases.get(type as string);
-  if (one !== undefined) return one;
-  expected(`type to be one of ${[...cases.keys()].join(", ")}`, type, typeof type === "string" ? "variant" : "type");
 }

@@ -1,42 +1,27 @@
-import { expected, expectedNumber, fail } from "@pipit/codec/internal";
-import type { ProtoScalar } from "../../proto/model/proto.ts";
-import type { ScalarPlan, ScalarType } from "../../match/plan.ts";
-import type { Input } from "../wire/input.ts";
-import type { ValueNode } from "./node.ts";
 import {
+  contractRanges,
+  expected,
+  expectedNumber,
+  fail,
   highHalf,
   highHalfOfBigint,
+  isBigintType,
   lowHalfOfBigint,
   maxVarintBytes,
+  type Range,
+  type ScalarType,
   toBigint,
   toNumber,
   writeVarint64,
   writeZigzagHalves,
-} from "../wire/varint.ts";
+} from "@pipit/codec/internal";
+import type { ProtoScalar } from "../../proto/model/proto.ts";
+import type { ScalarPlan } from "../../match/plan.ts";
+import type { Input } from "../wire/input.ts";
+import type { ValueNode } from "./node.ts";
 import { Wire } from "../wire/wire-type.ts";
 
-/** Least and greatest value of a type. */
-type Range = readonly [least: number | bigint, greatest: number | bigint];
-
-const i32: Range = [-(2 ** 31), 2 ** 31 - 1];
-const u32: Range = [0, 2 ** 32 - 1];
-const i64: Range = [-(2n ** 63n), 2n ** 63n - 1n];
-const u64: Range = [0n, 2n ** 64n - 1n];
-
-/** The ranges of the integers of a contract. */
-export const contractRanges: Readonly<Partial<Record<ScalarType, Range>>> = {
-  u8: [0, 255],
-  u16: [0, 65_535],
-  u32,
-  i8: [-128, 127],
-  i16: [-32_768, 32_767],
-  i32,
-  uint: [0, Number.MAX_SAFE_INTEGER],
-  int: [Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER],
-  u64,
-  i64,
-  integer: [-(2n ** 63n), 2n ** 64n - 1n],
-};
+const { i32, u32, i64, u64 } = contractRanges as Readonly<Record<"i32" | "u32" | "i64" | "u64", Range>>;
 
 /** How an integer of a `.proto` is written. */
 export interface WireInteger {
@@ -61,11 +46,6 @@ export const wireIntegers: Readonly<Partial<Record<ProtoScalar, WireInteger>>> =
 };
 
 const wireOf = { varint: Wire.varint, zigzag: Wire.varint, fixed32: Wire.fixed32, fixed64: Wire.fixed64 } as const;
-
-/** Whether numbers of this type are bigints. */
-export function isBigintType(type: ScalarType): boolean {
-  return type === "u64" || type === "i64";
-}
 
 /**
  * Writes a 64-bit integer of the contract, for generated code. `bytes` has room for ten bytes at `start`. Returns the position after it, and
@@ -174,26 +154,4 @@ function readHalves(from: Input, form: WireInteger["form"], isSigned: boolean, i
     }
   }
   if (!is64) from.high = isSigned ? from.low >> 31 : 0;
-}
-
-/** The condition in generated code under which `v` is no value of this type, for all but bigints. */
-export function isOutside(type: ScalarType, v: string): string {
-  switch (type) {
-    case "u8":
-      return `(${v}&255)!==${v}`;
-    case "u16":
-      return `(${v}&65535)!==${v}`;
-    case "u32":
-      return `${v}>>>0!==${v}`;
-    case "i8":
-      return `${v}<<24>>24!==${v}`;
-    case "i16":
-      return `${v}<<16>>16!==${v}`;
-    case "i32":
-      return `(${v}|0)!==${v}`;
-    case "uint":
-      return `${v}>>>0!==${v}&&(!Number.isSafeInteger(${v})||${v}<0)`;
-    default:
-      return `(${v}|0)!==${v}&&!Number.isSafeInteger(${v})`;
-  }
 }

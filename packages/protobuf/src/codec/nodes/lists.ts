@@ -1,7 +1,7 @@
 /** Repeated fields. */
-import { classNameOf, expected, mapPairs, setElements, withSegment } from "@pipit/codec/internal";
+import { absentValue, isAbsent, itemsOf, toContainer, withSegment } from "@pipit/codec/internal";
 import type { ListPlan } from "../../match/plan.ts";
-import { absentValue, isAbsent, readPiece, writeField } from "./fields.ts";
+import { readPiece, writeField } from "./fields.ts";
 import type { MemberNode, NodeOf } from "./node.ts";
 import { Wire, tagOf } from "../wire/wire-type.ts";
 
@@ -63,35 +63,4 @@ export function listNode(plan: ListPlan, nodeOf: NodeOf): MemberNode {
       return toContainer(container, items);
     },
   };
-}
-
-/** The items of a list. Refuses values of another kind. */
-export function itemsOf(container: ListPlan["container"], value: unknown): ArrayLike<unknown> {
-  switch (container) {
-    case "array":
-      return Array.isArray(value) ? value : expected("array", value);
-    case "set":
-      return setElements(value) ?? expected("set", value);
-    case "entries": {
-      const [keys, values] = mapPairs(value);
-      return keys.map((key, i) => [key, values[i]]);
-    }
-    default:
-      if (!ArrayBuffer.isView(value) || classNameOf(value) !== container) expected(container, value);
-      return value as unknown as ArrayLike<unknown>;
-  }
-}
-
-/** The value of a list in the contract. Equal items of a set become one. */
-export function toContainer(container: ListPlan["container"], items: unknown[]): unknown {
-  switch (container) {
-    case "array":
-      return items;
-    case "set":
-      return new Set(items);
-    case "entries":
-      return new Map(items as [unknown, unknown][]);
-    default:
-      return (globalThis as unknown as Record<string, { from(items: unknown[]): unknown }>)[container]?.from(items);
-  }
 }

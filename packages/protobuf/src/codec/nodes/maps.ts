@@ -1,7 +1,16 @@
 /** Maps, which are repeated messages on the wire, with the fields `key` and `value`. */
-import { describeValue, mapPairs, newRecord, recordPairs, setOwn, withSegment } from "@pipit/codec/internal";
+import {
+  absentValue,
+  describeValue,
+  isAbsent,
+  mapPairs,
+  newRecord,
+  recordPairs,
+  setOwn,
+  withSegment,
+} from "@pipit/codec/internal";
 import type { MapPlan } from "../../match/plan.ts";
-import { absentValue, isAbsent, readPiece, writeField } from "./fields.ts";
+import { readPiece, writeField } from "./fields.ts";
 import type { Input } from "../wire/input.ts";
 import type { MemberNode, NodeOf, Pieces, ValueNode } from "./node.ts";
 import { Wire, tagOf } from "../wire/wire-type.ts";

@@ -1,16 +1,17 @@
 import {
-  classNameOf,
   defineOwn,
   expected,
   fail,
   fieldSegment,
   getOwn,
+  mayBeLeftOut,
   objectMaker,
+  refuseOtherClass,
   withSegment,
 } from "@pipit/codec/internal";
 import type { MemberPlan, MessagePlan } from "../../match/plan.ts";
 import { costOf } from "../wire/costs.ts";
-import { fieldNode, mayBeLeftOut, oneofNode } from "./fields.ts";
+import { fieldNode, oneofNode } from "./fields.ts";
 import type { Input } from "../wire/input.ts";
 import { listNode } from "./lists.ts";
 import { mapNode } from "./maps.ts";
@@ -148,11 +149,6 @@ function partsOf({ form, members }: MessagePlan, { inherited }: Members, value: 
   }
   if (isEmpty) refuseOtherClass(value);
   return parts;
-}
-
-/** Refuses a list, `Map` or date in place of an object whose members may all be absent: its contents would be lost. */
-export function refuseOtherClass(value: unknown): void {
-  if (classNameOf(value) !== "Object") expected("object", value);
 }
 
 /** Puts the value of each member in the place of what was read of it. */

@@ -1,10 +1,21 @@
-import { copyBytes, expected, fail, isBytes, readUtf8, toUuid } from "@pipit/codec/internal";
+import {
+  copyBytes,
+  expected,
+  fail,
+  highHalf,
+  isBytes,
+  maxVarintBytes,
+  numberOf,
+  readUtf8,
+  tablesOf,
+  toUuid,
+  writeText,
+  writeVarint64,
+} from "@pipit/codec/internal";
 import type { EnumPlan, ScalarPlan } from "../../match/plan.ts";
 import { textOfBytes } from "../../proto/parse/literals.ts";
 import { integerNode, wireIntegers } from "./integers.ts";
 import type { ValueNode } from "./node.ts";
-import { writeText } from "../wire/text.ts";
-import { highHalf, maxVarintBytes, writeVarint64 } from "../wire/varint.ts";
 import { Wire } from "../wire/wire-type.ts";
 
 /** The node of a scalar. */
@@ -158,18 +169,4 @@ export function leavesOut({ closed, fallback }: EnumPlan): boolean {
 
 function isInt32(value: unknown): value is number {
   return typeof value === "number" && (value | 0) === value;
-}
-
-/** The numbers of an enum by name, and the names by number. */
-export function tablesOf({ choices }: EnumPlan): { numbers: Map<string, number>; names: Map<number, string> } {
-  const numbers = new Map(choices.map(({ name, number }) => [name, number]));
-  const names = new Map(choices.map(({ name, number }) => [number, name]).reverse() as [number, string][]);
-  return { numbers, names };
-}
-
-/** The number of an enum's value. Refuses others. */
-export function numberOf(numbers: ReadonlyMap<string, number>, value: unknown): number {
-  const number = numbers.get(value as string);
-  if (number !== undefined) return number;
-  expected(`one of ${[...numbers.keys()].join(", ")}`, value, typeof value === "string" ? "variant" : "type");
 }

@@ -2,17 +2,8 @@
  * What a message takes in memory beyond its own size. An empty message has two bytes on the wire, and becomes an object with a property for
  * each member, some of them lists: without a limit, a short message could fill the memory.
  */
+import { budgetPerByte } from "@pipit/codec/internal";
 import type { MemberPlan, MessagePlan } from "../../match/plan.ts";
-
-/** What any message may cost, in machine words: 32 MB. */
-const baseBudget = 2 ** 22;
-/** What it may cost more for each of its bytes. */
-const budgetPerByte = 16;
-
-/** What a message of `size` bytes may cost. */
-export function budgetFor(size: number): number {
-  return baseBudget + budgetPerByte * size;
-}
 
 /** Messages that cost less than this are paid for by the two bytes that each of them has at least. */
 const freeCost = 2 * budgetPerByte;

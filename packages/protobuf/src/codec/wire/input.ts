@@ -1,5 +1,4 @@
-import { fail, failTruncated, maxDepth, viewOf } from "@pipit/codec/internal";
-import { budgetFor } from "./costs.ts";
+import { budgetFor, fail, failTruncated, maxDepth, viewOf } from "@pipit/codec/internal";
 import { Wire } from "./wire-type.ts";
 
 /** Bytes that are read, from `pos` to `end`: those of the message, or of the part of it that is read now. */

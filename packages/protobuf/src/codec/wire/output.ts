@@ -1,6 +1,5 @@
 import type { Writer } from "@pipit/codec";
-import { fail, maxDepth } from "@pipit/codec/internal";
-import { maxVarintBytes, writeVarint32 } from "./varint.ts";
+import { fail, maxDepth, maxVarintBytes, writeVarint32 } from "@pipit/codec/internal";
 
 /** One message that is written. */
 export class Output {

@@ -1,5 +1,4 @@
-import { writeUtf8 } from "@pipit/codec/internal";
-import { asciiWriter } from "@pipit/protobuf/internal";
+import { asciiWriter, writeUtf8 } from "@pipit/codec/internal";
 import { WireType } from "../../protocol/wire-type.ts";
 import type { Dialect } from "./dialect.ts";
 

@@ -1,4 +1,4 @@
-import { lengthPrefixedWriters, varintReader, writeZigzag, writeZigzagHalves } from "@pipit/protobuf/internal";
+import { lengthPrefixedWriters, varintReader, writeZigzag, writeZigzagHalves } from "@pipit/codec/internal";
 import { compactFalse, compactTrue, toCompact, WireType } from "../../protocol/wire-type.ts";
 import type { Dialect } from "./dialect.ts";
 

@@ -1,9 +1,9 @@
 import {
   type CompiledDecoder,
-  type CompiledEncoder,
   compileDecoderProgram,
+  type CompiledEncoder,
   compileEncoderProgram,
-} from "@pipit/protobuf/internal";
+} from "@pipit/codec/internal";
 import type { StructPlan } from "../../match/plan.ts";
 import type { Protocol } from "../../protocol/protocol.ts";
 import { fromCompact, type WireType } from "../../protocol/wire-type.ts";

@@ -15,16 +15,20 @@
  * follows, and only else the `switch` finds the right one. Reads past the end are not checked one by one: they leave `p` past `E`, which is
  * checked once, at the end of the message. Lengths and counts are checked at once.
  */
-import { copyBytes, defineOwn, maxDepth, readUuid, toUuid } from "@pipit/codec/internal";
 import {
   absentValue,
   assemble,
+  copyBytes,
+  defineOwn,
   findName,
-  GeneratedSource,
+  Source,
   isOutside,
+  maxDepth,
   mayBeLeftOut,
+  readUuid,
   toContainer,
-} from "@pipit/protobuf/internal";
+  toUuid,
+} from "@pipit/codec/internal";
 import type { EnumPlan, ListPlan, MapPlan, MemberPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { leastBytes, type WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isPlain } from "../values/integers.ts";
@@ -33,7 +37,7 @@ import { type Dialect, isShort } from "./dialect.ts";
 
 /** Collects the functions that read the structs of a plan. */
 export class DecoderGenerator {
-  readonly source: GeneratedSource = new GeneratedSource();
+  readonly source: Source = new Source();
   readonly functions: string[] = [];
   /** Whether absent members may get a default. */
   usesDefaults = false;

@@ -11,16 +11,22 @@
  * Each function reserves what its fields take at most, except for texts, containers and structs. These reserve what they take, and again that
  * of the fields that follow.
  */
-import { getOwn, isBytes, mapPairs, maxDepth, recordPairs, toUuid, writeUuid } from "@pipit/codec/internal";
 import {
   findNumber,
-  isOutside,
+  Source,
+  getOwn,
   isAbsent,
+  isBytes,
+  isOutside,
   isPlainName,
   itemsOf,
+  mapPairs,
+  maxDepth,
+  recordPairs,
   refuseOtherClass,
-  GeneratedSource,
-} from "@pipit/protobuf/internal";
+  toUuid,
+  writeUuid,
+} from "@pipit/codec/internal";
 import type { ListPlan, MapPlan, MemberPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { isPlain, lowHalf, toWireInteger, upperHalf } from "../values/integers.ts";
@@ -32,7 +38,7 @@ const mostFieldBytes = 20;
 
 /** Collects the functions that write the structs of a plan. */
 export class EncoderGenerator {
-  readonly source: GeneratedSource = new GeneratedSource();
+  readonly source: Source = new Source();
   readonly functions: string[] = [];
   readonly #dialect: Dialect;
   readonly #names = new Map<StructPlan, string>();

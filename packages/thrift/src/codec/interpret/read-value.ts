@@ -1,15 +1,17 @@
 import {
+  absentValue,
   copyBytes,
   describeValue,
   fail,
+  mayBeLeftOut,
   newRecord,
   readUtf8,
   readUuid,
   setOwn,
+  toContainer,
   toUuid,
   withSegment,
 } from "@pipit/codec/internal";
-import { absentValue, mayBeLeftOut, toContainer } from "@pipit/protobuf/internal";
 import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import type { Input } from "../../protocol/input.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";

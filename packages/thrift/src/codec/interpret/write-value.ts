@@ -1,16 +1,20 @@
 import {
+  caseOf,
   describeValue,
   expected,
   fail,
   getOwn,
+  isAbsent,
   isBytes,
+  itemsOf,
   mapPairs,
+  numberOf,
   recordPairs,
+  refuseOtherClass,
   toUuid,
   withSegment,
   writeUuid,
 } from "@pipit/codec/internal";
-import { caseOf, isAbsent, itemsOf, numberOf, refuseOtherClass } from "@pipit/protobuf/internal";
 import type { ListPlan, MapPlan, MemberPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import type { Output } from "../../protocol/output.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";

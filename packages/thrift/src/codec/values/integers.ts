@@ -1,13 +1,16 @@
-import { expected, expectedNumber, fail, toMs } from "@pipit/codec/internal";
 import {
   contractRanges,
+  expected,
+  expectedNumber,
+  fail,
   highHalf,
   highHalfOfBigint,
   isBigintType,
   lowHalfOfBigint,
   toBigint,
+  toMs,
   toNumber,
-} from "@pipit/protobuf/internal";
+} from "@pipit/codec/internal";
 import type { ScalarPlan, ScalarType } from "../../match/plan.ts";
 
 /** Least and greatest value of each integer of a `.thrift`. */

@@ -1,6 +1,5 @@
 /** What both ways to encode and decode need to know of the members of a struct. */
-import { fieldSegment } from "@pipit/codec/internal";
-import { tablesOf } from "@pipit/protobuf/internal";
+import { fieldSegment, tablesOf } from "@pipit/codec/internal";
 import type { EnumPlan, MemberPlan, StructPlan } from "../../match/plan.ts";
 import { remember } from "./remember.ts";
 

@@ -2,10 +2,10 @@
  * Which messages and enums a `.proto` needs for the types of contracts. A type of a contract that travels already keeps its message, whatever
  * that is called; others are found or made by name.
  */
-import type { Proto, ProtoEnum, ProtoField, ProtoMessage, ProtoOneof, ProtoType } from "@pipit/protobuf";
-import { findByName, lastPart, nameKey, type TypedArrayName, typedArrayItems } from "@pipit/protobuf/internal";
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
-import { type TypeGraph, typeGraphOf } from "@pipit/codec/internal";
+import { type TypedArrayName, type TypeGraph, typeGraphOf } from "@pipit/codec/internal";
+import type { Proto, ProtoEnum, ProtoField, ProtoMessage, ProtoOneof, ProtoType } from "@pipit/protobuf";
+import { findByName, lastPart, nameKey, typedArrayItems } from "@pipit/protobuf/internal";
 import { pascalCase, singular } from "../names.ts";
 
 /** A message that contracts need. */

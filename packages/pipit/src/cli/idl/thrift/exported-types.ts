@@ -3,8 +3,8 @@
  * is called; others are found or made by name.
  */
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
-import { type TypeGraph, typeGraphOf } from "@pipit/codec/internal";
-import { findByName, nameKey, type TypedArrayName, typedArrayItems } from "@pipit/protobuf/internal";
+import { type TypedArrayName, type TypeGraph, typeGraphOf } from "@pipit/codec/internal";
+import { findByName, nameKey, typedArrayItems } from "@pipit/protobuf/internal";
 import type { ThriftEnum, ThriftField, ThriftFile, ThriftStruct, ThriftType } from "@pipit/thrift";
 import { describeType } from "@pipit/thrift/internal";
 import { pascalCase, singular } from "../names.ts";

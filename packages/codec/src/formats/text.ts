@@ -1,6 +1,6 @@
 /** Text as Protobuf has it: UTF-8, each string by itself, between numbers and lengths. */
-import type { Writer } from "@pipit/codec";
-import { readUtf8, writeUtf8 } from "@pipit/codec/internal";
+import type { Writer } from "../bytes/writer.ts";
+import { readUtf8, writeUtf8 } from "../bytes/text-encodings.ts";
 import { maxVarintBytes, writeVarint32 } from "./varint.ts";
 
 /** Writes a string with its length. */

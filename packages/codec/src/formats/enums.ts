@@ -1,6 +1,10 @@
-import type { EnumPlan } from "../../match/plan.ts";
-import { tablesOf } from "../nodes/scalars.ts";
+import { expected } from "../bytes/fault.ts";
 import type { Source } from "./source.ts";
+
+/** The strings of an enumeration, each with its number on the wire. */
+export interface EnumChoices {
+  readonly choices: readonly { readonly name: string; readonly number: number }[];
+}
 
 /** Up to this many names are compared one by one, which is faster than a `Map`. */
 const maxCompared = 8;
@@ -9,7 +13,7 @@ const maxCompared = 8;
 const maxTableSize = 256;
 
 /** Adds the statements that find the number of the name `v`, and returns the variable that holds it. Other values are `bad()`. */
-export function findNumber(source: Source, plan: EnumPlan, v: string): string {
+export function findNumber(source: Source, plan: EnumChoices, v: string): string {
   const { numbers } = tablesOf(plan);
   if (numbers.size > maxCompared) {
     const n = source.bind(`${source.external(numbers)}.get(${v})`);
@@ -21,7 +25,7 @@ export function findNumber(source: Source, plan: EnumPlan, v: string): string {
 }
 
 /** Adds the statement that finds the name for the number `n`, and returns the variable that holds it: `undefined` if there is none. */
-export function findName(source: Source, plan: EnumPlan, n: string): string {
+export function findName(source: Source, plan: EnumChoices, n: string): string {
   const { names } = tablesOf(plan);
   const isSmall = [...names.keys()].every((number) => number >= 0 && number < maxTableSize);
   const table: (string | undefined)[] = [];
@@ -29,4 +33,18 @@ export function findName(source: Source, plan: EnumPlan, n: string): string {
   const x = source.name();
   source.line(`let ${x}=${isSmall ? `${source.external(table)}[${n}]` : `${source.external(names)}.get(${n}|0)`};`);
   return x;
+}
+
+/** The numbers of an enum by name, and the names by number. */
+export function tablesOf({ choices }: EnumChoices): { numbers: Map<string, number>; names: Map<number, string> } {
+  const numbers = new Map(choices.map(({ name, number }) => [name, number]));
+  const names = new Map(choices.map(({ name, number }) => [number, name]).reverse() as [number, string][]);
+  return { numbers, names };
+}
+
+/** The number of an enum's value. Refuses others. */
+export function numberOf(numbers: ReadonlyMap<string, number>, value: unknown): number {
+  const number = numbers.get(value as string);
+  if (number !== undefined) return number;
+  expected(`one of ${[...numbers.keys()].join(", ")}`, value, typeof value === "string" ? "variant" : "type");
 }

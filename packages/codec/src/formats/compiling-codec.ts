@@ -1,7 +1,12 @@
-import type { DecodeOptions, EncodeOptions, Reader, Writer } from "@pipit/codec";
-import { assertBytes, mayCompile, Slabs, toCodecError } from "@pipit/codec/internal";
-import type { CompiledDecoder } from "./generate/decoder-program.ts";
-import type { CompiledEncoder } from "./generate/encoder-program.ts";
+import type { DecodeOptions, EncodeOptions } from "../engine/types.ts";
+import type { Reader } from "../bytes/reader.ts";
+import type { Writer } from "../bytes/writer.ts";
+import { assertBytes } from "../engine/values.ts";
+import { mayCompile } from "../engine/compile.ts";
+import { Slabs } from "../bytes/slabs.ts";
+import { toCodecError } from "../bytes/fault.ts";
+import type { CompiledDecoder } from "./decoder-program.ts";
+import type { CompiledEncoder } from "./encoder-program.ts";
 
 /**
  * How many messages of a type are encoded, and how many decoded, before code is compiled for it. To compile a type takes as long as to

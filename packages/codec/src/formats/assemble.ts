@@ -1,6 +1,5 @@
-import { defineOwn } from "@pipit/codec/internal";
-import type { MemberBase } from "../../match/plan.ts";
-import { mayBeLeftOut } from "../nodes/fields.ts";
+import { defineOwn } from "../engine/own-properties.ts";
+import { mayBeLeftOut, type MemberBase } from "./members.ts";
 import { isPlainName, type Source } from "./source.ts";
 
 /** Adds the statements that put a value together of its members in `f0`, `f1` …, and returns the expression for it. */

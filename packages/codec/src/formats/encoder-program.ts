@@ -1,4 +1,4 @@
-import type { Writer } from "@pipit/codec";
+import type { Writer } from "../bytes/writer.ts";
 import type { Source } from "./source.ts";
 
 /** Writes a message at `writer.pos`, which moves only on success. Throws a meaningless value for any error. */

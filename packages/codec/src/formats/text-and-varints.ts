@@ -1,6 +1,7 @@
 /** Source text that the generated codecs of several formats have in common. */
-import { readLatin1, readUtf8, viewOf } from "@pipit/codec/internal";
-import { readTiny, writeTextAt } from "../wire/text.ts";
+import { readLatin1, readUtf8 } from "../bytes/text-encodings.ts";
+import { viewOf } from "../bytes/reader.ts";
+import { readTiny, writeTextAt } from "./text.ts";
 import type { Source } from "./source.ts";
 
 /** `U(p)` reads an integer in base 128: returns its lower 32 bits, and leaves the upper ones in `H` and the position after it in `P`. */

@@ -1,5 +1,5 @@
-import { viewOf } from "@pipit/codec/internal";
-import { budgetFor } from "../wire/costs.ts";
+import { viewOf } from "../bytes/reader.ts";
+import { budgetFor } from "./budget.ts";
 import type { Source } from "./source.ts";
 import { textReader } from "./text-and-varints.ts";
 

@@ -1,0 +1,51 @@
+import { classNameOf } from "../bytes/codec-error.ts";
+import { expected } from "../bytes/fault.ts";
+import { mapPairs, setElements } from "../engine/values.ts";
+
+/** The typed arrays that a list of numbers can be. */
+export type TypedArrayName =
+  | "Int8Array"
+  | "Uint8Array"
+  | "Uint8ClampedArray"
+  | "Int16Array"
+  | "Uint16Array"
+  | "Int32Array"
+  | "Uint32Array"
+  | "Float32Array"
+  | "Float64Array"
+  | "BigInt64Array"
+  | "BigUint64Array";
+
+/** The JavaScript container of a list. `entries` is a `Map`. */
+export type ListContainer = "array" | "set" | "entries" | TypedArrayName;
+
+/** The items of a list. Refuses values of another kind. */
+export function itemsOf(container: ListContainer, value: unknown): ArrayLike<unknown> {
+  switch (container) {
+    case "array":
+      return Array.isArray(value) ? value : expected("array", value);
+    case "set":
+      return setElements(value) ?? expected("set", value);
+    case "entries": {
+      const [keys, values] = mapPairs(value);
+      return keys.map((key, i) => [key, values[i]]);
+    }
+    default:
+      if (!ArrayBuffer.isView(value) || classNameOf(value) !== container) expected(container, value);
+      return value as unknown as ArrayLike<unknown>;
+  }
+}
+
+/** The value of a list in the contract. Equal items of a set become one. */
+export function toContainer(container: ListContainer, items: unknown[]): unknown {
+  switch (container) {
+    case "array":
+      return items;
+    case "set":
+      return new Set(items);
+    case "entries":
+      return new Map(items as [unknown, unknown][]);
+    default:
+      return (globalThis as unknown as Record<string, { from(items: unknown[]): unknown }>)[container]?.from(items);
+  }
+}

@@ -1,0 +1,69 @@
+/** Types of a contract that a scalar can have. `integer` is for 64-bit integers without a contract: a bigint past 2^53, else a number. */
+export type ScalarType =
+  | "bool"
+  | "string"
+  | "uuid"
+  | "bytes"
+  | "f32"
+  | "f64"
+  | "u8"
+  | "u16"
+  | "u32"
+  | "i8"
+  | "i16"
+  | "i32"
+  | "uint"
+  | "int"
+  | "u64"
+  | "i64"
+  | "integer";
+
+/** Least and greatest value of a type. */
+export type Range = readonly [least: number | bigint, greatest: number | bigint];
+
+const i32: Range = [-(2 ** 31), 2 ** 31 - 1];
+const u32: Range = [0, 2 ** 32 - 1];
+const i64: Range = [-(2n ** 63n), 2n ** 63n - 1n];
+const u64: Range = [0n, 2n ** 64n - 1n];
+
+/** The ranges of the integers of a contract. */
+export const contractRanges: Readonly<Partial<Record<ScalarType, Range>>> = {
+  u8: [0, 255],
+  u16: [0, 65_535],
+  u32,
+  i8: [-128, 127],
+  i16: [-32_768, 32_767],
+  i32,
+  uint: [0, Number.MAX_SAFE_INTEGER],
+  int: [Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER],
+  u64,
+  i64,
+  integer: [-(2n ** 63n), 2n ** 64n - 1n],
+};
+
+/** Whether numbers of this type are bigints. */
+export function isBigintType(type: ScalarType): boolean {
+  return type === "u64" || type === "i64";
+}
+
+/** The condition in generated code under which `v` is no value of this type, for all but bigints. */
+export function isOutside(type: ScalarType, v: string): string {
+  switch (type) {
+    case "u8":
+      return `(${v}&255)!==${v}`;
+    case "u16":
+      return `(${v}&65535)!==${v}`;
+    case "u32":
+      return `${v}>>>0!==${v}`;
+    case "i8":
+      return `${v}<<24>>24!==${v}`;
+    case "i16":
+      return `${v}<<16>>16!==${v}`;
+    case "i32":
+      return `(${v}|0)!==${v}`;
+    case "uint":
+      return `${v}>>>0!==${v}&&(!Number.isSafeInteger(${v})||${v}<0)`;
+    default:
+      return `(${v}|0)!==${v}&&!Number.isSafeInteger(${v})`;
+  }
+}

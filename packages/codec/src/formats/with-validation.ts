@@ -1,0 +1,25 @@
+import { checked } from "../kinds/checked.ts";
+import type { CodecOf, Decoder, StandardSchemaV1, Types } from "../engine/types.ts";
+import type { CompilingCodec } from "./compiling-codec.ts";
+
+type MessageCodec = Pick<CompilingCodec<never>, "encode" | "decode" | "encodeTo" | "decodeFrom">;
+
+/** What codecs of `checked` have, and Standard Schemas lack. */
+export interface MaybeChecked {
+  readonly "~def"?: unknown;
+  readonly "~wrapDecoder"?: (decoder: Decoder<unknown>) => Decoder<unknown>;
+}
+
+/** Adds the validation of a checked codec, or of a Standard Schema, to what is decoded. */
+export function withValidation(codec: MaybeChecked, messages: MessageCodec): MessageCodec {
+  if (codec["~def"] === undefined) {
+    return checked(messages as unknown as CodecOf<Types>, codec as unknown as StandardSchemaV1);
+  }
+  const decoder = codec["~wrapDecoder"]?.(messages) ?? messages;
+  return {
+    encode: (value, options) => messages.encode(value, options),
+    decode: (bytes, options) => decoder.decode(bytes, options),
+    encodeTo: (writer, value) => messages.encodeTo(writer, value),
+    decodeFrom: (reader, options) => decoder.decodeFrom(reader, options),
+  };
+}
