@@ -47,9 +47,9 @@ const fixtures: readonly Fixture[] = [
   bad("simulation imports no registry", "packages/simulation/src", use("@pipit/registry"), imports),
   bad("client never imports server", "packages/client/src", use("@pipit/server"), imports),
   bad("client never imports server, not even a type", "packages/client/src", useType("@pipit/server"), imports),
-  bad("client takes nothing but types from registry", "packages/client/src", use("@pipit/registry"), imports),
+  bad("client imports no registry", "packages/client/src", use("@pipit/registry"), imports),
   bad("server never imports client", "packages/server/src", use("@pipit/client"), imports),
-  bad("server takes nothing but types from registry", "packages/server/src", use("@pipit/registry"), imports),
+  bad("server imports no registry", "packages/server/src", use("@pipit/registry"), imports),
   bad("no package imports the umbrella", "packages/server/src", use("pipit"), imports),
   bad(
     "nobody imports another package's sources by name",
@@ -67,7 +67,7 @@ const fixtures: readonly Fixture[] = [
   ),
   bad("not even an app imports a package's sources", "apps/demo/src", use("../../../packages/codec/src/x.ts"), imports),
   good("client imports what it may", "packages/client/src", use("@pipit/transport-tcp")),
-  good("client imports types from registry", "packages/client/src", useType("@pipit/registry")),
+  good("client imports types from core", "packages/client/src", useType("@pipit/core")),
   good("a test may wire both ends together", "packages/client/src", use("@pipit/server"), "a.test.ts"),
 
   bad("no ambient Date", "packages/protocol/src", "export const x = new Date();", globals),

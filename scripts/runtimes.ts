@@ -30,6 +30,7 @@ const laws = "packages/pipit/test/laws/";
 const portable = [
   ...purePackages,
   "packages/simulation/",
+  "packages/core/",
   "packages/protocol/",
   "packages/registry/src/local/memory",
   laws,

@@ -1,4 +1,4 @@
-import type { Transport } from "@pipit/protocol";
+import type { Transport } from "@pipit/core";
 import { tcp } from "@pipit/transport-tcp";
 
 let shared: Transport | undefined;

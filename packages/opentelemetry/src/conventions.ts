@@ -1,5 +1,5 @@
 import { type Attributes, SpanKind, type SpanOptions } from "@opentelemetry/api";
-import type { Code, Method } from "@pipit/protocol";
+import type { Code, Method } from "@pipit/core";
 
 /*
  * Names and values of OpenTelemetry's semantic conventions for RPC, version 1.45, and of Pipit's own metrics, for which there are none.

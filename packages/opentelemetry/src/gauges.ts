@@ -1,6 +1,6 @@
 import type { Attributes, Meter, Observable } from "@opentelemetry/api";
 import type { ClientStats } from "@pipit/client";
-import { processWide } from "@pipit/protocol";
+import { processWide } from "@pipit/core/internal";
 import type { ServerStats } from "@pipit/server";
 import { watchLoopDelay } from "./system-loop-delay.ts";
 

@@ -6,7 +6,7 @@ import {
   type Meter,
   metrics,
 } from "@opentelemetry/api";
-import type { Code } from "@pipit/protocol";
+import type { Code } from "@pipit/core";
 import type { Durations } from "./call-durations.ts";
 import { type CallNames, durationAttributes, durationBounds, durationNames, type Side } from "./conventions.ts";
 import { observeGauges } from "./gauges.ts";

@@ -6,7 +6,8 @@ import {
   trace,
   type Tracer,
 } from "@opentelemetry/api";
-import { type Code, type Context, type ObservedCall, type RpcError, warn } from "@pipit/protocol";
+import type { Code, Context, ObservedCall, RpcError } from "@pipit/core";
+import { warn } from "@pipit/core/internal";
 import { addressAttributes, type CallNames, isError, outcomeAttributes, statusOf } from "./conventions.ts";
 import { epochMs } from "./system-time.ts";
 

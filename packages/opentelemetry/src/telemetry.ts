@@ -5,12 +5,12 @@ import {
   type Context,
   type ObservedCall,
   observeProcess,
-  processWide,
   type Observer,
   type RpcError,
   type ServerCallWatch,
   systemClock,
-} from "@pipit/protocol";
+} from "@pipit/core";
+import { processWide } from "@pipit/core/internal";
 import { type CallDurations, Durations } from "./call-durations.ts";
 import { type CallNames, namesOf } from "./conventions.ts";
 import { LateInstruments } from "./instruments.ts";

@@ -8,7 +8,8 @@ import {
   trace,
   TraceFlags,
 } from "@opentelemetry/api";
-import { type Context, type Metadata, warn } from "@pipit/protocol";
+import type { Context, Metadata } from "@pipit/core";
+import { warn } from "@pipit/core/internal";
 import { CallScope, noScope } from "./call-scope.ts";
 import { isSampled, traceparentOf } from "./traceparent.ts";
 

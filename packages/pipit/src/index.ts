@@ -96,7 +96,7 @@ export {
   service,
   type Unary,
   unary,
-} from "@pipit/protocol";
+} from "@pipit/core";
 
 // Calls, as both sides see them.
 export {
@@ -130,7 +130,7 @@ export {
   RpcError,
   type RpcErrorOptions,
   type ServerCallWatch,
-} from "@pipit/protocol";
+} from "@pipit/core";
 
 // Servers.
 export {
@@ -205,4 +205,4 @@ export {
   type Snapshot,
   staticRegistry,
 } from "@pipit/registry";
-export type { Clock, Random, Transport } from "@pipit/protocol";
+export type { Clock, Random, Transport } from "@pipit/core";

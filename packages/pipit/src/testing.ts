@@ -1,4 +1,5 @@
-import { createTransport, type Transport } from "@pipit/protocol";
+import type { Transport } from "@pipit/core";
+import { createTransport } from "@pipit/protocol";
 import { memoryTransport, type VirtualClock, virtualClock } from "@pipit/simulation";
 
 export {

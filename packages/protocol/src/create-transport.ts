@@ -1,18 +1,22 @@
-import type { ByteTransport } from "./transport/byte-stream.ts";
+import {
+  type ByteTransport,
+  encodeMessage,
+  type EndOptions,
+  resolveLimits,
+  type SessionLimits,
+  type Transport,
+  type Wire,
+} from "@pipit/core";
 import type { Compression } from "./system/compression.ts";
 import { ConfirmedMethods } from "./session/bindings/confirmed-methods.ts";
 import { SchemaPool } from "./session/bindings/foreign-schemas.ts";
 import { SessionClientConnection } from "./session/connection/client-connection.ts";
-import { encodeMessage } from "./call/contract/message-bytes.ts";
 import { BytePool } from "./session/guards/held-bytes.ts";
 import { SlabPool } from "./session/output/slab-pool.ts";
 import { ServerConnection } from "./session/connection/server-connection.ts";
 import type { SessionShare } from "./session/session.ts";
 import { beginsWithMagic } from "./session/frames/preface.ts";
 import { openPort } from "./transport/port.ts";
-import { resolveLimits, type SessionLimits } from "./transport/limits.ts";
-import type { EndOptions, Transport } from "./transport/transport.ts";
-import type { Wire } from "./transport/wire.ts";
 
 /** Options of {@link createTransport}. */
 export interface TransportOptions {

@@ -2,10 +2,7 @@
 /*
  * For packages that implement another wire protocol: what every connection needs. This sub-path may change in any release.
  */
-export { assertIdempotencyKey } from "./call/contract/idempotency-key.ts";
 export { requireSync, type Validation } from "@pipit/codec/internal";
-export { notDecoded, ownsBuffer } from "./call/contract/message-type.ts";
-export { describeIssues, type Validator, validatorOf } from "./call/contract/validator.ts";
 export { FloodGuard } from "./session/guards/flood-guard.ts";
 export { BytePool, HeldBytes } from "./session/guards/held-bytes.ts";
 export { Keepalive, type Watched } from "./session/connection/keepalive.ts";
@@ -18,7 +15,6 @@ export { lostConnection } from "./transport/lost-connection.ts";
 export { openStream } from "./transport/open-stream.ts";
 export { SlowReader } from "./transport/slow-reader.ts";
 export { probeStatus } from "./transport/stranger.ts";
-export type { BuiltInMethod } from "./transport/transport.ts";
 export {
   decodeReply,
   decodeWhole,

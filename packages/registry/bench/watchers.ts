@@ -3,8 +3,8 @@
  * what 10,000 slow readers hold. Argument: watchers.
  */
 import { cpus } from "node:os";
+import type { Snapshot } from "@pipit/core";
 import { memoryRegistry } from "../src/local/memory-registry.ts";
-import type { Snapshot } from "../src/instances/registry.ts";
 
 const watcherCount = Number(process.argv[2] ?? 10_000);
 const instanceCount = 100;

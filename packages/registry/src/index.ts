@@ -21,7 +21,7 @@ export type {
   Registry,
   Snapshot,
   WatchOptions,
-} from "./instances/registry.ts";
+} from "@pipit/core";
 
 // For authors of registries and simulations.
 export type { Clock } from "./system/clock.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import type { Registration, Registry, Snapshot } from "@pipit/core";
 import type { GossipRegistry, GossipRegistryEvent, GossipRegistryOptions } from "../src/gossip-shell/gossip-options.ts";
 import { gossipRegistry } from "../src/gossip-shell/gossip-registry.ts";
-import type { Registration, Registry, Snapshot } from "../src/instances/registry.ts";
 
 /** Protocol times for one machine: a tenth of the defaults, where a test waits for a verdict. */
 export const quickTiming: NonNullable<GossipRegistryOptions["timing"]> = {

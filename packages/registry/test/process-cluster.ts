@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { setTimeout as setTimeoutPromise } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import type { InstanceState } from "../src/instances/registry.ts";
+import type { InstanceState } from "@pipit/core";
 
 /** What a member process writes. */
 export type MemberReport =

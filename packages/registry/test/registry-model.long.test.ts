@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Lease, Registry } from "@pipit/core";
 import { dnsRegistry } from "../src/dns/dns-registry.ts";
 import { gossipRegistry } from "../src/gossip-shell/gossip-registry.ts";
 import { memoryRegistry } from "../src/local/memory-registry.ts";
-import type { Lease, Registry } from "../src/instances/registry.ts";
 import { staticRegistry } from "../src/local/static-registry.ts";
 import { fakeClock } from "./fake-clock.ts";
 import { fakeResolver } from "./fake-resolver.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Registry, Snapshot } from "../src/instances/registry.ts";
+import type { Registry, Snapshot } from "@pipit/core";
 import { settled } from "./fake-clock.ts";
 
 /** Operations of one run. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { InstanceView, Lease, Registration, Registry, Snapshot } from "../src/instances/registry.ts";
+import type { InstanceView, Lease, Registration, Registry, Snapshot } from "@pipit/core";
 
 /** The service that every registry under test serves, by instances "a" and "b" at the start. */
 export const suiteService = "suite.Service";

@@ -1,4 +1,4 @@
-import { RpcError, type Method, type Service, type Unary, service, unary } from "@pipit/protocol";
+import { type Method, RpcError, type Service, service, type Unary, unary } from "@pipit/core";
 import type { HandlerTable } from "./call/handler-table.ts";
 import type { ServerOptions } from "./options.ts";
 import type { ServerStats } from "./server-stats.ts";

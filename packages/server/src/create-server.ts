@@ -1,19 +1,6 @@
-import {
-  assertHas,
-  checkOptions,
-  type Implementation,
-  type Interceptor,
-  type Listener,
-  listenTogether,
-  type OptionNames,
-  processWide,
-  type ServerIdentity,
-  type Service,
-  toHex,
-  type Transport,
-} from "@pipit/protocol";
-import { emitWarning } from "@pipit/protocol/internal";
-import type { Lease } from "@pipit/registry";
+import type { Implementation, Interceptor, Lease, Listener, ServerIdentity, Service, Transport } from "@pipit/core";
+import { assertHas, checkOptions, emitWarning, type OptionNames, processWide, toHex } from "@pipit/core/internal";
+import { listenTogether } from "@pipit/protocol";
 import { addBuiltIns, userServices } from "./built-in.ts";
 import { defaultTransport } from "./default-transport.ts";
 import { HandlerTable } from "./call/handler-table.ts";

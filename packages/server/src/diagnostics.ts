@@ -1,5 +1,5 @@
 import { channel as diagnosticsChannel, type Channel } from "node:diagnostics_channel";
-import type { Code, Method, Peer, StreamPeer } from "@pipit/protocol";
+import type { Code, Method, Peer, StreamPeer } from "@pipit/core";
 
 /** Published on `pipit:server:call:start` when a call arrived. */
 export interface ServerCallStart {

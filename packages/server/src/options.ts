@@ -1,23 +1,19 @@
 import {
-  assertHas,
-  checkOptions,
   type Clock,
-  describeValue,
   type Metadata,
   type Method,
   type Observer,
-  type OptionNames,
   type Peer,
   type Random,
+  type Registry,
   resolveLimits,
   type SessionLimits,
   type StreamPeer,
   systemClock,
   systemRandom,
-  toHex,
   type Transport,
-} from "@pipit/protocol";
-import type { Registry } from "@pipit/registry";
+} from "@pipit/core";
+import { assertHas, checkOptions, describeValue, type OptionNames, toHex } from "@pipit/core/internal";
 import type { Identify } from "./access/user.ts";
 import type { HandlerFailure } from "./call/handler-error.ts";
 import type { ReplyStore } from "./once/reply-store.ts";

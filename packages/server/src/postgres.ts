@@ -1,4 +1,4 @@
-import { type Code, isRpcError, RpcError, systemClock } from "@pipit/protocol";
+import { type Code, isRpcError, RpcError, systemClock } from "@pipit/core";
 import { sha256Hex } from "./once/digest.ts";
 import {
   isSameRequest,

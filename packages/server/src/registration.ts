@@ -1,6 +1,5 @@
-import { type Clock, type Listener, RpcError } from "@pipit/protocol";
-import { emitWarning } from "@pipit/protocol/internal";
-import type { Lease, Registry } from "@pipit/registry";
+import { type Clock, type Lease, type Listener, type Registry, RpcError } from "@pipit/core";
+import { emitWarning } from "@pipit/core/internal";
 import type { ServerListenOptions, ServerOptions } from "./options.ts";
 
 /**

@@ -1,13 +1,5 @@
-import {
-  contextEnabled,
-  type InterceptorReply,
-  isThenable,
-  type Method,
-  RpcError,
-  runInContext,
-  streamsOutput,
-} from "@pipit/protocol";
-import type { Validator } from "@pipit/protocol/wire";
+import { type InterceptorReply, type Method, RpcError, streamsOutput } from "@pipit/core";
+import { contextEnabled, isThenable, runInContext, type Validator } from "@pipit/core/internal";
 import { endStream, endWithReply, endWith } from "./call/end-call.ts";
 import { intercept, resultOf } from "./call/interceptor-chain.ts";
 import { ReplyPump } from "./call/reply-pump.ts";

@@ -2,24 +2,26 @@ import {
   type AsyncScope,
   type CallAcceptor,
   type Clock,
-  DeadlineWheel,
   detached,
   type IncomingCall,
   type Interceptor,
   isRpcError,
-  keepScope,
   type LoadReport,
-  Observers,
   type Method,
   RpcError,
-  scopesFrom,
   type Service,
   type StreamPeer,
   streamsInput,
+} from "@pipit/core";
+import {
+  callListener,
+  DeadlineWheel,
+  keepScope,
+  Observers,
+  scopesFrom,
   toHex,
   type WheelEntry,
-} from "@pipit/protocol";
-import { callListener } from "@pipit/protocol/internal";
+} from "@pipit/core/internal";
 import { AccessControl } from "./access/access-control.ts";
 import { Admission, type Decision } from "./admission/admission.ts";
 import { callEnd, callStart, connectionRefused } from "./diagnostics.ts";

@@ -1,5 +1,5 @@
-import { checkOptions, type Clock, keepScope, messageOf, type OptionNames, systemClock } from "@pipit/protocol";
-import { isPrintableError } from "@pipit/protocol/internal";
+import { type Clock, systemClock } from "@pipit/core";
+import { checkOptions, isPrintableError, keepScope, messageOf, type OptionNames } from "@pipit/core/internal";
 import type { CloseOptions, Server } from "./create-server.ts";
 import { defaultGraceMs } from "./options.ts";
 

@@ -1,4 +1,4 @@
-import { systemClock } from "@pipit/protocol";
+import { systemClock } from "@pipit/core";
 import { byteTransportSuite } from "@pipit/protocol/testing";
 import { memoryTransport } from "./memory-transport.ts";
 import type { PieceBytes } from "./simulated-link.ts";

@@ -1,4 +1,4 @@
-import type { Random } from "@pipit/protocol";
+import type { Random } from "@pipit/core";
 
 /** How the network treats datagrams. Probabilities are in [0, 1]. */
 export interface DatagramConditions {

@@ -1,5 +1,4 @@
-import type { ByteStream, ByteTransport, Clock } from "@pipit/protocol";
-import { RpcError } from "@pipit/protocol";
+import { type ByteStream, type ByteTransport, type Clock, RpcError } from "@pipit/core";
 import { PortTable, splitAddress } from "./port-table.ts";
 import { nextTurn } from "./real-turn.ts";
 import { seededRandom } from "./seeded-random.ts";

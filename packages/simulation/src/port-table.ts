@@ -1,5 +1,4 @@
-import type { ByteListener, ByteStream } from "@pipit/protocol";
-import { RpcError } from "@pipit/protocol";
+import { type ByteListener, type ByteStream, RpcError } from "@pipit/core";
 
 /** First port chosen for a listener on port 0: the start of the dynamic range of RFC 6335. */
 const firstDynamicPort = 49_152;

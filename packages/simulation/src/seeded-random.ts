@@ -1,4 +1,4 @@
-import type { Random } from "@pipit/protocol";
+import type { Random } from "@pipit/core";
 
 /** Draws that are discarded at the start, so that similar seeds give different sequences. The generator's author uses the same number. */
 const warmUpDraws = 12;

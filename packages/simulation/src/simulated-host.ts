@@ -1,11 +1,4 @@
-import type {
-  ByteConnectOptions,
-  ByteListener,
-  ByteStream,
-  ByteTransport,
-  Clock,
-  ListenAddress,
-} from "@pipit/protocol";
+import type { ByteConnectOptions, ByteListener, ByteStream, ByteTransport, Clock, ListenAddress } from "@pipit/core";
 import type { VirtualClock } from "./virtual-clock.ts";
 
 /** What a host calls on its network. */

@@ -1,4 +1,4 @@
-import type { Random, StreamPeer } from "@pipit/protocol";
+import type { Random, StreamPeer } from "@pipit/core";
 import { between } from "./seeded-random.ts";
 import { SimulatedStream } from "./simulated-stream.ts";
 import { type Packet, SimulatedWire, type Timeline } from "./simulated-wire.ts";

@@ -1,5 +1,11 @@
-import type { ByteConnectOptions, ByteListener, ByteStream, ListenAddress, Random } from "@pipit/protocol";
-import { RpcError } from "@pipit/protocol";
+import {
+  type ByteConnectOptions,
+  type ByteListener,
+  type ByteStream,
+  type ListenAddress,
+  type Random,
+  RpcError,
+} from "@pipit/core";
 import { type Accept, PortTable, splitAddress } from "./port-table.ts";
 import { seededRandom } from "./seeded-random.ts";
 import { SimulatedHost } from "./simulated-host.ts";

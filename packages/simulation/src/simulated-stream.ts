@@ -1,5 +1,4 @@
-import type { ByteStream, ByteStreamHandler, StreamPeer } from "@pipit/protocol";
-import { RpcError } from "@pipit/protocol";
+import { type ByteStream, type ByteStreamHandler, RpcError, type StreamPeer } from "@pipit/core";
 import { Fifo } from "./fifo.ts";
 import type { Packet } from "./simulated-wire.ts";
 

@@ -1,4 +1,4 @@
-import type { Random } from "@pipit/protocol";
+import type { Random } from "@pipit/core";
 import { Fifo } from "./fifo.ts";
 import { between } from "./seeded-random.ts";
 

@@ -1,4 +1,4 @@
-import type { Clock } from "@pipit/protocol";
+import type { Clock } from "@pipit/core";
 import { EventQueue } from "./event-queue.ts";
 import { endOfTurn, endOfPendingWork } from "./real-turn.ts";
 

@@ -1,15 +1,6 @@
-import {
-  type ByteTransport,
-  checkOptions,
-  type Clock,
-  type Compression,
-  createTransport,
-  type OptionNames,
-  type SessionLimits,
-  systemClock,
-  systemCompression,
-  type Transport,
-} from "@pipit/protocol";
+import { type ByteTransport, type Clock, type SessionLimits, systemClock, type Transport } from "@pipit/core";
+import { checkOptions, type OptionNames } from "@pipit/core/internal";
+import { type Compression, createTransport, systemCompression } from "@pipit/protocol";
 import { type ClientTls, connect } from "./sockets/connect.ts";
 import { listen } from "./sockets/listen.ts";
 import { tlsErrorReporter } from "./tls/report-tls-error.ts";

@@ -1,4 +1,4 @@
-import { type CallFailure, type CallOptions, type ClientConnection, detached, RpcError } from "@pipit/protocol";
+import { type CallFailure, type CallOptions, type ClientConnection, detached, RpcError } from "@pipit/core";
 import { noteFailure } from "./retries/attempt-end.ts";
 import type { CallHost } from "./state/call-host.ts";
 import { streams } from "./state/call-plan.ts";

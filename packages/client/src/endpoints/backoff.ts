@@ -1,4 +1,5 @@
-import { type Random, uniform } from "@pipit/protocol";
+import type { Random } from "@pipit/core";
+import { uniform } from "@pipit/core/internal";
 
 /** How long to stay away after failures. */
 export interface BackoffOptions {

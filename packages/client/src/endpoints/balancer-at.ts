@@ -7,8 +7,8 @@ import type {
   PolicyBalancer,
   Tier,
 } from "@pipit/balancer";
-import { type AsyncScope, warn, warnIfRejected } from "@pipit/protocol";
-import { syncResult } from "@pipit/protocol/internal";
+import type { AsyncScope } from "@pipit/core";
+import { syncResult, warn, warnIfRejected } from "@pipit/core/internal";
 
 /**
  * Makes a balancer of the user's choice, and runs it in `home`: all calls share it, so it must not see what an `AsyncLocalStorage` has for the call

@@ -1,11 +1,5 @@
-import {
-  type ClientConnection,
-  type Clock,
-  type ConnectionHandler,
-  type LoadReport,
-  type RpcError,
-  uniform,
-} from "@pipit/protocol";
+import type { ClientConnection, Clock, ConnectionHandler, LoadReport, RpcError } from "@pipit/core";
+import { uniform } from "@pipit/core/internal";
 import type { EndpointChannelOptions } from "./endpoint-channel.ts";
 
 /** `maxAgeMs` varies by this share either way, so that clients do not all reconnect at once. */

@@ -1,4 +1,4 @@
-import type { Clock, Method } from "@pipit/protocol";
+import type { Clock, Method } from "@pipit/core";
 
 /** How long a refused method counts as missing, in milliseconds. A server may get it without a restart. */
 const believedMs = 10_000;

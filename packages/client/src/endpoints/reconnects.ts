@@ -1,4 +1,4 @@
-import type { Clock, Random } from "@pipit/protocol";
+import type { Clock, Random } from "@pipit/core";
 import { backoffMs } from "./backoff.ts";
 import type { ResolvedConnectionOptions } from "./connection-options.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { peakEwma, type Pick } from "@pipit/balancer";
-import { service, systemClock, unary } from "@pipit/protocol";
+import { service, systemClock, unary } from "@pipit/core";
 import { Breaker } from "./breaker.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
 import { LackingMethods } from "./lacking-methods.ts";

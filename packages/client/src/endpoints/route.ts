@@ -1,9 +1,8 @@
 import type { Balancer, Endpoint, EndpointState, Pick as EndpointPick, PolicyBalancer, Result } from "@pipit/balancer";
+import { type Clock, type Method, type Registry, RpcError } from "@pipit/core";
+import { callListener, isPrintableError, syncResult, warn } from "@pipit/core/internal";
 import type { Breaker } from "./breaker.ts";
-import { type Clock, type Method, RpcError, warn } from "@pipit/protocol";
-import { callListener, isPrintableError, syncResult } from "@pipit/protocol/internal";
 import type { EndpointChannel } from "./endpoint-channel.ts";
-import type { Registry } from "@pipit/registry";
 import { restartMs } from "./reconnects.ts";
 import type { WaitLimit } from "./wait-limit.ts";
 import { type Waiter, Waiters, type WaitPlace } from "./waiters.ts";

@@ -1,4 +1,4 @@
-import type { RpcError } from "@pipit/protocol";
+import type { RpcError } from "@pipit/core";
 import { LazySet } from "../support/lazy-set.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
 import type { ResolvedEndpoint } from "./route.ts";

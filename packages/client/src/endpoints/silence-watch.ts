@@ -1,4 +1,4 @@
-import type { AsyncScope, ClientConnection, Clock } from "@pipit/protocol";
+import type { AsyncScope, ClientConnection, Clock } from "@pipit/core";
 
 /** Time between two looks at the connections on which calls wait, in milliseconds. */
 const lookEveryMs = 500;

@@ -1,4 +1,4 @@
-import type { Registry } from "@pipit/registry";
+import type { Registry } from "@pipit/core";
 
 /** What a client is made for: an address, a list of them, or a registry in which each service's name is looked up. */
 export type Target = string | readonly string[] | { readonly registry: Registry };

@@ -1,4 +1,4 @@
-import { type Clock, RpcError } from "@pipit/protocol";
+import { type Clock, RpcError } from "@pipit/core";
 
 /** Interval of the timer that keeps the process alive, in milliseconds. Any value would do. */
 const aliveMs = 60_000;

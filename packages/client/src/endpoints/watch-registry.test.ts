@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import { systemClock, systemRandom } from "@pipit/protocol";
-import type { Registry, Snapshot } from "@pipit/registry";
+import { type Registry, type Snapshot, systemClock, systemRandom } from "@pipit/core";
 import { watchRegistry } from "./watch-registry.ts";
 
 function snapshotOf(id: string): Snapshot {

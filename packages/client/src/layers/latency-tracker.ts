@@ -1,4 +1,4 @@
-import type { Method } from "@pipit/protocol";
+import type { Method } from "@pipit/core";
 
 /** How many of the latest latencies the percentile is computed from. */
 const sampleCount = 256;

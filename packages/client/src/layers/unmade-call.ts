@@ -6,9 +6,8 @@ import {
   type InterceptorRequest,
   type Next,
   RpcError,
-  runInContext,
-  runsForOther,
-} from "@pipit/protocol";
+} from "@pipit/core";
+import { runInContext, runsForOther } from "@pipit/core/internal";
 import { unsentError } from "../call/report/call-error.ts";
 import { tellUnsent } from "../call/report/unsent-call.ts";
 import { CallLog } from "../call/state/call-log.ts";

@@ -1,5 +1,5 @@
-import { type CallOptions, type CallOf, isRpcError, RpcError } from "@pipit/protocol";
-import { callListener } from "@pipit/protocol/internal";
+import { type CallOf, type CallOptions, isRpcError, RpcError } from "@pipit/core";
+import { callListener } from "@pipit/core/internal";
 import type { PipitClient } from "../create-client.ts";
 import type { RouteEndpoint } from "../endpoints/route.ts";
 import { type EndpointResult, senderOf, type UnaryMethod } from "./send-to.ts";

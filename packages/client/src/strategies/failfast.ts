@@ -1,4 +1,4 @@
-import type { CallOptions } from "@pipit/protocol";
+import type { CallOptions } from "@pipit/core";
 import type { PipitClient } from "../create-client.ts";
 import type { ReplyOf, RequestOf } from "./broadcast.ts";
 import { senderOf, type UnaryMethod } from "./send-to.ts";

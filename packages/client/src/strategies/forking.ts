@@ -1,4 +1,4 @@
-import type { CallOptions } from "@pipit/protocol";
+import type { CallOptions } from "@pipit/core";
 import type { PipitClient } from "../create-client.ts";
 import { isRepeatable } from "../call/retries/retry-policy.ts";
 import { signals } from "../support/signal-hub.ts";

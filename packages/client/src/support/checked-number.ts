@@ -1,4 +1,4 @@
-import { describeValue } from "@pipit/protocol";
+import { describeValue } from "@pipit/core/internal";
 
 /** @throws RangeError unless it is a whole number in the range, naming the option */
 export function whole(name: string, value: number, least: number, most: number = Number.POSITIVE_INFINITY): number {

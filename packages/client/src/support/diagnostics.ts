@@ -1,5 +1,5 @@
 import { channel as diagnosticsChannel, type Channel } from "node:diagnostics_channel";
-import type { CallRecord, Method, RpcError } from "@pipit/protocol";
+import type { CallRecord, Method, RpcError } from "@pipit/core";
 
 /** Published on `pipit:client:connect`. */
 export interface ConnectEvent {

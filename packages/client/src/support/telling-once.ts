@@ -1,5 +1,5 @@
-import type { CallOptions } from "@pipit/protocol";
-import { callListener } from "@pipit/protocol/internal";
+import type { CallOptions } from "@pipit/core";
+import { callListener } from "@pipit/core/internal";
 
 /** Options for inner calls that are one call to the user: only the first to receive metadata calls `onMetadata`. */
 export function tellingOnce(options: CallOptions | undefined): CallOptions | undefined {

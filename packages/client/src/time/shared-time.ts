@@ -1,4 +1,5 @@
-import { type Clock, DeadlineWheel } from "@pipit/protocol";
+import type { Clock } from "@pipit/core";
+import { DeadlineWheel } from "@pipit/core/internal";
 import { StallMeter } from "./stall-meter.ts";
 import { TurnClock } from "./turn-clock.ts";
 

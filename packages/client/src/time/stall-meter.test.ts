@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Clock } from "@pipit/protocol";
+import type { Clock } from "@pipit/core";
 import { StallMeter } from "./stall-meter.ts";
 
 /** A meter on a clock whose timers fire when the test says so, however late. */

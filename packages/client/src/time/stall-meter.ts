@@ -1,4 +1,4 @@
-import type { Clock } from "@pipit/protocol";
+import type { Clock } from "@pipit/core";
 
 /** Interval of the timer whose lateness is measured, in milliseconds. */
 const lookEveryMs = 10;

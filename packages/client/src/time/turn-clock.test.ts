@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Clock } from "@pipit/protocol";
+import type { Clock } from "@pipit/core";
 import { TurnClock } from "./turn-clock.ts";
 
 /** A clock whose turns end when the test says so. */

@@ -1,4 +1,4 @@
-import type { Clock } from "@pipit/protocol";
+import type { Clock } from "@pipit/core";
 
 /** Turns of the event loop shorter than this, in milliseconds, have a `lateMs` of 0. */
 const longTurnMs = 20;

@@ -1,4 +1,4 @@
-import type { DeadlineWheel, WheelEntry, WheelSlot } from "@pipit/protocol";
+import type { DeadlineWheel, WheelEntry, WheelSlot } from "@pipit/core/internal";
 
 /** A timer on the wheel that serves the deadlines of all calls. It can be started again. */
 export class WheelTimer implements WheelEntry {

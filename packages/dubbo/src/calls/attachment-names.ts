@@ -1,4 +1,4 @@
-import { describeValue } from "@pipit/protocol";
+import { describeValue } from "@pipit/core/internal";
 
 /** The header of Triple with {@link AttachmentNames.header}. */
 export const spellingsField = "tri-header-convert";

@@ -1,11 +1,4 @@
-import {
-  type Handled,
-  type IncomingCall,
-  maxMetadataBytes,
-  Metadata,
-  type OutgoingCall,
-  RpcError,
-} from "@pipit/protocol";
+import { type Handled, type IncomingCall, maxMetadataBytes, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
 import { isTraceparent } from "@pipit/protocol/wire";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";
 import { JavaMap } from "../hessian/java-values.ts";

@@ -1,4 +1,4 @@
-import type { Method } from "@pipit/protocol";
+import type { Method } from "@pipit/core";
 import { BytePool } from "@pipit/protocol/wire";
 import { AttachmentNames } from "./attachment-names.ts";
 import { MethodTypes } from "./method-types.ts";

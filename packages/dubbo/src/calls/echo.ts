@@ -1,5 +1,5 @@
-import { type CallAcceptor, type Method, RpcError, unary } from "@pipit/protocol";
-import type { BuiltInMethod } from "@pipit/protocol/wire";
+import { type CallAcceptor, type Method, RpcError, unary } from "@pipit/core";
+import type { BuiltInMethod } from "@pipit/core/internal";
 
 /** Every Dubbo service answers this method with its argument. Consumers use it to check that the service is available. */
 export const echoName = "$echo";

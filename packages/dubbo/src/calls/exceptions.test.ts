@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { any, i32, optional, string, struct, Writer } from "@pipit/codec";
-import { RpcError } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
 import { hessian } from "../hessian/hessian.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
 import { readReplyAttachments } from "./attachments.ts";

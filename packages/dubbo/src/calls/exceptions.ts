@@ -1,5 +1,5 @@
 import { CodecError, type Writer } from "@pipit/codec";
-import { type Code, type Handled, isCode, RpcError } from "@pipit/protocol";
+import { type Code, type Handled, isCode, RpcError } from "@pipit/core";
 import { ClassDefinition, HessianWriter } from "../hessian/hessian-writer.ts";
 import { JavaClass, JavaObject } from "../hessian/java-values.ts";
 import { throwableFields, writeThrowable } from "../hessian/throwable.ts";

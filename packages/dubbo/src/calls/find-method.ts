@@ -1,4 +1,4 @@
-import { type CallAcceptor, type Method, RpcError } from "@pipit/protocol";
+import { type CallAcceptor, type Method, RpcError } from "@pipit/core";
 import { JavaList } from "../hessian/java-values.ts";
 import type { DubboShare } from "./dubbo-share.ts";
 import { echoMethod, echoName } from "./echo.ts";

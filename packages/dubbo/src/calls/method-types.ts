@@ -1,6 +1,7 @@
 import { CodecError } from "@pipit/codec";
-import { type Method, RpcError } from "@pipit/protocol";
-import { notDecoded, roundTrip } from "@pipit/protocol/wire";
+import { type Method, RpcError } from "@pipit/core";
+import { notDecoded } from "@pipit/core/internal";
+import { roundTrip } from "@pipit/protocol/wire";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";
 import { classOf } from "../hessian/java-classes.ts";
 import { JavaList } from "../hessian/java-values.ts";

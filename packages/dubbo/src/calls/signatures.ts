@@ -1,5 +1,5 @@
-import type { Method } from "@pipit/protocol";
-import { describeValue } from "@pipit/protocol";
+import type { Method } from "@pipit/core";
+import { describeValue } from "@pipit/core/internal";
 
 /**
  * The Java method for a method of a contract: the types of its parameters, such as `["int", "java.lang.String"]`, or, if it has another name in

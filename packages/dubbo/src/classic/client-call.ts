@@ -1,4 +1,4 @@
-import { type OutgoingCall, type OutgoingStream, RpcError, type Handled } from "@pipit/protocol";
+import { type Handled, type OutgoingCall, type OutgoingStream, RpcError } from "@pipit/core";
 import type { MethodTypes } from "../calls/method-types.ts";
 import type { Frame } from "./frames.ts";
 import { readReply } from "./read-reply.ts";

@@ -10,7 +10,7 @@ import {
   type StreamPeer,
   streamsInput,
   streamsOutput,
-} from "@pipit/protocol";
+} from "@pipit/core";
 import {
   type Guarded,
   HeldBytes,

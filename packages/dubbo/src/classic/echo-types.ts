@@ -1,4 +1,4 @@
-import { RpcError } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
 import { rawMessages } from "@pipit/protocol/wire";
 import { MethodTypes } from "../calls/method-types.ts";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";

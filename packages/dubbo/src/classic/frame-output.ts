@@ -1,5 +1,5 @@
 import { Writer } from "@pipit/codec";
-import { type ByteStream, type Clock, RpcError } from "@pipit/protocol";
+import { type ByteStream, type Clock, RpcError } from "@pipit/core";
 import { headBytes } from "./frames.ts";
 
 /** First size of the buffer for the frames of one turn, and the largest that is kept for the next one. */

@@ -1,5 +1,5 @@
 import { toCodecError } from "@pipit/codec/internal";
-import { type Code, type Handled, RpcError } from "@pipit/protocol";
+import { type Code, type Handled, RpcError } from "@pipit/core";
 import { readReplyAttachments, type ReplyFacts, toAttachments } from "../calls/attachments.ts";
 import { toRpcError } from "../calls/exceptions.ts";
 import type { MethodTypes } from "../calls/method-types.ts";

@@ -1,5 +1,5 @@
 import { toCodecError } from "@pipit/codec/internal";
-import { RpcError } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
 import { type Attachments, toAttachments } from "../calls/attachments.ts";
 import { genericNames, type Invocation, unwrapGeneric } from "../calls/find-method.ts";
 import { typesOfDescriptor } from "../calls/signatures.ts";

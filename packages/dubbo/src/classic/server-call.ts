@@ -1,13 +1,5 @@
-import type {
-  CallSource,
-  IncomingCall,
-  IncomingHandler,
-  Metadata,
-  Method,
-  RpcError,
-  StreamPeer,
-} from "@pipit/protocol";
-import type { BuiltInMethod } from "@pipit/protocol/wire";
+import type { CallSource, IncomingCall, IncomingHandler, Metadata, Method, RpcError, StreamPeer } from "@pipit/core";
+import type { BuiltInMethod } from "@pipit/core/internal";
 import {
   type Attachments,
   type CallFacts,

@@ -8,7 +8,7 @@ import {
   type ServeOptions,
   type StreamPeer,
   type WireConnection,
-} from "@pipit/protocol";
+} from "@pipit/core";
 import { type Guarded, HeldBytes, Keepalive, PartialGuard, SlowReader, type Watched } from "@pipit/protocol/wire";
 import { readRequestAttachments } from "../calls/attachments.ts";
 import type { DubboShare } from "../calls/dubbo-share.ts";

@@ -1,5 +1,5 @@
 import type { Writer } from "@pipit/codec";
-import type { Method, OutgoingCall } from "@pipit/protocol";
+import type { Method, OutgoingCall } from "@pipit/core";
 import { requestAttachments, writeAttachments } from "../calls/attachments.ts";
 import type { DubboShare } from "../calls/dubbo-share.ts";
 import { descriptorOf, genericDescriptor, genericMethod } from "../calls/signatures.ts";

@@ -1,4 +1,4 @@
-import { systemClock } from "@pipit/protocol";
+import { systemClock } from "@pipit/core";
 import type { ZooKeeperClient } from "@pipit/registry/internal";
 import { type ApplicationInstance, type ApplicationService, decodeInstance, urlsOf } from "./application-instance.ts";
 import { encodeUrl } from "./dubbo-url.ts";

@@ -1,15 +1,15 @@
 import { any, string } from "@pipit/codec";
 import {
+  defaultLimits,
   type Method,
   type OutgoingCall,
-  defaultLimits,
   RpcError,
   service,
   systemClock,
   systemRandom,
   type Transport,
   unary,
-} from "@pipit/protocol";
+} from "@pipit/core";
 import { dubbo } from "../transport/dubbo.ts";
 import type { ApplicationInstance } from "./application-instance.ts";
 

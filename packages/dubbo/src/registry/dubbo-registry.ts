@@ -1,4 +1,4 @@
-import { describeValue } from "@pipit/protocol";
+import { describeValue } from "@pipit/core/internal";
 import type { Registry } from "@pipit/registry";
 import {
   checkRemoteOptions,

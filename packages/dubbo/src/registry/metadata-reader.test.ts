@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { any, string } from "@pipit/codec";
 import { dubbo } from "@pipit/dubbo";
-import { service, unary } from "@pipit/protocol";
+import { service, unary } from "@pipit/core";
 import type { ZooKeeperClient } from "@pipit/registry/internal";
 import { createServer } from "@pipit/server";
 import type { ApplicationInstance } from "./application-instance.ts";

@@ -1,5 +1,6 @@
 import { loadProtos, ProtoFormats, type ProtoSource } from "@pipit/grpc/wire";
-import { checkOptions, describeValue, type OptionNames, type Transport } from "@pipit/protocol";
+import type { Transport } from "@pipit/core";
+import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
 import { tcpStreams, type TlsOptions } from "@pipit/transport-tcp";
 import { AttachmentNames } from "../calls/attachment-names.ts";
 import { DubboShare } from "../calls/dubbo-share.ts";

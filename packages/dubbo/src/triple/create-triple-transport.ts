@@ -1,5 +1,5 @@
 import { createGrpcTransport, type ProtoFormats } from "@pipit/grpc/wire";
-import type { ByteTransport, Transport } from "@pipit/protocol";
+import type { ByteTransport, Transport } from "@pipit/core";
 import type { DubboShare } from "../calls/dubbo-share.ts";
 import { TripleFormats } from "./triple-formats.ts";
 

@@ -6,8 +6,8 @@ import {
   type Method,
   type RpcError,
   type StreamPeer,
-} from "@pipit/protocol";
-import type { BuiltInMethod } from "@pipit/protocol/wire";
+} from "@pipit/core";
+import type { BuiltInMethod } from "@pipit/core/internal";
 import { type AttachmentNames, spellingsField } from "../calls/attachment-names.ts";
 import type { DubboShare } from "../calls/dubbo-share.ts";
 import { builtInOf } from "../calls/echo.ts";

@@ -1,7 +1,7 @@
 import type { Reader } from "@pipit/codec";
 import { toCodecError } from "@pipit/codec/internal";
 import type { MessageFormat } from "@pipit/grpc/wire";
-import type { RpcError } from "@pipit/protocol";
+import type { RpcError } from "@pipit/core";
 import { readReplyAttachments } from "../calls/attachments.ts";
 import { isException, toRpcError, writeException } from "../calls/exceptions.ts";
 import type { MethodTypes } from "../calls/method-types.ts";

@@ -1,6 +1,6 @@
 import { copyBytes } from "@pipit/codec/internal";
 import type { ServeCall } from "@pipit/grpc/wire";
-import { type IncomingCall, RpcError, streamsInput, streamsOutput } from "@pipit/protocol";
+import { type IncomingCall, RpcError, streamsInput, streamsOutput } from "@pipit/core";
 import type { DubboShare } from "../calls/dubbo-share.ts";
 import { type Asked, assertAsked, findMethod, unwrapGeneric } from "../calls/find-method.ts";
 import { JavaCall } from "./java-call.ts";

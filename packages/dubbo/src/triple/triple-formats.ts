@@ -1,5 +1,5 @@
 import type { Formats, FoundMethod, Lookup, MethodFormat, ProtoFormats, ServeCall } from "@pipit/grpc/wire";
-import { type Method, type Service, streamsInput, streamsOutput } from "@pipit/protocol";
+import { type Method, type Service, streamsInput, streamsOutput } from "@pipit/core";
 import { spellingsField } from "../calls/attachment-names.ts";
 import type { DubboShare } from "../calls/dubbo-share.ts";
 import { echoName } from "../calls/echo.ts";

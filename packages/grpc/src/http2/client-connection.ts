@@ -1,6 +1,12 @@
 import type { Reader } from "@pipit/codec";
-import type { ByteStream, ByteStreamHandler, ByteTransport, Clock, StreamPeer } from "@pipit/protocol";
-import { RpcError } from "@pipit/protocol";
+import {
+  type ByteStream,
+  type ByteStreamHandler,
+  type ByteTransport,
+  type Clock,
+  RpcError,
+  type StreamPeer,
+} from "@pipit/core";
 import {
   Keepalive,
   linger,

@@ -1,4 +1,4 @@
-import type { ByteStream } from "@pipit/protocol";
+import type { ByteStream } from "@pipit/core";
 import type { SlabPool } from "@pipit/protocol/wire";
 import { DataQueue } from "./data-queue.ts";
 import { defaultMaxFrameBytes, Flag, frameHeadBytes, FrameType, putFrameHead, writeNumberFrame } from "./frames.ts";

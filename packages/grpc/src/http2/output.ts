@@ -1,5 +1,5 @@
 import { Writer } from "@pipit/codec";
-import type { ByteStream } from "@pipit/protocol";
+import type { ByteStream } from "@pipit/core";
 import { type SlabPool, slabBytes } from "@pipit/protocol/wire";
 import type { DataQueue } from "./data-queue.ts";
 

@@ -1,5 +1,5 @@
 import type { Reader } from "@pipit/codec";
-import type { ByteStream, ByteStreamHandler, Clock, StreamPeer } from "@pipit/protocol";
+import type { ByteStream, ByteStreamHandler, Clock, StreamPeer } from "@pipit/core";
 import { Keepalive, lingerMs, PartialGuard, type SlabPool, SlowReader, type Watched } from "@pipit/protocol/wire";
 import { ErrorCode, type Http2Fault } from "./frames.ts";
 import type { RequestHead } from "./heads.ts";

@@ -1,4 +1,4 @@
-import { RpcError } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
 import { u32 } from "../http2/frames.ts";
 
 /** Before each message: whether it is compressed (0 or 1), and its length in 4 bytes. */

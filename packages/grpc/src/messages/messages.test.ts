@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { Metadata } from "@pipit/protocol";
+import { Metadata } from "@pipit/core";
 import { fieldsToMetadata, metadataToFields } from "./metadata-fields.ts";
 import { type MessageSink, type PartialMessage, readMessages } from "./message-reader.ts";
 import { readStatus, statusToFields } from "./status.ts";

@@ -1,4 +1,4 @@
-import { maxMetadataBytes, Metadata, RpcError } from "@pipit/protocol";
+import { maxMetadataBytes, Metadata, RpcError } from "@pipit/core";
 
 /** Names that HTTP/2, gRPC and we ourselves use, and that are no metadata. */
 const reserved =

@@ -1,4 +1,4 @@
-import type { RpcError } from "@pipit/protocol";
+import type { RpcError } from "@pipit/core";
 import { fieldOf } from "../http2/heads.ts";
 
 /**

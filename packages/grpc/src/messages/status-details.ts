@@ -1,4 +1,4 @@
-import { type Code, codeToNumber } from "@pipit/protocol";
+import { type Code, codeToNumber } from "@pipit/core";
 import { delimited, fieldsOf } from "./plain-fields.ts";
 
 /*

@@ -1,4 +1,4 @@
-import { type Code, codeFromNumber, codeToNumber } from "@pipit/protocol";
+import { type Code, codeFromNumber, codeToNumber } from "@pipit/core";
 import { ErrorCode } from "../http2/frames.ts";
 import { fieldOf } from "../http2/heads.ts";
 import { decodeStatusText, encodeStatusText } from "./status-text.ts";

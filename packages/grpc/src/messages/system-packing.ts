@@ -1,4 +1,4 @@
-import { RpcError } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
 import type { Pack, Unpack } from "./packing.ts";
 
 /** Unpacks gzip and deflate (the zlib format) with `node:zlib`, in its thread pool. */

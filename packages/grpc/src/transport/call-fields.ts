@@ -1,4 +1,4 @@
-import { type Handled, type IncomingCall, Metadata, type OutgoingCall, RpcError } from "@pipit/protocol";
+import { type Handled, type IncomingCall, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
 import { isTraceparent } from "@pipit/protocol/wire";
 import { fieldOf, isFieldValue } from "../http2/heads.ts";
 import { fieldsToMetadata, metadataToFields } from "../messages/metadata-fields.ts";

@@ -6,7 +6,7 @@ import {
   type OutgoingStream,
   RpcError,
   streamsOutput,
-} from "@pipit/protocol";
+} from "@pipit/core";
 import { decodeReply, type MessageFormat, rawMessages } from "@pipit/protocol/wire";
 import { ErrorCode, nameOfError } from "../http2/frames.ts";
 import { fieldOf, type ResponseHead, type Trailers } from "../http2/heads.ts";

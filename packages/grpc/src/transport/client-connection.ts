@@ -10,7 +10,7 @@ import {
   type StreamPeer,
   streamsInput,
   streamsOutput,
-} from "@pipit/protocol";
+} from "@pipit/core";
 import { HeldBytes } from "@pipit/protocol/wire";
 import { Http2ClientConnection } from "../http2/client-connection.ts";
 import { HeaderBlock } from "../http2/hpack-encoder.ts";

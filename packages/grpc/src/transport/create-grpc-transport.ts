@@ -1,4 +1,5 @@
-import { type ByteTransport, type Method, openPort, type Transport } from "@pipit/protocol";
+import type { ByteTransport, Method, Transport } from "@pipit/core";
+import { openPort } from "@pipit/protocol";
 import { encodeWhole } from "@pipit/protocol/wire";
 import { isSendable } from "../messages/metadata-fields.ts";
 import { systemPack, systemUnpack } from "../messages/system-packing.ts";

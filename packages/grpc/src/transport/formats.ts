@@ -1,5 +1,6 @@
-import type { CallAcceptor, IncomingCall, Method, Service } from "@pipit/protocol";
-import type { BuiltInMethod, MessageFormat } from "@pipit/protocol/wire";
+import type { CallAcceptor, IncomingCall, Method, Service } from "@pipit/core";
+import type { BuiltInMethod } from "@pipit/core/internal";
+import type { MessageFormat } from "@pipit/protocol/wire";
 
 /** How the calls of a method travel. */
 export interface MethodFormat {

@@ -1,5 +1,5 @@
 import { Reader } from "@pipit/codec";
-import type { SessionLimits } from "@pipit/protocol";
+import type { SessionLimits } from "@pipit/core";
 import { BytePool, type HeldBytes, SlabPool } from "@pipit/protocol/wire";
 import type { Http2Session } from "../http2/http2-session.ts";
 import type { RequestHead } from "../http2/heads.ts";

@@ -1,4 +1,4 @@
-import type { ByteStream, CallAcceptor, ServeOptions, Wire, WireConnection } from "@pipit/protocol";
+import type { ByteStream, CallAcceptor, ServeOptions, Wire, WireConnection } from "@pipit/core";
 import { beginsAsHttp2, FrameType } from "../http2/frames.ts";
 import type { GrpcShare } from "./grpc-share.ts";
 import { GrpcServerConnection } from "./server-connection.ts";

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { checkOptions, describeValue, type OptionNames, type Transport } from "@pipit/protocol";
+import type { Transport } from "@pipit/core";
+import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
 import { type Proto, readProto } from "@pipit/protobuf";
 import { tcpStreams, type TlsOptions } from "@pipit/transport-tcp";
 import { createGrpcTransport } from "./create-grpc-transport.ts";

@@ -1,4 +1,4 @@
-import type { SessionLimits } from "@pipit/protocol";
+import type { SessionLimits } from "@pipit/core";
 import { defaultHttp2Limits, type Http2Limits } from "../http2/limits.ts";
 
 const known = new WeakMap<SessionLimits, Http2Limits>();

@@ -1,4 +1,4 @@
-import type { Method, Service } from "@pipit/protocol";
+import type { Method, Service } from "@pipit/core";
 import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats.ts";
 
 /** The formats of several protocols that serve the same connections. A request belongs to the first that has a method for its path. */

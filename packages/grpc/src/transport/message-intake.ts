@@ -1,4 +1,5 @@
-import { RpcError, warn } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
+import { warn } from "@pipit/core/internal";
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import { messageHeadBytes, type MessageSink, type PartialMessage, readMessages } from "../messages/message-reader.ts";
 import type { MessageShare } from "./message-share.ts";

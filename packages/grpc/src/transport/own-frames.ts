@@ -1,4 +1,4 @@
-import type { ServerIdentity } from "@pipit/protocol";
+import type { ServerIdentity } from "@pipit/core";
 
 /*
  * Frames that our servers send beside gRPC's. HTTP/2 has none of these types, so others ignore them.

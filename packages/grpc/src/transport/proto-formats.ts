@@ -1,5 +1,6 @@
-import { type Method, RpcError, type Service } from "@pipit/protocol";
-import { type MessageFormat, ownsBuffer } from "@pipit/protocol/wire";
+import { type Method, RpcError, type Service } from "@pipit/core";
+import { ownsBuffer } from "@pipit/core/internal";
+import type { MessageFormat } from "@pipit/protocol/wire";
 import { matchService, type Proto } from "@pipit/protobuf";
 import { messageCodec, propertyName } from "@pipit/protobuf/internal";
 import { Reflection } from "./reflection.ts";

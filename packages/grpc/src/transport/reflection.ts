@@ -1,5 +1,5 @@
 import type { Proto, ProtoFile } from "@pipit/protobuf";
-import { bidi, codeToNumber, type Method, RpcError, service } from "@pipit/protocol";
+import { bidi, codeToNumber, type Method, RpcError, service } from "@pipit/core";
 import { rawMessages } from "@pipit/protocol/wire";
 import { delimited, fieldsOf, integerOf, varint } from "../messages/plain-fields.ts";
 import { DescribedFiles } from "./described-files.ts";

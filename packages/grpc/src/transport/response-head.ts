@@ -1,4 +1,4 @@
-import { type Metadata, RpcError } from "@pipit/protocol";
+import { type Metadata, RpcError } from "@pipit/core";
 import { fieldOf, type ResponseHead } from "../http2/heads.ts";
 import { fieldsToMetadata } from "../messages/metadata-fields.ts";
 import { codeOfHttpStatus } from "../messages/status.ts";

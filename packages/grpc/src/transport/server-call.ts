@@ -9,8 +9,9 @@ import {
   type StreamPeer,
   streamsInput,
   streamsOutput,
-} from "@pipit/protocol";
-import { type BuiltInMethod, decodeWhole, roundTrip } from "@pipit/protocol/wire";
+} from "@pipit/core";
+import type { BuiltInMethod } from "@pipit/core/internal";
+import { decodeWhole, roundTrip } from "@pipit/protocol/wire";
 import { CodecError, Writer } from "@pipit/codec";
 import { ErrorCode } from "../http2/frames.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";

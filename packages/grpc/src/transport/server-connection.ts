@@ -6,8 +6,8 @@ import {
   RpcError,
   type ServeOptions,
   type StreamPeer,
-  uniform,
-} from "@pipit/protocol";
+} from "@pipit/core";
+import { uniform } from "@pipit/core/internal";
 import { HeldBytes, probeStatus } from "@pipit/protocol/wire";
 import { ErrorCode } from "../http2/frames.ts";
 import { fieldOf, type RequestHead } from "../http2/heads.ts";

@@ -1,5 +1,5 @@
 import { CodecError } from "@pipit/codec";
-import { RpcError } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
 import { encodeWhole, type MessageFormat, rawMessages } from "@pipit/protocol/wire";
 import type { HeaderBlock } from "../http2/hpack-encoder.ts";
 import { messageHeadBytes } from "../messages/message-reader.ts";

@@ -1,5 +1,5 @@
 import { copyBytes } from "@pipit/codec/internal";
-import type { OutgoingCall } from "../transport/transport.ts";
+import type { OutgoingCall } from "@pipit/core";
 import { writeRaw, writeVarint } from "./frames/bytes.ts";
 import { type StreamAtClient, unwritten } from "./stream-at-client.ts";
 import { BulkSend } from "./output/bulk-send.ts";

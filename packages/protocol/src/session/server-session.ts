@@ -1,15 +1,11 @@
 import type { Reader } from "@pipit/codec";
-import type { StreamPeer } from "../transport/byte-stream.ts";
-import type { Metadata } from "../call/errors/metadata.ts";
-import { isTemporary } from "../call/errors/code.ts";
-import { RpcError } from "../call/errors/rpc-error.ts";
-import type { CallAcceptor, CallSource } from "../transport/transport.ts";
+import { type CallAcceptor, type CallSource, isTemporary, type Metadata, RpcError, type StreamPeer } from "@pipit/core";
+import { decodeMessage } from "@pipit/core/internal";
 import { metadataBytes, readVarint, writeVarint } from "./frames/bytes.ts";
 import { misplaced } from "./bindings/call-shape.ts";
 import { encodeErrorData } from "./bindings/declared-error.ts";
 import { writeFailure } from "./frames/failure-frame.ts";
 import { readFlags } from "./frames/frame-flags.ts";
-import { decodeMessage } from "../call/contract/message-type.ts";
 import { type FrameStart, isSending } from "./messages/outgoing-messages.ts";
 import type { Preface } from "./frames/preface.ts";
 import { ProtocolFault } from "./frames/protocol-fault.ts";

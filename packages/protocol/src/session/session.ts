@@ -1,7 +1,7 @@
 import { Reader } from "@pipit/codec";
-import type { ByteStream } from "../transport/byte-stream.ts";
+import { type ByteStream, RpcError, type SessionLimits } from "@pipit/core";
+import type { MessageType } from "@pipit/core/internal";
 import type { Compression } from "../system/compression.ts";
-import { RpcError } from "../call/errors/rpc-error.ts";
 import { concat, readVarint, writeVarint } from "./frames/bytes.ts";
 import { writeGoAway } from "./frames/failure-frame.ts";
 import { FloodGuard } from "./guards/flood-guard.ts";
@@ -10,8 +10,6 @@ import { isPlain, readFlags } from "./frames/frame-flags.ts";
 import type { BytePool } from "./guards/held-bytes.ts";
 import { FrameParser, type FrameSink } from "./frames/frame-parser.ts";
 import { IncomingMessages, type MessageSink, wholeBytes } from "./messages/incoming-messages.ts";
-import type { SessionLimits } from "../transport/limits.ts";
-import type { MessageType } from "../call/contract/message-type.ts";
 import {
   type FrameStart,
   isSending,

@@ -1,4 +1,4 @@
-import type { OutgoingCall, OutgoingStream } from "../transport/transport.ts";
+import type { OutgoingCall, OutgoingStream } from "@pipit/core";
 import type { BulkSend } from "./output/bulk-send.ts";
 import type { ClientBinding } from "./bindings/client-bindings.ts";
 import type { RequestBatch } from "./request-batch.ts";

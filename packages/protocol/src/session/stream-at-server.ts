@@ -1,10 +1,6 @@
 import type { Reader } from "@pipit/codec";
-import type { StreamPeer } from "../transport/byte-stream.ts";
-import type { Method } from "../call/contract/contract.ts";
-import type { Metadata } from "../call/errors/metadata.ts";
-import type { RpcError } from "../call/errors/rpc-error.ts";
-import type { CallSource, IncomingCall, IncomingHandler } from "../transport/transport.ts";
-import { decodeMessage } from "../call/contract/message-type.ts";
+import type { CallSource, IncomingCall, IncomingHandler, Metadata, Method, RpcError, StreamPeer } from "@pipit/core";
+import { decodeMessage } from "@pipit/core/internal";
 import { plainHead, type RequestHead } from "./frames/request-head.ts";
 import type { ServerBinding } from "./bindings/server-bindings.ts";
 import type { SessionStream, StreamState } from "./messages/stream-state.ts";

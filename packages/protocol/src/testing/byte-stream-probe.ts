@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ByteStream, ByteStreamHandler } from "../transport/byte-stream.ts";
+import type { ByteStream, ByteStreamHandler } from "@pipit/core";
 
 /**
  * The handler of one end of a stream under test. It records events, and can wait for them. It checks that they come in the right order, and

@@ -1,8 +1,13 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { ByteListener, ByteStream, ByteTransport, ListenAddress } from "../transport/byte-stream.ts";
-import type { Clock } from "../system/clock.ts";
-import { isRpcError } from "../call/errors/rpc-error.ts";
+import {
+  type ByteListener,
+  type ByteStream,
+  type ByteTransport,
+  type Clock,
+  isRpcError,
+  type ListenAddress,
+} from "@pipit/core";
 import { ByteStreamProbe } from "./byte-stream-probe.ts";
 
 /** More than fits into the buffers of both kernels, so that a writer must wait if the reader stops. */

@@ -1,5 +1,4 @@
-import type { Clock } from "../system/clock.ts";
-import type { ByteStream } from "./byte-stream.ts";
+import type { ByteStream, Clock } from "@pipit/core";
 
 /** How long a connection that we have ended waits for the peer to end it, too, in milliseconds. */
 export const lingerMs = 2000;

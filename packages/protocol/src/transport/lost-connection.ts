@@ -1,4 +1,4 @@
-import { isRpcError, RpcError } from "../call/errors/rpc-error.ts";
+import { isRpcError, RpcError } from "@pipit/core";
 
 /**
  * The error of the calls on a connection that was lost. That of the byte stream, if it is an `RpcError`, already names the peer and the reason.

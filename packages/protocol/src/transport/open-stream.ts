@@ -1,7 +1,5 @@
-import { messageOf, RpcError } from "../call/errors/rpc-error.ts";
-import { isPrintableError } from "../call/support/user-function.ts";
-import type { ByteStream, ByteTransport } from "./byte-stream.ts";
-import type { ConnectOptions } from "./transport.ts";
+import { type ByteStream, type ByteTransport, type ConnectOptions, RpcError } from "@pipit/core";
+import { isPrintableError, messageOf } from "@pipit/core/internal";
 
 /** How long a transport gets to react to the abort signal before its attempt is abandoned, in milliseconds. */
 const abortGraceMs = 1000;

@@ -1,5 +1,5 @@
 import { copyBytes } from "@pipit/codec/internal";
-import type { ByteStream, ByteStreamHandler, StreamPeer } from "./byte-stream.ts";
+import type { ByteStream, ByteStreamHandler, StreamPeer } from "@pipit/core";
 
 /** Who decides whose stream it is. */
 export interface Peek {

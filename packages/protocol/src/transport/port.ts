@@ -1,8 +1,17 @@
-import { RpcError } from "../call/errors/rpc-error.ts";
-import type { ByteListener, ByteStream, ByteTransport, ListenAddress } from "./byte-stream.ts";
+import {
+  type ByteListener,
+  type ByteStream,
+  type ByteTransport,
+  type ListenAddress,
+  type Listener,
+  type ListenOptions,
+  RpcError,
+  type ServeOptions,
+  type Transport,
+  type Wire,
+  type WireConnection,
+} from "@pipit/core";
 import { SharedConnection } from "./shared-connection.ts";
-import type { Listener, ListenOptions, Transport } from "./transport.ts";
-import type { ServeOptions, Wire, WireConnection } from "./wire.ts";
 
 /** How many connections beyond `maxConnections` are told why they are refused, at a time. The others are closed without a word. */
 const maxTurnedAway = 64;

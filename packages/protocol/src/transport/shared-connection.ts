@@ -1,9 +1,7 @@
-import type { RpcError } from "../call/errors/rpc-error.ts";
-import type { ByteStream } from "./byte-stream.ts";
+import type { ByteStream, RpcError, ServeOptions, Wire, WireConnection } from "@pipit/core";
 import { type Peek, PeekedStream } from "./peeked-stream.ts";
 import { SlowReader } from "./slow-reader.ts";
 import { httpAnswer, recognise, tlsAlert } from "./stranger.ts";
-import type { ServeOptions, Wire, WireConnection } from "./wire.ts";
 
 /** How long a stranger may take to read its answer, in milliseconds. */
 const lingerMs = 1_000;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { virtualClock } from "@pipit/simulation";
-import type { ByteStream } from "./byte-stream.ts";
+import type { ByteStream } from "@pipit/core";
 import { SlowReader } from "./slow-reader.ts";
 
 test("a client that has read everything late, and never ends its half, is still closed", async () => {

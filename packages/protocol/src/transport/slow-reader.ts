@@ -1,5 +1,4 @@
-import type { Clock } from "../system/clock.ts";
-import type { ByteStream } from "./byte-stream.ts";
+import type { ByteStream, Clock } from "@pipit/core";
 import { lingerMs, unreadTimeoutMs } from "./linger.ts";
 
 /**

@@ -1,7 +1,6 @@
 import { CodecError, Reader, Writer } from "@pipit/codec";
-import { notDecoded } from "../call/contract/message-type.ts";
-import { RpcError } from "../call/errors/rpc-error.ts";
-import type { OutgoingCall } from "./transport.ts";
+import { notDecoded } from "@pipit/core/internal";
+import { type OutgoingCall, RpcError } from "@pipit/core";
 
 /** Encodes and decodes one kind of message. Every codec does. */
 export interface MessageFormat {

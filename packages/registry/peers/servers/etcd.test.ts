@@ -1,7 +1,7 @@
 import { after, before } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Registry } from "@pipit/core";
 import { etcdRegistry } from "../../src/etcd/index.ts";
-import type { Registry } from "../../src/instances/registry.ts";
 import { openWritable, registrySuite } from "../../test/registry-suite.ts";
 import { outageSuite } from "../../test/remote/outage-suite.ts";
 import { type EtcdServer, startEtcd } from "./etcd-server.ts";

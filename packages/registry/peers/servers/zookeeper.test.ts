@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Registry } from "../../src/instances/registry.ts";
+import type { Registry } from "@pipit/core";
 import { zookeeperRegistry } from "../../src/zookeeper/index.ts";
 import { openZooKeeper } from "../../src/zookeeper/open-client.ts";
 import { openWritable, registrySuite, suiteService } from "../../test/registry-suite.ts";

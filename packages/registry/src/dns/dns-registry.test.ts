@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { Resolver } from "node:dns/promises";
 import { test } from "node:test";
+import type { Registry, Snapshot } from "@pipit/core";
 import { type FakeClock, fakeClock, settled } from "../../test/fake-clock.ts";
 import { type FakeResolver, fakeResolver } from "../../test/fake-resolver.ts";
 import { registrySuite, suiteService, take } from "../../test/registry-suite.ts";
 import { openDnsServer } from "../../test/dns-server.ts";
 import { type DnsEvent, dnsRegistry } from "./dns-registry.ts";
-import type { Registry, Snapshot } from "../instances/registry.ts";
 
 const addresses: Record<string, string> = { a: "10.0.0.1", b: "10.0.0.2", c: "10.0.0.3" };
 const labels: Record<string, string> = { "10.0.0.1:1": "a", "10.0.0.2:1": "b", "10.0.0.3:1": "c" };

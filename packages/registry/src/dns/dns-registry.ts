@@ -1,3 +1,4 @@
+import type { InstanceState, InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
 import { boundHere } from "../support/bound-here.ts";
 import { listenerHere } from "../support/user-function.ts";
 import { messageOf } from "../support/message-of.ts";
@@ -5,15 +6,6 @@ import { checkOptions, type OptionNames } from "../support/check-options.ts";
 import type { Clock } from "../system/clock.ts";
 import { type DnsEndpoint, DnsLookup, type DnsResolver, type DnsRound, parseDnsQuestion } from "./dns-lookup.ts";
 import { createInstance } from "../instances/instance.ts";
-import type {
-  InstanceState,
-  InstanceView,
-  Lease,
-  Registration,
-  Registry,
-  Snapshot,
-  WatchOptions,
-} from "../instances/registry.ts";
 import { nameIn } from "../instances/service-names.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";

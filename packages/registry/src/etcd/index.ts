@@ -1,5 +1,5 @@
 /// <reference types="node" preserve="true" />
-import type { Registry } from "../instances/registry.ts";
+import type { Registry } from "@pipit/core";
 import { checkRemoteOptions, type RemoteRegistryOptions } from "../remote/options.ts";
 import { inRandomOrder } from "../remote/random-order.ts";
 import { remoteRegistry } from "../remote/remote-registry.ts";

@@ -1,3 +1,4 @@
+import type { Evidence, Registry } from "@pipit/core";
 import type { OptionNames } from "../support/check-options.ts";
 import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
@@ -5,7 +6,6 @@ import type { GossipTiming } from "../gossip/interface/config.ts";
 import type { GossipEvent, GossipStats, MemberView } from "../gossip/interface/types.ts";
 import type { GossipRandom } from "../system/random.ts";
 import type { Seeds } from "./seed-finder.ts";
-import type { Evidence, Registry } from "../instances/registry.ts";
 
 /** Events of `gossipRegistry`. */
 export type GossipRegistryEvent =

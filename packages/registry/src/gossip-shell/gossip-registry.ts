@@ -1,3 +1,4 @@
+import type { Evidence, Lease, Registration, Snapshot, WatchOptions } from "@pipit/core";
 import { boundHere } from "../support/bound-here.ts";
 import { listenerHere } from "../support/user-function.ts";
 import { isLoopback, joinHostPort, parseIpPort } from "../support/address.ts";
@@ -25,7 +26,6 @@ import { ServiceView } from "./service-view.ts";
 import { ViewPublisher } from "./view-publisher.ts";
 import { faultOf, warnOnce } from "./warn-once.ts";
 import { assertService } from "../instances/instance.ts";
-import type { Evidence, Lease, Registration, Snapshot, WatchOptions } from "../instances/registry.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
 import { systemRandom } from "../system/system-random.ts";

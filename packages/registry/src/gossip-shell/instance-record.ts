@@ -1,5 +1,5 @@
+import type { Instance } from "@pipit/core";
 import { createInstance } from "../instances/instance.ts";
-import type { Instance } from "../instances/registry.ts";
 
 /** Longest key that the gossip core accepts. */
 const maxKeyChars = 255;

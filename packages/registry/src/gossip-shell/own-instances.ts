@@ -1,8 +1,8 @@
+import type { Instance, Lease, Registration } from "@pipit/core";
 import type { GossipCore, MemberView } from "../gossip/interface/types.ts";
 import { isLocal, isLoopback } from "../support/address.ts";
 import { assertReachable, createInstance } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
-import type { Instance, Lease, Registration } from "../instances/registry.ts";
 import { encodeInstance, instanceKey } from "./instance-record.ts";
 
 /** Options of {@link OwnInstances}. */

@@ -1,7 +1,7 @@
+import type { InstanceState, InstanceView } from "@pipit/core";
 import { isLocal } from "../support/address.ts";
 import { EmptyProtection, type EmptyProtectionOptions } from "../instances/empty-protection.ts";
 import type { MemberState, RecordChange } from "../gossip/interface/types.ts";
-import type { InstanceState, InstanceView } from "../instances/registry.ts";
 import { decodeInstance, type InstanceRecord, InstanceRecordError } from "./instance-record.ts";
 
 interface Entry {

@@ -1,4 +1,4 @@
-import type { Instance, InstanceUpdate, Registration } from "./registry.ts";
+import type { Instance, InstanceUpdate, Registration } from "@pipit/core";
 
 /** Most UTF-16 units in an instance id or host. Enough for a host name and a UUID. */
 const maxIdChars = 255;

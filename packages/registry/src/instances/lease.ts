@@ -1,5 +1,5 @@
+import type { Instance, InstanceUpdate, Lease } from "@pipit/core";
 import { updateInstance } from "./instance.ts";
-import type { Instance, InstanceUpdate, Lease } from "./registry.ts";
 
 /** The registration behind a lease. The registry changes its fields. */
 export interface LeaseEntry {

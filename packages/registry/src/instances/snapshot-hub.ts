@@ -1,5 +1,5 @@
+import type { InstanceView, Snapshot, WatchOptions } from "@pipit/core";
 import { assertService } from "./instance.ts";
-import type { InstanceView, Snapshot, WatchOptions } from "./registry.ts";
 
 /** A process that needs more iterators probably does not close them. */
 const defaultMaxWatchers = 100_000;

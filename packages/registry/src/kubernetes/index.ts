@@ -1,8 +1,8 @@
 /// <reference types="node" preserve="true" />
+import type { Registry } from "@pipit/core";
 import { boundHere } from "../support/bound-here.ts";
 import { builtin } from "../system/builtin.ts";
 import { joinHostPort } from "../support/address.ts";
-import type { Registry } from "../instances/registry.ts";
 import { HttpClient, parseEndpoint } from "../remote/http-client.ts";
 import { checkRemoteOptions, type RemoteRegistryOptions } from "../remote/options.ts";
 import { remoteRegistry } from "../remote/remote-registry.ts";

@@ -1,6 +1,6 @@
+import type { Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
 import { createInstance } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
-import type { Lease, Registration, Registry, Snapshot, WatchOptions } from "../instances/registry.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 
 /** More than any process has. */

@@ -1,6 +1,6 @@
+import type { InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
 import { joinHostPort, parseAddress } from "../support/address.ts";
 import { createInstance } from "../instances/instance.ts";
-import type { InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "../instances/registry.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { Instance } from "../instances/registry.ts";
+import type { Instance } from "@pipit/core";
 
 /** An instance as a registry server keeps it. */
 export interface RemoteEntry {

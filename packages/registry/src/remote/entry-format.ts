@@ -1,5 +1,5 @@
+import type { Instance } from "@pipit/core";
 import { createInstance } from "../instances/instance.ts";
-import type { Instance } from "../instances/registry.ts";
 import { RegistryRefusal, type RemoteEntry } from "./driver.ts";
 
 /** Longest text of an entry. ZooKeeper drops the connection at a megabyte, and everybody who watches the service reads it. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { InstanceView } from "@pipit/core";
 import { createInstance } from "../instances/instance.ts";
-import type { InstanceView } from "../instances/registry.ts";
 import { KnownInstances } from "./known-instances.ts";
 
 const settleMs = 10_000;

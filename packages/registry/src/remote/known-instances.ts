@@ -1,5 +1,5 @@
+import type { InstanceView } from "@pipit/core";
 import { EmptyProtection, type EmptyProtectionOptions } from "../instances/empty-protection.ts";
-import type { InstanceView } from "../instances/registry.ts";
 
 /** Options of {@link KnownInstances}. */
 export interface KnownInstancesOptions {

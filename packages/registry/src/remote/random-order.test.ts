@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { type AddressInfo, createServer } from "node:net";
 import { test, type TestContext } from "node:test";
+import type { Registry } from "@pipit/core";
 import { fakeClock } from "../../test/fake-clock.ts";
 import { etcdRegistry } from "../etcd/index.ts";
-import type { Registry } from "../instances/registry.ts";
 import { zookeeperRegistry } from "../zookeeper/index.ts";
 import type { RemoteRegistryOptions } from "./options.ts";
 

@@ -1,10 +1,10 @@
+import type { InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
 import { listenerHere } from "../support/user-function.ts";
 import { messageOf } from "../support/message-of.ts";
 import type { Clock } from "../system/clock.ts";
 import type { GossipRandom } from "../system/random.ts";
 import { assertReachable, createInstance } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
-import type { InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "../instances/registry.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
 import { holdProcess } from "../system/system-hold.ts";

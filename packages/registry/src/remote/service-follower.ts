@@ -1,7 +1,7 @@
+import type { InstanceView } from "@pipit/core";
 import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
 import type { GossipRandom } from "../system/random.ts";
-import type { InstanceView } from "../instances/registry.ts";
 import { backoffMs } from "./backoff.ts";
 import type { FollowListener, RegistryDriver, RemoteEntry } from "./driver.ts";
 import { KnownInstances } from "./known-instances.ts";

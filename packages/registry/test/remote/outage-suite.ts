@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { Registry, Snapshot } from "../../src/instances/registry.ts";
+import type { Registry, Snapshot } from "@pipit/core";
 import { firstOf, registration, suiteService } from "../registry-suite.ts";
 
 /** A registry server, and what can happen to it. */

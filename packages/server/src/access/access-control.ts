@@ -1,4 +1,5 @@
-import { isRpcError, isThenable, type Method, RpcError } from "@pipit/protocol";
+import { isRpcError, type Method, RpcError } from "@pipit/core";
+import { isThenable } from "@pipit/core/internal";
 import { awaitHook } from "../call/await-hook.ts";
 import type { Call } from "../call/call.ts";
 import { endWith } from "../call/end-call.ts";

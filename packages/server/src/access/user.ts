@@ -1,4 +1,4 @@
-import type { Metadata, Method, Peer } from "@pipit/protocol";
+import type { Metadata, Method, Peer } from "@pipit/core";
 
 /** The user behind a call: an id, or an object with an id. The id must be unique and must not change when a token is renewed. */
 export type User = string | { readonly id: string | number | bigint };

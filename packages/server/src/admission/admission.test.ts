@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { CallSource } from "@pipit/protocol";
+import type { CallSource } from "@pipit/core";
 import { seededRandom } from "@pipit/simulation";
 import { Admission, type Decision, type Waiting } from "./admission.ts";
 

@@ -1,4 +1,4 @@
-import type { CallSource } from "@pipit/protocol";
+import type { CallSource } from "@pipit/core";
 import { mayTake } from "./fair-share.ts";
 import { WaitingLane } from "./waiting-lane.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Clock } from "@pipit/protocol";
+import type { Clock } from "@pipit/core";
 import { LoopDelayMeter } from "./loop-delay-meter.ts";
 
 test("the meter returns the mean delay of the last second, and stops its timer when it is not read", () => {

@@ -1,4 +1,4 @@
-import type { Clock } from "@pipit/protocol";
+import type { Clock } from "@pipit/core";
 
 /** Time between two samples, in milliseconds. Ten of them cover the reported second. */
 const sampleEveryMs = 100;

@@ -1,4 +1,5 @@
-import type { CallSource, WheelEntry, WheelSlot } from "@pipit/protocol";
+import type { CallSource } from "@pipit/core";
+import type { WheelEntry, WheelSlot } from "@pipit/core/internal";
 import type { Waiting } from "./admission.ts";
 import type { Call } from "../call/call.ts";
 

@@ -1,4 +1,4 @@
-import type { CallSource } from "@pipit/protocol";
+import type { CallSource } from "@pipit/core";
 
 /** An entry of a {@link WaitingLane}. */
 export interface FromSource {

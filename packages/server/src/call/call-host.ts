@@ -1,4 +1,5 @@
-import type { Clock, DeadlineWheel, Interceptor, RpcError } from "@pipit/protocol";
+import type { Clock, Interceptor, RpcError } from "@pipit/core";
+import type { DeadlineWheel } from "@pipit/core/internal";
 import type { Call } from "./call.ts";
 
 /** The server, as its calls see it. */

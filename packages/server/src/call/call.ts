@@ -1,17 +1,15 @@
 import type {
   AsyncScope,
   CallContext,
-  CallDependent,
   Code,
   Context,
   IncomingCall,
   IncomingHandler,
-  ItemStream,
   Metadata,
   RpcError,
   ServerCallWatch,
-  WheelEntry,
-} from "@pipit/protocol";
+} from "@pipit/core";
+import type { CallDependent, ItemStream, WheelEntry } from "@pipit/core/internal";
 import type { CallHost } from "./call-host.ts";
 import type { ClaimedCall } from "./claimed-call.ts";
 import type { HandlerEntry } from "./handler-table.ts";

@@ -1,4 +1,4 @@
-import { RpcError } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
 
 /** The claim of a `once` call, before its handler begins (`new`), after that, or after the claim was released. */
 export interface ClaimedCall {

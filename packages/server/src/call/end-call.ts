@@ -1,4 +1,4 @@
-import { RpcError } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
 import { InvalidReplyError, replyToSend } from "../validation/validate-reply.ts";
 import type { Call } from "./call.ts";
 

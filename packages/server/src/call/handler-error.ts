@@ -1,5 +1,5 @@
-import { isRpcError, messageOf, type Method, type Peer, RpcError, untraced } from "@pipit/protocol";
-import { isFromCall, isPrintableError } from "@pipit/protocol/internal";
+import { isRpcError, type Method, type Peer, RpcError } from "@pipit/core";
+import { isFromCall, isPrintableError, messageOf, untraced } from "@pipit/core/internal";
 
 /** What `onError` of the server gets with the error. */
 export interface HandlerFailure {

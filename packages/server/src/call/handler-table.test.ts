@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { service, unary } from "@pipit/protocol";
+import { service, unary } from "@pipit/core";
 import { HandlerTable } from "./handler-table.ts";
 
 const Echo = service("test.Echo", { say: unary<string, string>(), ask: unary<string, string>() });

@@ -1,11 +1,5 @@
-import {
-  assertContract,
-  type Context,
-  describeValue,
-  type IncomingCall,
-  type Method,
-  type Service,
-} from "@pipit/protocol";
+import type { Context, IncomingCall, Method, Service } from "@pipit/core";
+import { assertContract, describeValue } from "@pipit/core/internal";
 import { type MethodValidators, validatorsOf } from "../validation/method-validators.ts";
 
 /** A handler of any kind. The contract's types say what it gets and returns. */

@@ -1,19 +1,21 @@
 import {
-  assertInterceptor,
   type Interceptor,
   type InterceptorReply,
   type InterceptorRequest,
-  isThenable,
-  keepScope,
   type Metadata,
   type Method,
   type Next,
+  streamsOutput,
+} from "@pipit/core";
+import {
+  assertInterceptor,
+  isThenable,
+  keepScope,
   runInContext,
   runInterceptors,
   runsForOther,
   ScopedItems,
-  streamsOutput,
-} from "@pipit/protocol";
+} from "@pipit/core/internal";
 import { toAsyncIterable } from "./items.ts";
 import { beginHandler } from "./claimed-call.ts";
 import type { Call } from "./call.ts";

@@ -1,4 +1,4 @@
-import { assertIterable, iterateSource } from "@pipit/protocol";
+import { assertIterable, iterateSource } from "@pipit/core/internal";
 
 /**
  * The iterator of what a streaming handler returned.

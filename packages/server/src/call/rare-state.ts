@@ -1,4 +1,5 @@
-import type { CallDependent, ItemStream, Metadata, Peer, RetryPurse, RpcError } from "@pipit/protocol";
+import type { Metadata, Peer, RpcError } from "@pipit/core";
+import type { CallDependent, ItemStream, RetryPurse } from "@pipit/core/internal";
 import type { ClaimedCall } from "./claimed-call.ts";
 
 /**

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RpcError, serverStream, service } from "@pipit/protocol";
+import { RpcError, serverStream, service } from "@pipit/core";
 import { ListeningTransport } from "../../test/support/listening-transport.ts";
 import { createServer } from "../create-server.ts";
 

@@ -1,4 +1,4 @@
-import { assertStep, isThenable } from "@pipit/protocol";
+import { assertStep, isThenable } from "@pipit/core/internal";
 import { replyToSend } from "../validation/validate-reply.ts";
 import { failUnsent } from "./end-call.ts";
 import { iteratorOf } from "./items.ts";

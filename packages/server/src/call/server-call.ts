@@ -1,25 +1,27 @@
 import {
   type AsyncScope,
-  type CallDependent,
   type Code,
   type Context,
   type DeclaredErrorOptions,
   type IncomingCall,
-  isSealed,
-  ItemStream,
   maxMetadataBytes,
   Metadata,
   type Method,
   type Peer,
-  type RetryPurse,
   RpcError,
+  type ServerCallWatch,
+} from "@pipit/core";
+import {
+  type CallDependent,
+  isSealed,
+  ItemStream,
+  type RetryPurse,
   runInContext,
   seal,
-  type ServerCallWatch,
   untraced,
   type WheelEntry,
   type WheelSlot,
-} from "@pipit/protocol";
+} from "@pipit/core/internal";
 import { errorToSend } from "../validation/validate-reply.ts";
 import type { Call } from "./call.ts";
 import type { CallHost } from "./call-host.ts";

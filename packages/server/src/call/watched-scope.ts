@@ -1,13 +1,5 @@
-import {
-  type AsyncScope,
-  type Observer,
-  runWatched,
-  type ServerCallWatch,
-  tellWatchEnd,
-  warn,
-  warnIfRejected,
-  watchServerCall,
-} from "@pipit/protocol";
+import type { AsyncScope, Observer, ServerCallWatch } from "@pipit/core";
+import { runWatched, tellWatchEnd, warn, warnIfRejected, watchServerCall } from "@pipit/core/internal";
 import type { Call } from "./call.ts";
 
 /** A call has arrived: asks the observer for a watch, and goes on with `next`. From there on, the functions of the call run as the watch wants it. */

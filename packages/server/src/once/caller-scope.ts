@@ -1,5 +1,5 @@
-import { describeValue, RpcError } from "@pipit/protocol";
-import { ignoreRejection } from "@pipit/protocol/internal";
+import { RpcError } from "@pipit/core";
+import { describeValue, ignoreRejection } from "@pipit/core/internal";
 import type { Call } from "../call/call.ts";
 import type { ServerOptions } from "../options.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
-import type { RpcError } from "@pipit/protocol";
+import type { RpcError } from "@pipit/core";
 import { virtualClock } from "@pipit/simulation";
 import { memoryReplyStore } from "./memory-reply-store.ts";
 import type { ReplyClaim, ReplyClaimRequest } from "./reply-store.ts";

@@ -1,4 +1,4 @@
-import { type Clock, RpcError, systemClock } from "@pipit/protocol";
+import { type Clock, RpcError, systemClock } from "@pipit/core";
 import { ExpiryQueue } from "./expiry-queue.ts";
 import { FillForecast } from "./fill-forecast.ts";
 import { mayTake } from "../admission/fair-share.ts";

@@ -1,4 +1,4 @@
-import type { Awaitable, Code } from "@pipit/protocol";
+import type { Awaitable, Code } from "@pipit/core";
 
 /** The stored answer to a `once` call. */
 export type StoredReply =

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RpcError, service, unary } from "@pipit/protocol";
+import { RpcError, service, unary } from "@pipit/core";
 import { ListeningTransport } from "../../test/support/listening-transport.ts";
 import { createServer } from "../create-server.ts";
 import type { ReplyClaimRequest } from "./reply-store.ts";

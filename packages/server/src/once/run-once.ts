@@ -1,14 +1,5 @@
-import {
-  decodeMessageBytes,
-  describeValue,
-  encodeMessage,
-  type IncomingCall,
-  isRpcError,
-  isTemporary,
-  isThenable,
-  RpcError,
-} from "@pipit/protocol";
-import { assertIdempotencyKey } from "@pipit/protocol/wire";
+import { decodeMessageBytes, encodeMessage, type IncomingCall, isRpcError, isTemporary, RpcError } from "@pipit/core";
+import { assertIdempotencyKey, describeValue, isThenable } from "@pipit/core/internal";
 import { awaitHook } from "../call/await-hook.ts";
 import { hostOf } from "../call/caller-host.ts";
 import { sha256Hex } from "./digest.ts";

@@ -1,5 +1,5 @@
-import type { Method } from "@pipit/protocol";
-import { type Validator, validatorOf } from "@pipit/protocol/wire";
+import type { Method } from "@pipit/core";
+import { type Validator, validatorOf } from "@pipit/core/internal";
 
 /** The validators of a method that has Standard Schemas or `checked` codecs. */
 export interface MethodValidators {

@@ -1,5 +1,6 @@
-import { decodeMessageBytes, encodeMessage, messageOf, type Method, RpcError } from "@pipit/protocol";
-import { describeIssues, requireSync, type Validator } from "@pipit/protocol/wire";
+import { decodeMessageBytes, encodeMessage, type Method, RpcError } from "@pipit/core";
+import { describeIssues, messageOf, type Validator } from "@pipit/core/internal";
+import { requireSync } from "@pipit/protocol/wire";
 import type { Call } from "../call/call.ts";
 import { stripFields } from "./strip-fields.ts";
 

@@ -1,5 +1,6 @@
-import { isRpcError, type ItemStream, RpcError } from "@pipit/protocol";
-import { describeIssues, type Validation, type Validator } from "@pipit/protocol/wire";
+import { isRpcError, RpcError } from "@pipit/core";
+import { describeIssues, type ItemStream, type Validator } from "@pipit/core/internal";
+import type { Validation } from "@pipit/protocol/wire";
 import type { Call } from "../call/call.ts";
 
 /** What the handler gets for a valid request. Boxed, since the output of a schema may itself have a `then`. */

@@ -1,5 +1,5 @@
 import { CodecError, type Reader } from "@pipit/codec";
-import { type Code, type Handled, isCode, RpcError } from "@pipit/protocol";
+import { type Code, type Handled, isCode, RpcError } from "@pipit/core";
 import type { MessageFormat } from "@pipit/protocol/wire";
 import { StructCodec } from "../codec/struct-codec.ts";
 import type { MemberPlan, ScalarPlan, StructPlan } from "../match/plan.ts";

@@ -1,4 +1,4 @@
-import { type Handled, type OutgoingCall, type OutgoingStream, RpcError } from "@pipit/protocol";
+import { type Handled, type OutgoingCall, type OutgoingStream, RpcError } from "@pipit/core";
 import { decodeReply, setReader } from "@pipit/protocol/wire";
 import { MessageType } from "../protocol/message-head.ts";
 import type { Protocol } from "../protocol/protocol.ts";

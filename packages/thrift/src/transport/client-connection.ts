@@ -9,7 +9,7 @@ import {
   type OutgoingStream,
   RpcError,
   type StreamPeer,
-} from "@pipit/protocol";
+} from "@pipit/core";
 import {
   type Guarded,
   HeldBytes,

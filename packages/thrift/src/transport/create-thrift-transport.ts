@@ -1,4 +1,5 @@
-import { type ByteTransport, openPort, type Transport, type Wire } from "@pipit/protocol";
+import type { ByteTransport, Transport, Wire } from "@pipit/core";
+import { openPort } from "@pipit/protocol";
 import { encodeWhole } from "@pipit/protocol/wire";
 import { recogniseStyle, styleOf } from "../protocol/recognise.ts";
 import { ThriftClientConnection } from "./client-connection.ts";

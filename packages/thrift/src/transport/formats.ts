@@ -1,4 +1,4 @@
-import type { CallAcceptor, Method } from "@pipit/protocol";
+import type { CallAcceptor, Method } from "@pipit/core";
 import type { MessageFormat } from "@pipit/protocol/wire";
 import type { Protocol } from "../protocol/protocol.ts";
 

@@ -1,5 +1,5 @@
 import { CodecError, Writer } from "@pipit/codec";
-import { type ByteStream, type Clock, RpcError } from "@pipit/protocol";
+import { type ByteStream, type Clock, RpcError } from "@pipit/core";
 import { type MessageFormat, slabBytes, type SlabPool } from "@pipit/protocol/wire";
 import { type MessageType, mostHeadBytes, writeHead } from "../protocol/message-head.ts";
 import type { Style } from "../protocol/recognise.ts";

@@ -8,7 +8,7 @@ import {
   type Method,
   RpcError,
   type StreamPeer,
-} from "@pipit/protocol";
+} from "@pipit/core";
 import { decodeWhole, encodeWhole, rawMessages, roundTrip, type MessageFormat } from "@pipit/protocol/wire";
 import { MessageType } from "../protocol/message-head.ts";
 import { applicationErrorFormat, declaredErrorFormat, toApplicationError } from "./application-error.ts";

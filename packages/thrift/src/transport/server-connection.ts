@@ -7,7 +7,7 @@ import {
   type ServeOptions,
   type StreamPeer,
   type WireConnection,
-} from "@pipit/protocol";
+} from "@pipit/core";
 import { type Guarded, HeldBytes, type MessageFormat, PartialGuard, SlowReader } from "@pipit/protocol/wire";
 import { BufferedSplitter } from "../protocol/buffered-splitter.ts";
 import { FrameSplitter } from "../protocol/frame-splitter.ts";

@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import { type ByteConnectOptions, type ByteStream, messageOf, type StreamPeer } from "@pipit/protocol";
+import type { ByteConnectOptions, ByteStream, StreamPeer } from "@pipit/core";
+import { messageOf } from "@pipit/core/internal";
 import { isLoopback, parseAddress, type TcpAddress } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
 import { type Attempt, happyEyeballs } from "./happy-eyeballs.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Clock } from "@pipit/protocol";
+import type { Clock } from "@pipit/core";
 import { type Attempt, attemptDelayMs, happyEyeballs, interleaved } from "./happy-eyeballs.ts";
 
 test("address families alternate, beginning with the family of the first address", () => {

@@ -1,4 +1,4 @@
-import type { Clock } from "@pipit/protocol";
+import type { Clock } from "@pipit/core";
 import { builtin } from "../support/builtin.ts";
 
 /** How long an attempt runs before the next one starts beside it, in milliseconds: "Connection Attempt Delay" of RFC 8305, section 5. */

@@ -1,14 +1,7 @@
 import type { ListenOptions, Server, Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import {
-  type ByteListener,
-  type ByteListenOptions,
-  type ByteStream,
-  describeValue,
-  type ListenAddress,
-  messageOf,
-  RpcError,
-} from "@pipit/protocol";
+import { type ByteListener, type ByteListenOptions, type ByteStream, type ListenAddress, RpcError } from "@pipit/core";
+import { describeValue, messageOf } from "@pipit/core/internal";
 import { formatAddress, isLoopback, plainIp } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
 import { type BindAddress, listenError, platformCode } from "../support/node-error.ts";

@@ -1,4 +1,4 @@
-import { describeValue } from "@pipit/protocol";
+import { describeValue } from "@pipit/core/internal";
 
 /** Options for `node:net` that all sockets get. */
 export interface SocketOptions {

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
-import { type ByteStream, type ByteStreamHandler, RpcError, type StreamPeer, systemClock, warn } from "@pipit/protocol";
+import { type ByteStream, type ByteStreamHandler, RpcError, type StreamPeer, systemClock } from "@pipit/core";
+import { warn } from "@pipit/core/internal";
 import { isNode } from "../support/builtin.ts";
 import { freeMemory } from "./free-memory.ts";
 import { streamError } from "../support/node-error.ts";

@@ -1,4 +1,4 @@
-import { RpcError } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
 import { builtin } from "../support/builtin.ts";
 import { platformCode } from "../support/node-error.ts";
 

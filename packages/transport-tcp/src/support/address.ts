@@ -1,4 +1,4 @@
-import { RpcError } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
 import { builtin } from "./builtin.ts";
 
 const highestPort = 65_535;

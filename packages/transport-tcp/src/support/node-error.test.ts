@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RpcError } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
 import { connectError, listenError, streamError } from "./node-error.ts";
 
 const refused = withCode("connect ECONNREFUSED 127.0.0.1:1", "ECONNREFUSED");

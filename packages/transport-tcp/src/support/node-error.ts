@@ -1,4 +1,5 @@
-import { type Code, messageOf, RpcError } from "@pipit/protocol";
+import { type Code, RpcError } from "@pipit/core";
+import { messageOf } from "@pipit/core/internal";
 
 /* Translates errors of Node into `RpcError`s. Errors are recognised by their `code`, never by their text. */
 

@@ -1,5 +1,5 @@
 import type { TLSSocket } from "node:tls";
-import type { PeerCertificate } from "@pipit/protocol";
+import type { PeerCertificate } from "@pipit/core";
 
 /** The peer's certificate, if it sent one and it was verified. */
 export function peerCertificate(socket: TLSSocket): PeerCertificate | undefined {

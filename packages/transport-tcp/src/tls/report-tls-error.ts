@@ -1,5 +1,4 @@
-import { keepScope } from "@pipit/protocol";
-import { callListener } from "@pipit/protocol/internal";
+import { callListener, keepScope } from "@pipit/core/internal";
 import type { TlsErrorEvent, TlsOptions } from "./tls-options.ts";
 
 /**

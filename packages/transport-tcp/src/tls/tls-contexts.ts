@@ -1,6 +1,6 @@
 import type { SecureContext, SecureContextOptions } from "node:tls";
-import { type AsyncScope, type Clock, keepScope, messageOf } from "@pipit/protocol";
-import { isPrintableError } from "@pipit/protocol/internal";
+import type { AsyncScope, Clock } from "@pipit/core";
+import { isPrintableError, keepScope, messageOf } from "@pipit/core/internal";
 import { builtin } from "../support/builtin.ts";
 import { certificateHost } from "../support/host-name.ts";
 import type { Pem, PemSource, TlsOptions } from "./tls-options.ts";

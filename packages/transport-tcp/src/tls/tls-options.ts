@@ -1,4 +1,4 @@
-import { checkOptions, describeValue, type OptionNames } from "@pipit/protocol";
+import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
 
 /** PEM text of certificates or a key: a string, bytes, or several of them to be joined. */
 export type Pem = string | Uint8Array | readonly (string | Uint8Array)[];

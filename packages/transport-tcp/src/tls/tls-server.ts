@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Server as TlsServer, TlsOptions as TlsServerOptions, TLSSocket } from "node:tls";
-import type { Clock } from "@pipit/protocol";
+import type { Clock } from "@pipit/core";
 import { formatAddress, plainIp } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
 import { certificateHost } from "../support/host-name.ts";

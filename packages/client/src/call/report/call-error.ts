@@ -1,4 +1,5 @@
-import { type CallRecord, type Handled, RpcError, untraced } from "@pipit/protocol";
+import { type CallRecord, type Handled, RpcError } from "@pipit/core";
+import { untraced } from "@pipit/core/internal";
 
 /** The details that a call's error carries. */
 export interface FailedCall {

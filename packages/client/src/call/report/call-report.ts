@@ -1,4 +1,4 @@
-import type { CallDecision, CallOptions, CallRecord, Handled, RpcError } from "@pipit/protocol";
+import type { CallDecision, CallOptions, CallRecord, Handled, RpcError } from "@pipit/core";
 import { callError } from "./call-error.ts";
 import { CallLog, failureFields } from "../state/call-log.ts";
 import { runForCall } from "./call-scope.ts";

@@ -1,4 +1,4 @@
-import { keepScope, runInContext } from "@pipit/protocol";
+import { keepScope, runInContext } from "@pipit/core/internal";
 import type { Call } from "../state/call.ts";
 
 /*

@@ -1,4 +1,4 @@
-import type { CallEnd, CallRecord, Metadata, RpcError } from "@pipit/protocol";
+import type { CallEnd, CallRecord, Metadata, RpcError } from "@pipit/core";
 import { recordAt } from "./call-report.ts";
 import type { Call } from "../state/call.ts";
 import { internalOf } from "./internal-options.ts";

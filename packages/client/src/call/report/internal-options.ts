@@ -1,4 +1,4 @@
-import type { CallEnd, CallOptions, Method } from "@pipit/protocol";
+import type { CallEnd, CallOptions, Method } from "@pipit/core";
 import type { CallHost } from "../state/call-host.ts";
 import { changed } from "../../support/changed.ts";
 

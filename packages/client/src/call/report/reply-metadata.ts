@@ -1,5 +1,5 @@
-import type { Metadata } from "@pipit/protocol";
-import { callListener } from "@pipit/protocol/internal";
+import type { Metadata } from "@pipit/core";
+import { callListener } from "@pipit/core/internal";
 import { runForCall } from "./call-scope.ts";
 import type { Call } from "../state/call.ts";
 

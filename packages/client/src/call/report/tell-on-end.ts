@@ -1,5 +1,5 @@
-import type { CallEnd, CallOptions } from "@pipit/protocol";
-import { callListener } from "@pipit/protocol/internal";
+import type { CallEnd, CallOptions } from "@pipit/core";
+import { callListener } from "@pipit/core/internal";
 import { internalOf } from "./internal-options.ts";
 
 /** Calls `onEnd`, if the caller gave it, and that of the layer around the call. */

@@ -1,4 +1,5 @@
-import { type Method, type ObservedCall, type RpcError, tellWatchEnd, watchClientCall } from "@pipit/protocol";
+import type { Method, ObservedCall, RpcError } from "@pipit/core";
+import { tellWatchEnd, watchClientCall } from "@pipit/core/internal";
 import type { CallHost } from "../state/call-host.ts";
 
 /**

@@ -7,10 +7,8 @@ import {
   type ObservedCall,
   type Observer,
   type RpcError,
-  tellWatchEnd,
-  warn,
-  watchClientCall,
-} from "@pipit/protocol";
+} from "@pipit/core";
+import { tellWatchEnd, warn, watchClientCall } from "@pipit/core/internal";
 import { recordAt, sinceStartMs } from "./call-report.ts";
 import type { Call, Watch } from "../state/call.ts";
 import { callStart } from "../../support/diagnostics.ts";

@@ -1,5 +1,6 @@
 import type { Result } from "@pipit/balancer";
-import { type CallFailure, type Metadata, RpcError, untraced } from "@pipit/protocol";
+import { type CallFailure, type Metadata, RpcError } from "@pipit/core";
+import { untraced } from "@pipit/core/internal";
 import { reportOutcome } from "../report/call-pick.ts";
 import { noteAttempt, wantsRecord } from "../report/call-report.ts";
 import { lose } from "./call-rival.ts";

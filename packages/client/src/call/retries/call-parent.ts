@@ -1,4 +1,5 @@
-import { type CallContext, type CallDependent, isRpcError, RpcError } from "@pipit/protocol";
+import { type CallContext, isRpcError, RpcError } from "@pipit/core";
+import type { CallDependent } from "@pipit/core/internal";
 import type { Call } from "../state/call.ts";
 import { borrowRetries } from "./retry-policy.ts";
 import { type SignalListener, signals } from "../../support/signal-hub.ts";

@@ -1,4 +1,4 @@
-import type { CallFailure, ClientConnection, NoRetryReason, RpcError, ServerIdentity } from "@pipit/protocol";
+import type { CallFailure, ClientConnection, NoRetryReason, RpcError, ServerIdentity } from "@pipit/core";
 import { sendWithCredentials } from "../waiting/call-credentials.ts";
 import { reportOutcome, setPick } from "../report/call-pick.ts";
 import { noteDecision, sinceStartMs } from "../report/call-report.ts";

@@ -1,4 +1,4 @@
-import type { NoRetryReason } from "@pipit/protocol";
+import type { NoRetryReason } from "@pipit/core";
 import { noteDecision, sinceStartMs } from "../report/call-report.ts";
 import type { Call, RareState } from "../state/call.ts";
 

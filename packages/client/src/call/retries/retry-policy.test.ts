@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Code, type Handled, type Idempotency, RpcError } from "@pipit/protocol";
+import { type Code, type Handled, type Idempotency, RpcError } from "@pipit/core";
 import { borrowRetries, judgeRetry, lendRetries, type RetrySituation } from "./retry-policy.ts";
 
 interface Case {

@@ -1,4 +1,4 @@
-import { type CallFailure, type Idempotency, isTemporary, type ServerIdentity } from "@pipit/protocol";
+import { type CallFailure, type Idempotency, isTemporary, type ServerIdentity } from "@pipit/core";
 import type { RareState } from "../state/call.ts";
 
 /** What decides whether a call may go only to the instance that got it before. */

@@ -1,4 +1,4 @@
-import type { ClientConnection, OutgoingStream } from "@pipit/protocol";
+import type { ClientConnection, OutgoingStream } from "@pipit/core";
 import type { RoutePick } from "../../endpoints/route.ts";
 import type { Turn } from "../../time/turn-clock.ts";
 

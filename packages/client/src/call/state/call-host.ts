@@ -1,5 +1,6 @@
 import type { Result } from "@pipit/balancer";
-import type { Clock, DeadlineWheel, Interceptor, Method, Observers, RpcError } from "@pipit/protocol";
+import type { Clock, Interceptor, Method, RpcError } from "@pipit/core";
+import type { DeadlineWheel, Observers } from "@pipit/core/internal";
 import type { Route, RoutePick } from "../../endpoints/route.ts";
 import type { WaitLimit } from "../../endpoints/wait-limit.ts";
 import type { LazySet } from "../../support/lazy-set.ts";

@@ -1,4 +1,4 @@
-import type { AttemptRecord, CallDecision, CallRecord, Handled, Method, RpcError } from "@pipit/protocol";
+import type { AttemptRecord, CallDecision, CallRecord, Handled, Method, RpcError } from "@pipit/core";
 
 /** Collects the attempts and decisions of a call, for its {@link CallRecord}. */
 export class CallLog {

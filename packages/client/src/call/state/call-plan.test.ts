@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Metadata } from "@pipit/protocol";
+import { Metadata } from "@pipit/core";
 import { checkedTimeout, criticalityNumber, mergeOptions } from "./call-plan.ts";
 
 test("merged options: the more specific one wins, undefined counts as absent, and metadata are merged by name", () => {

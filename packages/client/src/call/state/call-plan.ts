@@ -1,12 +1,5 @@
-import {
-  type CallOptions,
-  type Criticality,
-  describeValue,
-  type Method,
-  streamsInput,
-  streamsOutput,
-  validatesReplies,
-} from "@pipit/protocol";
+import { type CallOptions, type Criticality, type Method, streamsInput, streamsOutput } from "@pipit/core";
+import { describeValue, validatesReplies } from "@pipit/core/internal";
 import type { CallHost } from "./call-host.ts";
 import { type ResolvedRetry, type RetryOptions, resolveRetry } from "./retry-options.ts";
 import type { RetryBudget } from "./retry-budget.ts";

@@ -2,16 +2,14 @@ import type { Result } from "@pipit/balancer";
 import type {
   AsyncScope,
   CallContext,
-  CallDependent,
   CallFailure,
   CallOptions,
   ClientConnection,
-  ItemStream,
   Metadata,
   OutgoingCall,
   RpcError,
-  WheelEntry,
-} from "@pipit/protocol";
+} from "@pipit/core";
+import type { CallDependent, ItemStream, WheelEntry } from "@pipit/core/internal";
 import type { RoutePick } from "../../endpoints/route.ts";
 import type { WaitPlace } from "../../endpoints/waiters.ts";
 import type { SignalListener } from "../../support/signal-hub.ts";

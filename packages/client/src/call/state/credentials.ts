@@ -1,4 +1,5 @@
-import { assertHas, type ClientConnection, Metadata, type MetadataInit, type Method, RpcError } from "@pipit/protocol";
+import { type ClientConnection, Metadata, type MetadataInit, type Method, RpcError } from "@pipit/core";
+import { assertHas } from "@pipit/core/internal";
 
 /** The call that {@link Credentials.metadata} is asked about. */
 export interface CredentialsRequest {

@@ -1,5 +1,12 @@
-import { assertIterable, assertStep, guardSource, isThenable, type Items, iterateSource } from "@pipit/protocol";
-import { ignoreRejection } from "@pipit/protocol/internal";
+import type { Items } from "@pipit/core";
+import {
+  assertIterable,
+  assertStep,
+  guardSource,
+  ignoreRejection,
+  isThenable,
+  iterateSource,
+} from "@pipit/core/internal";
 
 /** Where an {@link InputPump} sends the caller's items. */
 export interface InputSink {

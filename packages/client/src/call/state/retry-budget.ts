@@ -1,4 +1,4 @@
-import type { Clock, NoRetryReason } from "@pipit/protocol";
+import type { Clock, NoRetryReason } from "@pipit/core";
 
 /** How many retries are allowed, by the number of calls made. */
 export interface RetryBudgetOptions {

@@ -1,5 +1,5 @@
-import { RpcError } from "@pipit/protocol";
-import { isPrintableError } from "@pipit/protocol/internal";
+import { RpcError } from "@pipit/core";
+import { isPrintableError } from "@pipit/core/internal";
 import { runForCall } from "../report/call-scope.ts";
 import type { Call } from "../state/call.ts";
 import type { InputSink } from "../state/input-pump.ts";

@@ -1,4 +1,5 @@
-import { guardSource, type Items, iterateSource, ScopedItems } from "@pipit/protocol";
+import type { Items } from "@pipit/core";
+import { guardSource, iterateSource, ScopedItems } from "@pipit/core/internal";
 import { assertRequests, leave } from "../state/input-pump.ts";
 
 /**

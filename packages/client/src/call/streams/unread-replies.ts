@@ -1,4 +1,5 @@
-import type { CallContext, CallOptions, ItemStream, RpcError } from "@pipit/protocol";
+import type { CallContext, CallOptions, RpcError } from "@pipit/core";
+import type { ItemStream } from "@pipit/core/internal";
 import { callerLeft } from "../report/call-error.ts";
 import { attach, detach, parentEnded } from "../retries/call-parent.ts";
 import { describeFailure } from "../report/call-report.ts";

@@ -1,4 +1,4 @@
-import { type ClientConnection, type Metadata, RpcError } from "@pipit/protocol";
+import { type ClientConnection, type Metadata, RpcError } from "@pipit/core";
 import { reportOutcome } from "../report/call-pick.ts";
 import { keepCallScope, runForCall } from "../report/call-scope.ts";
 import { keepRequest, waitAt } from "./call-wait.ts";

@@ -1,4 +1,4 @@
-import { RpcError } from "@pipit/protocol";
+import { RpcError } from "@pipit/core";
 import { reportOutcome } from "../report/call-pick.ts";
 import { noteAttempt, noteWait } from "../report/call-report.ts";
 import { keepCallScope } from "../report/call-scope.ts";

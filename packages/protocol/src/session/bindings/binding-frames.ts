@@ -1,6 +1,6 @@
 import type { Reader, Writer } from "@pipit/codec";
-import { maxDeclaredErrors, type MethodKind } from "../../call/contract/contract.ts";
-import { toHex } from "../../call/support/to-hex.ts";
+import type { MethodKind } from "@pipit/core";
+import { maxDeclaredErrors, toHex } from "@pipit/core/internal";
 import {
   readBlock,
   readByte,

@@ -1,17 +1,7 @@
-import type { Method } from "../../call/contract/contract.ts";
+import type { Method } from "@pipit/core";
 import { ProtocolFault } from "../frames/protocol-fault.ts";
 
 /* Which frames a call of each kind has (wire protocol, the table of section "Streams"). */
-
-/** Whether the client sends a stream of requests. */
-export function streamsInput({ kind }: Method): boolean {
-  return kind === "client_stream" || kind === "bidi";
-}
-
-/** Whether the server sends a stream of replies. */
-export function streamsOutput({ kind }: Method): boolean {
-  return kind === "server_stream" || kind === "bidi";
-}
 
 /** Whether the terminal frame carries the one reply. */
 export function hasOneReply({ kind }: Method): boolean {

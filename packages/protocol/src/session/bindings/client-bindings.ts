@@ -1,15 +1,19 @@
 import type { Decoder, Reader } from "@pipit/codec";
-import type { Method } from "../../call/contract/contract.ts";
-import { type MethodTypes, typesOf } from "../../call/contract/message-type.ts";
-import { RpcError } from "../../call/errors/rpc-error.ts";
-import { defaultLimits, type SessionLimits } from "../../transport/limits.ts";
-import type { ServerIdentity } from "../../transport/transport.ts";
+import {
+  defaultLimits,
+  type Method,
+  RpcError,
+  type ServerIdentity,
+  type SessionLimits,
+  streamsInput,
+} from "@pipit/core";
+import { type MethodTypes, typesOf } from "@pipit/core/internal";
 import { readByte, readVarint, writeVarint } from "../frames/bytes.ts";
 import { ProtocolFault } from "../frames/protocol-fault.ts";
 import { BindResult, FrameType, maxFrameBytes } from "../frames/wire.ts";
 import type { Output } from "../output/output.ts";
 import { describeType, readReplyDescriptions, type ReplyDescriptions, writeBind } from "./binding-frames.ts";
-import { hasOneReply, streamsInput } from "./call-shape.ts";
+import { hasOneReply } from "./call-shape.ts";
 import type { ConfirmedMethods, ServerMemory } from "./confirmed-methods.ts";
 import { type BindingOptions, ForeignSchemas } from "./foreign-schemas.ts";
 import { foreignSchemas, resolveAtClient } from "./resolve-types.ts";

@@ -1,10 +1,9 @@
 import { CodecError, Reader, Writer } from "@pipit/codec";
-import { RpcError } from "../../call/errors/rpc-error.ts";
+import { RpcError } from "@pipit/core";
+import { decodeMessage, type MethodTypes, untraced } from "@pipit/core/internal";
 import { readMetadata } from "../frames/bytes.ts";
 import type { ClientBinding } from "./client-bindings.ts";
 import { maxErrorDataBytes, type ReadFailure } from "../frames/failure-frame.ts";
-import { decodeMessage, type MethodTypes } from "../../call/contract/message-type.ts";
-import { untraced } from "../../call/support/untraced.ts";
 
 /*
  * Errors that a method declares have data of a declared type. If the data are too long or cannot be decoded, the error arrives with its name, and

@@ -1,5 +1,4 @@
-import { RpcError } from "../../call/errors/rpc-error.ts";
-import type { SessionLimits } from "../../transport/limits.ts";
+import { RpcError, type SessionLimits } from "@pipit/core";
 import type { KnownSchema } from "./known-schema.ts";
 
 /** What bindings are made with. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { any, optional, string, struct, u32 } from "@pipit/codec";
-import { service, unary } from "../../call/contract/contract.ts";
-import { typesOf } from "../../call/contract/message-type.ts";
+import { service, unary } from "@pipit/core";
+import { typesOf } from "@pipit/core/internal";
 import { knownSchema, ownSchema } from "./known-schema.ts";
 import { wireMethodOf } from "./wire-method.ts";
 

@@ -1,7 +1,7 @@
 import { any, codecFromSchema, type Decoder, fingerprintOf, readerOf, type Schema } from "@pipit/codec";
 import { copyBytes } from "@pipit/codec/internal";
-import type { MessageType } from "../../call/contract/message-type.ts";
-import { RpcError } from "../../call/errors/rpc-error.ts";
+import type { MessageType } from "@pipit/core/internal";
+import { RpcError } from "@pipit/core";
 import { WeakTable } from "./weak-table.ts";
 
 /** Longest encoded schema of one message. Schemas come from peers that need not be trusted. */

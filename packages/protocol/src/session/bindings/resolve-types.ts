@@ -1,7 +1,6 @@
 import { CodecError, type Decoder } from "@pipit/codec";
-import type { Method } from "../../call/contract/contract.ts";
-import { type MethodTypes, typesOf } from "../../call/contract/message-type.ts";
-import { RpcError } from "../../call/errors/rpc-error.ts";
+import { type Method, RpcError } from "@pipit/core";
+import { type MethodTypes, typesOf } from "@pipit/core/internal";
 import { type BindFrame, describeType, type ReplyDescriptions, type TypeDescription } from "./binding-frames.ts";
 import type { KnownSchema } from "./known-schema.ts";
 import { type WireMethod, wireMethodOf } from "./wire-method.ts";

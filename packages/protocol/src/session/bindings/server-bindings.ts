@@ -1,13 +1,10 @@
 import type { Decoder, Reader, Writer } from "@pipit/codec";
-import type { Method } from "../../call/contract/contract.ts";
-import { RpcError } from "../../call/errors/rpc-error.ts";
-import type { CallAcceptor } from "../../transport/transport.ts";
+import { type CallAcceptor, type Method, RpcError, streamsInput } from "@pipit/core";
+import { type MethodTypes, typesOf } from "@pipit/core/internal";
 import { type BindFrame, readBind, type ReplyDescriptions, writeReplyDescriptions } from "./binding-frames.ts";
 import { readVarint, writeByte, writeVarint } from "../frames/bytes.ts";
-import { streamsInput } from "./call-shape.ts";
 import { writeFailure } from "../frames/failure-frame.ts";
 import { type BindingOptions, ForeignSchemas, ToldSchemas } from "./foreign-schemas.ts";
-import { type MethodTypes, typesOf } from "../../call/contract/message-type.ts";
 import type { Output } from "../output/output.ts";
 import { ProtocolFault } from "../frames/protocol-fault.ts";
 import { foreignSchemas, resolveAtServer, toldSchemas, UnknownFingerprint } from "./resolve-types.ts";

@@ -1,5 +1,5 @@
-import type { Method, MethodKind } from "../../call/contract/contract.ts";
-import { type MessageType, typesOf } from "../../call/contract/message-type.ts";
+import type { Method, MethodKind } from "@pipit/core";
+import { type MessageType, typesOf } from "@pipit/core/internal";
 import { type KnownSchema, ownSchema } from "./known-schema.ts";
 import { WeakTable } from "./weak-table.ts";
 

@@ -1,16 +1,19 @@
-import type { ByteStream, ByteStreamHandler, ByteTransport, StreamPeer } from "../../transport/byte-stream.ts";
-import { RpcError } from "../../call/errors/rpc-error.ts";
+import {
+  type ByteStream,
+  type ByteStreamHandler,
+  type ByteTransport,
+  type ClientConnection,
+  type ConnectOptions,
+  type LoadReport,
+  type OutgoingCall,
+  type OutgoingStream,
+  RpcError,
+  type ServerIdentity,
+  type StreamPeer,
+} from "@pipit/core";
 import { linger } from "../../transport/linger.ts";
 import { lostConnection } from "../../transport/lost-connection.ts";
 import { openStream } from "../../transport/open-stream.ts";
-import type {
-  ClientConnection,
-  ConnectOptions,
-  LoadReport,
-  OutgoingCall,
-  OutgoingStream,
-  ServerIdentity,
-} from "../../transport/transport.ts";
 import type { ConfirmedMethods } from "../bindings/confirmed-methods.ts";
 import { ClientSession, type ClientSessionEvents } from "../client-session.ts";
 import { Keepalive, type Watched } from "./keepalive.ts";

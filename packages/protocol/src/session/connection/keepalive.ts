@@ -1,5 +1,4 @@
-import type { Clock } from "../../system/clock.ts";
-import type { SessionLimits } from "../../transport/limits.ts";
+import type { Clock, SessionLimits } from "@pipit/core";
 
 type Times = Pick<SessionLimits, "keepaliveMs" | "keepaliveTimeoutMs">;
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Clock } from "../../system/clock.ts";
+import type { Clock } from "@pipit/core";
 import { PartialGuard } from "./partial-guard.ts";
 
 /** A guard for a session that has received a part of a frame. The test runs its timers. */

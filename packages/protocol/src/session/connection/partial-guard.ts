@@ -1,4 +1,4 @@
-import type { Clock } from "../../system/clock.ts";
+import type { Clock } from "@pipit/core";
 
 /**
  * Longest time without a chunk while a long message is unfinished, in milliseconds. Longer than the wait for a frame, since the chunks of

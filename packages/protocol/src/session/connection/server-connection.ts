@@ -1,8 +1,6 @@
-import type { ByteStream, ByteStreamHandler } from "../../transport/byte-stream.ts";
-import { RpcError } from "../../call/errors/rpc-error.ts";
+import { type ByteStream, type ByteStreamHandler, RpcError, type ServeOptions, type WireConnection } from "@pipit/core";
 import { SlowReader } from "../../transport/slow-reader.ts";
 import { httpAnswer, recognise, tlsAlert } from "../../transport/stranger.ts";
-import type { ServeOptions, WireConnection } from "../../transport/wire.ts";
 import { concat } from "../frames/bytes.ts";
 import { lingerMs, unreadTimeoutMs } from "../../transport/linger.ts";
 import { lostConnection } from "../../transport/lost-connection.ts";

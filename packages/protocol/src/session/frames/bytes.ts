@@ -1,7 +1,6 @@
 import { type Reader, Writer } from "@pipit/codec";
 import { copyBytes } from "@pipit/codec/internal";
-import { Metadata, maxMetadataBytes } from "../../call/errors/metadata.ts";
-import { RpcError } from "../../call/errors/rpc-error.ts";
+import { maxMetadataBytes, Metadata, RpcError } from "@pipit/core";
 import { ProtocolFault } from "./protocol-fault.ts";
 
 /*

@@ -1,6 +1,5 @@
 import type { Reader, Writer } from "@pipit/codec";
-import { codeFromNumber, codeToNumber } from "../../call/errors/code.ts";
-import type { Handled, RpcError } from "../../call/errors/rpc-error.ts";
+import { codeFromNumber, codeToNumber, type Handled, type RpcError } from "@pipit/core";
 import { cutText, decodeText, encodeText, readByte, writeByte, writeVarint } from "./bytes.ts";
 import { endFields, fieldNumber, readFields, writeField, writeNumberField } from "./fields.ts";
 import { ReplyField } from "./wire.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { defaultLimits } from "../../transport/limits.ts";
+import { defaultLimits } from "@pipit/core";
 import { assertSpoken, decodePreface, encodePreface, matchMagic, ownPreface } from "./preface.ts";
 import { ProtocolFault } from "./protocol-fault.ts";
 import { frameHeadBytes, magic } from "./wire.ts";

@@ -1,7 +1,6 @@
 import { Reader, Writer } from "@pipit/codec";
-import type { ServerIdentity } from "../../transport/transport.ts";
+import type { ServerIdentity, SessionLimits } from "@pipit/core";
 import { readByte, readText, readVarint, writeByte, writeText, writeVarint } from "./bytes.ts";
-import type { SessionLimits } from "../../transport/limits.ts";
 import { ProtocolFault } from "./protocol-fault.ts";
 import { countedHeadBytes, FrameType, frameHeadBytes, highestVersion, lowestVersion, magic } from "./wire.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Reader, Writer } from "@pipit/codec";
-import { Metadata } from "../../call/errors/metadata.ts";
+import { Metadata } from "@pipit/core";
 import { metadataBytes } from "./bytes.ts";
 import { readReplyFields, writeReplyFields } from "./reply-head.ts";
 

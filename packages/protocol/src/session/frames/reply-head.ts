@@ -1,5 +1,5 @@
 import { Reader, type Writer } from "@pipit/codec";
-import type { Metadata } from "../../call/errors/metadata.ts";
+import type { Metadata } from "@pipit/core";
 import { readMetadata } from "./bytes.ts";
 import { endFields, fieldNumber, readFields, writeField, writeNumberField } from "./fields.ts";
 import { ReplyField } from "./wire.ts";

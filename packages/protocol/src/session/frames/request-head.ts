@@ -1,8 +1,6 @@
 import { Reader, type Writer } from "@pipit/codec";
 import { writeUtf8 } from "@pipit/codec/internal";
-import type { Metadata } from "../../call/errors/metadata.ts";
-import { RpcError } from "../../call/errors/rpc-error.ts";
-import type { OutgoingCall } from "../../transport/transport.ts";
+import { type Metadata, type OutgoingCall, RpcError } from "@pipit/core";
 import { decodeText, encodeText, metadataBytes, readBlock, readByte, readMetadata } from "./bytes.ts";
 import { endFields, fieldNumber, maxFieldBytes, writeField, writeNumberField } from "./fields.ts";
 import { ProtocolFault } from "./protocol-fault.ts";

@@ -1,4 +1,4 @@
-import type { SessionLimits } from "../../transport/limits.ts";
+import type { SessionLimits } from "@pipit/core";
 import { ProtocolFault } from "../frames/protocol-fault.ts";
 
 /** Control frames that are always allowed. */

@@ -1,11 +1,10 @@
 import { Reader } from "@pipit/codec";
+import { RpcError, type SessionLimits } from "@pipit/core";
+import { warn } from "@pipit/core/internal";
 import type { Compression } from "../../system/compression.ts";
-import { warn } from "../../call/interceptors/observers.ts";
-import { RpcError } from "../../call/errors/rpc-error.ts";
 import { allocate, readByte, readU32 } from "../frames/bytes.ts";
 import { isPlain } from "../frames/frame-flags.ts";
 import { type BytePool, HeldBytes } from "../guards/held-bytes.ts";
-import type { SessionLimits } from "../../transport/limits.ts";
 import { algorithmOf, type PackedHead } from "./packing.ts";
 import { ProtocolFault } from "../frames/protocol-fault.ts";
 import { reassemblyExcess } from "./reassembly.ts";

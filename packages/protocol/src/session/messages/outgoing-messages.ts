@@ -1,10 +1,10 @@
 import { CodecError, type Writer } from "@pipit/codec";
 import { copyBytes } from "@pipit/codec/internal";
+import { RpcError } from "@pipit/core";
+import type { MessageType } from "@pipit/core/internal";
 import type { Compression, CompressionAlgorithm } from "../../system/compression.ts";
-import { RpcError } from "../../call/errors/rpc-error.ts";
 import { BulkSend } from "../output/bulk-send.ts";
 import { writeByte, writeRaw, writeU32 } from "../frames/bytes.ts";
-import type { MessageType } from "../../call/contract/message-type.ts";
 import type { Output } from "../output/output.ts";
 import { leastPackedBytes, numberOf, type Packing, sharedAlgorithm } from "./packing.ts";
 import type { Preface } from "../frames/preface.ts";

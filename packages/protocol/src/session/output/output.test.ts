@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Writer } from "@pipit/codec";
-import type { ByteStream } from "../../transport/byte-stream.ts";
+import type { ByteStream } from "@pipit/core";
 import { BulkSend } from "./bulk-send.ts";
 import { Output } from "./output.ts";
 import { SlabPool } from "./slab-pool.ts";

@@ -1,6 +1,6 @@
 import { Writer } from "@pipit/codec";
 import { copyBytes } from "@pipit/codec/internal";
-import type { ByteStream } from "../../transport/byte-stream.ts";
+import type { ByteStream } from "@pipit/core";
 import { type BulkSend, nextParts } from "./bulk-send.ts";
 import { LentSlabs } from "./lent-slabs.ts";
 import { mostAtOnceAlone, Pace } from "../flow/pace.ts";

@@ -1,5 +1,5 @@
 import type { ByteStream } from "./byte-stream.ts";
-import type { RpcError } from "../call/errors/rpc-error.ts";
+import type { RpcError } from "../errors/rpc-error.ts";
 import type { CallAcceptor, ListenOptions } from "./transport.ts";
 
 /** The server's end of a wire protocol over byte streams. With it, a {@link Transport} can share a port with others. */

@@ -1,4 +1,4 @@
-import { keepScope } from "../call/support/async-scope.ts";
+import { keepScope } from "../support/async-scope.ts";
 import type { Clock, TimerOptions } from "./clock.ts";
 
 /*

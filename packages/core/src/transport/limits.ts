@@ -1,4 +1,4 @@
-import { checkOptions, describeValue } from "../call/support/check-options.ts";
+import { checkOptions, describeValue } from "../support/check-options.ts";
 
 /** Bounds of one connection that every wire has. In brackets: what happens when it is exceeded. */
 export interface ConnectionLimits {

@@ -1,11 +1,11 @@
 import type { ByteTransport, ListenAddress, StreamPeer } from "./byte-stream.ts";
 import type { Clock } from "../system/clock.ts";
-import type { AsyncScope } from "../call/support/async-scope.ts";
-import type { Context } from "../call/contract/context.ts";
-import type { Method, Service } from "../call/contract/contract.ts";
-import type { Metadata } from "../call/errors/metadata.ts";
+import type { AsyncScope } from "../support/async-scope.ts";
+import type { Context } from "../contract/context.ts";
+import type { Method, Service } from "../contract/contract.ts";
+import type { Metadata } from "../errors/metadata.ts";
 import type { Random } from "../system/random.ts";
-import type { Handled, RpcError } from "../call/errors/rpc-error.ts";
+import type { Handled, RpcError } from "../errors/rpc-error.ts";
 import type { SessionLimits } from "./limits.ts";
 import type { Wire } from "./wire.ts";
 

@@ -1,0 +1,11 @@
+import type { Method } from "./contract.ts";
+
+/** Whether the client sends a stream of requests. */
+export function streamsInput({ kind }: Method): boolean {
+  return kind === "client_stream" || kind === "bidi";
+}
+
+/** Whether the server sends a stream of replies. */
+export function streamsOutput({ kind }: Method): boolean {
+  return kind === "server_stream" || kind === "bidi";
+}

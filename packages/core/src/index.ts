@@ -1,0 +1,103 @@
+/// <reference types="node" preserve="true" />
+export { type CallContext, currentContext, detached } from "./contract/call-context.ts";
+export type { CallEnd, CallOptions, Criticality } from "./contract/call-options.ts";
+export { type Channel, channel, type ChannelOptions } from "./contract/channel.ts";
+export type { Context, DeclaredErrorOptions, Peer } from "./contract/context.ts";
+export {
+  type AnyValue,
+  type Awaitable,
+  type Bidi,
+  bidi,
+  type CallOf,
+  type Client,
+  type ClientStream,
+  clientStream,
+  type Errors,
+  type ErrorsOf,
+  type Handler,
+  type Idempotency,
+  type Implementation,
+  type Items,
+  type MessageSource,
+  type Method,
+  type MethodDef,
+  type MethodKind,
+  type MethodMaker,
+  type MethodOptions,
+  type Methods,
+  type Oneway,
+  oneway,
+  type OnewayMaker,
+  type ServerStream,
+  serverStream,
+  type Service,
+  service,
+  type Unary,
+  unary,
+} from "./contract/contract.ts";
+export { decodeMessageBytes, encodeMessage, type MessagePart } from "./contract/message-bytes.ts";
+export { streamsInput, streamsOutput } from "./contract/method-kind.ts";
+export type { AttemptRecord, CallDecision, CallRecord, NoRetryReason } from "./errors/call-record.ts";
+export { Code, codeFromNumber, codeToNumber, isCode, isTemporary } from "./errors/code.ts";
+export { maxMetadataBytes, Metadata, type MetadataInit } from "./errors/metadata.ts";
+export { type DeclaredError, type Handled, isRpcError, RpcError, type RpcErrorOptions } from "./errors/rpc-error.ts";
+export type {
+  Interceptor,
+  InterceptorReply,
+  InterceptorRequest,
+  Next,
+  StreamInterceptorReply,
+  StreamInterceptorRequest,
+  UnaryInterceptorReply,
+  UnaryInterceptorRequest,
+} from "./interceptors/interceptor.ts";
+export type { ClientCallWatch, ObservedCall, Observer, ServerCallWatch } from "./interceptors/observer.ts";
+export { observeProcess } from "./interceptors/process-wide.ts";
+export type {
+  Evidence,
+  Instance,
+  InstanceState,
+  InstanceUpdate,
+  InstanceView,
+  Lease,
+  Registration,
+  Registry,
+  Snapshot,
+  WatchOptions,
+} from "./registry/registry.ts";
+export type { AsyncScope } from "./support/async-scope.ts";
+export type { Clock, TimerOptions } from "./system/clock.ts";
+export type { Random } from "./system/random.ts";
+export { systemClock } from "./system/system-clock.ts";
+export { systemRandom } from "./system/system-random.ts";
+export type {
+  ByteConnectOptions,
+  ByteListenOptions,
+  ByteListener,
+  ByteStream,
+  ByteStreamHandler,
+  ByteTransport,
+  ListenAddress,
+  PeerCertificate,
+  StreamPeer,
+} from "./transport/byte-stream.ts";
+export { defaultLimits, resolveLimits, type ConnectionLimits, type SessionLimits } from "./transport/limits.ts";
+export type {
+  CallAcceptor,
+  CallSource,
+  CallFailure,
+  ClientConnection,
+  ConnectionHandler,
+  ConnectOptions,
+  EndOptions,
+  IncomingCall,
+  IncomingHandler,
+  Listener,
+  ListenOptions,
+  LoadReport,
+  OutgoingCall,
+  OutgoingStream,
+  ServerIdentity,
+  Transport,
+} from "./transport/transport.ts";
+export type { ServeOptions, Wire, WireConnection } from "./transport/wire.ts";

@@ -1,0 +1,50 @@
+/// <reference types="node" preserve="true" />
+// For Pipit's own packages. Not for users: any release may change it.
+export {
+  type CallDependent,
+  callingContext,
+  contextEnabled,
+  enableContext,
+  type RetryPurse,
+  runInContext,
+  runsForOther,
+} from "./contract/call-context.ts";
+export { assertContract, maxDeclaredErrors } from "./contract/contract.ts";
+export { assertIdempotencyKey } from "./contract/idempotency-key.ts";
+export {
+  validatesReplies,
+  notDecoded,
+  ownsBuffer,
+  type MessageType,
+  decodeMessage,
+  typesOf,
+  type MethodTypes,
+} from "./contract/message-type.ts";
+export { describeIssues, type Validator, validatorOf } from "./contract/validator.ts";
+export { isSealed, seal } from "./errors/metadata.ts";
+export { rejectCall } from "./errors/reject-call.ts";
+export { messageOf, isFromCall } from "./errors/rpc-error.ts";
+export { assertInterceptor } from "./interceptors/interceptor.ts";
+export { assertIterable, guardSource, iterateSource } from "./interceptors/item-source.ts";
+export { ItemStream, type ItemStreamOwner } from "./interceptors/item-stream.ts";
+export {
+  Observers,
+  runWatched,
+  tellWatchEnd,
+  warn,
+  warnIfRejected,
+  watchClientCall,
+  watchServerCall,
+} from "./interceptors/observers.ts";
+export { processWide, showClient, type StatsSource } from "./interceptors/process-wide.ts";
+export { runInterceptors } from "./interceptors/run-interceptors.ts";
+export { ScopedItems } from "./interceptors/scoped-items.ts";
+export { keepScope, scopesFrom } from "./support/async-scope.ts";
+export { assertHas, checkOptions, describeValue, type OptionNames } from "./support/check-options.ts";
+export { assertStep, isThenable } from "./support/iteration.ts";
+export { toHex } from "./support/to-hex.ts";
+export { untraced } from "./support/untraced.ts";
+export { callListener, emitWarning, ignoreRejection, isPrintableError, syncResult } from "./support/user-function.ts";
+export { DeadlineWheel, type DeadlineWheelOptions, type WheelEntry, type WheelSlot } from "./system/deadline-wheel.ts";
+export { uniform } from "./system/random.ts";
+export type { BuiltInMethod } from "./transport/transport.ts";
