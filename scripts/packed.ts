@@ -73,7 +73,7 @@ export const Quotes = service("acme.Quotes", { latest: unary(string, string) });
 `;
 
 /** Packages that use nothing of Node. */
-const runsAnywhere: ReadonlySet<string> = new Set(["@pipit/codec", "@pipit/balancer", "@pipit/protobuf"]);
+const runsAnywhere: ReadonlySet<string> = new Set(["@pipit/codec", "@pipit/balancer", "@pipit/idl", "@pipit/protobuf"]);
 
 const packages = publicPackages();
 const folder = mkdtempSync(join(tmpdir(), "pipit-packed-"));

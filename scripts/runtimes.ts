@@ -21,7 +21,7 @@ interface Runtime {
 }
 
 /** Packages that run on any runtime. */
-const purePackages = ["packages/codec/", "packages/balancer/", "packages/protobuf/"];
+const purePackages = ["packages/codec/", "packages/balancer/", "packages/idl/", "packages/protobuf/"];
 
 /** The tests of the laws of a call, over memory, the simulated network and TCP. */
 const laws = "packages/pipit/test/laws/";

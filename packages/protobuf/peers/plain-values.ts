@@ -1,5 +1,5 @@
+import { choicesOf, propertyName } from "@pipit/idl/internal";
 import { naturalMembers } from "../src/match/natural-schema.ts";
-import { choicesOf, propertyName } from "../src/match/names.ts";
 import type { ProtoField, ProtoMessage, ProtoType } from "../src/proto/model/proto.ts";
 
 type Values = Readonly<Record<string, unknown>>;

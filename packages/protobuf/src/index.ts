@@ -3,7 +3,8 @@ export { protobuf, type ProtobufCodec } from "./protobuf.ts";
 
 // What a .proto file says.
 export { parseFiles, parseProto, type ReadImport } from "./proto/parse-proto.ts";
-export { type ReadFile, readProto } from "./proto/read-proto.ts";
+export type { ReadFile } from "@pipit/idl/internal";
+export { readProto } from "./proto/read-proto.ts";
 export { type Descriptor, descriptorOf } from "./proto/descriptor.ts";
 export type {
   Proto,
@@ -27,9 +28,8 @@ export type {
 } from "./proto/model/proto.ts";
 
 // How a contract and a .proto meet.
+export type { Contract, ContractMethod } from "@pipit/idl/internal";
 export {
-  type Contract,
-  type ContractMethod,
   type ErrorPlan,
   matchService,
   type MethodPlan,

@@ -3,7 +3,8 @@ export { thrift, type ThriftOptions, type ThriftSource } from "./transport/thrif
 
 // What a .thrift file says.
 export { parseThrift } from "./idl/parse-thrift.ts";
-export { type ReadFile, readThrift } from "./idl/read-thrift.ts";
+export type { ReadFile } from "@pipit/idl/internal";
+export { readThrift } from "./idl/read-thrift.ts";
 export type {
   Thrift,
   ThriftBlock,
@@ -28,7 +29,7 @@ export type {
 } from "./idl/model.ts";
 
 // How a contract and a .thrift meet.
-export type { Contract, ContractMethod } from "@pipit/protobuf";
+export type { Contract, ContractMethod } from "@pipit/idl/internal";
 export {
   matchService,
   type MethodPlan,

@@ -1,5 +1,4 @@
 /** What Pipit's command line needs to write contracts and `.thrift` files. Not for users: any release may change it. */
-export { naturalNames } from "@pipit/protobuf/internal";
 export { describeType } from "./idl/describe-type.ts";
 export { functionsOf } from "./idl/functions-of.ts";
 export {

@@ -1,8 +1,9 @@
 import { type Method, RpcError, type Service } from "@pipit/core";
 import { ownsBuffer } from "@pipit/core/internal";
-import type { MessageFormat } from "@pipit/protocol/wire";
+import { propertyName } from "@pipit/idl/internal";
 import { matchService, type Proto } from "@pipit/protobuf";
-import { messageCodec, propertyName } from "@pipit/protobuf/internal";
+import { messageCodec } from "@pipit/protobuf/internal";
+import type { MessageFormat } from "@pipit/protocol/wire";
 import { Reflection } from "./reflection.ts";
 import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats.ts";
 import { messageHeadBytes } from "../messages/message-reader.ts";

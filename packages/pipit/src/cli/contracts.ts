@@ -1,7 +1,4 @@
 /** Gets contracts from the server itself, or from a file. */
-import { findByName } from "@pipit/protobuf/internal";
-import type { ServiceDescription } from "@pipit/server";
-import type { Schema } from "@pipit/codec";
 import {
   bidi,
   clientStream,
@@ -18,6 +15,9 @@ import {
   service,
   unary,
 } from "pipit";
+import type { Schema } from "@pipit/codec";
+import { findByName } from "@pipit/idl/internal";
+import type { ServiceDescription } from "@pipit/server";
 import { type CommandOptions, UsageError } from "./command-line.ts";
 import type { ContractModule } from "./idl/format.ts";
 import { importModule } from "./import-module.ts";

@@ -1,6 +1,6 @@
+import { choicesOf, propertyName } from "@pipit/idl/internal";
 import { below, pick, type Random } from "../../../codec/fuzz/support/random.ts";
 import { naturalLeaves, naturalMembers } from "../../src/match/natural-schema.ts";
-import { choicesOf, propertyName } from "../../src/match/names.ts";
 import type { ProtoMessage, ProtoType } from "../../src/proto/model/proto.ts";
 import { randomScalar } from "./random-message.ts";
 

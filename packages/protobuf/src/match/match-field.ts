@@ -1,10 +1,10 @@
-import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
-import type { MemberBase, ScalarType, TypedArrayName } from "@pipit/codec/internal";
+import type { FieldSchema, Schema } from "@pipit/codec";
+import type { MemberBase, TypedArrayName } from "@pipit/codec/internal";
+import { findByName, nameKey, typedArrayItems } from "@pipit/idl/internal";
 import type { ProtoField, ProtoMessage, ProtoOneof, ProtoScalar } from "../proto/model/proto.ts";
 import { defaultMaker } from "./default-maker.ts";
 import { matchScalar } from "./match-scalar.ts";
 import { describeField, type Matching, misfit } from "./matching.ts";
-import { findByName, nameKey } from "./names.ts";
 import type { FieldPlan, ListPlan, MapPlan, MemberPlan, OneofPlan, ScalarPlan, ValuePlan } from "./plan.ts";
 
 /** Matches a field of a struct with a field of the `.proto` that is in no oneof. */
@@ -83,21 +83,6 @@ function matchList(matching: Matching, base: MemberBase, of: Schema, field: Prot
   }
   return plan("array", misfit(matching, path, of, describeField(field)));
 }
-
-/** What the elements of each typed array are in a contract. */
-export const typedArrayItems: Readonly<Record<TypedArrayName, ScalarType & LeafType>> = {
-  Int8Array: "i8",
-  Uint8Array: "u8",
-  Uint8ClampedArray: "u8",
-  Int16Array: "i16",
-  Uint16Array: "u16",
-  Int32Array: "i32",
-  Uint32Array: "u32",
-  Float32Array: "f32",
-  Float64Array: "f64",
-  BigInt64Array: "i64",
-  BigUint64Array: "u64",
-};
 
 /** Maps whose keys Protobuf's maps cannot have are lists of messages with `key` and `value`, which may be oneofs. */
 function isEntry({ fields, oneofs }: ProtoMessage): boolean {

@@ -1,9 +1,9 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
+import { findByName, Misfits } from "@pipit/idl/internal";
 import type { ProtoField, ProtoMessage, ProtoType } from "../proto/model/proto.ts";
 import { matchField, matchOneof } from "./match-field.ts";
 import { matchEnum, matchScalar } from "./match-scalar.ts";
-import { type Matching, misfit, Misfits, startMatching } from "./matching.ts";
-import { findByName } from "./names.ts";
+import { type Matching, misfit, startMatching } from "./matching.ts";
 import type { MemberPlan, MessagePlan, ValuePlan } from "./plan.ts";
 
 /** How a type of a contract meets a message. */

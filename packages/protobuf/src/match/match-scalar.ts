@@ -1,7 +1,7 @@
 import type { Schema } from "@pipit/codec";
 import type { ScalarType } from "@pipit/codec/internal";
+import { matchChoices } from "@pipit/idl/internal";
 import type { ProtoEnum, ProtoScalar } from "../proto/model/proto.ts";
-import { matchChoices } from "./match-choices.ts";
 import { type Matching, misfit } from "./matching.ts";
 import type { ValuePlan } from "./plan.ts";
 

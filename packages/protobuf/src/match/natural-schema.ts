@@ -1,7 +1,6 @@
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
+import { enumerationOf, lastPart, naturalNames } from "@pipit/idl/internal";
 import type { ProtoEnum, ProtoField, ProtoMessage, ProtoScalar, ProtoType } from "../proto/model/proto.ts";
-import { lastPart } from "../proto/model/names.ts";
-import { type AnyEnum, choicesOf, fallbackOf, naturalNames } from "./names.ts";
 
 /** The type of a contract that each scalar naturally has. Integers with 64 bits are numbers, but for those that hold hashes and ids. */
 export const naturalLeaves: Readonly<Record<ProtoScalar, LeafType>> = {
@@ -93,10 +92,4 @@ export function naturalSchema(message: ProtoMessage): Schema {
     return mapKey === "string" ? { type: "record", of } : { type: "map", key: naturalLeaves[mapKey], of };
   };
   return schemaOf(message);
-}
-
-/** The schema of an enum. */
-export function enumerationOf(type: AnyEnum): Schema {
-  const fallback = fallbackOf(type);
-  return { type: "enumeration", of: choicesOf(type), ...(fallback === undefined ? {} : { fallback }) };
 }

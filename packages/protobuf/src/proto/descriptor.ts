@@ -1,5 +1,6 @@
+import { lastPart } from "@pipit/idl/internal";
 import { entryName } from "./link/declared-names.ts";
-import { camelCase, lastPart } from "./model/names.ts";
+import { camelCase } from "./model/names.ts";
 import type {
   ProtoEnum,
   ProtoExtension,

@@ -1,9 +1,6 @@
+import { decodeText, folderOf, foldersAbove, isAbsolute, joinPath, type ReadFile } from "@pipit/idl/internal";
 import { parseFiles } from "./parse-proto.ts";
-import { folderOf, foldersAbove, isAbsolute, joinPath } from "./paths.ts";
 import type { Proto } from "./model/proto.ts";
-
-/** Reads a file, such as `readFileSync`. Returns undefined if there is none. */
-export type ReadFile = (path: string) => Uint8Array | undefined;
 
 /**
  * Reads a `.proto` file and what it imports. An import is looked for beside the file that has it, and in each folder above that; then
@@ -85,21 +82,4 @@ class Imports {
     while (this.#places.has(name)) name = `other/${name}`;
     return name;
   }
-}
-
-interface Globals {
-  readonly TextDecoder: new (
-    encoding: string,
-    options: { ignoreBOM: boolean },
-  ) => { decode(bytes: Uint8Array): string };
-}
-
-const { TextDecoder } = globalThis as unknown as Globals;
-
-/** The text of a file in UTF-8, or in UTF-16 as some editors on Windows write it. It keeps the byte order mark, if there is one. */
-export function decodeText(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  const encoding =
-    first === 0xff && second === 0xfe ? "utf-16le" : first === 0xfe && second === 0xff ? "utf-16be" : "utf-8";
-  return new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes);
 }

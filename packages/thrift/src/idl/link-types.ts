@@ -1,4 +1,4 @@
-import { failAt } from "@pipit/protobuf/internal";
+import { failAt } from "@pipit/idl/internal";
 import type { ThriftType } from "./model.ts";
 import type { Scope } from "./scope.ts";
 import type { Reference, TypeReference, Unlinked } from "./unlinked.ts";

@@ -1,4 +1,4 @@
-import { failAt } from "@pipit/protobuf/internal";
+import { failAt } from "@pipit/idl/internal";
 import { TypeLinker } from "./link-types.ts";
 import { ValueLinker } from "./link-values.ts";
 import type { Thrift, ThriftService } from "./model.ts";

@@ -1,4 +1,4 @@
-import { failAt } from "@pipit/protobuf/internal";
+import { failAt } from "@pipit/idl/internal";
 import type { ThriftField } from "./model.ts";
 import { parseLiteral, parseType } from "./parse-type.ts";
 import type { ThriftReader } from "./thrift-reader.ts";

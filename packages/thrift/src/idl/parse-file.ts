@@ -1,4 +1,4 @@
-import { failAt, type Source } from "@pipit/protobuf/internal";
+import { failAt, type Source } from "@pipit/idl/internal";
 import type {
   ThriftConstant,
   ThriftDeclaration,

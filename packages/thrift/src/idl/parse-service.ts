@@ -1,4 +1,4 @@
-import { failAt } from "@pipit/protobuf/internal";
+import { failAt } from "@pipit/idl/internal";
 import type { ThriftFunction, ThriftService, ThriftSpan } from "./model.ts";
 import { parseFields } from "./parse-fields.ts";
 import { parseType } from "./parse-type.ts";

@@ -1,4 +1,4 @@
-import { failAt, folderOf, joinPath } from "@pipit/protobuf/internal";
+import { failAt, folderOf, joinPath } from "@pipit/idl/internal";
 import { link } from "./link.ts";
 import type { Thrift } from "./model.ts";
 import { parseFile } from "./parse-file.ts";

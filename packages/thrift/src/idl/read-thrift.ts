@@ -1,9 +1,6 @@
-import { decodeText, folderOf, foldersAbove, joinPath } from "@pipit/protobuf/internal";
+import { decodeText, folderOf, foldersAbove, joinPath, type ReadFile } from "@pipit/idl/internal";
 import type { Thrift } from "./model.ts";
 import { parseFiles } from "./parse-thrift.ts";
-
-/** Reads a file, such as `readFileSync`. Returns undefined if there is none. */
-export type ReadFile = (path: string) => Uint8Array | undefined;
 
 /**
  * Reads a `.thrift` file and what it includes. An included file is looked for beside the one that has it, and in each folder above that; then

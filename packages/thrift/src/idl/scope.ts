@@ -1,4 +1,4 @@
-import { failAt } from "@pipit/protobuf/internal";
+import { failAt } from "@pipit/idl/internal";
 import type { ThriftEnum, ThriftInclude, ThriftService, ThriftStruct } from "./model.ts";
 import type { ParsedFile, Reference, Unlinked } from "./unlinked.ts";
 

@@ -1,4 +1,4 @@
-import { type Lexicon, type Source, tokensOf, WordReader } from "@pipit/protobuf/internal";
+import { type Lexicon, type Source, tokensOf, WordReader } from "@pipit/idl/internal";
 import type { ThriftBlock, ThriftDeclaration } from "./model.ts";
 import { withoutRemoved } from "./removed-numbers.ts";
 import type { Reference } from "./unlinked.ts";

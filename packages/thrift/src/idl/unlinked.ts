@@ -1,4 +1,4 @@
-import type { Source } from "@pipit/protobuf/internal";
+import type { Source } from "@pipit/idl/internal";
 import type {
   ThriftConstant,
   ThriftEnum,

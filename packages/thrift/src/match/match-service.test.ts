@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import * as p from "@pipit/codec";
+import type { Contract, ContractMethod } from "@pipit/idl/internal";
 import { parseThrift } from "../idl/parse-thrift.ts";
-import type { Contract, ContractMethod } from "@pipit/protobuf";
 import { matchService, type MethodPlan, misfits } from "./match-service.ts";
 import type { ListPlan, MemberPlan, StructPlan } from "./plan.ts";
+import * as p from "@pipit/codec";
 
 const empty = p.struct({});
 

@@ -1,6 +1,5 @@
 import type { Schema } from "@pipit/codec";
-import type { Contract, ContractMethod } from "@pipit/protobuf";
-import { findByName, lastPart, Misfits } from "@pipit/protobuf/internal";
+import { type Contract, type ContractMethod, findByName, lastPart, Misfits } from "@pipit/idl/internal";
 import { functionsOf } from "../idl/functions-of.ts";
 import type { Thrift, ThriftField, ThriftFunction, ThriftService } from "../idl/model.ts";
 import { matchField, matchMembers } from "./match-value.ts";

@@ -1,6 +1,6 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
 import type { TypedArrayName } from "@pipit/codec/internal";
-import { findByName, matchChoices, Misfits, typedArrayItems } from "@pipit/protobuf/internal";
+import { findByName, matchChoices, Misfits, typedArrayItems } from "@pipit/idl/internal";
 import { describeType } from "../idl/describe-type.ts";
 import type {
   ThriftEnum,

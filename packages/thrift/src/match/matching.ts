@@ -1,6 +1,6 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
 import { typeGraphOf } from "@pipit/codec/internal";
-import { describeSchema, type Misfits } from "@pipit/protobuf/internal";
+import { describeSchema, type Misfits } from "@pipit/idl/internal";
 import type { ThriftStruct } from "../idl/model.ts";
 import type { StructPlan, ValuePlan } from "./plan.ts";
 

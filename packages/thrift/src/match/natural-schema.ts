@@ -1,5 +1,5 @@
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
-import { enumerationOf, findByName, naturalNames, nameKey, propertyName } from "@pipit/protobuf/internal";
+import { enumerationOf, findByName, nameKey, naturalNames, propertyName } from "@pipit/idl/internal";
 import type { ThriftField, ThriftScalar, ThriftStruct, ThriftType } from "../idl/model.ts";
 
 /** The type of a contract that each scalar naturally has. */

@@ -1,6 +1,6 @@
 import { type MaybeChecked, withValidation } from "@pipit/codec/internal";
-import { lastPart } from "@pipit/protobuf/internal";
 import { type CallAcceptor, type Method, RpcError, type Service } from "@pipit/core";
+import { lastPart } from "@pipit/idl/internal";
 import type { MessageFormat } from "@pipit/protocol/wire";
 import { StructCodec } from "../codec/struct-codec.ts";
 import type { Thrift } from "../idl/model.ts";

@@ -1,4 +1,4 @@
-import { propertyName } from "@pipit/protobuf/internal";
+import { propertyName } from "@pipit/idl/internal";
 import { bracket, commented, format, type SourceText, surround } from "../text/source-text.ts";
 
 /** Names that the module imports, that mean something else to a reader, or that TypeScript keeps for itself. */

@@ -1,8 +1,7 @@
 /** Refuses declarations that would make bytes ambiguous, as protoc does. */
-import { lastPart } from "../model/names.ts";
+import { failAt, lastPart, type Source } from "@pipit/idl/internal";
 import { identifierOf } from "../model/options.ts";
 import type { ProtoDeclaration, ProtoEnum, ProtoFile, ProtoMessage, ProtoRange } from "../model/proto.ts";
-import { failAt, type Source } from "../model/source.ts";
 
 /** A field of a message, or a value of an enum. */
 interface Numbered extends ProtoDeclaration {

@@ -1,6 +1,6 @@
+import { failAt } from "@pipit/idl/internal";
 import { camelCase } from "../model/names.ts";
 import type { ProtoDeclaration, ProtoEnum, ProtoFile, ProtoMessage } from "../model/proto.ts";
-import { failAt } from "../model/source.ts";
 import { joinNames, type ParsedFile } from "../model/unlinked.ts";
 
 /** A name that a file declares, as Protobuf counts them: all that stands in one message or package shares one space of names. */

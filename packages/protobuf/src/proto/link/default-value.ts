@@ -1,7 +1,7 @@
+import { failAt, type Source } from "@pipit/idl/internal";
 import { textOfBytes } from "../parse/literals.ts";
 import { optionOf } from "../model/options.ts";
 import type { ProtoField, ProtoOption, ProtoScalar } from "../model/proto.ts";
-import { failAt, type Source } from "../model/source.ts";
 import type { UnlinkedField } from "../model/unlinked.ts";
 
 /** What `[default = …]` says, in the type of the field. @throws SyntaxError if it is of another type */

@@ -1,5 +1,5 @@
+import { failAt } from "@pipit/idl/internal";
 import type { ProtoDeclaration, ProtoFile, ProtoOption } from "../model/proto.ts";
-import { failAt } from "../model/source.ts";
 import type { ParsedFile, Scope } from "../model/unlinked.ts";
 
 /** What differs between the versions of the language, and what editions choose with `option features.… = …`. */

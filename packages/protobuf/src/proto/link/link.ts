@@ -1,3 +1,4 @@
+import { failAt } from "@pipit/idl/internal";
 import { checkEnum, checkMessage } from "./check-declarations.ts";
 import { checkNames } from "./declared-names.ts";
 import { defaultOf } from "./default-value.ts";
@@ -14,7 +15,6 @@ import type {
   ProtoService,
   ProtoType,
 } from "../model/proto.ts";
-import { failAt } from "../model/source.ts";
 import { Symbols } from "./symbols.ts";
 import type { Draft, ParsedFile, Reference, Scope, UnlinkedField } from "../model/unlinked.ts";
 

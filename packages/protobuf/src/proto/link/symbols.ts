@@ -1,5 +1,5 @@
+import { failAt } from "@pipit/idl/internal";
 import type { ProtoEnum, ProtoMessage } from "../model/proto.ts";
-import { failAt } from "../model/source.ts";
 import { joinNames, type ParsedFile, type Reference, type Scope } from "../model/unlinked.ts";
 
 type Type = ProtoMessage | ProtoEnum;

@@ -2,8 +2,3 @@
 export function camelCase(name: string): string {
   return name.replaceAll(/_+([^_])?/g, (_, next: string | undefined) => next?.toUpperCase() ?? "");
 }
-
-/** `Orders` of `shop.v1.Orders` */
-export function lastPart(name: string): string {
-  return name.slice(name.lastIndexOf(".") + 1);
-}

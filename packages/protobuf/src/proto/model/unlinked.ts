@@ -1,5 +1,5 @@
+import type { Source } from "@pipit/idl/internal";
 import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage, ProtoMethod, ProtoOption } from "./proto.ts";
-import type { Source } from "./source.ts";
 
 /** An object that linking completes. */
 export type Draft<T> = { -readonly [K in keyof T]: T[K] };

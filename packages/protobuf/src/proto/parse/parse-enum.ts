@@ -1,6 +1,6 @@
+import { failAt } from "@pipit/idl/internal";
 import { parseFieldOptions, parseOptionStatement, parseReserved, type ReservedDraft } from "./parse-options.ts";
 import type { ProtoEnum, ProtoEnumValue, ProtoFile, ProtoOption, ProtoRange } from "../model/proto.ts";
-import { failAt } from "../model/source.ts";
 import type { TokenReader } from "./token-reader.ts";
 import { type Draft, joinNames, type Scope, type Unlinked } from "../model/unlinked.ts";
 

@@ -1,9 +1,8 @@
-import { commentOf } from "./comments.ts";
+import { commentOf, failAt, type Source } from "@pipit/idl/internal";
 import { type FieldPlace, isTypeNext, parseExtend, parseType } from "./parse-message.ts";
 import { parseOptionStatement } from "./parse-options.ts";
 import { parseService } from "./parse-service.ts";
 import type { ProtoExtension, ProtoFile, ProtoImport, ProtoOption, ProtoService } from "../model/proto.ts";
-import { failAt, type Source } from "../model/source.ts";
 import { TokenReader } from "./token-reader.ts";
 import type { ParsedFile, Unlinked } from "../model/unlinked.ts";
 

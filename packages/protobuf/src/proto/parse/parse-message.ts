@@ -1,3 +1,4 @@
+import { failAt } from "@pipit/idl/internal";
 import { parseEnum } from "./parse-enum.ts";
 import {
   parseFieldOptions,
@@ -17,7 +18,6 @@ import type {
   ProtoRange,
   ProtoScalar,
 } from "../model/proto.ts";
-import { failAt } from "../model/source.ts";
 import type { TokenReader } from "./token-reader.ts";
 import { type Draft, joinNames, type Reference, type Scope, type Unlinked } from "../model/unlinked.ts";
 

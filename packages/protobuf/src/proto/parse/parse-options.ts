@@ -1,6 +1,6 @@
+import { failAt } from "@pipit/idl/internal";
 import { textOfBytes, wholeNumber } from "./literals.ts";
 import type { ProtoFile, ProtoOption, ProtoRange } from "../model/proto.ts";
-import { failAt } from "../model/source.ts";
 import type { TokenReader } from "./token-reader.ts";
 
 /** `option deprecated = true;` */

@@ -1,15 +1,20 @@
+import { describe, failAt, type Lexicon, type Source, tokensOf, WordReader } from "@pipit/idl/internal";
 import { bytesOfLiteral, oddEscape, textOfBytes, wholeNumber } from "./literals.ts";
 import { identifierOf } from "../model/options.ts";
 import type { ProtoDeclaration, ProtoOption } from "../model/proto.ts";
-import { failAt, type Source } from "../model/source.ts";
-import { tokensOf } from "./tokens.ts";
 import type { Reference } from "../model/unlinked.ts";
-import { describe, WordReader } from "./word-reader.ts";
+
+const lexicon: Lexicon = {
+  gap: /[\s\ufeff]+|\/\/[^\r\n]*|\/\*[^]*?\*\//y,
+  token:
+    /([A-Za-z_]\w*)|(0[xX][\da-fA-F]+|(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?)|("[^"\\\r\n]*(?:\\[^\r\n][^"\\\r\n]*)*"|'[^'\\\r\n]*(?:\\[^\r\n][^'\\\r\n]*)*')|[^]/y,
+  mark: /[-+{}()[\]<>=;:,./]/,
+};
 
 /** Reads the words of a `.proto` file. */
 export class TokenReader extends WordReader {
   constructor(source: Source) {
-    super(source, tokensOf(source));
+    super(source, tokensOf(source, lexicon));
   }
 
   /** Reads the `;`. If it is missing, the error is where it belongs, and not on the next line. */

@@ -1,4 +1,4 @@
-import { findValues, lastPart, nameKey } from "@pipit/protobuf/internal";
+import { findValues, lastPart, nameKey } from "@pipit/idl/internal";
 import { type ExportTarget, Numbers, reserve } from "./export-target.ts";
 import { block } from "../block.ts";
 import type { NeededEnum } from "./exported-types.ts";

@@ -1,4 +1,6 @@
 /** Writes contracts into a `.proto`: adds what is missing, reserves what is gone, and leaves everything else as it is. */
+import type { Idempotency, Method, MethodKind, Service } from "pipit";
+import { findByName, lastPart, nameKey } from "@pipit/idl/internal";
 import {
   matchService,
   type Proto,
@@ -7,8 +9,7 @@ import {
   type ProtoService,
   type ProtoType,
 } from "@pipit/protobuf";
-import { declaredNames, findByName, lastPart, nameKey } from "@pipit/protobuf/internal";
-import type { Idempotency, Method, MethodKind, Service } from "pipit";
+import { declaredNames } from "@pipit/protobuf/internal";
 import { exportEnum } from "./export-enum.ts";
 import { exportMessage } from "./export-message.ts";
 import type { ExportTarget } from "./export-target.ts";

@@ -4,8 +4,8 @@
  */
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
 import { type TypedArrayName, type TypeGraph, typeGraphOf } from "@pipit/codec/internal";
+import { findByName, lastPart, nameKey, typedArrayItems } from "@pipit/idl/internal";
 import type { Proto, ProtoEnum, ProtoField, ProtoMessage, ProtoOneof, ProtoType } from "@pipit/protobuf";
-import { findByName, lastPart, nameKey, typedArrayItems } from "@pipit/protobuf/internal";
 import { pascalCase, singular } from "../names.ts";
 
 /** A message that contracts need. */

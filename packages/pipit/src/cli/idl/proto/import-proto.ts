@@ -1,4 +1,6 @@
 /** Writes the services of a `.proto` as contracts, as a person would have written them. */
+import type { Schema } from "pipit";
+import { choicesOf, fallbackOf, lastPart, naturalNames } from "@pipit/idl/internal";
 import type {
   Proto,
   ProtoEnum,
@@ -9,17 +11,7 @@ import type {
   ProtoService,
   ProtoType,
 } from "@pipit/protobuf";
-import {
-  choicesOf,
-  fallbackOf,
-  lastPart,
-  type NaturalMember,
-  naturalLeaves,
-  naturalMembers,
-  naturalNames,
-  naturalTypes,
-} from "@pipit/protobuf/internal";
-import type { Schema } from "pipit";
+import { naturalLeaves, type NaturalMember, naturalMembers, naturalTypes } from "@pipit/protobuf/internal";
 import { ContractWriter, methodName, zeroOf } from "../contract-writer.ts";
 import type { ImportOptions } from "../format.ts";
 import { commented, type SourceText, surround } from "../../text/source-text.ts";

@@ -1,4 +1,5 @@
 /** What breaks the clients of an older version of a `.proto`. The rules are close to `WIRE_JSON` of buf. */
+import { nameKey } from "@pipit/idl/internal";
 import type {
   Proto,
   ProtoEnum,
@@ -8,7 +9,6 @@ import type {
   ProtoReserved,
   ProtoScalar,
 } from "@pipit/protobuf";
-import { nameKey } from "@pipit/protobuf/internal";
 
 /** What of `now` the clients of `old` cannot use. */
 export function protoBreaks(old: Proto, now: Proto): readonly string[] {

@@ -1,5 +1,5 @@
+import { decodeText } from "@pipit/idl/internal";
 import { matchService, type Proto, type ReadFile, readProto } from "@pipit/protobuf";
-import { decodeText } from "@pipit/protobuf/internal";
 import { exportProto } from "./export-proto.ts";
 import type { IdlFormat } from "../format.ts";
 import { importProto } from "./import-proto.ts";

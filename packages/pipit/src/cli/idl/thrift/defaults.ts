@@ -1,6 +1,5 @@
-import { choicesOf } from "@pipit/protobuf/internal";
+import { choicesOf, naturalNames } from "@pipit/idl/internal";
 import type { ThriftField, ThriftStruct, ThriftType, ThriftValue } from "@pipit/thrift";
-import { naturalNames } from "@pipit/thrift/internal";
 
 /** The default that a `.thrift` gives a field, as an expression. Undefined if there is none, or the contract's type cannot have it. */
 export function defaultOf({ type, default: value }: ThriftField): string | undefined {

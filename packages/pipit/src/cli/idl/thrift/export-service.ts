@@ -1,8 +1,8 @@
+import type { Method, Service } from "pipit";
 import type { Schema } from "@pipit/codec";
-import { findByName, lastPart, nameKey } from "@pipit/protobuf/internal";
+import { findByName, lastPart, nameKey } from "@pipit/idl/internal";
 import type { ThriftField, ThriftFunction } from "@pipit/thrift";
 import { findThrown, functionsOf } from "@pipit/thrift/internal";
-import type { Method, Service } from "pipit";
 import { block } from "../block.ts";
 import { pascalCase } from "../names.ts";
 import { addInside, type ExportTarget, fieldLines, numbersAfter, separatorOf } from "./export-target.ts";

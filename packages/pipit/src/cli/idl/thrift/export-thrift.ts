@@ -1,7 +1,7 @@
 /** Writes contracts into a `.thrift`: adds what is missing, leaves what is gone in comments, and everything else as it is. */
-import { lastPart, nameKey } from "@pipit/protobuf/internal";
-import { matchService, type Thrift, type ThriftFile, type ThriftFunction, type ThriftType } from "@pipit/thrift";
 import type { Service } from "pipit";
+import { lastPart, nameKey } from "@pipit/idl/internal";
+import { matchService, type Thrift, type ThriftFile, type ThriftFunction, type ThriftType } from "@pipit/thrift";
 import { normalizeLineEnds, TextEdits } from "../../text/text-edits.ts";
 import type { ContractModule, ExportedFile } from "../format.ts";
 import { exportService } from "./export-service.ts";

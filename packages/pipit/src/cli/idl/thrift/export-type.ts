@@ -1,4 +1,4 @@
-import { findValues } from "@pipit/protobuf/internal";
+import { findValues } from "@pipit/idl/internal";
 import type { ThriftStruct } from "@pipit/thrift";
 import { block } from "../block.ts";
 import { upperCase } from "../names.ts";

@@ -4,7 +4,7 @@
  */
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
 import { type TypedArrayName, type TypeGraph, typeGraphOf } from "@pipit/codec/internal";
-import { findByName, nameKey, typedArrayItems } from "@pipit/protobuf/internal";
+import { findByName, nameKey, typedArrayItems } from "@pipit/idl/internal";
 import type { ThriftEnum, ThriftField, ThriftFile, ThriftStruct, ThriftType } from "@pipit/thrift";
 import { describeType } from "@pipit/thrift/internal";
 import { pascalCase, singular } from "../names.ts";

@@ -1,5 +1,5 @@
 /** Writes the services of a `.thrift` as contracts, as a person would have written them. */
-import { choicesOf, fallbackOf } from "@pipit/protobuf/internal";
+import { choicesOf, fallbackOf, naturalNames } from "@pipit/idl/internal";
 import type {
   Thrift,
   ThriftField,
@@ -9,7 +9,7 @@ import type {
   ThriftStruct,
   ThriftType,
 } from "@pipit/thrift";
-import { functionsOf, naturalErrors, naturalLeaves, naturalNames, requestOf } from "@pipit/thrift/internal";
+import { functionsOf, naturalErrors, naturalLeaves, requestOf } from "@pipit/thrift/internal";
 import { commented, type SourceText, surround } from "../../text/source-text.ts";
 import { ContractWriter, methodName, zeroOf } from "../contract-writer.ts";
 import type { ImportOptions } from "../format.ts";

@@ -1,6 +1,6 @@
-import { lastPart } from "@pipit/protobuf/internal";
-import type { ThriftFile } from "@pipit/thrift";
 import type { Service } from "pipit";
+import { lastPart } from "@pipit/idl/internal";
+import type { ThriftFile } from "@pipit/thrift";
 
 /** What stands before the names of a file's services in contracts: its namespace for all languages, or else for JavaScript. */
 export function packageOfFile({ namespaces }: ThriftFile): string {

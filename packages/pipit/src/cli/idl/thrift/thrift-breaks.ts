@@ -1,5 +1,5 @@
 /** What breaks the clients of an older version of a `.thrift`. */
-import { nameKey } from "@pipit/protobuf/internal";
+import { nameKey } from "@pipit/idl/internal";
 import type { Thrift, ThriftEnum, ThriftField, ThriftFunction, ThriftType } from "@pipit/thrift";
 import { describeType, functionsOf } from "@pipit/thrift/internal";
 

@@ -1,4 +1,4 @@
-import { decodeText } from "@pipit/protobuf/internal";
+import { decodeText } from "@pipit/idl/internal";
 import { matchService, readThrift, type Thrift } from "@pipit/thrift";
 import type { IdlFormat } from "../format.ts";
 import { exportThrift } from "./export-thrift.ts";

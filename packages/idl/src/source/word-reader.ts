@@ -1,6 +1,5 @@
 import { commentOf } from "./comments.ts";
-import type { ProtoSpan } from "../model/proto.ts";
-import { failAt, type Source } from "../model/source.ts";
+import { failAt, type Source } from "./source.ts";
 import type { Token } from "./tokens.ts";
 
 /** Reads the words of a file one by one, and says what it expected instead. */
@@ -58,7 +57,7 @@ export class WordReader {
    * @param first position of the declaration's first token; its last one was just read
    * @param headEnd offset behind its `;` or `{`, where a comment may follow
    */
-  place(first: number, headEnd: number): { readonly doc: string; readonly span: ProtoSpan } {
+  place(first: number, headEnd: number): { readonly doc: string; readonly span: Pick<Token, "start" | "end"> } {
     const { start } = this.#tokens[first] as Token;
     const doc = commentOf(this.source.text, this.#tokens[first - 1]?.end ?? 0, start, headEnd);
     return { doc, span: { start, end: this.end } };

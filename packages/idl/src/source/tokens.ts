@@ -1,4 +1,4 @@
-import { failAt, type Source } from "../model/source.ts";
+import { failAt, type Source } from "./source.ts";
 
 /** A word of a `.proto` file. */
 export interface Token {
@@ -21,15 +21,8 @@ export interface Lexicon {
   readonly mark: RegExp;
 }
 
-const protoLexicon: Lexicon = {
-  gap: /[\s\ufeff]+|\/\/[^\r\n]*|\/\*[^]*?\*\//y,
-  token:
-    /([A-Za-z_]\w*)|(0[xX][\da-fA-F]+|(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?)|("[^"\\\r\n]*(?:\\[^\r\n][^"\\\r\n]*)*"|'[^'\\\r\n]*(?:\\[^\r\n][^'\\\r\n]*)*')|[^]/y,
-  mark: /[-+{}()[\]<>=;:,./]/,
-};
-
 /** Splits a file into its tokens. The last one is of the kind `end`. */
-export function tokensOf(source: Source, lexicon: Lexicon = protoLexicon): readonly Token[] {
+export function tokensOf(source: Source, lexicon: Lexicon): readonly Token[] {
   const { text } = source;
   const { token } = lexicon;
   const tokens: Token[] = [];

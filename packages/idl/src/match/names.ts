@@ -1,4 +1,4 @@
-import { lastPart } from "../proto/model/names.ts";
+import type { Schema } from "@pipit/codec";
 
 /** An enum of a `.proto`, or of another language. */
 export interface NamedEnum<V extends { readonly name: string; readonly number: number }> {
@@ -8,6 +8,11 @@ export interface NamedEnum<V extends { readonly name: string; readonly number: n
 
 /** An enum whose values have no more than that. */
 export type AnyEnum = NamedEnum<{ readonly name: string; readonly number: number }>;
+
+/** `Orders` of `shop.v1.Orders` */
+export function lastPart(name: string): string {
+  return name.slice(name.lastIndexOf(".") + 1);
+}
 
 /** Names match if this is the same: it has only letters and digits. `userName`, `user_name`, `UserName` and `user-name` are one. */
 export function nameKey(name: string): string {
@@ -74,4 +79,10 @@ export function choicesOf(type: AnyEnum): readonly string[] {
 export function fallbackOf(type: AnyEnum): string | undefined {
   const zero = choicesOf(type)[type.values.findIndex(({ number }) => number === 0)];
   return zero !== undefined && /(?:^|_)(?:unspecified|unknown|undefined|unrecognized)$/i.test(zero) ? zero : undefined;
+}
+
+/** The schema of an enum. */
+export function enumerationOf(type: AnyEnum): Schema {
+  const fallback = fallbackOf(type);
+  return { type: "enumeration", of: choicesOf(type), ...(fallback === undefined ? {} : { fallback }) };
 }

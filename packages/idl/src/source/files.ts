@@ -1,0 +1,19 @@
+/** Reads a file, such as `readFileSync`. Returns undefined if there is none. */
+export type ReadFile = (path: string) => Uint8Array | undefined;
+
+interface Globals {
+  readonly TextDecoder: new (
+    encoding: string,
+    options: { ignoreBOM: boolean },
+  ) => { decode(bytes: Uint8Array): string };
+}
+
+const { TextDecoder } = globalThis as unknown as Globals;
+
+/** The text of a file in UTF-8, or in UTF-16 as some editors on Windows write it. It keeps the byte order mark, if there is one. */
+export function decodeText(bytes: Uint8Array): string {
+  const [first, second] = bytes;
+  const encoding =
+    first === 0xff && second === 0xfe ? "utf-16le" : first === 0xfe && second === 0xff ? "utf-16be" : "utf-8";
+  return new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes);
+}
