@@ -1,7 +1,7 @@
 /** Shared by the Protobuf and Thrift packages and the command line. Not a public API: any release may change it. */
 export type { Contract, ContractMethod } from "./match/contract.ts";
 export { matchChoices } from "./match/match-choices.ts";
-export { describeSchema, Misfits } from "./match/misfits.ts";
+export { describeSchema, Mismatches } from "./match/mismatches.ts";
 export {
   choicesOf,
   enumerationOf,
@@ -10,7 +10,7 @@ export {
   findValues,
   lastPart,
   nameKey,
-  naturalNames,
+  inferredNames,
   propertyName,
 } from "./match/names.ts";
 export { typedArrayItems } from "./match/typed-arrays.ts";
@@ -19,4 +19,4 @@ export { decodeText, type ReadFile } from "./source/files.ts";
 export { folderOf, foldersAbove, isAbsolute, joinPath } from "./source/paths.ts";
 export { failAt, type Source } from "./source/source.ts";
 export { type Lexicon, tokensOf } from "./source/tokens.ts";
-export { describe, WordReader } from "./source/word-reader.ts";
+export { describe, TokenReader } from "./source/token-reader.ts";

@@ -1,5 +1,5 @@
 import { choicesOf, propertyName } from "@pipit/idl/internal";
-import { naturalMembers } from "../src/match/natural-schema.ts";
+import { inferredMembers } from "../src/match/inferred-schema.ts";
 import type { ProtoField, ProtoMessage, ProtoType } from "../src/proto/model/proto.ts";
 
 type Values = Readonly<Record<string, unknown>>;
@@ -7,7 +7,7 @@ type Values = Readonly<Record<string, unknown>>;
 /** What a message has, in a form that other languages can make too: only fields that are there, by the names of the `.proto`. */
 export function plainOf(message: ProtoMessage, value: Values): Values {
   const plain: Record<string, unknown> = {};
-  for (const { name, field, cases } of naturalMembers(message)) {
+  for (const { name, field, cases } of inferredMembers(message)) {
     const given = value[name];
     if (given === undefined) continue;
     if (cases !== undefined) {

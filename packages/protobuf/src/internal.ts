@@ -1,11 +1,11 @@
 /** Used by Pipit's gRPC transport and command line. Not a public API: any release may change it. */
 export {
-  type NaturalMember,
-  naturalLeaves,
-  naturalMembers,
-  naturalSchema,
-  naturalTypes,
-} from "./match/natural-schema.ts";
+  type InferredMember,
+  inferredLeaves,
+  inferredMembers,
+  inferredSchema,
+  inferredTypes,
+} from "./match/inferred-schema.ts";
 export { declaredNames } from "./proto/link/declared-names.ts";
 export { maxFieldNumber } from "./proto/parse/parse-message.ts";
 export { messageCodec } from "./protobuf.ts";

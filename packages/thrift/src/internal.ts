@@ -3,9 +3,9 @@ export { describeType } from "./idl/describe-type.ts";
 export { functionsOf } from "./idl/functions-of.ts";
 export {
   findThrown,
-  naturalErrors,
-  naturalLeaves,
-  naturalRequest,
-  naturalSchema,
+  inferredErrors,
+  inferredLeaves,
+  inferredRequest,
+  inferredSchema,
   requestOf,
-} from "./match/natural-schema.ts";
+} from "./match/inferred-schema.ts";

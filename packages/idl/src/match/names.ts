@@ -45,7 +45,7 @@ export function propertyName(name: string): string {
 }
 
 /** The names that fields have in a contract, in their order: `userName` for `user_name`, unless several would be called so. */
-export function naturalNames(fields: readonly { readonly name: string }[]): readonly string[] {
+export function inferredNames(fields: readonly { readonly name: string }[]): readonly string[] {
   const names = fields.map(({ name }) => propertyName(name));
   return fields.map(({ name }, i) => {
     const property = names[i] as string;

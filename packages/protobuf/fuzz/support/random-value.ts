@@ -1,6 +1,6 @@
 import { choicesOf, propertyName } from "@pipit/idl/internal";
 import { below, pick, type Random } from "../../../codec/fuzz/support/random.ts";
-import { naturalLeaves, naturalMembers } from "../../src/match/natural-schema.ts";
+import { inferredLeaves, inferredMembers } from "../../src/match/inferred-schema.ts";
 import type { ProtoMessage, ProtoType } from "../../src/proto/model/proto.ts";
 import { randomScalar } from "./random-message.ts";
 
@@ -8,14 +8,14 @@ import { randomScalar } from "./random-message.ts";
 export function randomValue(random: Random, message: ProtoMessage, depth = 0): Readonly<Record<string, unknown>> {
   const one = (type: ProtoType): unknown => {
     if (typeof type === "string") {
-      const leaf = naturalLeaves[type] as Parameters<typeof randomScalar>[2];
+      const leaf = inferredLeaves[type] as Parameters<typeof randomScalar>[2];
       return randomScalar(random, type, leaf === "int" || leaf === "uint" ? "integer" : leaf);
     }
     return type.kind === "enum" ? pick(random, choicesOf(type)) : randomValue(random, type, depth + 1);
   };
   const some = (type: ProtoType): unknown[] =>
     Array.from({ length: depth > 2 ? 0 : below(random, 4) }, () => one(type));
-  const entries = naturalMembers(message).map(({ name, field, cases, isOptional }) => {
+  const entries = inferredMembers(message).map(({ name, field, cases, isOptional }) => {
     const { cardinality, type, mapKey } = field;
     if (cardinality === "repeated") return [name, some(type)];
     if (mapKey !== undefined) {

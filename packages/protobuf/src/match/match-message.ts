@@ -1,5 +1,5 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
-import { findByName, Misfits } from "@pipit/idl/internal";
+import { findByName, Mismatches } from "@pipit/idl/internal";
 import type { ProtoField, ProtoMessage, ProtoType } from "../proto/model/proto.ts";
 import { matchField, matchOneof } from "./match-field.ts";
 import { matchEnum, matchScalar } from "./match-scalar.ts";
@@ -21,12 +21,12 @@ export interface Match {
  * @param path how misfits name the value, such as `request`
  */
 export function matchMessage(source: unknown, message: ProtoMessage, path: string): Match {
-  const misfits = new Misfits();
+  const misfits = new Mismatches();
   return { plan: planMessage(source, message, path, misfits), misfits: misfits.texts };
 }
 
 /** As {@link matchMessage}, for several types whose misfits are collected. */
-export function planMessage(source: unknown, message: ProtoMessage, path: string, misfits: Misfits): ValuePlan {
+export function planMessage(source: unknown, message: ProtoMessage, path: string, misfits: Mismatches): ValuePlan {
   const matching = startMatching(source, message, misfits, matchValue);
   return matchValue(matching, matching.schema, message, path);
 }
@@ -93,7 +93,7 @@ function matchMembers(
     const matchedPlan = matching.misfits.within(where, `${message.name}.${member.name}`, plan);
     // In a `google.protobuf.Value`, null is a value.
     const isJson = matchedPlan.kind === "field" && matchedPlan.value.kind === "json";
-    return [matching.isNatural && !isJson ? { ...matchedPlan, mayBeOmitted: true } : matchedPlan];
+    return [matching.isInferred && !isJson ? { ...matchedPlan, mayBeOmitted: true } : matchedPlan];
   });
   const missing = lone.find(({ presence, name }) => presence === "required" && !matched.has(name));
   if (missing !== undefined) {

@@ -34,7 +34,7 @@ export function matchScalar(matching: Matching, schema: Schema, wire: ProtoScala
     return misfit(matching, path, schema, wire, isRounded ? "It would be rounded: use f32" : "");
   }
   // Without a contract, a large integer is a bigint, and loses nothing.
-  return { kind: "scalar", wire, type: matching.isNatural && (type === "int" || type === "uint") ? "integer" : type };
+  return { kind: "scalar", wire, type: matching.isInferred && (type === "int" || type === "uint") ? "integer" : type };
 }
 
 /** Matches a type with an enum of the `.proto`. */
@@ -47,7 +47,7 @@ export function matchEnum(matching: Matching, schema: Schema, type: ProtoEnum, p
     choices.push({ name: fallback, number: 0 });
   }
   // Without a contract nothing says what others would mean, and a newer peer may have more.
-  const isOpen = matching.isNatural && !type.closed;
+  const isOpen = matching.isInferred && !type.closed;
   const closed = type.closed ? type.values.map(({ number }) => number) : undefined;
   return { kind: "enum", choices, fallback, isOpen, closed };
 }

@@ -1,4 +1,4 @@
-import { type Contract, type ContractMethod, findByName, lastPart, Misfits, nameKey } from "@pipit/idl/internal";
+import { type Contract, type ContractMethod, findByName, lastPart, Mismatches, nameKey } from "@pipit/idl/internal";
 import type { Proto, ProtoMessage, ProtoMethod, ProtoService } from "../proto/model/proto.ts";
 import { planMessage } from "./match-message.ts";
 import type { ValuePlan } from "./plan.ts";
@@ -39,7 +39,7 @@ export function matchService(contract: Contract, proto: Proto): ServiceMatch {
     const names = [...proto.services.keys()].join(", ") || "none";
     return { plan: undefined, misfits: [`${contract.name}: the .proto has no service of this name. It has ${names}`] };
   }
-  const misfits = new Misfits();
+  const misfits = new Mismatches();
   const methods = new Map<string, MethodPlan>();
   for (const [name, method] of Object.entries(contract.methods)) {
     const plan = matchMethod(method, `${contract.name}/${name}`, service, proto, misfits);
@@ -63,7 +63,7 @@ function matchMethod(
   path: string,
   service: ProtoService,
   proto: Proto,
-  misfits: Misfits,
+  misfits: Mismatches,
 ): MethodPlan | undefined {
   const [method, ...more] = findByName(service.methods, contract.name);
   if (method === undefined) {

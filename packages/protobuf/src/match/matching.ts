@@ -1,16 +1,16 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
 import { typeGraphOf } from "@pipit/codec/internal";
-import { describeSchema, type Misfits } from "@pipit/idl/internal";
+import { describeSchema, type Mismatches } from "@pipit/idl/internal";
 import type { ProtoField, ProtoMessage, ProtoType } from "../proto/model/proto.ts";
-import { naturalSchema } from "./natural-schema.ts";
+import { inferredSchema } from "./inferred-schema.ts";
 import type { MessagePlan, ValuePlan } from "./plan.ts";
 
 /** What the matching of one type of a contract needs in all its parts. */
 export interface Matching {
   readonly schema: Schema;
-  readonly misfits: Misfits;
+  readonly misfits: Mismatches;
   /** Whether the schema was made from the `.proto`, since the contract has none. */
-  readonly isNatural: boolean;
+  readonly isInferred: boolean;
   /** What makes the contract's defaults, by the field. */
   readonly defaults: ReadonlyMap<FieldSchema, () => unknown>;
   /** Matches a type inside this one. */
@@ -23,10 +23,15 @@ export interface Matching {
 export type MatchValue = (matching: Matching, schema: Schema, type: ProtoType, path: string) => ValuePlan;
 
 /** Starts the matching of a type of a contract with a message. What is no codec, such as a Standard Schema, is as the `.proto` says. */
-export function startMatching(source: unknown, message: ProtoMessage, misfits: Misfits, match: MatchValue): Matching {
+export function startMatching(
+  source: unknown,
+  message: ProtoMessage,
+  misfits: Mismatches,
+  match: MatchValue,
+): Matching {
   const graph = typeGraphOf(source);
-  const { schema, defaults } = graph ?? { schema: naturalSchema(message), defaults: new Map() };
-  return { schema, misfits, isNatural: graph === undefined, defaults, match, plans: new Map() };
+  const { schema, defaults } = graph ?? { schema: inferredSchema(message), defaults: new Map() };
+  return { schema, misfits, isInferred: graph === undefined, defaults, match, plans: new Map() };
 }
 
 /** Reports that two types do not fit, and returns a plan to go on with. */

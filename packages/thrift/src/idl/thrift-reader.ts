@@ -1,4 +1,4 @@
-import { type Lexicon, type Source, tokensOf, WordReader } from "@pipit/idl/internal";
+import { type Lexicon, type Source, tokensOf, TokenReader } from "@pipit/idl/internal";
 import type { ThriftBlock, ThriftDeclaration } from "./model.ts";
 import { withoutRemoved } from "./removed-numbers.ts";
 import type { Reference } from "./unlinked.ts";
@@ -13,7 +13,7 @@ const lexicon: Lexicon = {
 const escapes: Readonly<Record<string, string>> = { r: "\r", n: "\n", t: "\t", '"': '"', "'": "'", "\\": "\\" };
 
 /** Reads the words of a `.thrift` file. */
-export class ThriftReader extends WordReader {
+export class ThriftReader extends TokenReader {
   constructor(source: Source) {
     super(source, tokensOf(source, lexicon));
   }

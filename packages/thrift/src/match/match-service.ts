@@ -1,10 +1,10 @@
 import type { Schema } from "@pipit/codec";
-import { type Contract, type ContractMethod, findByName, lastPart, Misfits } from "@pipit/idl/internal";
+import { type Contract, type ContractMethod, findByName, lastPart, Mismatches } from "@pipit/idl/internal";
 import { functionsOf } from "../idl/functions-of.ts";
 import type { Thrift, ThriftField, ThriftFunction, ThriftService } from "../idl/model.ts";
 import { matchField, matchMembers } from "./match-value.ts";
 import { startMatching } from "./matching.ts";
-import { findThrown, naturalRequest, naturalSchema } from "./natural-schema.ts";
+import { findThrown, inferredRequest, inferredSchema } from "./inferred-schema.ts";
 import type { MemberPlan, StructPlan } from "./plan.ts";
 
 /** How a contract and a service of the `.thrift` meet. */
@@ -45,7 +45,7 @@ export function matchService(contract: Contract, thrift: Thrift): ServiceMatch {
     const names = services.map((one) => one.name).join(", ") || "none";
     return { plan: undefined, misfits: [`${contract.name}: the .thrift has no service ${name}. It has ${names}`] };
   }
-  const misfits = new Misfits();
+  const misfits = new Mismatches();
   const functions = functionsOf(service);
   const methods = new Map<string, MethodPlan>();
   for (const [key, method] of Object.entries(contract.methods)) {
@@ -71,7 +71,7 @@ export function misfits(contract: Contract, thrift: Thrift): readonly string[] {
   return matchService(contract, thrift).misfits;
 }
 
-function matchMethod(method: ContractMethod, found: ThriftFunction, path: string, misfits: Misfits): MethodPlan {
+function matchMethod(method: ContractMethod, found: ThriftFunction, path: string, misfits: Mismatches): MethodPlan {
   const { kind, idempotency } = method;
   if (kind !== "unary" && kind !== "oneway") misfits.add(path, "Thrift has no streams");
   else if ((kind === "oneway") !== found.oneway) {
@@ -96,8 +96,8 @@ function matchMethod(method: ContractMethod, found: ThriftFunction, path: string
 }
 
 /** Matches a type with one field, such as that of the reply. */
-function matchOne(source: unknown, field: ThriftField, name: string, path: string, misfits: Misfits): MemberPlan {
-  const matching = startMatching(source, misfits, () => naturalSchema(field.type));
+function matchOne(source: unknown, field: ThriftField, name: string, path: string, misfits: Mismatches): MemberPlan {
+  const matching = startMatching(source, misfits, () => inferredSchema(field.type));
   return matchField(matching, { name, of: matching.schema }, field, path);
 }
 
@@ -106,9 +106,9 @@ function matchRequest(
   source: unknown,
   { name, arguments: fields }: ThriftFunction,
   path: string,
-  misfits: Misfits,
+  misfits: Mismatches,
 ): StructPlan {
-  const matching = startMatching(source, misfits, () => naturalRequest(fields));
+  const matching = startMatching(source, misfits, () => inferredRequest(fields));
   const { schema } = matching;
   const [only, ...more] = fields;
   const isOne = only !== undefined && more.length === 0;
@@ -129,7 +129,7 @@ function matchResponse(
   { kind, response }: ContractMethod,
   { returns }: ThriftFunction,
   path: string,
-  misfits: Misfits,
+  misfits: Mismatches,
 ): MemberPlan | undefined {
   if (kind === "oneway") return undefined;
   if (returns !== "void") {

@@ -1,6 +1,6 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
 import type { TypedArrayName } from "@pipit/codec/internal";
-import { findByName, matchChoices, Misfits, typedArrayItems } from "@pipit/idl/internal";
+import { findByName, matchChoices, Mismatches, typedArrayItems } from "@pipit/idl/internal";
 import { describeType } from "../idl/describe-type.ts";
 import type {
   ThriftEnum,
@@ -13,7 +13,7 @@ import type {
 } from "../idl/model.ts";
 import { defaultMaker } from "./default-maker.ts";
 import { type Matching, misfit, startMatching } from "./matching.ts";
-import { naturalSchema } from "./natural-schema.ts";
+import { inferredSchema } from "./inferred-schema.ts";
 import type { ListPlan, MemberPlan, ScalarType, StructPlan, ValuePlan } from "./plan.ts";
 
 /** How a type of a contract meets one of the `.thrift`. */
@@ -31,8 +31,8 @@ export interface Match {
  * @param path how misfits name the value, such as `Order`
  */
 export function matchType(source: unknown, type: ThriftType, path: string): Match {
-  const misfits = new Misfits();
-  const matching = startMatching(source, misfits, () => naturalSchema(type));
+  const misfits = new Mismatches();
+  const matching = startMatching(source, misfits, () => inferredSchema(type));
   return { plan: matchValue(matching, matching.schema, type, path), misfits: misfits.texts };
 }
 
@@ -72,7 +72,7 @@ function matchScalar(matching: Matching, schema: Schema, wire: ThriftScalar, pat
   const type = typesFor[wire].find((one) => one === name);
   if (type === undefined) return misfit(matching, path, schema, wire);
   // Without a contract, a large integer is a bigint, and loses nothing.
-  return { kind: "scalar", wire, type: matching.isNatural && type === "int" ? "integer" : type };
+  return { kind: "scalar", wire, type: matching.isInferred && type === "int" ? "integer" : type };
 }
 
 function matchEnum(matching: Matching, schema: Schema, type: ThriftEnum, path: string): ValuePlan {

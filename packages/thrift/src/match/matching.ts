@@ -1,15 +1,15 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
 import { typeGraphOf } from "@pipit/codec/internal";
-import { describeSchema, type Misfits } from "@pipit/idl/internal";
+import { describeSchema, type Mismatches } from "@pipit/idl/internal";
 import type { ThriftStruct } from "../idl/model.ts";
 import type { StructPlan, ValuePlan } from "./plan.ts";
 
 /** What the matching of one type of a contract needs in all its parts. */
 export interface Matching {
   readonly schema: Schema;
-  readonly misfits: Misfits;
+  readonly misfits: Mismatches;
   /** Whether the schema was made from the `.thrift`, since the contract has none. */
-  readonly isNatural: boolean;
+  readonly isInferred: boolean;
   /** What makes the contract's defaults, by the field. */
   readonly defaults: ReadonlyMap<FieldSchema, () => unknown>;
   /** The plans so far, as types may contain themselves. */
@@ -21,10 +21,10 @@ export interface Matching {
  *
  * @param source a codec. For anything else, such as a Standard Schema, `natural` gives what the `.thrift` says
  */
-export function startMatching(source: unknown, misfits: Misfits, natural: () => Schema): Matching {
+export function startMatching(source: unknown, misfits: Mismatches, natural: () => Schema): Matching {
   const graph = typeGraphOf(source);
   const { schema, defaults } = graph ?? { schema: natural(), defaults: new Map() };
-  return { schema, misfits, isNatural: graph === undefined, defaults, plans: new Map() };
+  return { schema, misfits, isInferred: graph === undefined, defaults, plans: new Map() };
 }
 
 /** Reports that two types do not fit, and returns a plan to go on with. */

@@ -1,7 +1,7 @@
 import { failAt } from "@pipit/idl/internal";
 import { parseFieldOptions, parseOptionStatement, parseReserved, type ReservedDraft } from "./parse-options.ts";
 import type { ProtoEnum, ProtoEnumValue, ProtoFile, ProtoOption, ProtoRange } from "../model/proto.ts";
-import type { TokenReader } from "./token-reader.ts";
+import type { ProtoReader } from "./proto-reader.ts";
 import { type Draft, joinNames, type Scope, type Unlinked } from "../model/unlinked.ts";
 
 /** Numbers that a value can have. */
@@ -9,7 +9,7 @@ const enumNumbers: ProtoRange = { first: -(2 ** 31), last: 2 ** 31 - 1 };
 
 /** What follows the word `enum`. `first` is the position of the declaration's first token. */
 export function parseEnum(
-  reader: TokenReader,
+  reader: ProtoReader,
   first: number,
   scope: Scope,
   unlinked: Unlinked,
@@ -39,7 +39,7 @@ export function parseEnum(
   return type;
 }
 
-function parseValue(reader: TokenReader): ProtoEnumValue {
+function parseValue(reader: ProtoReader): ProtoEnumValue {
   const first = reader.position;
   const name = reader.name("a value, such as ACTIVE = 1;");
   if (!reader.take("=")) reader.fail(`value ${name} needs a number, such as ${name} = 1;`);

@@ -3,12 +3,12 @@ import { type FieldPlace, isTypeNext, parseExtend, parseType } from "./parse-mes
 import { parseOptionStatement } from "./parse-options.ts";
 import { parseService } from "./parse-service.ts";
 import type { ProtoExtension, ProtoFile, ProtoImport, ProtoOption, ProtoService } from "../model/proto.ts";
-import { TokenReader } from "./token-reader.ts";
+import { ProtoReader } from "./proto-reader.ts";
 import type { ParsedFile, Unlinked } from "../model/unlinked.ts";
 
 /** Reads one file, without its imports. @throws SyntaxError with the place and the cause */
 export function parseFile(source: Source): ParsedFile {
-  const reader = new TokenReader(source);
+  const reader = new ProtoReader(source);
   const { syntax, doc } = parseSyntax(reader);
   let headEnd = reader.end;
   const name = findPackage(reader);
@@ -42,7 +42,7 @@ export function parseFile(source: Source): ParsedFile {
 /** The versions of the language, by the word that names them. */
 const versions = { syntax: ["proto2", "proto3"], edition: ["2023", "2024"] } as const;
 
-function parseSyntax(reader: TokenReader): Pick<ProtoFile, "syntax" | "doc"> {
+function parseSyntax(reader: ProtoReader): Pick<ProtoFile, "syntax" | "doc"> {
   const doc = commentOf(reader.source.text, 0, reader.token.start, reader.source.text.length);
   const word = reader.takeOne(["syntax", "edition"]);
   if (word === "") return { syntax: "proto2", doc };
@@ -58,7 +58,7 @@ function parseSyntax(reader: TokenReader): Pick<ProtoFile, "syntax" | "doc"> {
 }
 
 /** The package's name. It may stand below what is in the package. */
-function findPackage(reader: TokenReader): string {
+function findPackage(reader: ProtoReader): string {
   const start = reader.position;
   let depth = 0;
   let isStatement = true;
@@ -76,14 +76,14 @@ function findPackage(reader: TokenReader): string {
   return name ?? "";
 }
 
-function parsePackage(reader: TokenReader): string {
+function parsePackage(reader: ProtoReader): string {
   reader.expect("package");
   const { name } = reader.reference("a name such as shop.v1");
   reader.endStatement();
   return name;
 }
 
-function parseImport(reader: TokenReader, before: readonly ProtoImport[]): ProtoImport {
+function parseImport(reader: ProtoReader, before: readonly ProtoImport[]): ProtoImport {
   const first = reader.token;
   reader.expect("import");
   const kind = reader.takeOne(["public", "weak", "option"]);

@@ -18,7 +18,7 @@ import type {
   ProtoRange,
   ProtoScalar,
 } from "../model/proto.ts";
-import type { TokenReader } from "./token-reader.ts";
+import type { ProtoReader } from "./proto-reader.ts";
 import { type Draft, joinNames, type Reference, type Scope, type Unlinked } from "../model/unlinked.ts";
 
 /** Messages inside messages, as deep as protoc allows. */
@@ -29,7 +29,7 @@ const fieldNumbers: ProtoRange = { first: 1, last: maxFieldNumber };
 
 /** Where fields are read: in a message, or in a `oneof` or `extend` inside it. */
 export interface FieldPlace {
-  readonly reader: TokenReader;
+  readonly reader: ProtoReader;
   readonly syntax: ProtoFile["syntax"];
   readonly unlinked: Unlinked;
   readonly scope: Scope;
@@ -42,7 +42,7 @@ export interface FieldPlace {
 }
 
 /** Whether a message or an enum comes next. Editions from 2024 on can say before it who may import it. */
-export function isTypeNext(reader: TokenReader): boolean {
+export function isTypeNext(reader: ProtoReader): boolean {
   const isModifier = /^(?:export|local)$/.test(reader.token.text);
   return /^(?:message|enum)$/.test(reader.tokenAt(isModifier ? 1 : 0).text);
 }

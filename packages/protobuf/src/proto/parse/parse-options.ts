@@ -1,10 +1,10 @@
 import { failAt } from "@pipit/idl/internal";
 import { textOfBytes, wholeNumber } from "./literals.ts";
 import type { ProtoFile, ProtoOption, ProtoRange } from "../model/proto.ts";
-import type { TokenReader } from "./token-reader.ts";
+import type { ProtoReader } from "./proto-reader.ts";
 
 /** `option deprecated = true;` */
-export function parseOptionStatement(reader: TokenReader): ProtoOption {
+export function parseOptionStatement(reader: ProtoReader): ProtoOption {
   reader.expect("option");
   const option = parseOption(reader);
   reader.endStatement();
@@ -12,7 +12,7 @@ export function parseOptionStatement(reader: TokenReader): ProtoOption {
 }
 
 /** `[deprecated = true, …]`, or nothing. `defaults` receives the bytes of a `default` that is a text. */
-export function parseFieldOptions(reader: TokenReader, defaults?: { bytes?: Uint8Array }): ProtoOption[] {
+export function parseFieldOptions(reader: ProtoReader, defaults?: { bytes?: Uint8Array }): ProtoOption[] {
   const options: ProtoOption[] = [];
   if (!reader.take("[")) return options;
   do options.push(parseOption(reader, defaults));
@@ -21,7 +21,7 @@ export function parseFieldOptions(reader: TokenReader, defaults?: { bytes?: Uint
   return options;
 }
 
-function parseOption(reader: TokenReader, defaults?: { bytes?: Uint8Array }): ProtoOption {
+function parseOption(reader: ProtoReader, defaults?: { bytes?: Uint8Array }): ProtoOption {
   const name = parseName(reader);
   reader.expect("=");
   const { kind, text } = reader.token;
@@ -34,7 +34,7 @@ function parseOption(reader: TokenReader, defaults?: { bytes?: Uint8Array }): Pr
 }
 
 /** `deprecated`, `features.field_presence`, `(google.api.http).get` */
-function parseName(reader: TokenReader): string {
+function parseName(reader: ProtoReader): string {
   const parts: string[] = [];
   do {
     if (reader.take("(")) {
@@ -45,7 +45,7 @@ function parseName(reader: TokenReader): string {
   return parts.join(".");
 }
 
-function parseWord(reader: TokenReader): ProtoOption["value"] {
+function parseWord(reader: ProtoReader): ProtoOption["value"] {
   const sign = reader.takeOne(["-", "+"]) === "-" ? "-" : "";
   const { kind, text } = reader.token;
   if (kind !== "name" && kind !== "number") reader.expected("a value for the option");
@@ -57,7 +57,7 @@ function parseWord(reader: TokenReader): ProtoOption["value"] {
 }
 
 /** The text of `{ … }`. */
-function parseAggregate(reader: TokenReader): string {
+function parseAggregate(reader: ProtoReader): string {
   const { start } = reader.token;
   let depth = 0;
   do {
@@ -77,7 +77,7 @@ export interface ReservedDraft {
 
 /** `reserved 2, 9 to 11;`, `reserved "old";`. `allowed` are the numbers that can be reserved. */
 export function parseReserved(
-  reader: TokenReader,
+  reader: ProtoReader,
   allowed: ProtoRange,
   syntax: ProtoFile["syntax"],
   reserved: ReservedDraft,
@@ -99,7 +99,7 @@ export function parseReserved(
 }
 
 /** The numbers behind `reserved` or `extensions`. */
-export function parseRanges(reader: TokenReader, allowed: ProtoRange): ProtoRange[] {
+export function parseRanges(reader: ProtoReader, allowed: ProtoRange): ProtoRange[] {
   const ranges: ProtoRange[] = [];
   reader.position++;
   do {

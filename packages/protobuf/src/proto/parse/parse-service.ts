@@ -1,11 +1,11 @@
 import { identifierOf } from "../model/options.ts";
 import { parseOptionStatement } from "./parse-options.ts";
 import type { ProtoMessage, ProtoMethod, ProtoOption, ProtoService } from "../model/proto.ts";
-import type { TokenReader } from "./token-reader.ts";
+import type { ProtoReader } from "./proto-reader.ts";
 import { type Draft, joinNames, type Reference, type Scope, type Unlinked } from "../model/unlinked.ts";
 
 /** `service Orders { … }` */
-export function parseService(reader: TokenReader, outer: Scope, unlinked: Unlinked): ProtoService {
+export function parseService(reader: ProtoReader, outer: Scope, unlinked: Unlinked): ProtoService {
   const first = reader.position;
   reader.expect("service");
   const name = joinNames(outer.name, reader.name("a name for the service"));
@@ -20,7 +20,7 @@ export function parseService(reader: TokenReader, outer: Scope, unlinked: Unlink
   return { kind: "service", name, file: reader.source.path, methods, ...reader.declaration(first, headEnd, options) };
 }
 
-function parseMethod(reader: TokenReader, scope: Scope, unlinked: Unlinked): ProtoMethod {
+function parseMethod(reader: ProtoReader, scope: Scope, unlinked: Unlinked): ProtoMethod {
   const first = reader.position;
   reader.expect("rpc");
   const name = reader.name("a name for the method");
@@ -53,7 +53,7 @@ const idempotencies: Readonly<Record<string, ProtoMethod["idempotency"]>> = {
 const unknownMessage = undefined as unknown as ProtoMessage;
 
 /** `(stream Order)` */
-function parseMessageType(reader: TokenReader): { isStream: boolean; type: Reference } {
+function parseMessageType(reader: ProtoReader): { isStream: boolean; type: Reference } {
   reader.expect("(");
   const isStream = reader.tokenAt(1).text !== ")" && reader.take("stream");
   const type = reader.reference("the name of a message");

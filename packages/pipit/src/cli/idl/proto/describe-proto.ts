@@ -1,5 +1,5 @@
 import type { Proto, ProtoMethod } from "@pipit/protobuf";
-import { naturalSchema } from "@pipit/protobuf/internal";
+import { inferredSchema } from "@pipit/protobuf/internal";
 import type { MethodDescription, ServiceDescription } from "@pipit/server";
 import { methodName } from "../contract-writer.ts";
 import { withRefs } from "../with-refs.ts";
@@ -23,8 +23,8 @@ function describeMethod({
     kind,
     idempotency,
     // In Protobuf a field may be left out, and then has its zero value. Replies are printed with these.
-    request: withRefs(naturalSchema(request), true),
-    response: withRefs(naturalSchema(response)),
+    request: withRefs(inferredSchema(request), true),
+    response: withRefs(inferredSchema(response)),
     errors: {},
   };
 }

@@ -1,6 +1,6 @@
 /** Writes the services of a `.proto` as contracts, as a person would have written them. */
 import type { Schema } from "pipit";
-import { choicesOf, fallbackOf, lastPart, naturalNames } from "@pipit/idl/internal";
+import { choicesOf, fallbackOf, lastPart, inferredNames } from "@pipit/idl/internal";
 import type {
   Proto,
   ProtoEnum,
@@ -11,7 +11,7 @@ import type {
   ProtoService,
   ProtoType,
 } from "@pipit/protobuf";
-import { naturalLeaves, type NaturalMember, naturalMembers, naturalTypes } from "@pipit/protobuf/internal";
+import { inferredLeaves, type InferredMember, inferredMembers, inferredTypes } from "@pipit/protobuf/internal";
 import { ContractWriter, methodName, zeroOf } from "../contract-writer.ts";
 import type { ImportOptions } from "../format.ts";
 import { commented, type SourceText, surround } from "../../text/source-text.ts";
@@ -85,8 +85,8 @@ class ProtoImporter {
 
   /** The name or expression for a type, which is declared if it is not yet. `member` is the one of a struct that has it. */
   #typeOf(type: ProtoType, member: { isGetter: boolean }): string {
-    if (typeof type === "string") return this.#schema(naturalLeaves[type]);
-    const known = naturalTypes.get(type.name);
+    if (typeof type === "string") return this.#schema(inferredLeaves[type]);
+    const known = inferredTypes.get(type.name);
     if (known !== undefined) return this.#schema(known);
     if (type.name === "google.protobuf.Empty") return `${this.#import("struct")}({})`;
     const written = this.#types.get(type);
@@ -121,11 +121,11 @@ class ProtoImporter {
   }
 
   #struct(type: ProtoMessage): SourceText {
-    const members = naturalMembers(type).map((member) => this.#member(type, member));
+    const members = inferredMembers(type).map((member) => this.#member(type, member));
     return { open: `${this.#import("struct")}({`, members, close: "})" };
   }
 
-  #member(message: ProtoMessage, { name, field, cases, isOptional }: NaturalMember): SourceText {
+  #member(message: ProtoMessage, { name, field, cases, isOptional }: InferredMember): SourceText {
     const member = { isGetter: false };
     const inner = cases === undefined ? this.#field(field, member) : this.#union(cases, member);
     const isZero = this.#options.optional && !isOptional && field.presence === "implicit";
@@ -146,11 +146,11 @@ class ProtoImporter {
     if (cardinality === "repeated") return `${this.#import("array")}(${of})`;
     if (cardinality === "one") return of;
     if (mapKey === "string") return `${this.#import("record")}(${of})`;
-    return `${this.#import("map")}(${this.#schema(naturalLeaves[mapKey as ProtoScalar])}, ${of})`;
+    return `${this.#import("map")}(${this.#schema(inferredLeaves[mapKey as ProtoScalar])}, ${of})`;
   }
 
   #union(cases: readonly ProtoField[], member: { isGetter: boolean }): SourceText {
-    const tags = naturalNames(cases);
+    const tags = inferredNames(cases);
     const members = cases.map((field, i) => {
       return commented(commentOf(field), `${tags[i]}: ${this.#typeOf(field.type, member)}`);
     });
@@ -198,7 +198,7 @@ function absentOf({ cardinality, mapKey, type }: ProtoField): string {
   if (cardinality === "map") return zeroOf(mapKey === "string" ? "record" : "map");
   if (cardinality === "repeated") return zeroOf("array");
   if (typeof type === "object") return type.kind === "enum" ? JSON.stringify(choicesOf(type)[0]) : "undefined";
-  return zeroOf(naturalLeaves[type]);
+  return zeroOf(inferredLeaves[type]);
 }
 
 /** Whether a field of the message, or of one inside it, has a default: what is encoded then has another type than what is decoded. */
@@ -221,6 +221,6 @@ function defaultOf({ type, default: value }: ProtoField): string | undefined {
   }
   if (typeof value === "string") return JSON.stringify(value);
   if (typeof value !== "bigint") return Object.is(value, -0) ? "-0" : String(value);
-  if (/^[iu]64$/.test(naturalLeaves[type])) return `${value}n`;
+  if (/^[iu]64$/.test(inferredLeaves[type])) return `${value}n`;
   return Number.isSafeInteger(Number(value)) ? String(value) : undefined;
 }

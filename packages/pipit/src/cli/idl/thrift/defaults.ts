@@ -1,4 +1,4 @@
-import { choicesOf, naturalNames } from "@pipit/idl/internal";
+import { choicesOf, inferredNames } from "@pipit/idl/internal";
 import type { ThriftField, ThriftStruct, ThriftType, ThriftValue } from "@pipit/thrift";
 
 /** The default that a `.thrift` gives a field, as an expression. Undefined if there is none, or the contract's type cannot have it. */
@@ -51,7 +51,7 @@ function structExpression(
   value: ReadonlyMap<ThriftValue, ThriftValue>,
   { kind, fields }: ThriftStruct,
 ): string | undefined {
-  const names = naturalNames(fields);
+  const names = inferredNames(fields);
   const members = fields.flatMap((field, i) => {
     const given = value.get(field.name) ?? field.default;
     // The contract demands a value, so without one there can be no such object.

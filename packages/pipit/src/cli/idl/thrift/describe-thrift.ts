@@ -1,7 +1,7 @@
 import type { Schema } from "@pipit/codec";
 import type { MethodDescription, ServiceDescription } from "@pipit/server";
 import type { Thrift, ThriftFile, ThriftFunction } from "@pipit/thrift";
-import { functionsOf, naturalErrors, naturalRequest, naturalSchema } from "@pipit/thrift/internal";
+import { functionsOf, inferredErrors, inferredRequest, inferredSchema } from "@pipit/thrift/internal";
 import { methodName } from "../contract-writer.ts";
 import { withRefs } from "../with-refs.ts";
 import { packageOfFile } from "./package.ts";
@@ -19,14 +19,14 @@ export function describeThrift({ files }: Thrift): readonly ServiceDescription[]
 }
 
 function describeFunction({ name, arguments: fields, returns, throws, oneway }: ThriftFunction): MethodDescription {
-  const names = naturalErrors(throws);
-  const errors = throws.map(({ type }, i) => [names[i] as string, { data: withRefs(naturalSchema(type)) }] as const);
+  const names = inferredErrors(throws);
+  const errors = throws.map(({ type }, i) => [names[i] as string, { data: withRefs(inferredSchema(type)) }] as const);
   return {
     name: methodName(name),
     kind: oneway ? "oneway" : "unary",
     idempotency: "none",
-    request: withRefs(naturalRequest(fields)),
-    response: withRefs(returns === "void" ? nothing : naturalSchema(returns)),
+    request: withRefs(inferredRequest(fields)),
+    response: withRefs(returns === "void" ? nothing : inferredSchema(returns)),
     errors: Object.fromEntries(errors),
   };
 }

@@ -1,5 +1,5 @@
 /** Writes the services of a `.thrift` as contracts, as a person would have written them. */
-import { choicesOf, fallbackOf, naturalNames } from "@pipit/idl/internal";
+import { choicesOf, fallbackOf, inferredNames } from "@pipit/idl/internal";
 import type {
   Thrift,
   ThriftField,
@@ -9,7 +9,7 @@ import type {
   ThriftStruct,
   ThriftType,
 } from "@pipit/thrift";
-import { functionsOf, naturalErrors, naturalLeaves, requestOf } from "@pipit/thrift/internal";
+import { functionsOf, inferredErrors, inferredLeaves, requestOf } from "@pipit/thrift/internal";
 import { commented, type SourceText, surround } from "../../text/source-text.ts";
 import { ContractWriter, methodName, zeroOf } from "../contract-writer.ts";
 import type { ImportOptions } from "../format.ts";
@@ -76,7 +76,7 @@ class ThriftImporter {
     const request = whole === undefined ? this.#struct(fields) : this.#typeOf(whole, { isGetter: false });
     if (oneway) return { open: `${this.#import("oneway")}(`, members: [request], close: ")" };
     const reply = returns === "void" ? this.#struct([]) : this.#typeOf(returns, { isGetter: false });
-    const names = naturalErrors(throws);
+    const names = inferredErrors(throws);
     const errors = throws.map(({ type }, i) => `${names[i]}: ${this.#typeOf(type, { isGetter: false })}`);
     const options = errors.length === 0 ? [] : [`{ errors: { ${errors.join(", ")} } }`];
     return { open: `${this.#import("unary")}(`, members: [request, reply, ...options], close: ")" };
@@ -86,7 +86,7 @@ class ThriftImporter {
 
   /** The name or expression for a type, which is declared if it is not yet. `member` is the one of a struct that has it. */
   #typeOf(type: ThriftType, member: { isGetter: boolean }): string {
-    if (typeof type === "string") return this.#import(naturalLeaves[type]);
+    if (typeof type === "string") return this.#import(inferredLeaves[type]);
     if (type.kind === "map") {
       if (type.key === "string") return `${this.#import("record")}(${this.#typeOf(type.of, member)})`;
       return `${this.#import("map")}(${this.#typeOf(type.key, member)}, ${this.#typeOf(type.of, member)})`;
@@ -121,13 +121,13 @@ class ThriftImporter {
 
   #members({ kind, fields }: ThriftStruct): SourceText {
     if (kind !== "union") return this.#struct(fields);
-    const names = naturalNames(fields);
+    const names = inferredNames(fields);
     const members = fields.map((field, i) => this.#member(names[i] as string, field, (type) => type));
     return { open: `${this.#import("union")}({`, members, close: "})" };
   }
 
   #struct(fields: readonly ThriftField[]): SourceText {
-    const names = naturalNames(fields);
+    const names = inferredNames(fields);
     const members = fields.map((field, i) => {
       return this.#member(names[i] as string, field, (type) => {
         const absent = defaultOf(field) ?? (this.#options.optional ? this.#zeroOf(field) : undefined);
@@ -147,7 +147,7 @@ class ThriftImporter {
   /** What others send for a field that nobody has set. */
   #zeroOf({ type, requiredness }: ThriftField): string | undefined {
     if (requiredness !== "default") return undefined;
-    if (typeof type === "string") return type === "uuid" ? undefined : zeroOf(naturalLeaves[type]);
+    if (typeof type === "string") return type === "uuid" ? undefined : zeroOf(inferredLeaves[type]);
     if (type.kind === "list") return zeroOf("array");
     if (type.kind === "set") return zeroOf("set");
     return type.kind === "map" ? zeroOf(type.key === "string" ? "record" : "map") : undefined;

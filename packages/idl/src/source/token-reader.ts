@@ -3,7 +3,7 @@ import { failAt, type Source } from "./source.ts";
 import type { Token } from "./tokens.ts";
 
 /** Reads the words of a file one by one, and says what it expected instead. */
-export class WordReader {
+export class TokenReader {
   readonly source: Source;
   readonly #tokens: readonly Token[];
   /** Index of the next token. */

@@ -2,7 +2,7 @@ import type { Schema } from "@pipit/codec";
 import { childrenOf } from "@pipit/codec/internal";
 
 /** What does not fit between a contract and a `.proto`. */
-export class Misfits {
+export class Mismatches {
   readonly texts: string[] = [];
   /** Types are used in many places, and each misfit is reported only at the first. */
   readonly #known = new Set<string>();

@@ -1,9 +1,9 @@
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
-import { enumerationOf, findByName, nameKey, naturalNames, propertyName } from "@pipit/idl/internal";
+import { enumerationOf, findByName, nameKey, inferredNames, propertyName } from "@pipit/idl/internal";
 import type { ThriftField, ThriftScalar, ThriftStruct, ThriftType } from "../idl/model.ts";
 
 /** The type of a contract that each scalar naturally has. */
-export const naturalLeaves: Readonly<Record<ThriftScalar, LeafType>> = {
+export const inferredLeaves: Readonly<Record<ThriftScalar, LeafType>> = {
   bool: "bool",
   i8: "i8",
   i16: "i16",
@@ -16,14 +16,14 @@ export const naturalLeaves: Readonly<Record<ThriftScalar, LeafType>> = {
 };
 
 /** The schema that the `.thrift` alone gives a type; `pipit import` prints the same. What occurs again is the same object. */
-export function naturalSchema(type: ThriftType): Schema {
-  return new NaturalSchemas().of(type);
+export function inferredSchema(type: ThriftType): Schema {
+  return new InferredSchemas().of(type);
 }
 
 /** The schema of the request of a function. */
-export function naturalRequest(fields: readonly ThriftField[]): Schema {
+export function inferredRequest(fields: readonly ThriftField[]): Schema {
   const whole = requestOf(fields);
-  return whole === undefined ? { type: "struct", fields: new NaturalSchemas().fields(fields) } : naturalSchema(whole);
+  return whole === undefined ? { type: "struct", fields: new InferredSchemas().fields(fields) } : inferredSchema(whole);
 }
 
 /**
@@ -36,10 +36,10 @@ export function requestOf([only, ...more]: readonly ThriftField[]): ThriftStruct
 }
 
 /** The names that declared errors have in a contract: `notFound` for `throws (1: NotFoundException e)`. */
-export function naturalErrors(throws: readonly ThriftField[]): readonly string[] {
+export function inferredErrors(throws: readonly ThriftField[]): readonly string[] {
   const names = throws.map(({ type }) => propertyName(errorName((type as ThriftStruct).name)));
   const isClear = names.every((name, i) => findThrown(throws, name) === throws[i]);
-  return isClear ? names : naturalNames(throws);
+  return isClear ? names : inferredNames(throws);
 }
 
 /** The exception for a declared error: `notFound` is `throws (1: Missing notFound)`, and `throws (1: NotFoundException e)`. */
@@ -54,11 +54,11 @@ function errorName(name: string): string {
   return name.replace(/(?<=.)_?(?:exception|error)$/i, "");
 }
 
-class NaturalSchemas {
+class InferredSchemas {
   readonly #known = new Map<ThriftType, Schema>();
 
   of(type: ThriftType): Schema {
-    if (typeof type === "string") return naturalLeaves[type];
+    if (typeof type === "string") return inferredLeaves[type];
     const known = this.#known.get(type);
     if (known !== undefined) return known;
     switch (type.kind) {
@@ -78,7 +78,7 @@ class NaturalSchemas {
   }
 
   fields(fields: readonly ThriftField[]): readonly FieldSchema[] {
-    const names = naturalNames(fields);
+    const names = inferredNames(fields);
     return fields.map(({ type, requiredness }, i) => {
       const field = { name: names[i] as string, of: this.of(type) };
       return requiredness === "optional" ? { ...field, optional: true } : field;

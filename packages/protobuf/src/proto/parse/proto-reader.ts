@@ -1,4 +1,4 @@
-import { describe, failAt, type Lexicon, type Source, tokensOf, WordReader } from "@pipit/idl/internal";
+import { describe, failAt, type Lexicon, type Source, tokensOf, TokenReader } from "@pipit/idl/internal";
 import { bytesOfLiteral, oddEscape, textOfBytes, wholeNumber } from "./literals.ts";
 import { identifierOf } from "../model/options.ts";
 import type { ProtoDeclaration, ProtoOption } from "../model/proto.ts";
@@ -12,7 +12,7 @@ const lexicon: Lexicon = {
 };
 
 /** Reads the words of a `.proto` file. */
-export class TokenReader extends WordReader {
+export class ProtoReader extends TokenReader {
   constructor(source: Source) {
     super(source, tokensOf(source, lexicon));
   }

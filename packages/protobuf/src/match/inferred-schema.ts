@@ -1,9 +1,9 @@
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
-import { enumerationOf, lastPart, naturalNames } from "@pipit/idl/internal";
+import { enumerationOf, lastPart, inferredNames } from "@pipit/idl/internal";
 import type { ProtoEnum, ProtoField, ProtoMessage, ProtoScalar, ProtoType } from "../proto/model/proto.ts";
 
 /** The type of a contract that each scalar naturally has. Integers with 64 bits are numbers, but for those that hold hashes and ids. */
-export const naturalLeaves: Readonly<Record<ProtoScalar, LeafType>> = {
+export const inferredLeaves: Readonly<Record<ProtoScalar, LeafType>> = {
   double: "f64",
   float: "f32",
   int32: "i32",
@@ -22,7 +22,7 @@ export const naturalLeaves: Readonly<Record<ProtoScalar, LeafType>> = {
 };
 
 /** Messages of `google/protobuf` that have a type of their own in a contract. */
-export const naturalTypes: ReadonlyMap<string, Schema> = new Map<string, Schema>(
+export const inferredTypes: ReadonlyMap<string, Schema> = new Map<string, Schema>(
   Object.entries({
     Timestamp: "date",
     Duration: "f64",
@@ -43,7 +43,7 @@ export const naturalTypes: ReadonlyMap<string, Schema> = new Map<string, Schema>
 );
 
 /** A member of a message as a contract has it: a field, or a oneof with its fields. */
-export interface NaturalMember {
+export interface InferredMember {
   readonly name: string;
   readonly field: ProtoField;
   /** The fields of the oneof, of which `field` is the first. Undefined for a lone field. */
@@ -53,9 +53,9 @@ export interface NaturalMember {
 }
 
 /** The members of a message, in the order of the file. */
-export function naturalMembers({ fields }: ProtoMessage): readonly NaturalMember[] {
+export function inferredMembers({ fields }: ProtoMessage): readonly InferredMember[] {
   const firsts = fields.filter(({ oneof }, i) => oneof === undefined || fields[i - 1]?.oneof !== oneof);
-  const names = naturalNames(firsts.map(({ oneof, name }) => ({ name: oneof ?? name })));
+  const names = inferredNames(firsts.map(({ oneof, name }) => ({ name: oneof ?? name })));
   return firsts.map((field, i) => {
     const { oneof, presence } = field;
     const cases = oneof === undefined ? undefined : fields.filter((one) => one.oneof === oneof);
@@ -64,32 +64,32 @@ export function naturalMembers({ fields }: ProtoMessage): readonly NaturalMember
 }
 
 /** The schema that the `.proto` alone gives a message; `pipit import` prints the same. What occurs again is the same object. */
-export function naturalSchema(message: ProtoMessage): Schema {
-  const schemas = new Map<ProtoType, Schema>(Object.entries(naturalLeaves) as [ProtoScalar, LeafType][]);
+export function inferredSchema(message: ProtoMessage): Schema {
+  const schemas = new Map<ProtoType, Schema>(Object.entries(inferredLeaves) as [ProtoScalar, LeafType][]);
   const schemaOf = (type: ProtoType): Schema => {
-    const known = schemas.get(type) ?? (typeof type === "object" ? naturalTypes.get(type.name) : undefined);
+    const known = schemas.get(type) ?? (typeof type === "object" ? inferredTypes.get(type.name) : undefined);
     if (known !== undefined) return known;
     const { kind, name } = type as ProtoMessage | ProtoEnum;
     const fields: FieldSchema[] = [];
     const schema: Schema =
       kind === "enum" ? enumerationOf(type as ProtoEnum) : { type: "struct", name: lastPart(name), fields };
     schemas.set(type, schema);
-    if (kind === "message") fields.push(...naturalMembers(type as ProtoMessage).map(memberOf));
+    if (kind === "message") fields.push(...inferredMembers(type as ProtoMessage).map(memberOf));
     return schema;
   };
-  const memberOf = ({ name, field, cases, isOptional }: NaturalMember): FieldSchema => {
+  const memberOf = ({ name, field, cases, isOptional }: InferredMember): FieldSchema => {
     const of = cases === undefined ? fieldOf(field) : unionOf(cases);
     return { name, of, ...(isOptional ? { optional: true } : {}) };
   };
   const unionOf = (cases: readonly ProtoField[]): Schema => {
-    const tags = naturalNames(cases);
+    const tags = inferredNames(cases);
     return { type: "union", of: cases.map(({ type }, i) => ({ tag: tags[i] as string, of: schemaOf(type) })) };
   };
   const fieldOf = ({ cardinality, mapKey, type }: ProtoField): Schema => {
     const of = schemaOf(type);
     if (cardinality === "repeated") return { type: "array", of };
     if (mapKey === undefined) return of;
-    return mapKey === "string" ? { type: "record", of } : { type: "map", key: naturalLeaves[mapKey], of };
+    return mapKey === "string" ? { type: "record", of } : { type: "map", key: inferredLeaves[mapKey], of };
   };
   return schemaOf(message);
 }
