@@ -67,7 +67,13 @@ test("docs/errors.md has every code", () => {
 test("every message that docs/errors.md quotes is in the sources", () => {
   const table = /## When it will not connect\n([\s\S]*?)\n## /.exec(textOf("docs/errors.md"))?.[1] ?? "";
   const quoted = [...table.matchAll(/^\| `([^`]+)`/gm)].flatMap(([, message = ""]) => message.split("…"));
-  const sources = ["packages/core/src", "packages/protocol/src", "packages/transport-tcp/src", "packages/client/src"]
+  const sources = [
+    "packages/core/src",
+    "packages/connection/src",
+    "packages/protocol/src",
+    "packages/transport-tcp/src",
+    "packages/client/src",
+  ]
     .flatMap(filesUnder)
     .filter((path) => path.endsWith(".ts") && !path.endsWith(".test.ts"))
     .map(textOf)

@@ -31,6 +31,7 @@ const portable = [
   ...purePackages,
   "packages/simulation/",
   "packages/core/",
+  "packages/connection/",
   "packages/protocol/",
   "packages/registry/src/local/memory",
   laws,

@@ -4,7 +4,7 @@
  */
 export { createGrpcTransport, type GrpcTransportOptions } from "./transport/create-grpc-transport.ts";
 export type { FoundMethod, Formats, Lookup, MethodFormat, ServeCall } from "./transport/formats.ts";
-export type { MessageFormat } from "@pipit/protocol/wire";
+export type { MessageFormat } from "@pipit/connection/unstable";
 export { loadProtos, type ProtoSource } from "./transport/grpc.ts";
 export { ProtoFormats } from "./transport/proto-formats.ts";
 export type { OtherRequest, TakeOther } from "./transport/grpc-share.ts";

@@ -7,16 +7,15 @@ import {
   type Transport,
   type Wire,
 } from "@pipit/core";
+import { BytePool, SlabPool } from "@pipit/connection/unstable";
 import type { Compression } from "./system/compression.ts";
 import { ConfirmedMethods } from "./session/bindings/confirmed-methods.ts";
 import { SchemaPool } from "./session/bindings/foreign-schemas.ts";
 import { SessionClientConnection } from "./session/connection/client-connection.ts";
-import { BytePool } from "./session/guards/held-bytes.ts";
-import { SlabPool } from "./session/output/slab-pool.ts";
 import { ServerConnection } from "./session/connection/server-connection.ts";
 import type { SessionShare } from "./session/session.ts";
 import { beginsWithMagic } from "./session/frames/preface.ts";
-import { openPort } from "./transport/port.ts";
+import { openPort } from "@pipit/connection";
 
 /** Options of {@link createTransport}. */
 export interface TransportOptions {

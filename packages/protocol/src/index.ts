@@ -166,5 +166,5 @@ export {
 } from "@pipit/core/internal";
 export type { Compression, CompressionAlgorithm } from "./system/compression.ts";
 export { systemCompression } from "./system/system-compression.ts";
-export { listenTogether, openPort } from "./transport/port.ts";
+export { listenTogether, openPort } from "@pipit/connection";
 export { createTransport, type TransportOptions } from "./create-transport.ts";

@@ -1,6 +1,6 @@
 import type { Implementation, Interceptor, Lease, Listener, ServerIdentity, Service, Transport } from "@pipit/core";
 import { assertHas, checkOptions, emitWarning, type OptionNames, processWide, toHex } from "@pipit/core/internal";
-import { listenTogether } from "@pipit/protocol";
+import { listenTogether } from "@pipit/connection";
 import { addBuiltIns, userServices } from "./built-in.ts";
 import { defaultTransport } from "./default-transport.ts";
 import { HandlerTable } from "./call/handler-table.ts";

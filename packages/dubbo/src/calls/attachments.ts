@@ -1,5 +1,5 @@
 import { type Handled, type IncomingCall, maxMetadataBytes, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
-import { isTraceparent } from "@pipit/protocol/wire";
+import { isTraceparent } from "@pipit/connection/unstable";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";
 import { JavaMap } from "../hessian/java-values.ts";
 import type { AttachmentNames } from "./attachment-names.ts";

@@ -1,5 +1,5 @@
 import type { Method } from "@pipit/core";
-import { BytePool } from "@pipit/protocol/wire";
+import { BytePool } from "@pipit/connection/unstable";
 import { AttachmentNames } from "./attachment-names.ts";
 import { MethodTypes } from "./method-types.ts";
 import type { Signatures } from "./signatures.ts";

@@ -1,7 +1,7 @@
 import { CodecError } from "@pipit/codec";
 import { type Method, RpcError } from "@pipit/core";
 import { notDecoded } from "@pipit/core/internal";
-import { roundTrip } from "@pipit/protocol/wire";
+import { roundTrip } from "@pipit/connection/unstable";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";
 import { classOf } from "../hessian/java-classes.ts";
 import { JavaList } from "../hessian/java-values.ts";

@@ -20,7 +20,7 @@ import {
   openStream,
   PartialGuard,
   type Watched,
-} from "@pipit/protocol/wire";
+} from "@pipit/connection/unstable";
 import type { DubboShare } from "../calls/dubbo-share.ts";
 import { ClassicClientCall } from "./client-call.ts";
 import { cancelEvent, drainedEvent, heartbeat, readEvent, readOnlyEvent, writeEvent } from "./events.ts";

@@ -1,6 +1,6 @@
 import { Writer } from "@pipit/codec";
 import type { ByteTransport, Transport, Wire } from "@pipit/core";
-import { openPort } from "@pipit/protocol";
+import { openPort } from "@pipit/connection";
 import { isReservedName } from "../calls/attachments.ts";
 import type { DubboShare } from "../calls/dubbo-share.ts";
 import { ClassicClientConnection } from "./client-connection.ts";

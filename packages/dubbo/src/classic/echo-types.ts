@@ -1,5 +1,5 @@
 import { RpcError } from "@pipit/core";
-import { rawMessages } from "@pipit/protocol/wire";
+import { rawMessages } from "@pipit/connection/unstable";
 import { MethodTypes } from "../calls/method-types.ts";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";
 import type { ReadRequest } from "./read-request.ts";

@@ -9,7 +9,7 @@ import {
   type StreamPeer,
   type WireConnection,
 } from "@pipit/core";
-import { type Guarded, HeldBytes, Keepalive, PartialGuard, SlowReader, type Watched } from "@pipit/protocol/wire";
+import { type Guarded, HeldBytes, Keepalive, PartialGuard, SlowReader, type Watched } from "@pipit/connection/unstable";
 import { readRequestAttachments } from "../calls/attachments.ts";
 import type { DubboShare } from "../calls/dubbo-share.ts";
 import { echoName } from "../calls/echo.ts";

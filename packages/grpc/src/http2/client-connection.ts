@@ -15,7 +15,7 @@ import {
   PartialGuard,
   type SlabPool,
   type Watched,
-} from "@pipit/protocol/wire";
+} from "@pipit/connection/unstable";
 import { Http2ClientSession } from "./client-session.ts";
 import { ErrorCode, type Http2Fault, nameOfError } from "./frames.ts";
 import type { HeaderFields } from "./hpack-decoder.ts";

@@ -1,5 +1,5 @@
 import type { ByteStream } from "@pipit/core";
-import type { SlabPool } from "@pipit/protocol/wire";
+import type { SlabPool } from "@pipit/connection/unstable";
 import { DataQueue } from "./data-queue.ts";
 import { defaultMaxFrameBytes, Flag, frameHeadBytes, FrameType, putFrameHead, writeNumberFrame } from "./frames.ts";
 import type { HeaderFields } from "./hpack-decoder.ts";

@@ -1,5 +1,5 @@
 import type { Reader } from "@pipit/codec";
-import { FloodGuard, type Guarded, ProtocolFault, type SlabPool } from "@pipit/protocol/wire";
+import { FloodGuard, type Guarded, ProtocolFault, type SlabPool } from "@pipit/connection/unstable";
 import { FrameParser, type FrameSink } from "./frame-parser.ts";
 import {
   defaultMaxFrameBytes,

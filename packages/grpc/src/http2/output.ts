@@ -1,6 +1,6 @@
 import { Writer } from "@pipit/codec";
 import type { ByteStream } from "@pipit/core";
-import { type SlabPool, slabBytes } from "@pipit/protocol/wire";
+import { slabBytes, type SlabPool } from "@pipit/connection/unstable";
 import type { DataQueue } from "./data-queue.ts";
 
 /** Encodes a message. Every codec does. */

@@ -1,6 +1,6 @@
 import type { Reader } from "@pipit/codec";
 import type { ByteStream, ByteStreamHandler, Clock, StreamPeer } from "@pipit/core";
-import { Keepalive, lingerMs, PartialGuard, type SlabPool, SlowReader, type Watched } from "@pipit/protocol/wire";
+import { Keepalive, lingerMs, PartialGuard, type SlabPool, SlowReader, type Watched } from "@pipit/connection/unstable";
 import { ErrorCode, type Http2Fault } from "./frames.ts";
 import type { RequestHead } from "./heads.ts";
 import type { Http2Host } from "./http2-session.ts";

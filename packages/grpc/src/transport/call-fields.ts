@@ -1,5 +1,5 @@
 import { type Handled, type IncomingCall, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
-import { isTraceparent } from "@pipit/protocol/wire";
+import { isTraceparent } from "@pipit/connection/unstable";
 import { fieldOf, isFieldValue } from "../http2/heads.ts";
 import { fieldsToMetadata, metadataToFields } from "../messages/metadata-fields.ts";
 

@@ -7,7 +7,7 @@ import {
   RpcError,
   streamsOutput,
 } from "@pipit/core";
-import { decodeReply, type MessageFormat, rawMessages } from "@pipit/protocol/wire";
+import { decodeReply, type MessageFormat, rawMessages } from "@pipit/connection/unstable";
 import { ErrorCode, nameOfError } from "../http2/frames.ts";
 import { fieldOf, type ResponseHead, type Trailers } from "../http2/heads.ts";
 import type { HeaderBlock } from "../http2/hpack-encoder.ts";

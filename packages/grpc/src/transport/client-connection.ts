@@ -11,7 +11,7 @@ import {
   streamsInput,
   streamsOutput,
 } from "@pipit/core";
-import { HeldBytes } from "@pipit/protocol/wire";
+import { HeldBytes } from "@pipit/connection/unstable";
 import { Http2ClientConnection } from "../http2/client-connection.ts";
 import { HeaderBlock } from "../http2/hpack-encoder.ts";
 import { formatTimeout, roundTimeout } from "../messages/timeout.ts";

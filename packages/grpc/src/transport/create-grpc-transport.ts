@@ -1,6 +1,6 @@
 import type { ByteTransport, Method, Transport } from "@pipit/core";
-import { openPort } from "@pipit/protocol";
-import { encodeWhole } from "@pipit/protocol/wire";
+import { openPort } from "@pipit/connection";
+import { encodeWhole } from "@pipit/connection/unstable";
 import { isSendable } from "../messages/metadata-fields.ts";
 import { systemPack, systemUnpack } from "../messages/system-packing.ts";
 import type { Pack, Unpack } from "../messages/packing.ts";

@@ -1,6 +1,6 @@
 import type { CallAcceptor, IncomingCall, Method, Service } from "@pipit/core";
 import type { BuiltInMethod } from "@pipit/core/internal";
-import type { MessageFormat } from "@pipit/protocol/wire";
+import type { MessageFormat } from "@pipit/connection/unstable";
 
 /** How the calls of a method travel. */
 export interface MethodFormat {

@@ -1,6 +1,6 @@
 import { Reader } from "@pipit/codec";
 import type { SessionLimits } from "@pipit/core";
-import { BytePool, type HeldBytes, SlabPool } from "@pipit/protocol/wire";
+import { BytePool, type HeldBytes, SlabPool } from "@pipit/connection/unstable";
 import type { Http2Session } from "../http2/http2-session.ts";
 import type { RequestHead } from "../http2/heads.ts";
 import type { Http2Stream } from "../http2/http2-stream.ts";

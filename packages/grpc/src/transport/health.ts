@@ -1,7 +1,7 @@
 import { type Infer, enumeration, string, struct } from "@pipit/codec";
 import { parseProto, type Proto, protobuf, type ProtobufCodec } from "@pipit/protobuf";
 import { type Context, type Method, RpcError, serverStream, service } from "@pipit/core";
-import type { MessageFormat } from "@pipit/protocol/wire";
+import type { MessageFormat } from "@pipit/connection/unstable";
 import type { FoundMethod, Lookup, MethodFormat } from "./formats.ts";
 
 /*

@@ -1,5 +1,5 @@
 import type { Reader } from "@pipit/codec";
-import type { HeldBytes } from "@pipit/protocol/wire";
+import type { HeldBytes } from "@pipit/connection/unstable";
 import type { Http2Session } from "../http2/http2-session.ts";
 import type { Pack, Unpack } from "../messages/packing.ts";
 

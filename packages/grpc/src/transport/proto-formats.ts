@@ -3,7 +3,7 @@ import { ownsBuffer } from "@pipit/core/internal";
 import { propertyName } from "@pipit/idl/internal";
 import { matchService, type Proto } from "@pipit/protobuf";
 import { messageCodec } from "@pipit/protobuf/internal";
-import type { MessageFormat } from "@pipit/protocol/wire";
+import type { MessageFormat } from "@pipit/connection/unstable";
 import { Reflection } from "./reflection.ts";
 import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats.ts";
 import { messageHeadBytes } from "../messages/message-reader.ts";

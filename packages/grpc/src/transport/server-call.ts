@@ -11,7 +11,7 @@ import {
   streamsOutput,
 } from "@pipit/core";
 import type { BuiltInMethod } from "@pipit/core/internal";
-import { decodeWhole, roundTrip } from "@pipit/protocol/wire";
+import { decodeWhole, roundTrip } from "@pipit/connection/unstable";
 import { CodecError, Writer } from "@pipit/codec";
 import { ErrorCode } from "../http2/frames.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";

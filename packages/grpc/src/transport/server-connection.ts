@@ -8,7 +8,7 @@ import {
   type StreamPeer,
 } from "@pipit/core";
 import { uniform } from "@pipit/core/internal";
-import { HeldBytes, probeStatus } from "@pipit/protocol/wire";
+import { HeldBytes, probeStatus } from "@pipit/connection/unstable";
 import { ErrorCode } from "../http2/frames.ts";
 import { fieldOf, type RequestHead } from "../http2/heads.ts";
 import { HeaderBlock } from "../http2/hpack-encoder.ts";

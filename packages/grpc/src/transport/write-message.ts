@@ -1,6 +1,6 @@
 import { CodecError } from "@pipit/codec";
 import { RpcError } from "@pipit/core";
-import { encodeWhole, type MessageFormat, rawMessages } from "@pipit/protocol/wire";
+import { encodeWhole, type MessageFormat, rawMessages } from "@pipit/connection/unstable";
 import type { HeaderBlock } from "../http2/hpack-encoder.ts";
 import { messageHeadBytes } from "../messages/message-reader.ts";
 import type { MessageReceiver } from "./message-intake.ts";

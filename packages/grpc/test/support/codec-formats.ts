@@ -1,6 +1,6 @@
 import { any, type Codec } from "@pipit/codec";
 import type { Method } from "@pipit/protocol";
-import type { MessageFormat } from "@pipit/protocol/wire";
+import type { MessageFormat } from "@pipit/connection/unstable";
 import type { Formats, MethodFormat } from "../../src/transport/formats.ts";
 
 /** Formats without a `.proto`: messages in Pipit's own encoding, so that tests of the calls need nothing else. */

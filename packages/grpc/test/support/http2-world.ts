@@ -1,6 +1,6 @@
 import { Reader } from "@pipit/codec";
 import type { ByteTransport, RpcError } from "@pipit/protocol";
-import { SlabPool } from "@pipit/protocol/wire";
+import { SlabPool } from "@pipit/connection/unstable";
 import {
   seededRandom,
   type SimulatedNetwork,

@@ -1,7 +1,7 @@
 import { any, type Reader, type Writer } from "@pipit/codec";
 import { RpcError } from "@pipit/protocol";
 import type { Formats } from "@pipit/thrift/wire";
-import type { MessageFormat } from "@pipit/protocol/wire";
+import type { MessageFormat } from "@pipit/connection/unstable";
 
 interface Codec {
   encode(value: unknown): Uint8Array;

@@ -1,7 +1,7 @@
 import { copyBytes } from "@pipit/codec/internal";
+import { ProtocolFault } from "@pipit/connection/unstable";
 import type { Output } from "./output/output.ts";
 import { pingFrame } from "./flow/pace-mark.ts";
-import { ProtocolFault } from "./frames/protocol-fault.ts";
 import { FrameType, pingBytes } from "./frames/wire.ts";
 
 /** Sends pings and answers those of the peer. */

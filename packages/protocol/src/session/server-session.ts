@@ -1,6 +1,7 @@
 import type { Reader } from "@pipit/codec";
 import { type CallAcceptor, type CallSource, isTemporary, type Metadata, RpcError, type StreamPeer } from "@pipit/core";
 import { decodeMessage } from "@pipit/core/internal";
+import { ProtocolFault } from "@pipit/connection/unstable";
 import { metadataBytes, readVarint, writeVarint } from "./frames/bytes.ts";
 import { misplaced } from "./bindings/call-shape.ts";
 import { encodeErrorData } from "./bindings/declared-error.ts";
@@ -8,7 +9,6 @@ import { writeFailure } from "./frames/failure-frame.ts";
 import { readFlags } from "./frames/frame-flags.ts";
 import { type FrameStart, isSending } from "./messages/outgoing-messages.ts";
 import type { Preface } from "./frames/preface.ts";
-import { ProtocolFault } from "./frames/protocol-fault.ts";
 import { writeReplyFields } from "./frames/reply-head.ts";
 import { readRequestFields } from "./frames/request-head.ts";
 import { type ServerBinding, ServerBindings } from "./bindings/server-bindings.ts";

@@ -1,13 +1,12 @@
 import { Reader } from "@pipit/codec";
 import { type ByteStream, RpcError, type SessionLimits } from "@pipit/core";
 import type { MessageType } from "@pipit/core/internal";
+import { type BytePool, FloodGuard, ProtocolFault, type SlabPool } from "@pipit/connection/unstable";
 import type { Compression } from "../system/compression.ts";
 import { concat, readVarint, writeVarint } from "./frames/bytes.ts";
 import { writeGoAway } from "./frames/failure-frame.ts";
-import { FloodGuard } from "./guards/flood-guard.ts";
 import { FlowControl } from "./flow/flow-control.ts";
 import { isPlain, readFlags } from "./frames/frame-flags.ts";
-import type { BytePool } from "./guards/held-bytes.ts";
 import { FrameParser, type FrameSink } from "./frames/frame-parser.ts";
 import { IncomingMessages, type MessageSink, wholeBytes } from "./messages/incoming-messages.ts";
 import {
@@ -22,8 +21,6 @@ import type { SchemaPool } from "./bindings/foreign-schemas.ts";
 import { readMark } from "./flow/pace-mark.ts";
 import { Pings } from "./pings.ts";
 import { assertSpoken, decodePreface, encodePreface, matchMagic, type Preface } from "./frames/preface.ts";
-import { ProtocolFault } from "./frames/protocol-fault.ts";
-import type { SlabPool } from "./output/slab-pool.ts";
 import { type SessionStream, StreamState, type Waiting } from "./messages/stream-state.ts";
 import { StreamTable } from "./stream-table.ts";
 import { firstSkippableType, FrameType, frameHeadBytes, keepalivePing, magic, measuringPing } from "./frames/wire.ts";

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { inspect } from "node:util";
 import { decodeMessageBytes, encodeMessage, service, unary } from "@pipit/core";
 import { validatorOf } from "@pipit/core/internal";
-import { requireSync } from "@pipit/protocol/wire";
+import { requireSync } from "@pipit/codec/internal";
 import * as v from "valibot";
 import { z } from "zod";
 import { stripFields } from "./strip-fields.ts";

@@ -1,6 +1,6 @@
 import { decodeMessageBytes, encodeMessage, type Method, RpcError } from "@pipit/core";
 import { describeIssues, messageOf, type Validator } from "@pipit/core/internal";
-import { requireSync } from "@pipit/protocol/wire";
+import { requireSync } from "@pipit/codec/internal";
 import type { Call } from "../call/call.ts";
 import { stripFields } from "./strip-fields.ts";
 

@@ -1,6 +1,6 @@
 import { isRpcError, RpcError } from "@pipit/core";
 import { describeIssues, type ItemStream, type Validator } from "@pipit/core/internal";
-import type { Validation } from "@pipit/protocol/wire";
+import type { Validation } from "@pipit/codec/internal";
 import type { Call } from "../call/call.ts";
 
 /** What the handler gets for a valid request. Boxed, since the output of a schema may itself have a `then`. */

@@ -1,6 +1,6 @@
 import { CodecError, type Reader } from "@pipit/codec";
 import { type Code, type Handled, isCode, RpcError } from "@pipit/core";
-import type { MessageFormat } from "@pipit/protocol/wire";
+import type { MessageFormat } from "@pipit/connection/unstable";
 import { StructCodec } from "../codec/struct-codec.ts";
 import type { MemberPlan, ScalarPlan, StructPlan } from "../match/plan.ts";
 import { binary, compact, type Protocol } from "../protocol/protocol.ts";

@@ -1,9 +1,8 @@
 import { type Handled, type OutgoingCall, type OutgoingStream, RpcError } from "@pipit/core";
-import { decodeReply, setReader } from "@pipit/protocol/wire";
+import { decodeReply, type Numbered, setReader } from "@pipit/connection/unstable";
 import { MessageType } from "../protocol/message-head.ts";
 import type { Protocol } from "../protocol/protocol.ts";
 import { readApplicationError, readDetails } from "./application-error.ts";
-import type { Numbered } from "./call-ring.ts";
 import type { MethodFormat } from "./formats.ts";
 import type { MessageOwner } from "./message-output.ts";
 import type { ThriftShare } from "./thrift-share.ts";

@@ -11,6 +11,7 @@ import {
   type StreamPeer,
 } from "@pipit/core";
 import {
+  CallRing,
   type Guarded,
   HeldBytes,
   linger,
@@ -18,12 +19,11 @@ import {
   openStream,
   PartialGuard,
   rawMessages,
-} from "@pipit/protocol/wire";
+} from "@pipit/connection/unstable";
 import { BufferedSplitter } from "../protocol/buffered-splitter.ts";
 import { FrameSplitter } from "../protocol/frame-splitter.ts";
 import { HeadReader, MessageType } from "../protocol/message-head.ts";
 import { isBeginning, type MessageSink, type MessageSplitter } from "../protocol/message-splitter.ts";
-import { CallRing } from "./call-ring.ts";
 import { type CallOwner, ThriftClientCall } from "./client-call.ts";
 import type { MethodFormat } from "./formats.ts";
 import { MessageOutput } from "./message-output.ts";

@@ -1,6 +1,6 @@
 import type { ByteTransport, Transport, Wire } from "@pipit/core";
-import { openPort } from "@pipit/protocol";
-import { encodeWhole } from "@pipit/protocol/wire";
+import { openPort } from "@pipit/connection";
+import { encodeWhole } from "@pipit/connection/unstable";
 import { recogniseStyle, styleOf } from "../protocol/recognise.ts";
 import { ThriftClientConnection } from "./client-connection.ts";
 import type { Formats } from "./formats.ts";

@@ -1,5 +1,5 @@
 import type { CallAcceptor, Method } from "@pipit/core";
-import type { MessageFormat } from "@pipit/protocol/wire";
+import type { MessageFormat } from "@pipit/connection/unstable";
 import type { Protocol } from "../protocol/protocol.ts";
 
 /** How the calls of a method travel. */

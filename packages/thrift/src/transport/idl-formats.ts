@@ -1,7 +1,7 @@
 import { type MaybeChecked, withValidation } from "@pipit/codec/internal";
 import { type CallAcceptor, type Method, RpcError, type Service } from "@pipit/core";
 import { lastPart } from "@pipit/idl/internal";
-import type { MessageFormat } from "@pipit/protocol/wire";
+import type { MessageFormat } from "@pipit/connection/unstable";
 import { StructCodec } from "../codec/struct-codec.ts";
 import type { Thrift } from "../idl/model.ts";
 import { matchService, type MethodPlan } from "../match/match-service.ts";

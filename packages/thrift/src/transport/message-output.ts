@@ -1,6 +1,6 @@
 import { CodecError, Writer } from "@pipit/codec";
 import { type ByteStream, type Clock, RpcError } from "@pipit/core";
-import { type MessageFormat, slabBytes, type SlabPool } from "@pipit/protocol/wire";
+import { type MessageFormat, slabBytes, type SlabPool } from "@pipit/connection/unstable";
 import { type MessageType, mostHeadBytes, writeHead } from "../protocol/message-head.ts";
 import type { Style } from "../protocol/recognise.ts";
 

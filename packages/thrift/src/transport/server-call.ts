@@ -9,10 +9,16 @@ import {
   RpcError,
   type StreamPeer,
 } from "@pipit/core";
-import { decodeWhole, encodeWhole, rawMessages, roundTrip, type MessageFormat } from "@pipit/protocol/wire";
+import {
+  decodeWhole,
+  encodeWhole,
+  type MessageFormat,
+  type Numbered,
+  rawMessages,
+  roundTrip,
+} from "@pipit/connection/unstable";
 import { MessageType } from "../protocol/message-head.ts";
 import { applicationErrorFormat, declaredErrorFormat, toApplicationError } from "./application-error.ts";
-import type { Numbered } from "./call-ring.ts";
 import type { MethodFormat } from "./formats.ts";
 import type { MessageOwner } from "./message-output.ts";
 import type { ThriftServerConnection } from "./server-connection.ts";

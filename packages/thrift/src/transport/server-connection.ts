@@ -8,14 +8,20 @@ import {
   type StreamPeer,
   type WireConnection,
 } from "@pipit/core";
-import { type Guarded, HeldBytes, type MessageFormat, PartialGuard, SlowReader } from "@pipit/protocol/wire";
+import {
+  CallRing,
+  type Guarded,
+  HeldBytes,
+  type MessageFormat,
+  PartialGuard,
+  SlowReader,
+} from "@pipit/connection/unstable";
 import { BufferedSplitter } from "../protocol/buffered-splitter.ts";
 import { FrameSplitter } from "../protocol/frame-splitter.ts";
 import { HeadReader, MessageType } from "../protocol/message-head.ts";
 import { isBeginning, type MessageSink, type MessageSplitter } from "../protocol/message-splitter.ts";
 import { recogniseStyle, type Style } from "../protocol/recognise.ts";
 import { applicationErrorFormat, toApplicationError } from "./application-error.ts";
-import { CallRing } from "./call-ring.ts";
 import type { MethodFormat } from "./formats.ts";
 import { type MessageOwner, MessageOutput } from "./message-output.ts";
 import { ThriftServerCall } from "./server-call.ts";

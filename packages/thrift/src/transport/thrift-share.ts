@@ -1,5 +1,5 @@
 import { Reader } from "@pipit/codec";
-import { BytePool, SlabPool } from "@pipit/protocol/wire";
+import { BytePool, SlabPool } from "@pipit/connection/unstable";
 import type { Style } from "../protocol/recognise.ts";
 import type { Formats } from "./formats.ts";
 

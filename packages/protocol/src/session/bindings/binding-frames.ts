@@ -1,6 +1,7 @@
 import type { Reader, Writer } from "@pipit/codec";
 import type { MethodKind } from "@pipit/core";
 import { maxDeclaredErrors, toHex } from "@pipit/core/internal";
+import { ProtocolFault } from "@pipit/connection/unstable";
 import {
   readBlock,
   readByte,
@@ -12,7 +13,6 @@ import {
   writeVarint,
 } from "../frames/bytes.ts";
 import { type KnownSchema, knownSchema, maxSchemaBytes } from "./known-schema.ts";
-import { ProtocolFault } from "../frames/protocol-fault.ts";
 import { TypeForm } from "../frames/wire.ts";
 
 /*

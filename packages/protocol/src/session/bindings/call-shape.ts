@@ -1,5 +1,5 @@
 import type { Method } from "@pipit/core";
-import { ProtocolFault } from "../frames/protocol-fault.ts";
+import { ProtocolFault } from "@pipit/connection/unstable";
 
 /* Which frames a call of each kind has (wire protocol, the table of section "Streams"). */
 

@@ -8,8 +8,8 @@ import {
   streamsInput,
 } from "@pipit/core";
 import { type MethodTypes, typesOf } from "@pipit/core/internal";
+import { ProtocolFault } from "@pipit/connection/unstable";
 import { readByte, readVarint, writeVarint } from "../frames/bytes.ts";
-import { ProtocolFault } from "../frames/protocol-fault.ts";
 import { BindResult, FrameType, maxFrameBytes } from "../frames/wire.ts";
 import type { Output } from "../output/output.ts";
 import { describeType, readReplyDescriptions, type ReplyDescriptions, writeBind } from "./binding-frames.ts";

@@ -1,12 +1,12 @@
 import type { Decoder, Reader, Writer } from "@pipit/codec";
 import { type CallAcceptor, type Method, RpcError, streamsInput } from "@pipit/core";
 import { type MethodTypes, typesOf } from "@pipit/core/internal";
+import { ProtocolFault } from "@pipit/connection/unstable";
 import { type BindFrame, readBind, type ReplyDescriptions, writeReplyDescriptions } from "./binding-frames.ts";
 import { readVarint, writeByte, writeVarint } from "../frames/bytes.ts";
 import { writeFailure } from "../frames/failure-frame.ts";
 import { type BindingOptions, ForeignSchemas, ToldSchemas } from "./foreign-schemas.ts";
 import type { Output } from "../output/output.ts";
-import { ProtocolFault } from "../frames/protocol-fault.ts";
 import { foreignSchemas, resolveAtServer, toldSchemas, UnknownFingerprint } from "./resolve-types.ts";
 import { BindResult, FrameType, maxFrameBytes } from "../frames/wire.ts";
 import { wireMethodOf } from "./wire-method.ts";

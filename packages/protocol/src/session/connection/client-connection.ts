@@ -11,14 +11,10 @@ import {
   type ServerIdentity,
   type StreamPeer,
 } from "@pipit/core";
-import { linger } from "../../transport/linger.ts";
-import { lostConnection } from "../../transport/lost-connection.ts";
-import { openStream } from "../../transport/open-stream.ts";
+import { Keepalive, linger, lostConnection, openStream, PartialGuard, type Watched } from "@pipit/connection/unstable";
 import type { ConfirmedMethods } from "../bindings/confirmed-methods.ts";
 import { ClientSession, type ClientSessionEvents } from "../client-session.ts";
-import { Keepalive, type Watched } from "./keepalive.ts";
 import { featuresOf } from "../messages/packing.ts";
-import { PartialGuard } from "./partial-guard.ts";
 import { ownPreface, type Preface } from "../frames/preface.ts";
 import type { SessionHost, SessionShare } from "../session.ts";
 

@@ -1,12 +1,18 @@
 import { type ByteStream, type ByteStreamHandler, RpcError, type ServeOptions, type WireConnection } from "@pipit/core";
-import { SlowReader } from "../../transport/slow-reader.ts";
-import { httpAnswer, recognise, tlsAlert } from "../../transport/stranger.ts";
+import {
+  httpAnswer,
+  Keepalive,
+  lingerMs,
+  lostConnection,
+  PartialGuard,
+  recognise,
+  SlowReader,
+  tlsAlert,
+  unreadTimeoutMs,
+  type Watched,
+} from "@pipit/connection/unstable";
 import { concat } from "../frames/bytes.ts";
-import { lingerMs, unreadTimeoutMs } from "../../transport/linger.ts";
-import { lostConnection } from "../../transport/lost-connection.ts";
-import { Keepalive, type Watched } from "./keepalive.ts";
 import { featuresOf } from "../messages/packing.ts";
-import { PartialGuard } from "./partial-guard.ts";
 import { ownPreface } from "../frames/preface.ts";
 import { ServerSession, type ServerSessionEvents } from "../server-session.ts";
 import type { SessionHost, SessionShare } from "../session.ts";

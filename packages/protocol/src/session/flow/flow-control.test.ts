@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { BytePool, ProtocolFault } from "@pipit/connection/unstable";
 import { FlowControl, type StreamCredit } from "./flow-control.ts";
-import { BytePool } from "../guards/held-bytes.ts";
-import { ProtocolFault } from "../frames/protocol-fault.ts";
 import { StreamState } from "../messages/stream-state.ts";
 
 const kibibyte = 1024;

@@ -1,6 +1,5 @@
 import type { SessionLimits } from "@pipit/core";
-import { type BytePool, HeldBytes } from "../guards/held-bytes.ts";
-import { ProtocolFault } from "../frames/protocol-fault.ts";
+import { type BytePool, HeldBytes, ProtocolFault } from "@pipit/connection/unstable";
 import { type RenewedWindow, WindowGrowth } from "./window-growth.ts";
 import { initialLimits } from "../frames/wire.ts";
 

@@ -1,7 +1,7 @@
 import { type Reader, Writer } from "@pipit/codec";
 import { copyBytes } from "@pipit/codec/internal";
 import { maxMetadataBytes, Metadata, RpcError } from "@pipit/core";
-import { ProtocolFault } from "./protocol-fault.ts";
+import { ProtocolFault } from "@pipit/connection/unstable";
 
 /*
  * Primitive values in frames. `write…` functions reserve the room they need; `read…` functions check bounds and throw `ProtocolFault`.

@@ -1,6 +1,6 @@
 import { Reader, type Writer } from "@pipit/codec";
+import { ProtocolFault } from "@pipit/connection/unstable";
 import { readBlock, readByte, readVarint, writeBlock, writeByte, writeVarint } from "./bytes.ts";
-import { ProtocolFault } from "./protocol-fault.ts";
 
 /*
  * A block of optional fields in a frame's head: u8 id (not 0), length, value; closed by a 0. A receiver skips ids it

@@ -1,6 +1,6 @@
 import type { Reader } from "@pipit/codec";
+import { ProtocolFault } from "@pipit/connection/unstable";
 import { readByte } from "./bytes.ts";
-import { ProtocolFault } from "./protocol-fault.ts";
 import { Flag, knownFlags } from "./wire.ts";
 
 /** Reads the flags of a frame. @throws ProtocolFault for an unknown one, since what it announces cannot be skipped */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as fc from "fast-check";
+import { ProtocolFault } from "@pipit/connection/unstable";
 import { FrameParser, type FrameSink } from "./frame-parser.ts";
-import { ProtocolFault } from "./protocol-fault.ts";
 import { FrameType, maxFrameBytes } from "./wire.ts";
 
 interface Frame {

@@ -1,5 +1,5 @@
+import { ProtocolFault } from "@pipit/connection/unstable";
 import { allocate } from "./bytes.ts";
-import { ProtocolFault } from "./protocol-fault.ts";
 import { countedHeadBytes, FrameType, frameHeadBytes, maxFrameBytes } from "./wire.ts";
 
 /** Receives whole frames. The payload is `bytes[start … end)`, which may be kept. */

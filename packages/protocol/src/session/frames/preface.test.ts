@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { defaultLimits } from "@pipit/core";
+import { ProtocolFault } from "@pipit/connection/unstable";
 import { assertSpoken, decodePreface, encodePreface, matchMagic, ownPreface } from "./preface.ts";
-import { ProtocolFault } from "./protocol-fault.ts";
 import { frameHeadBytes, magic } from "./wire.ts";
 
 const own = ownPreface(defaultLimits, { id: "server-1", generation: "7" }, 0b10);

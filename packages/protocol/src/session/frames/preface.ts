@@ -1,7 +1,7 @@
 import { Reader, Writer } from "@pipit/codec";
 import type { ServerIdentity, SessionLimits } from "@pipit/core";
+import { ProtocolFault } from "@pipit/connection/unstable";
 import { readByte, readText, readVarint, writeByte, writeText, writeVarint } from "./bytes.ts";
-import { ProtocolFault } from "./protocol-fault.ts";
 import { countedHeadBytes, FrameType, frameHeadBytes, highestVersion, lowestVersion, magic } from "./wire.ts";
 
 /** What each side tells about itself at the start of a connection (wire protocol, section "Preface"). */

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Reader, Writer } from "@pipit/codec";
 import { Metadata } from "@pipit/core";
+import { ProtocolFault } from "@pipit/connection/unstable";
 import { writeVarint } from "./bytes.ts";
 import { endFields, writeField, writeNumberField } from "./fields.ts";
-import { ProtocolFault } from "./protocol-fault.ts";
 import {
   type DescribedCall,
   hasRequestFields,

@@ -1,10 +1,9 @@
 import { Reader, type Writer } from "@pipit/codec";
 import { writeUtf8 } from "@pipit/codec/internal";
 import { type Metadata, type OutgoingCall, RpcError } from "@pipit/core";
+import { isTraceparent, ProtocolFault, traceparentAt, traceparentBytes } from "@pipit/connection/unstable";
 import { decodeText, encodeText, metadataBytes, readBlock, readByte, readMetadata } from "./bytes.ts";
 import { endFields, fieldNumber, maxFieldBytes, writeField, writeNumberField } from "./fields.ts";
-import { ProtocolFault } from "./protocol-fault.ts";
-import { isTraceparent, traceparentAt, traceparentBytes } from "./traceparent.ts";
 import { defaultRetriesLent, RequestField } from "./wire.ts";
 
 /** Longest idempotency key and trace context. */

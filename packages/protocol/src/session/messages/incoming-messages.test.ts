@@ -2,11 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Reader, Writer } from "@pipit/codec";
 import { defaultLimits, type RpcError, type SessionLimits } from "@pipit/core";
+import { BytePool, ProtocolFault } from "@pipit/connection/unstable";
 import type { Compression } from "../../system/compression.ts";
 import { writeByte, writeRaw, writeU32 } from "../frames/bytes.ts";
-import { BytePool } from "../guards/held-bytes.ts";
 import { IncomingMessages, type MessageSink, wholeBytes } from "./incoming-messages.ts";
-import { ProtocolFault } from "../frames/protocol-fault.ts";
 import { type SessionStream, StreamState } from "./stream-state.ts";
 import { Flag } from "../frames/wire.ts";
 

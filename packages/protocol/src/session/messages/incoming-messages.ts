@@ -1,12 +1,11 @@
 import { Reader } from "@pipit/codec";
 import { RpcError, type SessionLimits } from "@pipit/core";
 import { warn } from "@pipit/core/internal";
+import { type BytePool, HeldBytes, ProtocolFault } from "@pipit/connection/unstable";
 import type { Compression } from "../../system/compression.ts";
 import { allocate, readByte, readU32 } from "../frames/bytes.ts";
 import { isPlain } from "../frames/frame-flags.ts";
-import { type BytePool, HeldBytes } from "../guards/held-bytes.ts";
 import { algorithmOf, type PackedHead } from "./packing.ts";
-import { ProtocolFault } from "../frames/protocol-fault.ts";
 import { reassemblyExcess } from "./reassembly.ts";
 import type { Assembly, SessionStream, StreamState, Waiting } from "./stream-state.ts";
 import { Flag } from "../frames/wire.ts";

@@ -1,5 +1,5 @@
+import { ProtocolFault } from "@pipit/connection/unstable";
 import type { Compression, CompressionAlgorithm } from "../../system/compression.ts";
-import { ProtocolFault } from "../frames/protocol-fault.ts";
 
 /*
  * Which compression two peers have in common (wire protocol, section "Compression"). To pack is to compress.

@@ -1,5 +1,5 @@
 import type { SessionLimits } from "@pipit/core";
-import type { HeldBytes } from "../guards/held-bytes.ts";
+import type { HeldBytes } from "@pipit/connection/unstable";
 
 /**
  * Why a long or packed message must be refused, or undefined if there is room for it.

@@ -1,5 +1,5 @@
 import type { Writer } from "@pipit/codec";
-import type { SlabPool } from "./slab-pool.ts";
+import type { SlabPool } from "@pipit/connection/unstable";
 
 /** Most slabs that are kept for reuse. If the socket holds more, the peer reads slowly, and the garbage collector may have the rest. */
 const maxLentSlabs = 4;

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Writer } from "@pipit/codec";
 import type { ByteStream } from "@pipit/core";
+import { SlabPool } from "@pipit/connection/unstable";
 import { BulkSend } from "./bulk-send.ts";
 import { Output } from "./output.ts";
-import { SlabPool } from "./slab-pool.ts";
 import { FrameType } from "../frames/wire.ts";
 
 const kibibyte = 1024;

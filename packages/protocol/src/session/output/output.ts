@@ -1,11 +1,11 @@
 import { Writer } from "@pipit/codec";
 import { copyBytes } from "@pipit/codec/internal";
 import type { ByteStream } from "@pipit/core";
+import { slabBytes, type SlabPool } from "@pipit/connection/unstable";
 import { type BulkSend, nextParts } from "./bulk-send.ts";
 import { LentSlabs } from "./lent-slabs.ts";
 import { mostAtOnceAlone, Pace } from "../flow/pace.ts";
 import { markFrame, noMark } from "../flow/pace-mark.ts";
-import { type SlabPool, slabBytes } from "./slab-pool.ts";
 import { chunkBytes, frameHeadBytes } from "../frames/wire.ts";
 
 /**

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FloodGuard } from "./flood-guard.ts";
-import { ProtocolFault } from "../frames/protocol-fault.ts";
+import { ProtocolFault } from "./protocol-fault.ts";
 
 /** Counts how many control frames are accepted before the fault, up to `most`. */
 function readUntilFault(guard: FloodGuard, most: number): number {

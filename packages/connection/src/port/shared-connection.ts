@@ -1,7 +1,7 @@
 import type { ByteStream, RpcError, ServeOptions, Wire, WireConnection } from "@pipit/core";
 import { type Peek, PeekedStream } from "./peeked-stream.ts";
-import { SlowReader } from "./slow-reader.ts";
-import { httpAnswer, recognise, tlsAlert } from "./stranger.ts";
+import { SlowReader } from "../liveness/close-timer.ts";
+import { httpAnswer, recognise, tlsAlert } from "./foreign-protocols.ts";
 
 /** How long a stranger may take to read its answer, in milliseconds. */
 const lingerMs = 1_000;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Clock } from "@pipit/core";
-import { PartialGuard } from "./partial-guard.ts";
+import { PartialGuard } from "./stall-detector.ts";
 
 /** A guard for a session that has received a part of a frame. The test runs its timers. */
 function guarded(): { session: { partial: boolean; frames: number }; runTimer: () => void; faults: string[] } {

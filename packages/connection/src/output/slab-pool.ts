@@ -1,12 +1,10 @@
 import { Writer } from "@pipit/codec";
-import { mostAtOnceAlone } from "../flow/pace.ts";
-import { chunkBytes } from "../frames/wire.ts";
 
 /** Size of a slab, the buffer that the frames of one turn are written into. Enough for hundreds of small calls. */
 export const slabBytes: number = 64 * 1024;
 
-/** Size of a slab on connections that carry only bulk: a little more than is written at once, so that the last item fits. */
-const largeSlabBytes = mostAtOnceAlone + chunkBytes + 1024;
+/** Size of a slab on connections that carry only bulk: the largest write (1 MiB), plus one more chunk. */
+const largeSlabBytes = 1024 * 1024 + (64 * 1024 + 256) + 1024;
 
 /** Large slabs kept: one is filled while the socket sends the other. */
 const keptLargeSlabs = 2;

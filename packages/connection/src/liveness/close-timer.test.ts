@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { virtualClock } from "@pipit/simulation";
 import type { ByteStream } from "@pipit/core";
-import { SlowReader } from "./slow-reader.ts";
+import { SlowReader } from "./close-timer.ts";
 
 test("a client that has read everything late, and never ends its half, is still closed", async () => {
   const clock = virtualClock();

@@ -1,5 +1,5 @@
 import type { SessionLimits } from "@pipit/core";
-import { ProtocolFault } from "../frames/protocol-fault.ts";
+import { ProtocolFault } from "./protocol-fault.ts";
 
 /** Control frames that are always allowed. */
 const freeControlFrames = 10_000;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CallRing } from "./call-ring.ts";
+import { CallRing } from "./call-table.ts";
 
 test("a call is found by its number, however many have come after it", () => {
   const ring = new CallRing<{ readonly number: number }>();

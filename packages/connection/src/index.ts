@@ -1,0 +1,1 @@
+export { listenTogether, openPort } from "./port/port.ts";
