@@ -1,0 +1,257 @@
+/**
+ * Writes contracts as TypeScript source, to read or to save as a `contract.ts`. Names come from the server, which may be hostile: they
+ * enter the text only as identifiers or as JSON strings.
+ */
+import type { Schema } from "@pipit/codec";
+import { childrenOf } from "@pipit/codec/internal";
+import type { Method, MethodKind, Service } from "@pipit/core";
+import { schemaOf } from "./schemas.ts";
+import { bracket, format, type SourceText, surround } from "./text/source-text.ts";
+
+/** The source of a module that exports these contracts. */
+export function contractSource(contracts: readonly Service[]): string {
+  const writer = new ContractWriter();
+  const services = contracts.map((contract) => writer.service(contract));
+  return [writer.imports(), ...writer.types, ...services].join("\n\n");
+}
+
+const functionNames: Readonly<Record<MethodKind, string>> = {
+  unary: "unary",
+  server_stream: "serverStream",
+  client_stream: "clientStream",
+  bidi: "bidi",
+  oneway: "oneway",
+};
+
+/** Declared for messages without a schema, if the method's other message has one. */
+const unchecked = `/** The server gives no schema for this message. You can use your own Standard Schema instead. */
+const unchecked = { "~standard": { version: 1, vendor: "none", validate: (value: unknown) => ({ value }) } } as const;`;
+
+type Composite = Exclude<Schema, string>;
+
+/** A type that gets its own constant, because it has a name or is referred to. */
+interface NamedType {
+  readonly name: string;
+  /** The types inside it that a `ref` may refer to, in the order of their ids. */
+  nestedTypes: readonly NamedType[];
+  /** Number of members being written when this type was begun; undefined once the type is complete. */
+  openMembers: number | undefined;
+  /** Counts the types in the order in which they are begun. */
+  readonly order: number;
+  /** The outermost type that it refers to and that contains it. Such types refer to themselves. */
+  reached: NamedType | undefined;
+  /** A type annotation, which TypeScript needs if the type refers to itself without a getter. */
+  annotation: string;
+}
+
+class ContractWriter {
+  /** Declarations of named types, each after those that it uses. */
+  readonly types: string[] = [];
+  readonly #imports = new Set<string>();
+  readonly #constants = new Set(["Codec", "CodecFor", "Infer"]);
+  /** Named types by their schema, as several methods may use the same. */
+  readonly #namedTypes = new Map<string, NamedType>();
+  /** The type of each `ref` id in the current message. */
+  #byId = new Map<number, NamedType>();
+  /** The struct and union members being written, outermost first. One that refers to an incomplete type becomes a getter. */
+  readonly #members: { isGetter: boolean }[] = [];
+
+  #begunTypes = 0;
+  /** The outermost incomplete type that the current one refers to, also through others. */
+  #reached: NamedType | undefined;
+
+  imports(): string {
+    return format(bracket("import {", [...this.#imports].sort(), '} from "pipit";'));
+  }
+
+  service({ name, methods }: Service): string {
+    const members = Object.values(methods).map((method) =>
+      surround(`${keyOf(method.name)}: `, this.#method(method), ""),
+    );
+    const constant = this.#constant(name.split(".").at(-1) as string);
+    const open = `export const ${constant} = ${this.#import("service")}(${JSON.stringify(name)}, {`;
+    return format({ open, members, close: "});" });
+  }
+
+  #method({ kind, request, response, errors, idempotency }: Method): SourceText {
+    const declared = Object.entries(errors).map(([name, data]) =>
+      surround(`${keyOf(name)}: `, this.#message(data), ""),
+    );
+    const options: SourceText[] = idempotency === "none" ? [] : [`idempotency: "${idempotency}"`];
+    if (declared.length > 0) options.push({ open: "errors: {", members: declared, close: "}" });
+    const sources = kind === "oneway" ? [request] : [request, response];
+    const members = sources.some(schemaOf) ? sources.map((source) => this.#message(source)) : [];
+    if (options.length > 0) members.push({ open: "{", members: options, close: "}" });
+    return { open: `${this.#import(functionNames[kind])}(`, members, close: ")" };
+  }
+
+  #message(source: unknown): SourceText {
+    const schema = schemaOf(source);
+    this.#byId = new Map();
+    if (schema !== undefined) return this.#type(schema);
+    if (!this.types.includes(unchecked)) this.types.unshift(unchecked);
+    return "unchecked";
+  }
+
+  #type(schema: Schema): SourceText {
+    if (typeof schema === "string") return this.#import(schema);
+    if (schema.type === "ref") return this.#reference(this.#byId.get(schema.id) as NamedType);
+    const name = schema.type === "struct" ? schema.name : undefined;
+    return name === undefined && schema.id === undefined
+      ? this.#composite(schema)
+      : this.#named(schema, name ?? "Type");
+  }
+
+  #reference(type: NamedType): string {
+    const { name, openMembers } = type;
+    const member = this.#members.at(-1);
+    this.#reach(openMembers === undefined ? type.reached : type);
+    if (openMembers === undefined) return name;
+    if (member === undefined || this.#members.length <= openMembers) {
+      this.#import("type Codec");
+      type.annotation = ": Codec<unknown>";
+      return `${this.#import("lazy")}(() => ${name})`;
+    }
+    member.isGetter = true;
+    return name;
+  }
+
+  #reach(type: NamedType | undefined): void {
+    if (type?.openMembers === undefined) return;
+    if (this.#reached === undefined || type.order < this.#reached.order) this.#reached = type;
+  }
+
+  #named(schema: Composite, wanted: string): string {
+    const ids = idsIn(schema);
+    // Ids are numbered per message, so the same type may have other ids in another one.
+    const key = JSON.stringify(schema, (member, value: unknown) =>
+      member === "id" ? ids.indexOf(value as number) : value,
+    );
+    const existing = key.includes('"id":-1') ? undefined : this.#namedTypes.get(key);
+    if (existing !== undefined) {
+      ids.forEach((id, i) => this.#byId.set(id, existing.nestedTypes[i] as NamedType));
+      this.#reach(existing.reached);
+      return existing.name;
+    }
+    const type: NamedType = {
+      name: this.#constant(wanted),
+      nestedTypes: [],
+      openMembers: this.#members.length,
+      order: this.#begunTypes++,
+      reached: undefined,
+      annotation: "",
+    };
+    if (schema.id !== undefined) this.#byId.set(schema.id, type);
+    const outer = this.#reached;
+    this.#reached = undefined;
+    const isInner = this.#members.length > 0 || schema.id !== undefined;
+    const text = this.#composite(schema);
+    type.reached = this.#reached;
+    this.#reached = outer;
+    this.types.push(
+      schema.type === "struct" && isInner && type.reached === undefined
+        ? this.#struct(type.name, text)
+        : format(surround(`export const ${type.name}${type.annotation} = `, text, ";")),
+    );
+    type.openMembers = undefined;
+    this.#reach(type.reached);
+    type.nestedTypes = ids.map((id) => this.#byId.get(id) as NamedType);
+    this.#namedTypes.set(key, type);
+    return type.name;
+  }
+
+  /** A struct with a named type, without which all that contain it would repeat it in the declarations that TypeScript writes. */
+  #struct(name: string, text: SourceText): string {
+    this.#import("type CodecFor");
+    this.#import("type Infer");
+    const constant = this.#constant(`${name}Struct`);
+    return `${format(surround(`const ${constant} = `, text, ";"))}
+export interface ${name} extends Infer<typeof ${constant}> {}
+export const ${name}: CodecFor<${name}> = ${constant};`;
+  }
+
+  #composite(schema: Composite): SourceText {
+    const functionName = this.#import(schema.type);
+    switch (schema.type) {
+      case "struct": {
+        const { name, doc, fields } = schema;
+        const members = fields.map((field) => this.#member(field.name, field.of, field.optional === true));
+        const aliases = fields.filter((field) => field.aliases !== undefined);
+        const old = aliases.map((field) => `${keyOf(field.name)}: ${JSON.stringify(field.aliases)}`);
+        const options = [
+          ...(name === undefined ? [] : [`name: ${JSON.stringify(name)}`]),
+          ...(doc === undefined ? [] : [`doc: ${JSON.stringify(doc)}`]),
+          ...(old.length === 0 ? [] : [`aliases: { ${old.join(", ")} }`]),
+        ];
+        return {
+          open: `${functionName}({`,
+          members,
+          close: options.length === 0 ? "})" : `}, { ${options.join(", ")} })`,
+        };
+      }
+      case "union":
+        return {
+          open: `${functionName}({`,
+          members: schema.of.map(({ tag, of }) => this.#member(tag, of, false)),
+          close: "})",
+        };
+      case "tuple":
+        return { open: `${functionName}([`, members: schema.of.map((of) => this.#type(of)), close: "])" };
+      case "enumeration": {
+        const fallback = schema.fallback === undefined ? "" : `, { fallback: ${JSON.stringify(schema.fallback)} }`;
+        return {
+          open: `${functionName}([`,
+          members: schema.of.map((one) => JSON.stringify(one)),
+          close: `]${fallback})`,
+        };
+      }
+      case "typedArray":
+        return `${functionName}(${schema.of})`;
+      default:
+        return bracket(
+          `${functionName}(`,
+          childrenOf(schema).map((child) => this.#type(child)),
+          ")",
+        );
+    }
+  }
+
+  #member(name: string, of: Schema, isOptional: boolean): SourceText {
+    const member = { isGetter: false };
+    this.#members.push(member);
+    const type = isOptional ? surround(`${this.#import("optional")}(`, this.#type(of), ")") : this.#type(of);
+    this.#members.pop();
+    return member.isGetter
+      ? surround(`get ${keyOf(name)}() { return `, type, "; }")
+      : surround(`${keyOf(name)}: `, type, "");
+  }
+
+  #import(name: string): string {
+    this.#imports.add(name);
+    return name;
+  }
+
+  /** An unused name for a constant. It begins with a capital letter, so that it differs from all imports. */
+  #constant(wanted: string): string {
+    const cleaned = wanted.replace(/^[^A-Za-z]+|\W+/g, "") || "Type";
+    const name = cleaned.charAt(0).toUpperCase() + cleaned.slice(1);
+    for (let count = 1; ; count++) {
+      const free = count === 1 ? name : `${name}${count}`;
+      if (this.#constants.has(free) || /\dArray$/.test(free)) continue;
+      this.#constants.add(free);
+      return free;
+    }
+  }
+}
+
+/** Writes a name as the key of an object literal. `__proto__` needs brackets, or it would set the prototype. */
+function keyOf(name: string): string {
+  if (name === "__proto__") return '["__proto__"]';
+  return /^[A-Za-z_$][\w$]*$/.test(name) ? name : JSON.stringify(name);
+}
+
+/** The ids of a schema and of those inside it, from the outside in. */
+function idsIn(schema: Schema): readonly number[] {
+  if (typeof schema === "string" || schema.type === "ref") return [];
+  return [...(schema.id === undefined ? [] : [schema.id]), ...childrenOf(schema).flatMap(idsIn)];
+}

@@ -1,0 +1,27 @@
+import { readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
+import { setTimeout } from "node:timers/promises";
+import { runCommand } from "./run-command.ts";
+import { escapeControls } from "./terminal.ts";
+import { textInput } from "./text-input.ts";
+
+/** Runs the `pipit` command with the arguments and standard streams of this process, and sets the exit code. */
+export async function main(): Promise<void> {
+  // A consumer such as `head` may close the pipe before the output ends.
+  process.stdout.on("error", () => process.exit());
+  process.exitCode = await runCommand(process.argv.slice(2), {
+    print: (line) => new Promise((resolve) => process.stdout.write(`${escapeControls(line)}\n`, () => resolve())),
+    printError: (line) => console.error(escapeControls(line)),
+    inputText: async () => text(await textInput(process.stdin)),
+    async *inputLines() {
+      yield* createInterface({ input: await textInput(process.stdin) });
+    },
+    pause: (ms) => setTimeout(ms),
+    version: () =>
+      (JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8")) as { version: string }).version,
+    environment: process.env,
+  });
+  // Standard input may still be open after a streaming call has ended, and would keep the process alive.
+  process.stdin.destroy();
+}

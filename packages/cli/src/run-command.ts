@@ -1,0 +1,174 @@
+import { promises } from "node:fs";
+import { createClient, type PipitClient } from "@pipit/client";
+import { isRpcError, type Service } from "@pipit/core";
+import { tcp } from "@pipit/transport-tcp";
+import { makeCall } from "./call.ts";
+import {
+  type Command,
+  type CommandOptions,
+  ofArguments,
+  readCommandLine,
+  type TlsFiles,
+  usage,
+  UsageError,
+  isAddress,
+} from "./command-line.ts";
+import { contractSource } from "./contract-source.ts";
+import { contractsOfFile, contractsOfServer, findMethod, findServices } from "./contracts.ts";
+import { findServers, printInstances, printMembers } from "./cluster.ts";
+import { importProto } from "./idl/proto/import-proto.ts";
+import { checkFile, exportFile, importFile } from "./idl-commands.ts";
+import { contractsOfIdl, grpcTransport, idlTransport } from "./idl-server.ts";
+import { toJson } from "./json-values.ts";
+import { templateOf } from "./request-template.ts";
+import { schemaOf } from "./schemas.ts";
+import { printHealth, printStats, watchHealth } from "./server-state.ts";
+import type { Terminal } from "./terminal.ts";
+import { encodingOf } from "./text-input.ts";
+
+const exitCodes = { ok: 0, failed: 1, usage: 2 } as const;
+
+/** Runs a command line. Returns the exit code. */
+export async function runCommand(args: readonly string[], terminal: Terminal): Promise<number> {
+  try {
+    const { command, options } = readCommandLine(args);
+    return (await run(command, options, terminal)) ? exitCodes.ok : exitCodes.failed;
+  } catch (thrown) {
+    // An error in a streamed message ends the call and becomes the cause of the call's error.
+    const error = isRpcError(thrown) && thrown.cause instanceof UsageError ? thrown.cause : thrown;
+    terminal.printError(describeError(error));
+    return error instanceof UsageError ? exitCodes.usage : exitCodes.failed;
+  }
+}
+
+/** @returns false if the exit code must say that something is wrong */
+async function run(command: Command, options: CommandOptions, terminal: Terminal): Promise<boolean> {
+  switch (command.type) {
+    case "help":
+      await terminal.print(usage);
+      return true;
+    case "version":
+      await terminal.print(terminal.version());
+      return true;
+    case "call":
+      await withClient(command.address, command.method, options, terminal, async (client) => {
+        const contracts = await contractsOf(client, options);
+        await makeCall(client, findMethod(contracts, command.method), command.messages, options, terminal);
+      });
+      return true;
+    case "template": {
+      const contracts = await contractsAt(command.address, command.method, options, terminal);
+      const { request } = findMethod(contracts, command.method);
+      await terminal.print(JSON.stringify(templateOf(schemaOf(request)), undefined, 2));
+      return true;
+    }
+    case "describe": {
+      const contracts = await contractsAt(command.address, command.service, options, terminal);
+      await terminal.print(contractSource(findServices(contracts, command.service)));
+      return true;
+    }
+    case "health":
+      return withClient(command.address, command.service, options, terminal, (client) =>
+        (options.watch ? watchHealth : printHealth)(client, command.service, options, terminal),
+      );
+    case "stats":
+      await withClient(command.address, command.service, options, terminal, (client) =>
+        printStats(client, options, terminal),
+      );
+      return true;
+    case "members":
+      await printMembers(command.seed, options, terminal);
+      return true;
+    case "instances":
+      await printInstances(command.seed, command.service, options, terminal);
+      return true;
+    case "import":
+      await (isAddress(command.file)
+        ? importServer(command.file, command.service, options, terminal)
+        : importFile(command.file, options, terminal));
+      return true;
+    case "export":
+      return exportFile(command.contract, command.file, terminal);
+    case "check":
+      return checkFile(command.contract, command.file, options.against, terminal);
+  }
+}
+
+/** Prints the services of a server that speaks gRPC, as contracts. */
+async function importServer(
+  address: string,
+  service: string | undefined,
+  options: CommandOptions,
+  terminal: Terminal,
+): Promise<void> {
+  // Loaded here, since it parses what it asks with.
+  const { protoOfServer, reflectionProtos } = await import("./grpc-reflection.ts");
+  const transport = await grpcTransport(reflectionProtos, options.tls && (await readTls(options.tls)));
+  const client = ofArguments(() => createClient({ target: address, transport }));
+  try {
+    await terminal.print(importProto(await protoOfServer(client, service), address, options));
+  } finally {
+    await client.close({ graceMs: 0 });
+  }
+}
+
+/** The contracts of the file that was given, or else those of the server. */
+async function contractsOf(client: PipitClient, options: CommandOptions): Promise<readonly Service[]> {
+  return (await givenContracts(options)) ?? contractsOfServer(client, options);
+}
+
+async function givenContracts({ contract, idl }: CommandOptions): Promise<readonly Service[] | undefined> {
+  if (contract !== undefined) return contractsOfFile(contract);
+  return idl === undefined ? undefined : contractsOfIdl(idl);
+}
+
+/** The same, without a client where a file was given in place of the address. */
+async function contractsAt(
+  address: string | undefined,
+  name: string | undefined,
+  options: CommandOptions,
+  terminal: Terminal,
+): Promise<readonly Service[]> {
+  if (address === undefined) return (await givenContracts(options)) ?? [];
+  return withClient(address, name, options, terminal, (client) => contractsOf(client, options));
+}
+
+/** Uses a client of the server at `address`, or, with `gossip:SEED`, of those that serve `name`: a service, or SERVICE/METHOD. */
+async function withClient<T>(
+  address: string,
+  name: string | undefined,
+  options: CommandOptions,
+  terminal: Terminal,
+  use: (client: PipitClient) => Promise<T>,
+): Promise<T> {
+  const { idl, thrift } = options;
+  const tls = options.tls && (await readTls(options.tls));
+  const seed = /^gossip:(.*)$/.exec(address)?.[1];
+  const service = name?.split("/")[0];
+  if (seed !== undefined && service === undefined)
+    throw new UsageError(`${address} needs the name of a service after it`);
+  const target = seed === undefined ? address : await findServers(seed, service as string, options, terminal);
+  const transport = idl !== undefined ? await idlTransport(idl, thrift, tls) : tls && tcp({ tls });
+  const client = ofArguments(() => createClient({ target, transport }));
+  try {
+    return await use(client);
+  } finally {
+    await client.close({ graceMs: 0 });
+  }
+}
+
+async function readTls({ ca, cert, key, serverName }: TlsFiles) {
+  const read = async (path: string | undefined) => {
+    if (path === undefined) return undefined;
+    const bytes = await promises.readFile(path);
+    return bytes.toString(encodingOf(bytes));
+  };
+  return { ca: await read(ca), cert: await read(cert), key: await read(key), serverName };
+}
+
+function describeError(error: unknown): string {
+  if (error instanceof UsageError) return `${error.message}\nSee "pipit help"`;
+  if (!isRpcError(error)) return (error as Error).message;
+  const data = error.error === undefined ? "" : `\n${toJson(error.data)}`;
+  return `${error.code}: ${error.message}${data}`;
+}

@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseProto, type Proto } from "@pipit/protobuf";
+import * as fc from "fast-check";
+import { type Service, service, struct, unary } from "pipit";
+import { exportProto } from "../../../src/idl/proto/export-proto.ts";
+import { protoBreaks } from "../../../src/idl/proto/proto-breaks.ts";
+import { anyFields, anyType } from "../random-contracts.ts";
+
+/** Writes a contract into a file. Returns the old text if a new field has the name of one that is gone, which is refused. */
+function write(contract: Service, old = ""): string {
+  const { text, problems } = exportProto({ contracts: [contract], names: new Map() }, old || undefined, parse);
+  const others = problems.filter(
+    (problem) => !problem.endsWith("is reserved, as an earlier field had it. Choose another"),
+  );
+  assert.deepEqual(others, [], text);
+  return problems.length > 0 ? old : text;
+}
+
+/** Errors have the file, so that a failure can be understood. */
+function parse(text: string): Proto {
+  try {
+    return parseProto(text);
+  } catch (error) {
+    throw new Error(text, { cause: error });
+  }
+}
+
+test("any contract fits the file that is written for it, and a second run changes nothing", () => {
+  fc.assert(
+    fc.property(anyType, anyType, (request, reply) => {
+      const contract = service("a.A", { put: unary(request, reply), get: unary(reply, request) });
+      const text = write(contract);
+      assert.equal(write(contract, text), text);
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test("whatever changes in a contract, old clients can go on", () => {
+  fc.assert(
+    fc.property(anyFields, anyFields, fc.array(fc.boolean(), { minLength: 4 }), (before, added, keeps) => {
+      const kept = Object.entries(before).filter((_, i) => keeps[i] === true);
+      const fresh = Object.entries(added).map(([name, codec]) => [`new ${name}`, codec] as const);
+      const now = struct(Object.fromEntries([...fresh, ...kept.reverse()]));
+      const old = write(service("a.A", { put: unary(struct(before), struct({})) }));
+      const text = write(service("a.A", { put: unary(now, struct({})) }), old);
+      assert.deepEqual(protoBreaks(parseProto(old), parseProto(text)), []);
+    }),
+    { numRuns: 300 },
+  );
+});

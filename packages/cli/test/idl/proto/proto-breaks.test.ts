@@ -1,0 +1,68 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseProto } from "@pipit/protobuf";
+import { protoBreaks } from "../../../src/idl/proto/proto-breaks.ts";
+
+/** What breaks if the members of a message change. */
+function breaks(old: string, now: string): readonly string[] {
+  const file = (members: string) =>
+    parseProto(`syntax = "proto3"; message M { ${members} } enum E { E_A = 0; E_B = 1; } message L {}`);
+  return protoBreaks(file(old), file(now));
+}
+
+test("what is safe is not reported", () => {
+  const safe: readonly [old: string, now: string][] = [
+    ["string a = 1;", "string a = 1; int32 b = 2;"],
+    ["string a = 1; string b = 2;", "reserved 2; string a = 1;"],
+    ["int32 a = 1;", "uint32 a = 1;"],
+    ["string a = 1;", "optional string a = 1;"],
+    ["string a = 1; string b = 2;", "string b = 2; string a = 1;"],
+  ];
+  for (const [old, now] of safe) assert.deepEqual(breaks(old, now), [], now);
+});
+
+test("what breaks old clients is named", () => {
+  const rows: readonly [old: string, now: string, message: string][] = [
+    ["string a = 1;", "string a = 2;", "M.a = 1: its number is now 2. Old clients read and write 1"],
+    ["string a = 1;", "", "M.a = 1 is gone, and its number can be taken again. Add: reserved 1;"],
+    ["int32 a = 1;", "string a = 1;", "M.a = 1: was int32, now string"],
+    ["int32 a = 1;", "int64 a = 1;", "M.a = 1: was int32, now int64"],
+    ["string a = 1;", "repeated string a = 1;", "M.a = 1: was string, now repeated string"],
+    ["map<string, L> a = 1;", "map<int32, L> a = 1;", "M.a = 1: was map<string, L>, now map<int32, L>"],
+    ["L a = 1;", "E a = 1;", "M.a = 1: was L, now E"],
+    [
+      "string a = 1;",
+      "string b = 1;",
+      "M.a = 1: is now called b, which breaks clients that are generated again, and JSON",
+    ],
+    [
+      "string a = 1; string b = 2;",
+      "oneof c { string a = 1; string b = 2; }",
+      "M.a = 1: is now in the oneof c, so it is lost when another of its fields is sent",
+    ],
+  ];
+  for (const [old, now, message] of rows) assert.equal(breaks(old, now)[0], message);
+});
+
+test("a new field that is required breaks clients that do not send it", () => {
+  const file = (members: string) => parseProto(`syntax = "proto2"; message M { ${members} }`);
+  assert.deepEqual(protoBreaks(file(""), file("optional string a = 1; required string b = 2;")), [
+    "M.b = 2: is new and required, and old clients do not send it",
+  ]);
+});
+
+test("services, methods and enums count, too", () => {
+  const old =
+    parseProto(`syntax = "proto3"; message M { int32 x = 1; } message N {} enum E { A = 0; B = 1; C = 2; D = 3; }
+    service S { rpc A(M) returns (M); rpc B(M) returns (M); rpc C(M) returns (N); } service T {}`);
+  const now = parseProto(`syntax = "proto3"; message M { int32 x = 1; } enum E { A = 0; X = 1; C = 3; reserved 2; }
+    service S { rpc A(M) returns (stream M); rpc C(M) returns (M); }`);
+  assert.deepEqual(protoBreaks(old, now), [
+    "S/A: its replies are now a stream",
+    "S/B is gone: its calls fail with unimplemented",
+    "T is gone: its calls fail with unimplemented",
+    "E.B = 1: is now called X, which breaks clients that are generated again, and JSON",
+    "E.C = 2: its number is now 3. Old clients read and write 2",
+    "E.D = 3: is now called C, which breaks clients that are generated again, and JSON",
+  ]);
+});

@@ -1,0 +1,205 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseThrift } from "@pipit/thrift";
+import {
+  any,
+  array,
+  date,
+  enumeration,
+  f64,
+  int,
+  nullable,
+  oneway,
+  optional,
+  serverStream,
+  type Service,
+  service,
+  string,
+  struct,
+  u32,
+  unary,
+  union,
+} from "pipit";
+import { exportThrift } from "../../../src/idl/thrift/export-thrift.ts";
+
+/** Writes what a module exports into a file. */
+function write(exported: Readonly<Record<string, unknown>>, old?: string, includes?: Record<string, string>) {
+  const contracts = Object.values(exported).filter((one): one is Service => "methods" in (one as object));
+  const names = new Map<unknown, string>();
+  for (const [name, value] of Object.entries(exported)) {
+    names.set(value, name).set((value as { "~def"?: unknown })["~def"] ?? value, name);
+  }
+  return exportThrift({ contracts, names }, old, (text) => parseThrift(text, includes));
+}
+
+const Line = struct({ sku: string, price: f64 }, { doc: "One thing\nthat was bought." });
+const Status = enumeration(["open", "paid", "unknown"], { fallback: "unknown" });
+const Payment = union({ card: string, invoice: Line });
+const Order = struct({
+  id: u32,
+  status: Status,
+  lines: array(Line),
+  note: nullable(string),
+  payment: optional(Payment),
+});
+const NotFound = struct({ id: u32 });
+const Orders = service("shop.v1.Orders", {
+  find: unary(struct({ id: u32, at: optional(date) }), Order, { errors: { notFound: NotFound } }),
+  save: unary(Order, struct({})),
+  log: oneway(string),
+});
+const exported = { Line, Status, Payment, Order, NotFound, Orders };
+
+const written = `namespace * shop.v1
+
+exception NotFound {
+  1: i64 id,
+}
+
+union Payment {
+  1: string card,
+  2: Line invoice,
+}
+
+// One thing
+// that was bought.
+struct Line {
+  1: string sku,
+  2: double price,
+}
+
+enum Status {
+  UNKNOWN = 0,
+  OPEN = 1,
+  PAID = 2,
+}
+
+struct Order {
+  1: i64 id,
+  2: Status status,
+  3: list<Line> lines,
+  4: optional string note,
+  5: optional Payment payment,
+}
+
+service Orders {
+  Order find(1: i64 id, 2: i64 at) throws (1: NotFound notFound),
+  void save(1: Order request),
+  oneway void log(1: string value),
+}
+`;
+
+test("a new file reads as a person would have written it", () => {
+  assert.deepEqual(write(exported), { text: written, notes: [], problems: [] });
+});
+
+test("a second run changes nothing, however the file is saved", () => {
+  for (const form of [
+    written,
+    `\uFEFF${written}`,
+    written.trimEnd(),
+    written.replaceAll("\n", "\r\n"),
+    `${written}\n\n# x`,
+  ]) {
+    assert.deepEqual(write(exported, form), { text: form, notes: [], problems: [] });
+  }
+});
+
+const old = `# Ours since 2009
+namespace java com.shop
+
+include "base.thrift"
+
+struct Order {
+    3: string order_id; // as printed
+    4: optional base.Money price;
+    5: i32 count;
+    // 9: string note
+}
+
+/* The service */
+service Orders extends base.Base {
+    Order find(2: string id) throws (1: base.Gone gone);
+    void other(1: i32 x)
+}
+`;
+const includes = { "base.thrift": "struct Money { 1: i64 n } exception Gone {} service Base { void ping(1: i32 x) }" };
+
+test("what people wrote stays, and numbers never move", () => {
+  const Changed = struct({ comment: string, orderId: string, price: optional(struct({ n: int })) });
+  const errors = { gone: struct({}), tooLate: struct({ until: date }) };
+  const contract = service("Orders", { find: unary(struct({ all: optional(u32), id: string }), Changed, { errors }) });
+  const { text, notes, problems } = write({ contract }, old, includes);
+  assert.deepEqual(problems, []);
+  assert.equal(
+    text,
+    old
+      .replace("    5: i32 count;\n", "    // 5: i32 count\n")
+      .replace("string note\n", "string note\n    10: string comment;\n")
+      .replace("/* The", "exception TooLate {\n    1: i64 until,\n}\n\n/* The")
+      .replace(
+        "(2: string id) throws (1: base.Gone gone)",
+        "(2: string id, 3: i64 all) throws (1: base.Gone gone, 2: TooLate tooLate)",
+      ),
+  );
+  assert.deepEqual(notes, [
+    "Orders.ping is not in the contract, and stays until you remove it",
+    "Orders.other is not in the contract, and stays until you remove it",
+    "Order.comment is new and required: from old clients it is missing, and their calls fail. Make it optional to tell",
+    "Order.count is gone: its number 5 stays in a comment, so that nobody takes it again",
+  ]);
+  assert.equal(write({ contract }, text, includes).text, text);
+});
+
+test("members on one line are removed without their neighbours", () => {
+  const contract = service("S", { a: unary(struct({ x: struct({ b: string }), y: string }), enumeration(["q"])) });
+  const { text, problems } = write(
+    { contract },
+    "struct X { 1: i32 a, 2: string b } enum E { P, Q } service S { E a(1: X x, 2: string y) }",
+  );
+  assert.deepEqual(problems, []);
+  assert.equal(
+    text,
+    "struct X { /* 1: i32 a */ 2: string b } enum E { /* P = 0 */ Q } service S { E a(1: X x, 2: string y) }",
+  );
+});
+
+test("what old clients misread is said before it ships", () => {
+  const errors = { busy: struct({}) };
+  const contract = service("S", {
+    a: unary(struct({ x: union({ b: string, c: string }) }), enumeration(["p", "q"])),
+    b: unary(struct({}), struct({}), { errors }),
+  });
+  const { notes } = write({ contract }, "union X { 1: string b } enum E { P } service S { E a(1: X x) void b() }");
+  const unknown = "is new: old clients do not know it, and read nothing in its place, or fail. Update them first";
+  assert.deepEqual(notes, [
+    "S.b now throws busy, which old clients take for success",
+    `E.q ${unknown}`,
+    `X.c ${unknown}`,
+  ]);
+});
+
+test("what cannot be written is a problem, and says why", () => {
+  const rows: readonly [exported: object, old: string | undefined, message: string][] = [
+    [
+      { S: service("S", { a: serverStream(string, string) }) },
+      undefined,
+      "S.a: Thrift has no streams. Put the method into a service of its own",
+    ],
+    [
+      { S: service("S", { a: unary(struct({ id: string }), string) }) },
+      "service S { string a(1: i32 id) }",
+      "S/a request.id: the contract has string, the .thrift has i32. A number keeps its type: give the field a new name",
+    ],
+    [
+      { S: service("S", { a: unary(struct({ m: struct({ n: int, unit: string }) }), string) }) },
+      'include "base.thrift" service S { string a(1: base.Money m) }',
+      "base.Money is in base.thrift, which lacks unit. Change that file first",
+    ],
+  ];
+  for (const [module, text, message] of rows)
+    assert.deepEqual(write({ ...module }, text, includes).problems, [message]);
+  assert.throws(() => write({ S: service("S", { a: unary(any, string) }) }), {
+    message: "ARequest: Thrift has no type for any",
+  });
+});

@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseThrift } from "@pipit/thrift";
+import { thriftBreaks } from "../../../src/idl/thrift/thrift-breaks.ts";
+
+function breaks(old: string, now: string): readonly string[] {
+  return thriftBreaks(parseThrift(old), parseThrift(now));
+}
+
+test("changes to fields that break old clients are named", () => {
+  const rows: readonly [old: string, now: string, ...messages: string[]][] = [
+    ["1: string a", "1: string a 2: i32 b"],
+    ["1: string a 2: i32 b", "1: string a\n // 2: i32 b\n"],
+    ["1: string a", "1: binary a"],
+    ["1: E a", "1: i32 a"],
+    ["1: string a 2: i32 b", "2: i32 b 1: optional string a"],
+    ["1: string a", "2: string a", "M.a = 1: its number is now 2. Old clients read and write 1"],
+    ["1: string a", "", "M.a = 1 is gone, and its number can be taken again. Leave it in a comment: // 1: string a"],
+    ["1: required string a", "// 1: string a\n", "M.a = 1 is gone, and old clients refuse what comes without it"],
+    ["1: i32 a", "1: i64 a", "M.a = 1: was i32, now i64"],
+    ["1: list<i32> a", "1: set<i32> a", "M.a = 1: was list<i32>, now set<i32>"],
+    ["1: i32 a", "1: i32 b", "M.a = 1: is now called b, which breaks clients that are generated again"],
+    ["1: i32 a", "1: required i32 a", "M.a = 1: is now required, and old clients may not send it"],
+    ["1: required i32 a", "1: i32 a", "M.a = 1: is no more required, and old clients refuse what comes without it"],
+    ["1: i32 a", "1: i32 a 2: required i32 b", "M.b = 2: is new and required, and old clients do not send it"],
+  ];
+  const file = (fields: string) => `enum E { A } struct M { ${fields} }`;
+  for (const [old, now, ...messages] of rows) assert.deepEqual(breaks(file(old), file(now)), messages, now);
+});
+
+test("services and enums count, too", () => {
+  const types = "exception X {} struct M {} struct N {}";
+  const old = `${types} enum E { A B C D } service S { void a() M b(1: i32 x) oneway void c() void d() } service T {}`;
+  const now = `${types} enum E { A = 0 Y = 1 C = 4 // D = 3
+    } service S { void a() throws (1: X x) N b(1: i64 x) void c() }`;
+  assert.deepEqual(breaks(old, now), [
+    "S.a now throws x = 1, which old clients take for success",
+    "S.b: its reply was M, now N",
+    "S.b.x = 1: was i32, now i64",
+    "S.c is no more oneway: old clients do not read the reply",
+    "S.d is gone: its calls fail",
+    "T is gone: its calls fail",
+    "E.B = 1: is now called Y, which breaks clients that are generated again",
+    "E.C = 2: its number is now 4. Old clients read and write 2",
+  ]);
+});
+
+test("a function may move into the service that is extended", () => {
+  assert.deepEqual(breaks("service S { void a() }", "service B { void a() } service S extends B {}"), []);
+});

@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { createInterface } from "node:readline";
+import { PassThrough } from "node:stream";
+import { text } from "node:stream/consumers";
+import { test } from "node:test";
+import { parseMessage } from "../src/message-json.ts";
+import { textInput } from "../src/text-input.ts";
+
+test("a message is read as editors and PowerShell save it, however its bytes arrive", async () => {
+  const saved = '{"name":"Zoë"}\r\n';
+  const forms = [
+    Buffer.from(saved),
+    Buffer.from(`\uFEFF${saved}`),
+    Buffer.from(`\uFEFF${saved}`, "utf16le"),
+    Buffer.from(saved, "utf16le"),
+  ];
+  for (const bytes of forms) {
+    for (const cut of [0, 1, 2, 3, 11, bytes.length]) {
+      const stream = new PassThrough();
+      const read = textInput(stream).then(text);
+      stream.write(bytes.subarray(0, cut));
+      setImmediate(() => stream.end(bytes.subarray(cut)));
+      assert.deepEqual(parseMessage(await read), { name: "Zoë" });
+    }
+  }
+  const lines: unknown[] = [];
+  const stream = new PassThrough();
+  stream.end(Buffer.from(`\uFEFF${saved}${saved}`, "utf16le"));
+  for await (const line of createInterface({ input: await textInput(stream) })) lines.push(parseMessage(line));
+  assert.deepEqual(lines, [{ name: "Zoë" }, { name: "Zoë" }]);
+});
+
+test("no input at all is an empty message", async () => {
+  const stream = new PassThrough();
+  stream.end();
+  assert.throws(() => parseMessage(""), /^UsageError|Error: A message is not JSON: it is empty$/);
+  assert.equal(await text(await textInput(stream)), "");
+  assert.equal(await text(await textInput(stream)), "");
+});
+
+test("what a shell or a word processor did to a message is named", () => {
+  const cases: Readonly<Record<string, RegExp>> = {
+    "'{name:Ada}'": /the shell has passed on its single quotes\. In sh/,
+    "'{name:": /the shell has passed on its single quotes/,
+    "{name:Ada}": /it has no double quotes; the shell may have removed them\. In sh/,
+    "{“name”:“Ada”}": /it has “ in place of "$/,
+    '{"name":}': /Unexpected token/,
+    '{"name":"Zo\uFFFD"}': /not UTF-8\. Save its file as UTF-8$/,
+  };
+  for (const [message, words] of Object.entries(cases)) assert.throws(() => parseMessage(message), words);
+});
