@@ -62,7 +62,7 @@ const sources: readonly OptionSource[] = [
   { heading: "limits, on Pipit's own wire", file: "packages/core/src/transport/limits.ts", name: "SessionLimits" },
   { heading: "tcp(options)", file: "packages/transport-tcp/src/tcp.ts", name: "TcpOptions" },
   { heading: "tcp({ tls })", file: "packages/transport-tcp/src/tls/tls-options.ts", name: "TlsOptions" },
-  { heading: "grpc(options)", file: "packages/grpc/src/transport/grpc.ts", name: "GrpcOptions" },
+  { heading: "grpc(options)", file: "packages/grpc/src/grpc.ts", name: "GrpcOptions" },
   { heading: "dubbo(options)", file: "packages/dubbo/src/transport/dubbo.ts", name: "DubboOptions" },
   { heading: "thrift(options)", file: "packages/thrift/src/transport/thrift.ts", name: "ThriftOptions" },
   {

@@ -1,1 +1,1 @@
-export { grpc, type GrpcOptions, type ProtoSource } from "./transport/grpc.ts";
+export { grpc, type GrpcOptions, type ProtoSource } from "./grpc.ts";

@@ -8,7 +8,7 @@ import { createClient } from "@pipit/client";
 import { createServer } from "@pipit/server";
 import { createGrpcTransport, HeaderBlock, type Pack, type TakeOther } from "@pipit/grpc/wire";
 import { seededRandom, type VirtualClock } from "@pipit/simulation";
-import type { Formats } from "../src/transport/formats.ts";
+import type { Formats } from "../src/formats/formats.ts";
 import { ErrorCode, Flag, FrameType } from "../src/http2/frames.ts";
 import { HpackDecoder } from "../src/http2/hpack-decoder.ts";
 import { codecFormats } from "./support/codec-formats.ts";

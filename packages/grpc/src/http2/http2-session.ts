@@ -13,7 +13,7 @@ import {
   u32,
 } from "./frames.ts";
 import { HeaderAssembly } from "./header-assembly.ts";
-import type { Trailers } from "./heads.ts";
+import type { Trailers } from "./headers.ts";
 import { HpackDecoder } from "./hpack-decoder.ts";
 import { Http2Sender, type SenderHost } from "./http2-sender.ts";
 import { Http2Stream } from "./http2-stream.ts";

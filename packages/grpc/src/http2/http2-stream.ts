@@ -1,5 +1,5 @@
 import type { HeaderBlock } from "./hpack-encoder.ts";
-import type { ResponseHead, Trailers } from "./heads.ts";
+import type { ResponseHead, Trailers } from "./headers.ts";
 import type { HeaderFields } from "./hpack-decoder.ts";
 
 /** Events of one stream. None comes after `onReset`, or after both ends have ended the stream. */

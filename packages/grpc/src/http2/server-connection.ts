@@ -2,7 +2,7 @@ import type { Reader } from "@pipit/codec";
 import type { ByteStream, ByteStreamHandler, Clock, StreamPeer } from "@pipit/core";
 import { Keepalive, lingerMs, PartialGuard, type SlabPool, SlowReader, type Watched } from "@pipit/connection/unstable";
 import { ErrorCode, type Http2Fault } from "./frames.ts";
-import type { RequestHead } from "./heads.ts";
+import type { RequestHead } from "./headers.ts";
 import type { Http2Host } from "./http2-session.ts";
 import type { Http2Stream } from "./http2-stream.ts";
 import type { Http2Limits } from "./limits.ts";

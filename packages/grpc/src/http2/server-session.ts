@@ -1,5 +1,5 @@
 import { ErrorCode, Flag, frameHeadBytes, FrameType, Http2Fault, max31, preface } from "./frames.ts";
-import { readRequestHead, readTrailers, type RequestHead } from "./heads.ts";
+import { readRequestHead, readTrailers, type RequestHead } from "./headers.ts";
 import { Http2Session, type Http2SessionOptions, protocolError } from "./http2-session.ts";
 import type { Http2Stream, StreamHandler } from "./http2-stream.ts";
 import { UsualBlock } from "./usual-block.ts";

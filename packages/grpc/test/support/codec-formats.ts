@@ -1,7 +1,7 @@
 import { any, type Codec } from "@pipit/codec";
 import type { Method } from "@pipit/protocol";
 import type { MessageFormat } from "@pipit/connection/unstable";
-import type { Formats, MethodFormat } from "../../src/transport/formats.ts";
+import type { Formats, MethodFormat } from "../../src/formats/formats.ts";
 
 /** Formats without a `.proto`: messages in Pipit's own encoding, so that tests of the calls need nothing else. */
 export const codecFormats: Formats = {

@@ -8,7 +8,7 @@ import {
   virtualClock,
 } from "@pipit/simulation";
 import { createGrpcTransport, type GrpcTransportOptions, type Unpack } from "@pipit/grpc/wire";
-import { systemUnpack } from "../../src/messages/system-packing.ts";
+import { systemUnpack } from "../../src/rules/system-compression.ts";
 import { codecFormats } from "./codec-formats.ts";
 import { RawHttp2 } from "./raw-http2.ts";
 

@@ -10,7 +10,7 @@ import {
 } from "@pipit/simulation";
 import { Http2ClientConnection } from "../../src/http2/client-connection.ts";
 import type { Http2Fault } from "../../src/http2/frames.ts";
-import type { RequestHead, ResponseHead, Trailers } from "../../src/http2/heads.ts";
+import type { RequestHead, ResponseHead, Trailers } from "../../src/http2/headers.ts";
 import { HeaderBlock } from "../../src/http2/hpack-encoder.ts";
 import type { Http2Session } from "../../src/http2/http2-session.ts";
 import type { Http2Stream, StreamHandler } from "../../src/http2/http2-stream.ts";

@@ -1,5 +1,5 @@
 import { type Descriptor, descriptorOf, parseProto, type ProtoFile, type ProtoMessage } from "@pipit/protobuf";
-import { delimited, varint } from "../messages/plain-fields.ts";
+import { delimited, varint } from "../rules/plain-fields.ts";
 
 /** The type of a descriptor, from the `.proto` that describes itself. Made at the first use. */
 let descriptorType: ProtoMessage | undefined;

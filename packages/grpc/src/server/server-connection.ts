@@ -10,20 +10,20 @@ import {
 import { uniform } from "@pipit/core/internal";
 import { HeldBytes, probeStatus } from "@pipit/connection/unstable";
 import { ErrorCode } from "../http2/frames.ts";
-import { fieldOf, type RequestHead } from "../http2/heads.ts";
+import { fieldOf, type RequestHead } from "../http2/headers.ts";
 import { HeaderBlock } from "../http2/hpack-encoder.ts";
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import { Http2ServerConnection } from "../http2/server-connection.ts";
-import { statusToFields } from "../messages/status.ts";
-import { parseTimeout } from "../messages/timeout.ts";
-import { acceptedEncodings, packedBy, readsPacked } from "../messages/packing.ts";
-import { failureFields, noFields, noMethodText, readCallFields, userAgent } from "./call-fields.ts";
-import type { Formats, Lookup } from "./formats.ts";
-import type { GrpcShare } from "./grpc-share.ts";
-import { findHealth, type HealthSource } from "./health.ts";
-import { encodeIdentity, identityFrame } from "./own-frames.ts";
-import { http2Limits } from "./http2-limits.ts";
-import type { MessageShare } from "./message-share.ts";
+import { statusToFields } from "../rules/status.ts";
+import { parseTimeout } from "../rules/timeout.ts";
+import { acceptedEncodings, packedBy, readsPacked } from "../rules/compression.ts";
+import { failureFields, noFields, noMethodText, readCallFields, userAgent } from "../calls/call-fields.ts";
+import type { Formats, Lookup } from "../formats/formats.ts";
+import type { GrpcShare } from "../calls/grpc-share.ts";
+import { findHealth, type HealthSource } from "../services/health.ts";
+import { encodeIdentity, identityFrame } from "../calls/extension-frames.ts";
+import { http2Limits } from "../calls/http2-limits.ts";
+import type { MessageShare } from "../calls/message-share.ts";
 import { GrpcServerCall, type Route } from "./server-call.ts";
 
 // Shared by all connections, since each idle one counts.

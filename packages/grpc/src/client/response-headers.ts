@@ -1,7 +1,7 @@
 import { type Metadata, RpcError } from "@pipit/core";
-import { fieldOf, type ResponseHead } from "../http2/heads.ts";
-import { fieldsToMetadata } from "../messages/metadata-fields.ts";
-import { codeOfHttpStatus } from "../messages/status.ts";
+import { fieldOf, type ResponseHead } from "../http2/headers.ts";
+import { fieldsToMetadata } from "../rules/metadata.ts";
+import { codeOfHttpStatus } from "../rules/status.ts";
 
 /** Dubbo's specification has a name of its own for messages with Java's values. They are framed as gRPC's. */
 const framed = /^application\/(?:grpc|triple\+wrapper)(?:$|[+;])/i;

@@ -1,5 +1,5 @@
 import type { RpcError } from "@pipit/core";
-import { fieldOf } from "../http2/heads.ts";
+import { fieldOf } from "../http2/headers.ts";
 
 /**
  * Unpacks a message without blocking the event loop, and calls `done` once, later.

@@ -1,6 +1,6 @@
 import { copyBytes } from "@pipit/codec/internal";
 import { u32 } from "../http2/frames.ts";
-import { messageHeadBytes } from "../messages/message-reader.ts";
+import { messageHeadBytes } from "../rules/envelope.ts";
 import { MessageIntake, type MessageReceiver } from "./message-intake.ts";
 
 /*

@@ -1,5 +1,5 @@
 import { RpcError } from "@pipit/core";
-import type { Pack, Unpack } from "./packing.ts";
+import type { Pack, Unpack } from "./compression.ts";
 
 /** Unpacks gzip and deflate (the zlib format) with `node:zlib`, in its thread pool. */
 export const systemUnpack: Unpack = (encoding, packed, maxBytes, done) => void unpack(encoding, packed, maxBytes, done);

@@ -1,13 +1,13 @@
 import type { ByteTransport, Method, Transport } from "@pipit/core";
 import { openPort } from "@pipit/connection";
 import { encodeWhole } from "@pipit/connection/unstable";
-import { isSendable } from "../messages/metadata-fields.ts";
-import { systemPack, systemUnpack } from "../messages/system-packing.ts";
-import type { Pack, Unpack } from "../messages/packing.ts";
-import { GrpcClientConnection } from "./client-connection.ts";
-import type { Formats } from "./formats.ts";
-import { GrpcShare, type TakeOther } from "./grpc-share.ts";
-import { GrpcWire } from "./grpc-wire.ts";
+import { isSendable } from "./rules/metadata.ts";
+import { systemPack, systemUnpack } from "./rules/system-compression.ts";
+import type { Pack, Unpack } from "./rules/compression.ts";
+import { GrpcClientConnection } from "./client/client-connection.ts";
+import type { Formats } from "./formats/formats.ts";
+import { GrpcShare, type TakeOther } from "./calls/grpc-share.ts";
+import { GrpcWire } from "./server/grpc-wire.ts";
 
 /** Options of {@link createGrpcTransport}. */
 export interface GrpcTransportOptions {

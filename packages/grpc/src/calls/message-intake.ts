@@ -1,7 +1,7 @@
 import { RpcError } from "@pipit/core";
 import { warn } from "@pipit/core/internal";
 import type { Http2Stream } from "../http2/http2-stream.ts";
-import { messageHeadBytes, type MessageSink, type PartialMessage, readMessages } from "../messages/message-reader.ts";
+import { messageHeadBytes, type MessageSink, type PartialMessage, readMessages } from "../rules/envelope.ts";
 import type { MessageShare } from "./message-share.ts";
 
 /** The call that messages are for. */

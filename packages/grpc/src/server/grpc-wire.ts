@@ -1,6 +1,6 @@
 import type { ByteStream, CallAcceptor, ServeOptions, Wire, WireConnection } from "@pipit/core";
 import { beginsAsHttp2, FrameType } from "../http2/frames.ts";
-import type { GrpcShare } from "./grpc-share.ts";
+import type { GrpcShare } from "../calls/grpc-share.ts";
 import { GrpcServerConnection } from "./server-connection.ts";
 
 /** An empty SETTINGS frame, with which every server of HTTP/2 may begin. */

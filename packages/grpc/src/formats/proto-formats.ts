@@ -4,10 +4,10 @@ import { propertyName } from "@pipit/idl/internal";
 import { matchService, type Proto } from "@pipit/protobuf";
 import { messageCodec } from "@pipit/protobuf/internal";
 import type { MessageFormat } from "@pipit/connection/unstable";
-import { Reflection } from "./reflection.ts";
+import { Reflection } from "../services/reflection.ts";
 import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats.ts";
-import { messageHeadBytes } from "../messages/message-reader.ts";
-import { checkFormat } from "./health.ts";
+import { messageHeadBytes } from "../rules/envelope.ts";
+import { checkFormat } from "../services/health.ts";
 
 /** Contracts write names as properties: `sayHello` for `SayHello`. */
 function toContract(lookup: Lookup): Lookup {

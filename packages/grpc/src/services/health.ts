@@ -2,7 +2,7 @@ import { type Infer, enumeration, string, struct } from "@pipit/codec";
 import { parseProto, type Proto, protobuf, type ProtobufCodec } from "@pipit/protobuf";
 import { type Context, type Method, RpcError, serverStream, service } from "@pipit/core";
 import type { MessageFormat } from "@pipit/connection/unstable";
-import type { FoundMethod, Lookup, MethodFormat } from "./formats.ts";
+import type { FoundMethod, Lookup, MethodFormat } from "../formats/formats.ts";
 
 /*
  * `grpc.health.v1.Health`, which load balancers, Kubernetes and clients ask. `Check` is Pipit's own `pipit.Health`, for servers and clients.

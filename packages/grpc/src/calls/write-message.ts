@@ -2,7 +2,7 @@ import { CodecError } from "@pipit/codec";
 import { RpcError } from "@pipit/core";
 import { encodeWhole, type MessageFormat, rawMessages } from "@pipit/connection/unstable";
 import type { HeaderBlock } from "../http2/hpack-encoder.ts";
-import { messageHeadBytes } from "../messages/message-reader.ts";
+import { messageHeadBytes } from "../rules/envelope.ts";
 import type { MessageReceiver } from "./message-intake.ts";
 import type { MessageShare } from "./message-share.ts";
 

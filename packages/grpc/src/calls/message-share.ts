@@ -1,7 +1,7 @@
 import type { Reader } from "@pipit/codec";
 import type { HeldBytes } from "@pipit/connection/unstable";
 import type { Http2Session } from "../http2/http2-session.ts";
-import type { Pack, Unpack } from "../messages/packing.ts";
+import type { Pack, Unpack } from "../rules/compression.ts";
 
 /** What the calls of a connection share to receive messages. */
 export interface MessageShare {

@@ -1,7 +1,7 @@
 import { type Handled, type IncomingCall, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
 import { isTraceparent } from "@pipit/connection/unstable";
-import { fieldOf, isFieldValue } from "../http2/heads.ts";
-import { fieldsToMetadata, metadataToFields } from "../messages/metadata-fields.ts";
+import { fieldOf, isFieldValue } from "../http2/headers.ts";
+import { fieldsToMetadata, metadataToFields } from "../rules/metadata.ts";
 
 /*
  * What Pipit's calls have beyond gRPC's, as header fields that other peers ignore. They are sent only if they are not the default, so that

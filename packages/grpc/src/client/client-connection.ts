@@ -14,15 +14,15 @@ import {
 import { HeldBytes } from "@pipit/connection/unstable";
 import { Http2ClientConnection } from "../http2/client-connection.ts";
 import { HeaderBlock } from "../http2/hpack-encoder.ts";
-import { formatTimeout, roundTimeout } from "../messages/timeout.ts";
-import { acceptedEncodings, packedBy } from "../messages/packing.ts";
-import { assertFieldValue, commonFields, noFields, requestFields, userAgent } from "./call-fields.ts";
+import { formatTimeout, roundTimeout } from "../rules/timeout.ts";
+import { acceptedEncodings, packedBy } from "../rules/compression.ts";
+import { assertFieldValue, commonFields, noFields, requestFields, userAgent } from "../calls/call-fields.ts";
 import { type CallOwner, GrpcClientCall } from "./client-call.ts";
-import type { MethodFormat } from "./formats.ts";
-import { decodeIdentity, identityFrame } from "./own-frames.ts";
-import { http2Limits } from "./http2-limits.ts";
-import type { MessageShare } from "./message-share.ts";
-import type { GrpcShare } from "./grpc-share.ts";
+import type { MethodFormat } from "../formats/formats.ts";
+import { decodeIdentity, identityFrame } from "../calls/extension-frames.ts";
+import { http2Limits } from "../calls/http2-limits.ts";
+import type { MessageShare } from "../calls/message-share.ts";
+import type { GrpcShare } from "../calls/grpc-share.ts";
 
 /** The header blocks of a method's requests on one connection. */
 interface MethodBlocks {

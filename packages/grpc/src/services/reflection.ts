@@ -1,9 +1,9 @@
 import type { Proto, ProtoFile } from "@pipit/protobuf";
 import { bidi, codeToNumber, type Method, RpcError, service } from "@pipit/core";
 import { rawMessages } from "@pipit/connection/unstable";
-import { delimited, fieldsOf, integerOf, varint } from "../messages/plain-fields.ts";
+import { delimited, fieldsOf, integerOf, varint } from "../rules/plain-fields.ts";
 import { DescribedFiles } from "./described-files.ts";
-import type { FoundMethod, Lookup } from "./formats.ts";
+import type { FoundMethod, Lookup } from "../formats/formats.ts";
 import { hasHealth, healthProto } from "./health.ts";
 
 /*

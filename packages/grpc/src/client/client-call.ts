@@ -9,23 +9,23 @@ import {
 } from "@pipit/core";
 import { decodeReply, type MessageFormat, rawMessages } from "@pipit/connection/unstable";
 import { ErrorCode, nameOfError } from "../http2/frames.ts";
-import { fieldOf, type ResponseHead, type Trailers } from "../http2/heads.ts";
+import { fieldOf, type ResponseHead, type Trailers } from "../http2/headers.ts";
 import type { HeaderBlock } from "../http2/hpack-encoder.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";
-import { messageHeadBytes } from "../messages/message-reader.ts";
-import { ownCopy } from "../messages/metadata-fields.ts";
-import { readsPacked } from "../messages/packing.ts";
-import { codeOfReset, type GrpcStatus, readStatus } from "../messages/status.ts";
-import { decodeStatusDetails } from "../messages/status-details.ts";
-import { type EndFields, noMethodText, readEndFields } from "./call-fields.ts";
-import type { MethodFormat } from "./formats.ts";
-import { isOneMessage, receiveData } from "./incoming-messages.ts";
-import type { MessageIntake, MessageReceiver } from "./message-intake.ts";
-import type { MessageShare } from "./message-share.ts";
-import { acceptedFrame } from "./own-frames.ts";
-import { PackedMessages } from "./packed-messages.ts";
-import { meaningOf, tooLong } from "./response-head.ts";
-import { encodeForLater, writeMessage, writeOnlyMessage } from "./write-message.ts";
+import { messageHeadBytes } from "../rules/envelope.ts";
+import { ownCopy } from "../rules/metadata.ts";
+import { readsPacked } from "../rules/compression.ts";
+import { codeOfReset, type GrpcStatus, readStatus } from "../rules/status.ts";
+import { decodeStatusDetails } from "../rules/status-details.ts";
+import { type EndFields, noMethodText, readEndFields } from "../calls/call-fields.ts";
+import type { MethodFormat } from "../formats/formats.ts";
+import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
+import type { MessageIntake, MessageReceiver } from "../calls/message-intake.ts";
+import type { MessageShare } from "../calls/message-share.ts";
+import { acceptedFrame } from "../calls/extension-frames.ts";
+import { PackedMessages } from "../calls/compressed-messages.ts";
+import { meaningOf, tooLong } from "./response-headers.ts";
+import { encodeForLater, writeMessage, writeOnlyMessage } from "../calls/write-message.ts";
 
 /** What a call asks of its connection. */
 export interface CallOwner {

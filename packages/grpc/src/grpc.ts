@@ -5,7 +5,7 @@ import { checkOptions, describeValue, type OptionNames } from "@pipit/core/inter
 import { type Proto, readProto } from "@pipit/protobuf";
 import { tcpStreams, type TlsOptions } from "@pipit/transport-tcp";
 import { createGrpcTransport } from "./create-grpc-transport.ts";
-import { ProtoFormats } from "./proto-formats.ts";
+import { ProtoFormats } from "./formats/proto-formats.ts";
 
 /** A `.proto`: the path or URL of a file, or what `parseProto` has made of one. */
 export type ProtoSource = string | URL | Proto;

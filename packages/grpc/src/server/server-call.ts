@@ -15,19 +15,19 @@ import { decodeWhole, roundTrip } from "@pipit/connection/unstable";
 import { CodecError, Writer } from "@pipit/codec";
 import { ErrorCode } from "../http2/frames.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";
-import { messageHeadBytes } from "../messages/message-reader.ts";
-import { metadataToFields, ownCopy } from "../messages/metadata-fields.ts";
-import { statusToFields } from "../messages/status.ts";
-import { encodeStatusDetails } from "../messages/status-details.ts";
-import { type CallFields, failureFields, noFields, replyFields } from "./call-fields.ts";
-import type { FoundMethod } from "./formats.ts";
-import { isOneMessage, receiveData } from "./incoming-messages.ts";
-import type { MessageIntake, MessageReceiver } from "./message-intake.ts";
+import { messageHeadBytes } from "../rules/envelope.ts";
+import { metadataToFields, ownCopy } from "../rules/metadata.ts";
+import { statusToFields } from "../rules/status.ts";
+import { encodeStatusDetails } from "../rules/status-details.ts";
+import { type CallFields, failureFields, noFields, replyFields } from "../calls/call-fields.ts";
+import type { FoundMethod } from "../formats/formats.ts";
+import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
+import type { MessageIntake, MessageReceiver } from "../calls/message-intake.ts";
 import type { GrpcServerConnection } from "./server-connection.ts";
-import { acceptedFrame } from "./own-frames.ts";
-import type { MessageShare } from "./message-share.ts";
-import { PackedMessages } from "./packed-messages.ts";
-import { encodeForLater, writeMessage, writeOnlyMessage } from "./write-message.ts";
+import { acceptedFrame } from "../calls/extension-frames.ts";
+import type { MessageShare } from "../calls/message-share.ts";
+import { PackedMessages } from "../calls/compressed-messages.ts";
+import { encodeForLater, writeMessage, writeOnlyMessage } from "../calls/write-message.ts";
 
 /** What the head of a request says, found out once for equal ones. */
 export interface Route extends FoundMethod {

@@ -1,8 +1,8 @@
 import { type Code, codeFromNumber, codeToNumber } from "@pipit/core";
 import { ErrorCode } from "../http2/frames.ts";
-import { fieldOf } from "../http2/heads.ts";
+import { fieldOf } from "../http2/headers.ts";
 import { decodeStatusText, encodeStatusText } from "./status-text.ts";
-import { fromBase64, toBase64 } from "./metadata-fields.ts";
+import { fromBase64, toBase64 } from "./metadata.ts";
 
 /** How a call ended, as `grpc-status` and its companions say it. */
 export interface GrpcStatus {

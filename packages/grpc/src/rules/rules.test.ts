@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Metadata } from "@pipit/core";
-import { fieldsToMetadata, metadataToFields } from "./metadata-fields.ts";
-import { type MessageSink, type PartialMessage, readMessages } from "./message-reader.ts";
+import { fieldsToMetadata, metadataToFields } from "./metadata.ts";
+import { type MessageSink, type PartialMessage, readMessages } from "./envelope.ts";
 import { readStatus, statusToFields } from "./status.ts";
 import { decodeStatusDetails, encodeStatusDetails } from "./status-details.ts";
 import { decodeStatusText, encodeStatusText } from "./status-text.ts";

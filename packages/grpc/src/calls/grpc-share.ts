@@ -2,13 +2,13 @@ import { Reader } from "@pipit/codec";
 import type { SessionLimits } from "@pipit/core";
 import { BytePool, type HeldBytes, SlabPool } from "@pipit/connection/unstable";
 import type { Http2Session } from "../http2/http2-session.ts";
-import type { RequestHead } from "../http2/heads.ts";
+import type { RequestHead } from "../http2/headers.ts";
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import type { Http2ServerSession } from "../http2/server-session.ts";
 import { defaultHttp2Limits } from "../http2/limits.ts";
-import type { Pack, Unpack } from "../messages/packing.ts";
-import type { Formats } from "./formats.ts";
-import { JoinedFormats } from "./joined-formats.ts";
+import type { Pack, Unpack } from "../rules/compression.ts";
+import type { Formats } from "../formats/formats.ts";
+import { JoinedFormats } from "../formats/joined-formats.ts";
 import type { MessageShare } from "./message-share.ts";
 
 /** A request over HTTP/2 that is not for gRPC. */
