@@ -1,21 +1,23 @@
 import { join } from "node:path";
+import { installPostgres } from "../../../../scripts/support/postgres.ts";
 import { run } from "../../../../scripts/support/run.ts";
 import { installOnce } from "../../../../scripts/support/tools.ts";
+import { install as installRegistries } from "../../../registry/peers/servers/install.ts";
+import { commits } from "./sources.ts";
 
-/**
- * The commit whose programs, bytes and processes work with every later one (docs/upgrading.md, "What we promise"). It is part of this
- * repository's history.
- */
-const earlier = "c1c03c349886e8521021db0c89fce277b57cdcad";
+/** `EARLIER` is JSON: for each earlier release, a folder with the repository as it was at that commit. */
+export async function install(): Promise<Record<string, string>> {
+  const folders: Record<string, string> = {};
+  for (const [release, commit] of Object.entries(commits)) folders[release] = await extract(commit);
+  return { EARLIER: JSON.stringify(folders), ...(await installPostgres()), ...(await installRegistries()) };
+}
 
-/** `EARLIER` is a folder with the repository as it was at that commit. */
-export async function install(): Promise<{ EARLIER: string }> {
-  const folder = await installOnce(`pipit-${earlier}`, async (to) => {
+function extract(commit: string): Promise<string> {
+  return installOnce(`pipit-release-${commit}`, async (to) => {
     const tar = join(to, "tree.tar");
-    const packed = await run("git", ["archive", "--output", tar, earlier, "README.md", "docs", "packages"]);
-    if (packed.ok) return run("tar", ["-xf", tar, "-C", to]);
+    const archived = await run("git", ["archive", "--output", tar, commit]);
+    if (archived.ok) return run("tar", ["-xf", tar, "-C", to]);
     const hint = "If this clone is shallow, get the whole history: git fetch --unshallow";
-    return { ...packed, output: `${packed.output}${hint}` };
+    return { ...archived, output: `${archived.output}${hint}` };
   });
-  return { EARLIER: folder };
 }

@@ -2,16 +2,12 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { run } from "../../../../scripts/support/run.ts";
 import { Releases } from "./releases.ts";
-import type { Release } from "./sources.ts";
+import { earlierReleases, pairsWithToday } from "./sources.ts";
 
-/* Processes of the earlier commit and of today work with each other, and read what the other has stored. */
+/* Processes of earlier releases and of today work with each other, and read what the other has stored. */
 
-const pairs = [
-  ["earlier", "today"],
-  ["today", "earlier"],
-] as const satisfies readonly (readonly [Release, Release])[];
-
-const releases = await Releases.build();
+const pairs = pairsWithToday(earlierReleases);
+const releases = await Releases.build(earlierReleases);
 after(() => releases[Symbol.asyncDispose]());
 
 for (const [client, server] of pairs) {
@@ -48,24 +44,26 @@ for (const [client, server] of pairs) {
   });
 }
 
-test("every command and option of the earlier command line is still there", async () => {
-  const [earlier, today] = await Promise.all(
-    (["earlier", "today"] as const).map((release) => run("node", [releases.command(release), "help"])),
-  );
-  const words = earlier?.output.match(/--[a-z-]+|(?<=^ {2})[a-z]+/gmu) ?? [];
-  assert.ok(words.length > 15, earlier?.output);
-  for (const word of words) assert.match(today?.output ?? "", new RegExp(`(^| )${word}\\b`, "mu"));
-});
+for (const release of earlierReleases) {
+  test(`every command and option of the command line of ${release} is still there`, async () => {
+    const [earlier, today] = await Promise.all(
+      [release, "today" as const].map((each) => run("node", [releases.command(each), "help"])),
+    );
+    const words = earlier?.output.match(/--[a-z-]+|(?<=^ {2})[a-z]+/gmu) ?? [];
+    assert.ok(words.length > 15, earlier?.output);
+    for (const word of words) assert.match(today?.output ?? "", new RegExp(`(^| )${word}\\b`, "mu"));
+  });
 
-test("both store equal bytes, and open what the other has stored", async () => {
-  const [earlier, today] = [await releases.start("earlier", "stored"), await releases.start("today", "stored")];
-  assert.deepEqual(today.last, earlier.last);
-  const stored = JSON.stringify(earlier.last);
-  for (const program of [earlier, today]) assert.deepEqual(await program.ask(stored), []);
-});
+  test(`${release} and today store equal bytes, and read what the other has stored`, async () => {
+    const [earlier, today] = [await releases.start(release, "stored"), await releases.start("today", "stored")];
+    assert.deepEqual(today.last, earlier.last);
+    const stored = JSON.stringify(earlier.last);
+    for (const program of [earlier, today]) assert.deepEqual(await program.ask(stored), []);
+  });
+}
 
-test("members of both make up one gossip cluster, whichever comes first, and notice who leaves", async () => {
-  for (const [first, second] of pairs) {
+for (const [first, second] of pairs) {
+  test(`a member of ${second} joins a gossip cluster of ${first}, and all notice who leaves`, async () => {
     const a = await releases.start(first, "member", "a");
     const seed = String(a.last);
     const b = await releases.start(second, "member", "b", seed);
@@ -80,5 +78,5 @@ test("members of both make up one gossip cluster, whichever comes first, and not
     await a.stop();
     for (const member of [b, c]) assert.deepEqual(await member.ask("2"), ["b", "c"]);
     await Promise.all([b.stop(), c.stop()]);
-  }
-});
+  });
+}

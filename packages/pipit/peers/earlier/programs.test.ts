@@ -8,62 +8,57 @@ import { root } from "../../../../scripts/support/repository.ts";
 import { run } from "../../../../scripts/support/run.ts";
 import { stepsOf } from "../../../../scripts/support/tutorial.ts";
 import { Releases } from "./releases.ts";
-import { sources } from "./sources.ts";
-import { writeSurfaceCheck } from "./surface.ts";
+import { earlierReleases, sources } from "./sources.ts";
+import { writeDeclarations, writeSurfaceCheck } from "./surface.ts";
 
-/* Programs that were written for the earlier commit compile and run with today's packages. */
+/* Programs that were written for earlier releases compile and run with today's packages. */
 
-/** Has the declarations of both releases, as programs find them. The programs are below `programs`, beside those of today. */
+/** Has the declarations of each release. The programs are below `today`, so that they find today's declarations. */
 const folder = mkdtempSync(join(tmpdir(), "pipit-programs-"));
 after(() => rmSync(folder, { recursive: true, force: true }));
 writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
-const surface = await writeSurfaceCheck(folder);
-const programs = join(folder, "today/programs");
+symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
+for (const release of [...earlierReleases, "today" as const]) await writeDeclarations(release, folder);
+const releases = await Releases.build([]);
+after(() => releases[Symbol.asyncDispose]());
 
 const tutorial = "docs/tutorial.md";
-const documents = [
-  "README.md",
-  ...readdirSync(join(sources.earlier, "packages")).map((name) => `packages/${name}/README.md`),
-  ...readdirSync(join(sources.earlier, "docs"))
-    .filter((name) => name.endsWith(".md"))
-    .map((name) => `docs/${name}`),
-].filter((path) => path !== tutorial);
+const programsRoot = join(folder, "today/programs");
 
-const examples = documents.flatMap((path) => examplesOf(path, textOf(path)));
-const files = examples.map((example) => writeExample(programs, example));
-const releases = await Releases.build();
-after(() => releases[Symbol.asyncDispose]());
-await releases.add("today", files, programs);
-for (const library of ["zod", "valibot"]) {
-  symlinkSync(join(root, "node_modules", library), join(folder, "today/node_modules", library));
-  symlinkSync(join(root, "node_modules", library), join(releases.folder("today"), "node_modules", library));
-}
+for (const release of earlierReleases) {
+  const from = sources[release];
+  const programs = join(programsRoot, release);
+  const textOf = (document: string): string => readFileSync(join(from, document), "utf8");
+  const documents = [
+    "README.md",
+    ...readdirSync(join(from, "packages")).map((name) => `packages/${name}/README.md`),
+    ...readdirSync(join(from, "docs")).map((name) => `docs/${name}`),
+  ].filter((path) => path.endsWith(".md") && path !== tutorial);
+  const examples = documents.flatMap((path) => examplesOf(path, textOf(path)));
+  assert.ok(examples.length > 20, `${release} has only ${examples.length} examples`);
 
-for (const [i, { title }] of examples.entries()) {
-  test(`the earlier example ${title} runs`, async () => {
-    const file = (files[i] as string).slice(programs.length).replace(/ts$/u, "js");
-    const cwd = releases.folder("today");
-    const { ok, output } = await run("node", [join(cwd, file)], { cwd, timeoutMs: 60_000 });
-    assert.ok(ok, output);
+  for (const example of examples) {
+    const source = writeExample(programs, example);
+    test(`the example ${example.title} of ${release} runs`, async () => {
+      await releases.add("today", [source], programsRoot);
+      const cwd = releases.folder("today");
+      const file = join(cwd, source.slice(programsRoot.length).replace(/ts$/u, "js"));
+      const { ok, output } = await run("node", [file], { cwd, timeoutMs: 60_000 });
+      assert.ok(ok, output);
+    });
+  }
+
+  test(`the examples, tutorial and type tests of ${release} compile`, async () => {
+    const steps = stepsOf(textOf(tutorial));
+    const files = new Map(steps.flatMap((step) => (step.kind === "file" ? [[step.name, step.text]] : [])));
+    writeExample(programs, { title: tutorial, files, entry: "" });
+    cpSync(join(from, "packages/pipit/test/types.test-d.ts"), join(programs, "types.test-d.ts"));
+    await assertCompiles({ include: [programs] });
   });
-}
 
-test("the earlier examples, tutorial and type tests compile", async () => {
-  writeExample(programs, {
-    title: tutorial,
-    files: new Map(stepsOf(textOf(tutorial)).flatMap((step) => (step.kind === "file" ? [[step.name, step.text]] : []))),
-    entry: "",
+  test(`everything that ${release} exports is still there, with a compatible type`, async () => {
+    await assertCompiles({ files: [writeSurfaceCheck(release, folder)] });
   });
-  cpSync(join(sources.earlier, "packages/pipit/test/types.test-d.ts"), join(programs, "types.test-d.ts"));
-  await assertCompiles({ include: [programs] });
-});
-
-test("everything that the earlier packages export is there, takes what it took, and gives what it gave", async () => {
-  await assertCompiles({ files: [surface] });
-});
-
-function textOf(document: string): string {
-  return readFileSync(join(sources.earlier, document), "utf8");
 }
 
 /** Compiles programs as a strict user does. */

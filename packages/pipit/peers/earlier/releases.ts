@@ -1,26 +1,30 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { packagesOf, type Release, sources } from "./sources.ts";
+import { root } from "../../../../scripts/support/repository.ts";
+import { entriesOf, packagesOf, type Release, sources } from "./sources.ts";
 
 const common = { bundle: true, format: "esm", platform: "node", target: "node20", logLevel: "error" } as const;
 
 /**
- * The programs beside this file, built with both releases of the package `pipit`. They import nothing else, so each is the same program in
- * both.
+ * The programs in the folder `programs`, built with the packages of several releases. They import only public entry
+ * points, so each is the same program in every release.
  */
 export class Releases implements AsyncDisposable {
   readonly #folder = mkdtempSync(join(tmpdir(), "pipit-releases-"));
   readonly #running: RunningProgram[] = [];
 
-  static async build(): Promise<Releases> {
+  /** Builds these releases, and today's. */
+  static async build(earlier: readonly Release[]): Promise<Releases> {
     const releases = new Releases();
-    for (const release of ["earlier", "today"] as const) await releases.#build(release);
+    // For third-party libraries. The packages of each release are in a nearer `node_modules`.
+    symlinkSync(join(root, "node_modules"), join(releases.#folder, "node_modules"));
+    await Promise.all([...earlier, "today" as const].map((release) => releases.#build(release)));
     return releases;
   }
 
@@ -44,16 +48,13 @@ export class Releases implements AsyncDisposable {
     const entries = packages.flatMap(({ name, folder, entries: files }) =>
       files.map(({ file }) => ({ in: join(from, folder, `${file}.ts`), out: join(name, file) })),
     );
+    const command = { in: join(from, "packages/pipit/src/cli.ts"), out: "pipit/cli" };
     await build({
       ...common,
-      entryPoints: [...entries, { in: join(from, "packages/pipit/src/cli.ts"), out: "pipit/cli" }],
+      entryPoints: [...entries, command],
       splitting: true,
-      conditions: ["pipit-source"],
-      // Today's packages find each other in `node_modules`.
-      alias:
-        release === "today"
-          ? {}
-          : Object.fromEntries(packages.map(({ name, folder }) => [name, join(from, folder, "src/index.ts")])),
+      alias: Object.fromEntries([...entriesOf(release)].map(([name, file]) => [name, join(from, `${file}.ts`)])),
+      external: ["@opentelemetry/api"],
       outdir: modules,
     });
     for (const { name, entries: files } of packages) {
@@ -117,6 +118,11 @@ export class RunningProgram {
   ask(line: string): Promise<unknown> {
     this.#child.stdin?.write(`${line}\n`);
     return this.nextLine();
+  }
+
+  /** Sends it a value as a line of JSON, and returns what it prints next. */
+  request(command: object): Promise<unknown> {
+    return this.ask(JSON.stringify(command));
   }
 
   /** Ends it as a deployment does, and waits for that. */

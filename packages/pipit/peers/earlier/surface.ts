@@ -2,29 +2,41 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { dirname, join } from "node:path";
 import { root } from "../../../../scripts/support/repository.ts";
 import { run } from "../../../../scripts/support/run.ts";
-import { packagesOf, type Release, sources } from "./sources.ts";
+import { type EarlierRelease, entriesOf, packagesOf, type Release, sources } from "./sources.ts";
 
 /** Types that programs make values of, or implement. All others they get from us. */
 const given =
   /Options|Init$|^(Authorize|Balancer|Byte(Stream|Transport|Listener)|Clock|Compression|Credentials|DatagramNetwork|DnsResolver|Fallback|Interceptor|MessageSource|Pem|PemSource|Random|Registry|ReplyStore|Seeds|Target|Transport)$/u;
 
+/** More such types: those of custom protocols, observers and reply stores. */
+const implemented =
+  /^(IncomingCall|Listener|OutgoingStream|Wire|Observer|PostgresPool|ReplyClaim)$|(Connection|CallWatch)$/u;
+
 /** Its fields are computed by generic types, which TypeScript does not compare. The type tests and examples use it in all ways. */
 const notComparable = ["struct"];
 
+/** Entry points that only Pipit's own packages use. They are not promised. */
+const internal = /\/(internal|wire)$/u;
+
 /**
- * Writes the declarations of both releases into `folder`, and a program that compiles only if everything that the earlier packages export
- * is still exported, takes what it took, and gives what it gave. Returns the program's name.
+ * Writes a program that compiles only if everything that a release exports is still exported, accepts what it accepted,
+ * and returns what it returned. `folder` must have the declarations of that release and today's. Returns the file name.
  */
-export async function writeSurfaceCheck(folder: string): Promise<string> {
-  for (const release of ["earlier", "today"] as const) await writeDeclarations(release, folder);
-  const generics = genericTypes(join(folder, "earlier"));
+export function writeSurfaceCheck(release: EarlierRelease, folder: string): string {
+  const generics = genericTypes(join(folder, release));
   const lines = [
     "type Lost<Old, New> = { [K in keyof Old]: K extends keyof New ? (New[K] extends Old[K] ? never : K) : K }[keyof Old];",
   ];
-  const [earlier, today] = [entriesOf("earlier"), entriesOf("today")];
+  const [earlier, today] = [entriesOf(release), entriesOf("today")];
+  const typesOf = (specifier: string): string[] => {
+    const declarations = readFileSync(join(folder, release, `${earlier.get(specifier)}.d.ts`), "utf8");
+    const reexported = [...declarations.matchAll(/^export \* from "(.+)"/gmu)].map(([, from = ""]) => from);
+    return [...exportedTypes(declarations), ...reexported.flatMap(typesOf)];
+  };
   for (const [i, [specifier, file]] of [...earlier].entries()) {
-    const types = exportedTypes(readFileSync(join(folder, "earlier", `${file}.d.ts`), "utf8"));
-    const [old, now] = [`./earlier/${file}.js`, `./today/${today.get(specifier)}.js`];
+    if (internal.test(specifier)) continue;
+    const types = typesOf(specifier);
+    const [old, now] = [`./${release}/${file}.js`, `./today/${today.get(specifier)}.js`];
     lines.push(
       `// ${specifier}`,
       `import type * as Old${i} from "${old}";`,
@@ -34,16 +46,21 @@ export async function writeSurfaceCheck(folder: string): Promise<string> {
     );
     for (const type of types) {
       if (generics.has(type)) continue;
-      const [from, to] = given.test(type) ? ["Old", "New"] : ["New", "Old"];
-      lines.push(`export const ${type}In${i}: ${to}${i}.${type} = 0 as unknown as ${from}${i}.${type};`);
+      const [from, to] = given.test(type) || implemented.test(type) ? ["Old", "New"] : ["New", "Old"];
+      lines.push(
+        `export const ${type}In${i}: ${to}${i}.${type} = 0 as unknown as ${from}${i}.${type};`,
+        // Assignability does not notice the removal of an optional member, such as an option.
+        `export const ${type}Keys${i}: keyof New${i}.${type} = 0 as unknown as keyof Old${i}.${type};`,
+      );
     }
   }
-  writeFileSync(join(folder, "surface.ts"), `${lines.join("\n")}\n`);
-  return "surface.ts";
+  const name = `surface-${release}.ts`;
+  writeFileSync(join(folder, name), `${lines.join("\n")}\n`);
+  return name;
 }
 
-/** Writes the declarations of a release's packages, as a program finds them. */
-async function writeDeclarations(release: Release, folder: string): Promise<void> {
+/** Writes the declarations of a release's packages below `folder`, as a program finds them. */
+export async function writeDeclarations(release: Release, folder: string): Promise<void> {
   const from = sources[release];
   const to = join(folder, release);
   const project = join(folder, `${release}.json`);
@@ -73,30 +90,23 @@ async function writeDeclarations(release: Release, folder: string): Promise<void
   }
 }
 
-/** The source file of each entry point, without its ending, by what programs import. */
-function entriesOf(release: Release): ReadonlyMap<string, string> {
-  return new Map(
-    packagesOf(release).flatMap(({ name, folder, entries }) =>
-      entries.map(({ path, file }) => [name + path.slice(1), `${folder}/${file}`] as const),
-    ),
-  );
-}
-
 function declarationFiles(folder: string): string[] {
   return readdirSync(join(folder, "packages"), { recursive: true, encoding: "utf8" })
     .filter((path) => path.endsWith(".d.ts"))
     .map((path) => join(folder, "packages", path));
 }
 
-/** The names of types in the export lists of an entry point. */
+/** The names of the types that an entry point declares, or has in its export lists. */
 function exportedTypes(declarations: string): string[] {
-  return [...declarations.matchAll(/export (?<type>type )?\{(?<names>[^}]*)\}/gu)].flatMap(({ groups = {} }) =>
+  const declared = [...declarations.matchAll(/^export (?:interface|type) (\w+)/gmu)].map(([, name = ""]) => name);
+  const listed = [...declarations.matchAll(/export (?<type>type )?\{(?<names>[^}]*)\}/gu)].flatMap(({ groups = {} }) =>
     (groups["names"] ?? "")
       .split(",")
       .map((name) => name.trim())
       .filter((name) => name !== "" && (groups["type"] !== undefined || name.startsWith("type ")))
       .map((name) => name.replace(/^type /u, "").replace(/.* as /u, "")),
   );
+  return [...declared, ...listed];
 }
 
 /** The names of all types with parameters: these have no values to compare. */

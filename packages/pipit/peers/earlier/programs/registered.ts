@@ -1,0 +1,44 @@
+// Serves its name, registered in etcd or ZooKeeper. Arguments: name, "etcd", "zookeeper" or "dubbo", the registry's
+// port, a namespace in it. A line with a number makes it wait until as many instances are listed, and answers with
+// their entries and with the names that it gets by calls.
+import { createInterface } from "node:readline";
+import { setTimeout } from "node:timers/promises";
+import { dubboRegistry } from "@pipit/dubbo/zookeeper";
+import { createClient, createServer, service, shutdownOnSignals, string, tcp, unary } from "pipit";
+import { roundRobin } from "pipit/balancer";
+import { dubbo } from "pipit/dubbo";
+import { etcdRegistry } from "pipit/registry/etcd";
+import { zookeeperRegistry } from "pipit/registry/zookeeper";
+
+const Names = service("earlier.Names", { name: unary(string, string, { idempotency: "safe" }) });
+
+const [name = "", kind = "", port = "", namespace = ""] = process.argv.slice(2);
+const zookeeper = { servers: [`127.0.0.1:${port}`], root: `/${namespace}` };
+const openRegistry = () =>
+  kind === "etcd"
+    ? etcdRegistry({ endpoints: [`http://127.0.0.1:${port}`], prefix: `${namespace}/` })
+    : kind === "zookeeper"
+      ? zookeeperRegistry(zookeeper)
+      : dubboRegistry({ ...zookeeper, application: name });
+// A registry lists its own instances from memory, so another one reads what is stored.
+const [own, registry] = [openRegistry(), openRegistry()];
+const transport = () => (kind === "dubbo" ? dubbo() : tcp());
+const server = createServer({ id: name, registry: own }).handle(Names, { name: () => name });
+const address = await server.listen({ transport: transport() });
+shutdownOnSignals(server, {
+  async onClosed() {
+    await Promise.all([own.close(), registry.close()]);
+    process.exit();
+  },
+});
+console.log(JSON.stringify(address.port));
+
+for await (const line of createInterface(process.stdin)) {
+  const list = async () => (await registry.list(Names.name)).instances;
+  for (let tries = 0; tries < 600 && (await list()).length !== Number(line); tries++) await setTimeout(100);
+  await using client = createClient({ target: { registry }, transport: transport(), balancer: roundRobin });
+  const names = new Set<string>();
+  for (let i = 0; i < 1000 && names.size < Number(line); i++) names.add(await client.call(Names.methods.name, ""));
+  const instances = (await list()).toSorted((a, b) => a.port - b.port);
+  console.log(JSON.stringify({ names: [...names].sort(), instances }));
+}

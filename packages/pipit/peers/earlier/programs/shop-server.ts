@@ -1,0 +1,100 @@
+// Starts a server of shop.ts for each line of input, which is a `ServerCommand`, and prints its address.
+// Argument: the name by which it signs the replies of `once` calls.
+import { createInterface } from "node:readline";
+import { Pool, type PoolClient, type PoolConfig } from "pg";
+import { createServer, RpcError, type ServerOptions } from "pipit";
+import { postgresReplyStore } from "pipit/server/postgres";
+import { Added, After, Before, Calls, Headers, Orders, type Protocol, Streams, transportOf } from "./shop.ts";
+
+export interface ServerCommand {
+  readonly protocol: Protocol;
+  /** Whether it has the new method and the new service. */
+  readonly upgraded?: boolean;
+  /** How it identifies callers. */
+  readonly caller?: keyof typeof callers;
+  /** A database with the table `placed`, for replies and orders. */
+  readonly database?: PoolConfig;
+}
+
+const callers = {
+  anonymous: {},
+  authenticated: { authenticate: () => "ada" },
+  "authenticated as another": { authenticate: () => "bob" },
+  "named by callerKey": {
+    authenticate: () => ({ name: "Åda" }),
+    callerKey: ({ identity }) => (identity as { readonly name: string }).name,
+  },
+  "authorized by a token": {
+    authorize: (_method, _identity, metadata) => metadata.get("authorization") === "Bearer t",
+  },
+} satisfies Record<string, ServerOptions>;
+
+const name = process.argv[2] ?? "";
+let pool: Pool | undefined;
+
+async function start({ protocol, upgraded = false, caller = "anonymous", database }: ServerCommand): Promise<string> {
+  const store = database === undefined ? {} : { replyStore: postgresReplyStore((pool ??= new Pool(database))) };
+  const server = createServer({ ...callers[caller], ...store });
+  let runs = 0;
+  let onNote: (text: string) => void;
+  const note = new Promise<string>((resolve) => (onNote = resolve));
+  const countRun = () => ({ count: ++runs });
+
+  server.handle(Calls, {
+    echo: (order) => order,
+    blob: (blob) => blob,
+    compressed: (text) => text,
+    refuse({ text }, { error }) {
+      if (text === "declared") throw error("soldOut", { left: 3 }, { message: "Sold out" });
+      throw new RpcError("not_found", "No such item");
+    },
+    note: ({ text }) => onNote(text),
+    noted: async () => ({ text: await note }),
+  });
+  if (upgraded) server.handle(After, { first: countRun, added: countRun }).handle(Added, { fresh: countRun });
+  else server.handle(Before, { first: countRun });
+
+  if (!protocol.startsWith("thrift")) {
+    server.handle(Headers, {
+      read(_, { metadata, trailers, deadlineMs }) {
+        trailers.set("served-for", String(metadata.get("tenant")));
+        const trace = Array.from(metadata.get("trace-bin") as Uint8Array);
+        return { text: JSON.stringify({ trace, hasDeadline: Number.isFinite(deadlineMs) }) };
+      },
+    });
+    server.handle(Orders, {
+      async place({ item }, { transaction, idempotencyKey, error }) {
+        const text = `run ${++runs} at ${name}`;
+        if (item === "sold out") throw error("soldOut", { left: runs }, { message: text });
+        await (transaction as PoolClient | undefined)?.query("INSERT INTO placed VALUES ($1)", [idempotencyKey]);
+        return { text };
+      },
+    });
+  }
+  if (protocol === "native" || protocol === "grpc" || protocol === "triple") {
+    server.handle(Streams, {
+      *count({ count: to }) {
+        for (let count = 1; count <= to; count++) yield { count };
+      },
+      async sum(numbers) {
+        let total = 0;
+        for await (const { count } of numbers) total += count;
+        return { count: total };
+      },
+      async *chat(messages) {
+        for await (const { text } of messages) {
+          if (text === "fail") throw new RpcError("aborted", "The chat has failed");
+          yield { text: text.toUpperCase() };
+        }
+      },
+    });
+  }
+  const { port } = await server.listen({ transport: transportOf(protocol, upgraded) });
+  return `127.0.0.1:${port}`;
+}
+
+console.log("0");
+for await (const line of createInterface(process.stdin)) {
+  console.log(JSON.stringify(await start(JSON.parse(line) as ServerCommand)));
+}
+process.exit();

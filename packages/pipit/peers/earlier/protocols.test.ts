@@ -1,0 +1,102 @@
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { run } from "../../../../scripts/support/run.ts";
+import type { ClientCommand } from "./programs/shop-client.ts";
+import type { Protocol } from "./programs/shop.ts";
+import { keys, startShops } from "./shops.ts";
+import { pairsWithToday, releasesSince } from "./sources.ts";
+
+/* Processes of earlier releases and of today call each other over every protocol. */
+
+const earlier = releasesSince("71e2556f");
+const shops = await startShops(earlier);
+after(() => shops[Symbol.asyncDispose]());
+
+const all: readonly Protocol[] = ["native", "grpc", "thrift", "thrift-compact", "dubbo", "triple"];
+const withMetadata: readonly Protocol[] = ["native", "grpc", "dubbo", "triple"];
+
+/** The result of each scenario, and the protocols that support it. */
+const expectations: readonly (readonly [ClientCommand["scenario"], readonly Protocol[], unknown])[] = [
+  ["unary", all, [true, true]],
+  ["large", all, [true, true, true, true, true]],
+  ["oneway", all, { text: "noted" }],
+  [
+    "errors",
+    all,
+    [
+      { code: "failed_precondition", error: "soldOut", data: { left: 3 }, message: "Sold out" },
+      { code: "not_found", message: "No such item" },
+    ],
+  ],
+  ["metadata", withMetadata, { trace: [0, 128, 255], hasDeadline: true, trailer: "t1" }],
+  [
+    "streams",
+    ["native", "grpc", "triple"],
+    {
+      leftAt: 10,
+      count: 1000,
+      sum: { count: 6 },
+      chat: [{ text: "A" }, { text: "B" }],
+      failed: { code: "aborted", message: "The chat has failed" },
+    },
+  ],
+  ["health", withMetadata, "serving"],
+  ["watchHealth", ["grpc"], ["SERVING", "SERVING", "SERVICE_UNKNOWN"]],
+];
+
+for (const [client, server] of pairsWithToday(earlier)) {
+  const pair = `a client of ${client} and a server of ${server}`;
+
+  for (const [scenario, protocols, expected] of expectations) {
+    for (const protocol of protocols) {
+      test(`${protocol}: ${scenario} between ${pair}`, async () => {
+        const target = [await shops.serve(server, { protocol })];
+        assert.deepEqual(await shops.call(client, { protocol, target, scenario }), expected);
+      });
+    }
+  }
+
+  for (const protocol of withMetadata) {
+    test(`${protocol}: a repeated key runs once between ${pair}, also if the client is replaced`, async () => {
+      const target = [await shops.serve(server, { protocol })];
+      for (const [i, key] of keys.entries()) {
+        for (const caller of [client, client, server]) {
+          const reply = await shops.call(caller, { protocol, target, scenario: "place", key });
+          assert.deepEqual({ key, caller, reply }, { key, caller, reply: { text: `run ${i + 1} at ${server}` } });
+        }
+      }
+    });
+  }
+
+  test(`grpc: the command of ${client} imports the contract of a server of ${server} by reflection`, async () => {
+    const address = await shops.serve(server, { protocol: "grpc" });
+    const { ok, output } = await run("node", [shops.releases.command(client), "import", address], {
+      timeoutMs: 60_000,
+    });
+    assert.ok(ok, output);
+    assert.match(output, /service\("earlier\.Streams"/u);
+  });
+}
+
+for (const release of earlier) {
+  const combinations = [
+    ["today", release, "today"],
+    [release, release, "today"],
+    [release, "today", release],
+  ] as const;
+  for (const [client, lacking, having] of combinations) {
+    for (const protocol of all) {
+      const servers = `from a server of ${lacking} to one of ${having}`;
+      test(`${protocol}: a client of ${client} fails over ${servers} for a new method or service`, async () => {
+        const target = [
+          await shops.serve(lacking, { protocol }),
+          await shops.serve(having, { protocol, upgraded: true }),
+        ];
+        assert.deepEqual(await shops.call(client, { protocol, target, scenario: "failover" }), {
+          usedBoth: true,
+          runs: [1, 2, 3, 4, 5, 6, 7, 8],
+        });
+      });
+    }
+  }
+}

@@ -1,0 +1,33 @@
+import type { ClientCommand } from "./programs/shop-client.ts";
+import type { ServerCommand } from "./programs/shop-server.ts";
+import { Releases, type RunningProgram } from "./releases.ts";
+import type { EarlierRelease, Release } from "./sources.ts";
+
+/** One process of `shop-server` and one of `shop-client` for each release. Each runs all protocols. */
+export interface Shops extends AsyncDisposable {
+  readonly releases: Releases;
+  /** Starts a server, and returns its address. */
+  serve(release: Release, command: ServerCommand): Promise<string>;
+  /** Runs a scenario with a new client, and returns its result. */
+  call(release: Release, command: ClientCommand): Promise<unknown>;
+}
+
+export async function startShops(earlier: readonly EarlierRelease[]): Promise<Shops> {
+  const releases = await Releases.build(earlier);
+  const running = new Map<string, RunningProgram>();
+  const request = async (release: Release, program: string, command: object): Promise<unknown> => {
+    const name = `${release}/${program}`;
+    const started = running.get(name) ?? (await releases.start(release, program, release));
+    running.set(name, started);
+    return started.request(command);
+  };
+  return {
+    releases,
+    serve: async (release, command) => String(await request(release, "shop-server", command)),
+    call: (release, command) => request(release, "shop-client", command),
+    [Symbol.asyncDispose]: () => releases[Symbol.asyncDispose](),
+  };
+}
+
+/** Idempotency keys that an encoding could change. Over gRPC, 71e2556f carries only Latin-1. */
+export const keys: readonly string[] = ["plain-1", "a b/c+d=", "50%25 off, 100%", "commandé", "k".repeat(200)];
