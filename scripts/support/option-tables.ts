@@ -30,7 +30,7 @@ const sources: readonly OptionSource[] = [
   },
   {
     heading: "createClient({ connection: { backoff } })",
-    file: "packages/client/src/endpoints/backoff.ts",
+    file: "packages/core/src/system/backoff.ts",
     name: "BackoffOptions",
   },
   {

@@ -1,6 +1,6 @@
 // For users.
 export { createClient, type PipitClient } from "./create-client.ts";
-export type { BackoffOptions } from "./endpoints/backoff.ts";
+export type { BackoffOptions } from "@pipit/core/internal";
 export type { BreakerOptions } from "./endpoints/breaker.ts";
 export type { ConcurrencyOptions } from "./layers/concurrency-limit.ts";
 export type { ConnectionOptions } from "./endpoints/connection-options.ts";

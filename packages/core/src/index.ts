@@ -1,4 +1,4 @@
-/// <reference types="node" preserve="true" />
+/// <reference lib="esnext.disposable" preserve="true" />
 export { type CallContext, currentContext, detached } from "./contract/call-context.ts";
 export type { CallEnd, CallOptions, Criticality } from "./contract/call-options.ts";
 export { type Channel, channel, type ChannelOptions } from "./contract/channel.ts";

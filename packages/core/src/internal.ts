@@ -1,4 +1,3 @@
-/// <reference types="node" preserve="true" />
 // For Pipit's own packages. Not for users: any release may change it.
 export {
   type CallDependent,
@@ -39,12 +38,21 @@ export {
 export { processWide, showClient, type StatsSource } from "./interceptors/process-wide.ts";
 export { runInterceptors } from "./interceptors/run-interceptors.ts";
 export { ScopedItems } from "./interceptors/scoped-items.ts";
+export {
+  diagnosticsChannel,
+  type DiagnosticsChannel,
+  eventLoop,
+  loadBuiltin,
+  printWarning,
+  runtimeVersions,
+} from "./runtime/system-runtime.ts";
 export { keepScope, scopesFrom } from "./support/async-scope.ts";
 export { assertHas, checkOptions, describeValue, type OptionNames } from "./support/check-options.ts";
 export { assertStep, isThenable } from "./support/iteration.ts";
 export { toHex } from "./support/to-hex.ts";
 export { untraced } from "./support/untraced.ts";
 export { callListener, emitWarning, ignoreRejection, isPrintableError, syncResult } from "./support/user-function.ts";
+export { backoffMs, type BackoffOptions, defaultBackoff, retryDelayMs } from "./system/backoff.ts";
 export { DeadlineWheel, type DeadlineWheelOptions, type WheelEntry, type WheelSlot } from "./system/deadline-wheel.ts";
 export { uniform } from "./system/random.ts";
 export type { BuiltInMethod } from "./transport/transport.ts";

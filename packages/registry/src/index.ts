@@ -27,6 +27,6 @@ export type {
 export type { Clock } from "./system/clock.ts";
 export type { EmptyProtectionOptions } from "./instances/empty-protection.ts";
 export type { GossipEvent, GossipStats, GossipTiming, MemberState, MemberView, RecordChange } from "./gossip/index.ts";
-export type { GossipRandom } from "./system/random.ts";
+export type { Random as GossipRandom } from "@pipit/core";
 export type { Seeds } from "./gossip-shell/seed-finder.ts";
 export type { AddressRecord, DnsResolver, SrvRecord } from "./dns/dns-lookup.ts";

@@ -1,5 +1,5 @@
-import { channel as diagnosticsChannel, type Channel } from "node:diagnostics_channel";
 import type { Code, Method, Peer, StreamPeer } from "@pipit/core";
+import { type DiagnosticsChannel, diagnosticsChannel } from "@pipit/core/internal";
 
 /** Published on `pipit:server:call:start` when a call arrived. */
 export interface ServerCallStart {
@@ -26,8 +26,8 @@ export interface ServerConnectionRefused {
 }
 
 /** Calls as they arrive. Publish only when it has subscribers. */
-export const callStart: Channel = diagnosticsChannel("pipit:server:call:start");
+export const callStart: DiagnosticsChannel = diagnosticsChannel("pipit:server:call:start");
 /** Calls as their handlers end. Publish only when it has subscribers. */
-export const callEnd: Channel = diagnosticsChannel("pipit:server:call:end");
+export const callEnd: DiagnosticsChannel = diagnosticsChannel("pipit:server:call:end");
 /** Peers that were refused. Publish only when it has subscribers. */
-export const connectionRefused: Channel = diagnosticsChannel("pipit:server:connection:refused");
+export const connectionRefused: DiagnosticsChannel = diagnosticsChannel("pipit:server:connection:refused");

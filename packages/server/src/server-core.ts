@@ -18,6 +18,7 @@ import {
   DeadlineWheel,
   keepScope,
   Observers,
+  printWarning,
   scopesFrom,
   toHex,
   type WheelEntry,
@@ -195,7 +196,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     const endedCount = this.counts.started - this.counts.refused - this.inFlight - this.queued;
     const overload = this.#overload.expired(this.clock.now(), this.inFlight, endedCount);
     if (overload === undefined) return;
-    process.emitWarning(overloadText(overload, this.resolved.maxConcurrentCalls), "PipitWarning");
+    printWarning(overloadText(overload, this.resolved.maxConcurrentCalls), "PipitWarning");
   }
 
   /** The server has closed: cancels the calls that still run without a connection. */

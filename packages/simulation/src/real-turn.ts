@@ -1,11 +1,12 @@
+import { eventLoop } from "@pipit/core/internal";
+
 /**
  * The only file of this package that uses the real event loop. It reads no time: it only waits until everything that the current turn
  * started has settled.
  */
 
 // The real ones, so that a simulation also runs under the fake timers of a test tool, which replace the globals.
-const { setImmediate } = process.getBuiltinModule?.("node:timers") ?? globalThis;
-const { nextTick } = process.getBuiltinModule?.("node:process") ?? process;
+const { nextTick, setImmediate } = eventLoop;
 
 /** Calls `fn` in a turn of its own, after all promise continuations and `soon` callbacks that are due. */
 export function nextTurn(fn: () => void): void {

@@ -1,5 +1,5 @@
 import type { Clock, Random } from "@pipit/core";
-import { backoffMs } from "./backoff.ts";
+import { backoffMs } from "@pipit/core/internal";
 import type { ResolvedConnectionOptions } from "./connection-options.ts";
 
 /**

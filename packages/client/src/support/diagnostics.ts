@@ -1,5 +1,5 @@
-import { channel as diagnosticsChannel, type Channel } from "node:diagnostics_channel";
 import type { CallRecord, Method, RpcError } from "@pipit/core";
+import { type DiagnosticsChannel, diagnosticsChannel } from "@pipit/core/internal";
 
 /** Published on `pipit:client:connect`. */
 export interface ConnectEvent {
@@ -24,8 +24,8 @@ export interface ClientCallFinish extends ClientCallStart {
 }
 
 /** Connections as they come and go. Publish only when it has subscribers. */
-export const connectEvents: Channel = diagnosticsChannel("pipit:client:connect");
+export const connectEvents: DiagnosticsChannel = diagnosticsChannel("pipit:client:connect");
 /** Calls as they begin. Publish only when it has subscribers. */
-export const callStart: Channel = diagnosticsChannel("pipit:client:call:start");
+export const callStart: DiagnosticsChannel = diagnosticsChannel("pipit:client:call:start");
 /** Calls as they end. Publish only when it has subscribers. */
-export const callEnd: Channel = diagnosticsChannel("pipit:client:call:end");
+export const callEnd: DiagnosticsChannel = diagnosticsChannel("pipit:client:call:end");

@@ -1,4 +1,4 @@
-import { AsyncLocalStorage } from "node:async_hooks";
+import { asyncHooks, type AsyncStorage } from "../runtime/system-runtime.ts";
 
 /**
  * What a running call passes on to the calls that its handler makes: deadline, cancellation, trace, retries left, criticality. The handler
@@ -39,7 +39,7 @@ export interface RetryPurse {
 }
 
 interface Slot {
-  storage?: AsyncLocalStorage<CallContext | undefined> | undefined;
+  storage?: AsyncStorage<CallContext | undefined> | undefined;
 }
 
 /**
@@ -108,6 +108,6 @@ export function contextEnabled(): boolean {
   return slot().storage !== undefined;
 }
 
-function storage(): AsyncLocalStorage<CallContext | undefined> {
-  return (slot().storage ??= new AsyncLocalStorage<CallContext | undefined>());
+function storage(): AsyncStorage<CallContext | undefined> {
+  return (slot().storage ??= new asyncHooks.AsyncLocalStorage<CallContext | undefined>());
 }

@@ -14,6 +14,7 @@ export function rejectCall(failure: unknown): Promise<never> {
 async function rejectTraced(failure: Error): Promise<never> {
   await Promise.resolve();
   await Promise.resolve();
-  Error.captureStackTrace(failure, rejectTraced);
+  // Older browsers lack this V8 extension.
+  (Error as { captureStackTrace?(error: Error, above: unknown): void }).captureStackTrace?.(failure, rejectTraced);
   throw failure;
 }

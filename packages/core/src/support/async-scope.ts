@@ -1,14 +1,8 @@
-import { AsyncResource } from "node:async_hooks";
+import { asyncHooks, type AsyncScope, runtimeVersions } from "../runtime/system-runtime.ts";
 
-/**
- * The async context of one place in the program, kept so that functions can run in it later: with the stores that each `AsyncLocalStorage` had
- * there, and with the active span of a tracer.
- *
- * Connections, timers and queues are shared by many calls, and what they call runs in the context of whichever call was there first. So every
- * function of the user that one of them may lead to runs in a scope that was kept where the function belongs: that of its call, its handler, or of
- * the client or server.
- */
-export type AsyncScope = Pick<AsyncResource, "runInAsyncScope">;
+export type { AsyncScope };
+
+const { AsyncResource } = asyncHooks;
 
 /** Keeps the present async context. Not `AsyncLocalStorage.snapshot()`, which takes a hundred times as long in Node 20. */
 export function keepScope(): AsyncScope {
@@ -32,4 +26,4 @@ export function scopesFrom(home: AsyncScope): () => AsyncScope {
  * with `home` as its prototype. Later versions, Bun and Deno forget it when `runInAsyncScope` returns.
  */
 const storesInResource =
-  Number.parseInt(process.versions.node, 10) < 24 && !("bun" in process.versions) && !("deno" in process.versions);
+  Number.parseInt(runtimeVersions["node"] ?? "", 10) < 24 && !("bun" in runtimeVersions || "deno" in runtimeVersions);

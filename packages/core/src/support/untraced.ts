@@ -3,7 +3,7 @@
  * and those of a failed call are replaced by the caller's (`reject-call.ts`). Thousands of calls may fail in one moment.
  */
 export function untraced<T>(make: () => T): T {
-  const { stackTraceLimit } = Error;
+  const stackTraceLimit: unknown = Reflect.get(Error, "stackTraceLimit");
   // Does not throw where the built-in objects are frozen.
   Reflect.set(Error, "stackTraceLimit", 0);
   try {

@@ -1,4 +1,5 @@
 import { messageOf } from "../errors/rpc-error.ts";
+import { printWarning } from "../runtime/system-runtime.ts";
 import { isThenable } from "./iteration.ts";
 
 /*
@@ -35,7 +36,7 @@ export function ignoreRejection(result: unknown): void {
 
 /** Emits any thrown value as a process warning. */
 export function emitWarning(thrown: unknown): void {
-  process.emitWarning(isPrintableError(thrown) ? thrown : messageOf(thrown));
+  printWarning(isPrintableError(thrown) ? thrown : messageOf(thrown));
 }
 
 /** Whether `thrown` is an Error whose properties can be read. Node prints warnings later, outside any try block. */

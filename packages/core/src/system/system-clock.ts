@@ -1,14 +1,8 @@
+import { eventLoop } from "../runtime/system-runtime.ts";
 import { keepScope } from "../support/async-scope.ts";
 import type { Clock, TimerOptions } from "./clock.ts";
 
-/*
- * Test tools replace the global timers and functions of `process` by fake ones, at any time. A callback that they drop would be missing for
- * ever: the flush of a connection, say, which waits for the one that it has asked for. So the real ones are taken once, and from Node's own
- * modules, since Jest gives each test file a copy of `process`. `getBuiltinModule` exists since Node 20.16.
- */
-const { clearImmediate, clearTimeout, setImmediate, setTimeout } =
-  process.getBuiltinModule?.("node:timers") ?? globalThis;
-const { hrtime, nextTick } = process.getBuiltinModule?.("node:process") ?? process;
+const { clearImmediate, clearTimeout, nextTick, now, setImmediate, setTimeout } = eventLoop;
 
 /** Longest delay of one timer, in milliseconds. Node would run a longer one at once. */
 const maxTimerMs = 0x7fff_ffff;
@@ -24,11 +18,7 @@ const nobody = keepScope();
  * `setTimeout(fn, 0)` does not guarantee. Fake timers of test tools do not change it.
  */
 export const systemClock: Clock = {
-  now() {
-    // Not `performance.now()`, whose first use loads a dozen modules of Node: 0.8 ms and 0.9 MiB.
-    const [seconds, nanoseconds] = hrtime();
-    return seconds * 1000 + nanoseconds / 1_000_000;
-  },
+  now,
   after(delayMs, fn, options) {
     if (options?.background === true) return nobody.runInAsyncScope(after, undefined, delayMs, fn, options);
     return after(delayMs, fn, options);
@@ -44,7 +34,7 @@ function after(delayMs: number, fn: () => void, options: TimerOptions | undefine
   }
   if (delayMs > maxTimerMs) return afterMany(delayMs, fn, options);
   const timer = setTimeout(fn, delayMs);
-  if (options?.background === true) timer.unref();
+  if (options?.background === true && typeof timer === "object") timer.unref();
   return () => clearTimeout(timer);
 }
 

@@ -1,3 +1,4 @@
+import { loadBuiltin, runtimeVersions } from "@pipit/core/internal";
 import type { Compression, CompressionAlgorithm } from "./compression.ts";
 
 /** A one-shot function of `node:zlib`. They work in the thread pool. */
@@ -33,12 +34,12 @@ let loading: Promise<Zlib> | undefined;
 
 /** Loaded on first use, since most processes never compress. */
 function load(): Promise<Zlib> {
-  return (loading ??= import("node:zlib") as unknown as Promise<Zlib>);
+  return (loading ??= Promise.resolve(loadBuiltin("node:zlib") as Zlib));
 }
 
 /** The compression of `node:zlib`, in the thread pool: zstd (RFC 8878) if this Node has it, and deflate (RFC 1950). */
 export const systemCompression: Compression = {
-  algorithms: "zstd" in process.versions ? ["zstd", "deflate"] : ["deflate"],
+  algorithms: "zstd" in runtimeVersions ? ["zstd", "deflate"] : ["deflate"],
   pack(algorithm, bytes, done) {
     void run((zlib) => (algorithm === "zstd" ? zlib.zstdCompress : zlib.deflate), bytes, packOptions(algorithm), done);
   },

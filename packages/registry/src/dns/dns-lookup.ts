@@ -1,4 +1,4 @@
-import { syncResult } from "../support/user-function.ts";
+import { syncResult } from "@pipit/core/internal";
 import { ipVersion, joinHostPort, parseAddress } from "../support/address.ts";
 import type { Clock } from "../system/clock.ts";
 import { type KnownAnswer, type DnsOutcome, nothingKnown, updateKnownAnswer } from "./dns-known-answer.ts";

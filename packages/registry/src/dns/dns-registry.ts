@@ -1,7 +1,7 @@
 import type { InstanceState, InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
+import { messageOf } from "@pipit/core/internal";
 import { boundHere } from "../support/bound-here.ts";
 import { listenerHere } from "../support/user-function.ts";
-import { messageOf } from "../support/message-of.ts";
 import { checkOptions, type OptionNames } from "../support/check-options.ts";
 import type { Clock } from "../system/clock.ts";
 import { type DnsEndpoint, DnsLookup, type DnsResolver, type DnsRound, parseDnsQuestion } from "./dns-lookup.ts";

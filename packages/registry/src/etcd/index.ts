@@ -1,5 +1,5 @@
 /// <reference types="node" preserve="true" />
-import type { Registry } from "@pipit/core";
+import { type Registry, systemRandom } from "@pipit/core";
 import { checkRemoteOptions, type RemoteRegistryOptions } from "../remote/options.ts";
 import { inRandomOrder } from "../remote/random-order.ts";
 import { remoteRegistry } from "../remote/remote-registry.ts";
@@ -7,7 +7,6 @@ import { parseEndpoint } from "../remote/http-client.ts";
 import { credentialsOf, type Renewable } from "../remote/secrets.ts";
 import type { RegistryTlsOptions } from "../remote/tls.ts";
 import { systemClock } from "../system/system-clock.ts";
-import { systemRandom } from "../system/system-random.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { etcdDriver } from "./etcd-driver.ts";
 
@@ -62,7 +61,7 @@ export function etcdRegistry(options: EtcdRegistryOptions = {}): Registry {
     throw new TypeError(`Option endpoints: expected ${wanted}, got ${JSON.stringify(endpoints)}`);
   }
   const urls = endpoints.map((endpoint) => parseEndpoint("endpoints", endpoint));
-  const random = options.random ?? systemRandom();
+  const random = options.random ?? systemRandom;
   const client = new EtcdClient({
     endpoints: inRandomOrder(urls, random),
     tls,

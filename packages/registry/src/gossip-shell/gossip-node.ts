@@ -1,10 +1,10 @@
+import type { Random } from "@pipit/core";
 import { joinHostPort } from "../support/address.ts";
 import type { Clock } from "../system/clock.ts";
 import { defaultTiming, type GossipConfig, type GossipTiming } from "../gossip/interface/config.ts";
 import { createGossipCore } from "../gossip/core.ts";
 import { nodeAead } from "../gossip/wire/node-aead.ts";
 import type { GossipCore, GossipEvent } from "../gossip/interface/types.ts";
-import type { GossipRandom } from "../system/random.ts";
 import { afterReads } from "../system/system-clock.ts";
 import { bindError } from "./bind-error.ts";
 import { type DatagramSocket, openDatagramSocket } from "./datagram-socket.ts";
@@ -34,7 +34,7 @@ export interface GossipNodeOptions {
   readonly member: boolean;
   readonly timing: Partial<GossipTiming> | undefined;
   readonly clock: Clock;
-  readonly random: GossipRandom;
+  readonly random: Random;
   /** Called while the core is running, so it must not call the core. */
   readonly onEvent: (event: GossipEvent) => void;
   /** The event loop was blocked for this long, which is longer than other members wait for an ack. At most once per second. */

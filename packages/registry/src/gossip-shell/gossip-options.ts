@@ -1,10 +1,9 @@
-import type { Evidence, Registry } from "@pipit/core";
+import type { Evidence, Random, Registry } from "@pipit/core";
 import type { OptionNames } from "../support/check-options.ts";
 import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
 import type { GossipTiming } from "../gossip/interface/config.ts";
 import type { GossipEvent, GossipStats, MemberView } from "../gossip/interface/types.ts";
-import type { GossipRandom } from "../system/random.ts";
 import type { Seeds } from "./seed-finder.ts";
 
 /** Events of `gossipRegistry`. */
@@ -73,7 +72,7 @@ export interface GossipRegistryOptions {
   /** Default: the process's clock, with the time in ms since 1970. */
   readonly clock?: Clock | undefined;
   /** Source of random numbers. With keys they must be unpredictable. Default: the system's. */
-  readonly random?: GossipRandom | undefined;
+  readonly random?: Random | undefined;
 }
 
 /** Every name of {@link GossipRegistryOptions}. */

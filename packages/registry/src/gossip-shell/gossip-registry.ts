@@ -1,4 +1,12 @@
-import type { Evidence, Lease, Registration, Snapshot, WatchOptions } from "@pipit/core";
+import {
+  type Evidence,
+  type Lease,
+  type Random,
+  type Registration,
+  type Snapshot,
+  systemRandom,
+  type WatchOptions,
+} from "@pipit/core";
 import { boundHere } from "../support/bound-here.ts";
 import { listenerHere } from "../support/user-function.ts";
 import { isLoopback, joinHostPort, parseIpPort } from "../support/address.ts";
@@ -7,7 +15,6 @@ import { checkOptions } from "../support/check-options.ts";
 import type { Clock } from "../system/clock.ts";
 import { checkKeys } from "../gossip/interface/config.ts";
 import type { GossipEvent, MemberView } from "../gossip/interface/types.ts";
-import type { GossipRandom } from "../system/random.ts";
 import { checkGossipOptions } from "./check-gossip-options.ts";
 import {
   gossipOptionNames,
@@ -28,7 +35,6 @@ import { faultOf, warnOnce } from "./warn-once.ts";
 import { assertService } from "../instances/instance.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
-import { systemRandom } from "../system/system-random.ts";
 
 /** Joining takes a few round trips. If no seed answers in this time, it is tried again later anyway. */
 const defaultJoinTimeoutMs = 3_000;
@@ -60,7 +66,7 @@ class SocketGossipRegistry implements GossipRegistry {
   readonly id: string;
   readonly #options: GossipRegistryOptions;
   readonly #clock: Clock;
-  readonly #random: GossipRandom;
+  readonly #random: Random;
   readonly #generation: number;
   readonly #host: string;
   readonly #advertise: string;
@@ -86,7 +92,7 @@ class SocketGossipRegistry implements GossipRegistry {
     const keys = options.keys && copyKeys(options.keys);
     this.#options = { ...options, keys, seeds: boundHere(seeds), lookup: boundHere(lookup) };
     this.#clock = options.clock ?? systemClock;
-    this.#random = options.random ?? systemRandom();
+    this.#random = options.random ?? systemRandom;
     this.#generation = options.generation ?? Math.floor(this.#clock.now());
     this.#host = options.host ?? "127.0.0.1";
     this.#advertise = options.advertise ?? this.#host;
@@ -388,7 +394,7 @@ class SocketGossipRegistry implements GossipRegistry {
 }
 
 /** The machine's host name and random digits. */
-function defaultMemberId(random: GossipRandom): string {
+function defaultMemberId(random: Random): string {
   const host = builtin("node:os").hostname();
   return `${host.replace(/[^\x21-\x7e]/g, "").slice(0, 40)}-${hex(random.bytes(6))}`;
 }

@@ -1,4 +1,4 @@
-import { messageOf } from "../support/message-of.ts";
+import { messageOf } from "@pipit/core/internal";
 import type { GossipRegistryEvent } from "./gossip-options.ts";
 
 /**

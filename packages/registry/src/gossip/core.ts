@@ -15,6 +15,7 @@
  *
  * All use the shared state in `Node`.
  */
+import type { Random } from "@pipit/core";
 import { Reader } from "./wire/bytes.ts";
 import { Claims } from "./claims/claims.ts";
 import type { GossipConfig } from "./interface/config.ts";
@@ -41,7 +42,6 @@ import type {
   OwnedRecord,
   StreamFailure,
 } from "./interface/types.ts";
-import type { GossipRandom } from "../system/random.ts";
 
 /** Gossip rounds in which a leaving node still spreads its farewell. */
 const farewellRounds = 2;
@@ -53,7 +53,7 @@ const farewellFanout = 8;
  *
  * @throws RangeError or TypeError that names the bad field.
  */
-export function createGossipCore(config: GossipConfig, random: GossipRandom, effects: GossipEffects): GossipCore {
+export function createGossipCore(config: GossipConfig, random: Random, effects: GossipEffects): GossipCore {
   return new Core(config, random, effects);
 }
 
@@ -73,7 +73,7 @@ class Core implements GossipCore {
   readonly #bodyReader = new Reader();
   #wakeAtMs = Number.POSITIVE_INFINITY;
 
-  constructor(config: GossipConfig, random: GossipRandom, effects: GossipEffects) {
+  constructor(config: GossipConfig, random: Random, effects: GossipEffects) {
     const node = new Node(config, random, effects);
     this.#node = node;
     this.#rounds = new GossipRounds(node);

@@ -1,4 +1,4 @@
-import { syncResult } from "../support/user-function.ts";
+import { syncResult } from "@pipit/core/internal";
 
 /** The names under which services are looked up elsewhere, as an object or a function. */
 export type ServiceNames = Readonly<Record<string, string>> | ((service: string) => string);

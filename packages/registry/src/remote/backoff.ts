@@ -1,11 +1,7 @@
-import type { GossipRandom } from "../system/random.ts";
+import type { Random } from "@pipit/core";
+import { backoffMs as exponentialBackoffMs } from "@pipit/core/internal";
 
-/** A restarted server is back after a second or so. */
-const firstMs = 100;
-const longestMs = 5_000;
-
-/** Wait before the next try: twice as long after each failure, up to 5 s, and at random, so that not all processes come back at once. */
-export function backoffMs(failures: number, random: GossipRandom): number {
-  const ceilingMs = Math.min(firstMs * 2 ** Math.min(failures, 10), longestMs);
-  return ceilingMs * (0.5 + random.u32() / 2 ** 33);
+/** Delay before the next try: 50 to 100 ms, doubling with each failure up to 2.5 to 5 s. A server restarts quickly. */
+export function backoffMs(failures: number, random: Random): number {
+  return exponentialBackoffMs(failures + 1, { baseMs: 75, factor: 2, jitter: 1 / 3, maxMs: 3750 }, random);
 }

@@ -1,7 +1,7 @@
+import type { Random } from "@pipit/core";
 import { checkOptions, type OptionNames } from "../support/check-options.ts";
 import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
-import type { GossipRandom } from "../system/random.ts";
 
 /** Events of registries that are kept by a server. */
 export type RemoteRegistryEvent =
@@ -33,7 +33,7 @@ export interface RemoteRegistryOptions {
   /** Default: the process's clock. */
   readonly clock?: Clock | undefined;
   /** Default: the system's random numbers. */
-  readonly random?: GossipRandom | undefined;
+  readonly random?: Random | undefined;
 }
 
 const remoteOptionNames: OptionNames<RemoteRegistryOptions> = {

@@ -1,5 +1,5 @@
+import type { Random } from "@pipit/core";
 import type { Clock } from "../system/clock.ts";
-import type { GossipRandom } from "../system/random.ts";
 import { backoffMs } from "./backoff.ts";
 import { type EntrySession, type RegistryDriver, RegistryRefusal, type RemoteEntry } from "./driver.ts";
 
@@ -10,7 +10,7 @@ const closePatienceMs = 2_000;
 export interface OwnEntriesOptions {
   readonly openSession: NonNullable<RegistryDriver["openSession"]>;
   readonly clock: Clock;
-  readonly random: GossipRandom;
+  readonly random: Random;
   /** How often to see whether the server still has everything, in milliseconds. */
   readonly checkMs: number;
   /** Writing has failed for the `count`th time in a row, and is tried again. */

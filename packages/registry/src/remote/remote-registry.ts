@@ -1,14 +1,21 @@
-import type { InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
+import {
+  type InstanceView,
+  type Lease,
+  type Random,
+  type Registration,
+  type Registry,
+  type Snapshot,
+  systemRandom,
+  type WatchOptions,
+} from "@pipit/core";
+import { messageOf } from "@pipit/core/internal";
 import { listenerHere } from "../support/user-function.ts";
-import { messageOf } from "../support/message-of.ts";
 import type { Clock } from "../system/clock.ts";
-import type { GossipRandom } from "../system/random.ts";
 import { assertReachable, createInstance } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
 import { holdProcess } from "../system/system-hold.ts";
-import { systemRandom } from "../system/system-random.ts";
 import type { RegistryDriver, RemoteEntry } from "./driver.ts";
 import type { RemoteRegistryEvent, RemoteRegistryOptions } from "./options.ts";
 import { OwnEntries } from "./own-entries.ts";
@@ -36,7 +43,7 @@ class RemoteRegistry implements Registry {
   readonly #driver: RegistryDriver;
   readonly #options: RemoteRegistryOptions;
   readonly #clock: Clock;
-  readonly #random: GossipRandom;
+  readonly #random: Random;
   readonly #hub: SnapshotHub;
   readonly #onEvent: (event: RemoteRegistryEvent) => void;
   readonly #followers = new Map<string, ServiceFollower>();
@@ -58,7 +65,7 @@ class RemoteRegistry implements Registry {
     this.#driver = driver;
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
-    this.#random = options.random ?? systemRandom();
+    this.#random = options.random ?? systemRandom;
     this.#onEvent = listenerHere(options.onEvent) ?? warnOnce(driver.server);
     this.#owner = `${this.#random.u32().toString(36)}${this.#random.u32().toString(36)}`;
     this.#hub = new SnapshotHub({

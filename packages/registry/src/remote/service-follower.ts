@@ -1,7 +1,6 @@
-import type { InstanceView } from "@pipit/core";
+import type { InstanceView, Random } from "@pipit/core";
 import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
-import type { GossipRandom } from "../system/random.ts";
 import { backoffMs } from "./backoff.ts";
 import type { FollowListener, RegistryDriver, RemoteEntry } from "./driver.ts";
 import { KnownInstances } from "./known-instances.ts";
@@ -23,7 +22,7 @@ export interface ServiceFollowerOptions {
   /** Entries of this owner are left out: the registry knows its own instances first-hand. */
   readonly owner: string;
   readonly clock: Clock;
-  readonly random: GossipRandom;
+  readonly random: Random;
   readonly maxInstances: number;
   readonly emptyProtection: EmptyProtectionOptions | undefined;
   readonly onEvent: (event: RemoteRegistryEvent) => void;

@@ -1,9 +1,13 @@
-import { AsyncResource } from "node:async_hooks";
+import { keepScope } from "@pipit/core/internal";
 
 /**
- * If `value` is a function: one that calls it in the present async context. A registry is shared by many calls, and a function of its options must not
- * see what an `AsyncLocalStorage` has for the call that happens to need it first. Anything else is returned as it is.
+ * Binds a function to the current async context, and returns any other value unchanged. Many calls share a registry,
+ * so a function in its options must not see the `AsyncLocalStorage` stores of whichever call triggers it.
  */
 export function boundHere<T>(value: T): T {
-  return typeof value === "function" ? (AsyncResource.bind(value as never) as T) : value;
+  if (typeof value !== "function") return value;
+  const scope = keepScope();
+  return function (this: unknown, ...args: unknown[]): unknown {
+    return scope.runInAsyncScope(value as () => unknown, this, ...args);
+  } as T;
 }

@@ -7,8 +7,7 @@ import type * as https from "node:https";
 import type * as net from "node:net";
 import type * as os from "node:os";
 import type * as tls from "node:tls";
-// oxlint-disable-next-line import/no-nodejs-modules -- the only way to a module of Node before 20.16
-import { createRequire } from "node:module";
+import { loadBuiltin } from "@pipit/core/internal";
 
 /** The functions of `node:crypto` that this package may use. Random numbers are not among them: they are passed in. */
 interface NodeCrypto {
@@ -36,7 +35,5 @@ interface Builtins {
  * it. Bundlers do not see this, and need not: the module is part of the runtime.
  */
 export function builtin<Id extends keyof Builtins>(id: Id): Builtins[Id] {
-  // Node has `getBuiltinModule` since 20.16. The path given to `createRequire` does not matter for modules of Node.
-  const load = process.getBuiltinModule ?? createRequire(process.execPath);
-  return load(id) as Builtins[Id];
+  return loadBuiltin(id) as Builtins[Id];
 }

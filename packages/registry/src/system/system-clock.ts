@@ -1,39 +1,24 @@
+import { systemClock as coreClock } from "@pipit/core";
+import { eventLoop } from "@pipit/core/internal";
 import type { Clock } from "./clock.ts";
 
-// The real ones, from Node's own modules, since fake timers of test tools replace the globals: see `system-clock.ts` of `@pipit/protocol`.
-const { clearTimeout, setImmediate, setTimeout } = process.getBuiltinModule?.("node:timers") ?? globalThis;
-const { nextTick } = process.getBuiltinModule?.("node:process") ?? process;
-/** Taken at the first use, which loads a dozen modules of Node. */
+/** Read on first use, which loads a dozen Node modules. */
 let time: { readonly timeOrigin: number; now(): number } | undefined;
 
-/** Longest timer of Node, in milliseconds: 24.8 days. It would run a longer one at once. */
-const maxTimerMs = 0x7fff_ffff;
-
 /**
- * The default {@link Clock}.
- *
- * `now()` is the time since the Unix epoch in milliseconds, read when the process starts and then monotonic: if the system's time is
- * changed later, deadlines do not move. Its timers do not keep the process alive.
+ * The default {@link Clock}: the clock of `@pipit/core` with timers that do not keep the process alive. `now()` is Unix
+ * time in milliseconds, read at process start and monotonic afterwards, so setting the system time moves no deadline.
  */
 export const systemClock: Clock = {
   now() {
-    time ??= process.getBuiltinModule?.("node:perf_hooks").performance ?? performance;
+    time ??= globalThis.process?.getBuiltinModule?.("node:perf_hooks").performance ?? performance;
     return time.timeOrigin + time.now();
   },
-  after(ms, fn) {
-    let timer: ReturnType<typeof setTimeout>;
-    const wait = (leftMs: number): void => {
-      const isLast = leftMs <= maxTimerMs;
-      timer = isLast ? setTimeout(fn, leftMs) : setTimeout(() => wait(leftMs - maxTimerMs), maxTimerMs);
-      timer.unref();
-    };
-    wait(ms);
-    return () => clearTimeout(timer);
-  },
-  soon: (fn) => nextTick(fn),
+  after: (ms, fn) => coreClock.after(Math.max(ms, 1), fn, { background: true }),
+  soon: coreClock.soon,
 };
 
-/** Runs `fn` after the event loop has read from the sockets in this turn (its poll phase). */
+/** Runs `fn` after the poll phase of this event loop turn, which reads the sockets. */
 export function afterReads(fn: () => void): void {
-  setImmediate(fn);
+  eventLoop.setImmediate(fn);
 }

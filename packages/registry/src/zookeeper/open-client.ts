@@ -1,10 +1,10 @@
+import { systemRandom } from "@pipit/core";
 import { parseAddress } from "../support/address.ts";
 import type { RemoteRegistryOptions } from "../remote/options.ts";
 import { inRandomOrder } from "../remote/random-order.ts";
 import { credentialsOf, type Renewable } from "../remote/secrets.ts";
 import { type RegistryTlsOptions, tlsSettings } from "../remote/tls.ts";
 import { systemClock } from "../system/system-clock.ts";
-import { systemRandom } from "../system/system-random.ts";
 import { ZooKeeperClient } from "./client.ts";
 
 /** Where ZooKeeper is, and how to be let in. */
@@ -59,7 +59,7 @@ export function openZooKeeper(
     throw new TypeError(`Option root is ${JSON.stringify(root)}, expected a path such as "/pipit"`);
   const credentials = credentialsOf(options, clock);
   const client = new ZooKeeperClient({
-    servers: inRandomOrder(servers.map(parseAddress), options.random ?? systemRandom()),
+    servers: inRandomOrder(servers.map(parseAddress), options.random ?? systemRandom),
     tls: tls && tlsSettings(tls, clock),
     digest: credentials && (async () => `${credentials.user}:${await credentials.password()}`),
     sessionTimeoutMs: ttlMs,

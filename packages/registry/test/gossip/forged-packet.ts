@@ -1,4 +1,5 @@
 /** Packets that no member sent: written by hand, for clusters without keys. */
+import type { Random } from "@pipit/core";
 import { Writer } from "../../src/gossip/wire/bytes.ts";
 import { hashName } from "../../src/gossip/wire/hash.ts";
 import {
@@ -12,7 +13,6 @@ import {
   writeUpdate,
 } from "../../src/gossip/wire/messages.ts";
 import type { MemberView } from "../../src/gossip/interface/types.ts";
-import type { GossipRandom } from "../../src/system/random.ts";
 
 /** A message of a packet: its type and its body. */
 export type ForgedMessage = readonly [type: number, body: Uint8Array];
@@ -69,7 +69,7 @@ const sizes = [0, 1, 7, 100, 255, 256, 257, 900, 1_024, 1_100, 1_180, 5_000, 40_
 const addresses = ["10.9.9.9:1", "x", "", "10.0.0.0:7946", "10.0.0.1:7946", "a".repeat(255)];
 
 /** A plain packet of one to six messages that can be read, about members that are and members that are not. */
-export function forgeAnything(random: GossipRandom, members: readonly MemberView[]): Uint8Array {
+export function forgeAnything(random: Random, members: readonly MemberView[]): Uint8Array {
   const below = (n: number): number => random.u32() % n;
   const anyOf = <T>(values: readonly T[]): T => values[below(values.length)] as T;
   const blob = (): Uint8Array => new Uint8Array(anyOf(sizes)).fill(below(256));

@@ -1,5 +1,5 @@
 import { isRpcError, type Method, RpcError } from "@pipit/core";
-import { isThenable } from "@pipit/core/internal";
+import { isThenable, printWarning } from "@pipit/core/internal";
 import { awaitHook } from "../call/await-hook.ts";
 import type { Call } from "../call/call.ts";
 import { endWith } from "../call/end-call.ts";
@@ -84,7 +84,7 @@ function authorizeCheck(authorize: NonNullable<ServerOptions["authorize"]>): Che
       // Released programs have functions that only throw, or only return false, so undefined has to admit.
       if (hasWarned) return;
       hasWarned = true;
-      process.emitWarning(
+      printWarning(
         `authorize returned undefined for ${pathOf(method)}, which allows the call. Return true or false, ` +
           "or use the identify option, which rejects a call unless it returns a user",
         "PipitWarning",

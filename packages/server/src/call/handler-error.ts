@@ -1,5 +1,5 @@
 import { isRpcError, type Method, type Peer, RpcError } from "@pipit/core";
-import { isFromCall, isPrintableError, messageOf, untraced } from "@pipit/core/internal";
+import { isFromCall, isPrintableError, printWarning, messageOf, untraced } from "@pipit/core/internal";
 
 /** What `onError` of the server gets with the error. */
 export interface HandlerFailure {
@@ -52,5 +52,7 @@ export function unsendable({ error }: RpcError, cause: unknown): Error {
 /** The default `onError`: prints a line with method and id, and the stack, to stderr. */
 export function printHandlerError(error: unknown, method: string, id: string): void {
   const stack = (isPrintableError(error) ? error.stack : undefined) ?? messageOf(error);
-  process.stderr.write(`Handler of ${method} failed, id ${id}\n${stack}\n`);
+  const text = `Handler of ${method} failed, id ${id}\n${stack}\n`;
+  if (globalThis.process?.stderr === undefined) printWarning(text);
+  else process.stderr.write(text);
 }

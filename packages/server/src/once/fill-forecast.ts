@@ -1,3 +1,4 @@
+import { printWarning } from "@pipit/core/internal";
 import { mayTake } from "../admission/fair-share.ts";
 
 /** The rate is measured over at most this long, in milliseconds. A shorter burst counts as spread over it. */
@@ -58,7 +59,7 @@ export class FillForecast {
       return fits(needed, limit) ? [] : [`${option} from ${limit} to ${Math.ceil(needed * headroom)}`];
     };
     const raise = [...advice("maxEntries", this.#entries, maxEntries), ...advice("maxBytes", this.#bytes, maxBytes)];
-    process.emitWarning(
+    printWarning(
       `At the current rate of ${rate} once calls a second, the memory reply store will fill up, and then drop ` +
         `replies or refuse calls. In the server option replyStore: memoryReplyStore({ … }), ` +
         `raise ${raise.join(" and ")}, or lower ttlMs from ${ttlMs}`,

@@ -3,7 +3,7 @@ import { builtin } from "../support/builtin.ts";
 import { platformCode } from "../support/node-error.ts";
 
 /** Longest path of a Unix socket, in bytes: the size of the field in `sockaddr_un` without its closing zero. */
-const maxPathBytes = process.platform === "darwin" ? 103 : 107;
+const maxPathBytes = globalThis.process?.platform === "darwin" ? 103 : 107;
 
 /** @throws RpcError `invalid_argument` if the path is too long for the system, or would be cut off at a zero byte */
 export function checkSocketPath(path: string): void {

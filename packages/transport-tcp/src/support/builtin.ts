@@ -3,8 +3,7 @@ import type * as fs from "node:fs";
 import type * as net from "node:net";
 import type * as tls from "node:tls";
 import type * as url from "node:url";
-// oxlint-disable-next-line import/no-nodejs-modules -- the only way to a module of Node before 20.16
-import { createRequire } from "node:module";
+import { loadBuiltin, runtimeVersions } from "@pipit/core/internal";
 
 /** Modules of Node that are loaded only when they are needed. */
 interface Builtins {
@@ -16,14 +15,12 @@ interface Builtins {
 }
 
 /** Whether the runtime is Node itself, and not Bun or Deno with their own versions of Node's modules. */
-export const isNode: boolean = !("bun" in process.versions) && !("deno" in process.versions);
+export const isNode: boolean = !("bun" in runtimeVersions) && !("deno" in runtimeVersions);
 
 /**
  * A module of Node, loaded when it is first used. An `import` would load it together with this package, and a process that uses no TLS
  * would pay for it at startup. Bundlers see no import here and need none: the module is part of the runtime.
  */
 export function builtin<Id extends keyof Builtins>(id: Id): Builtins[Id] {
-  // `getBuiltinModule` exists since Node 20.16. For a built-in module the path given to `createRequire` does not matter.
-  const load = process.getBuiltinModule ?? createRequire(process.execPath);
-  return load(id) as Builtins[Id];
+  return loadBuiltin(id) as Builtins[Id];
 }

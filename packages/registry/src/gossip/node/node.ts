@@ -2,6 +2,7 @@
  * What all parts of the core use: the configuration, the member table, the deadlines, the news to gossip, the buffers for packets, and the
  * counters. `core.ts` lists the parts.
  */
+import type { Random } from "@pipit/core";
 import { Writer } from "../wire/bytes.ts";
 import { type GossipConfig, type GossipTiming, resolveTiming, retransmitLimit } from "../interface/config.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
@@ -22,7 +23,6 @@ import {
 import { NewsQueue } from "./news-queue.ts";
 import { shuffle } from "../../support/shuffle.ts";
 import type { GossipEffects, GossipStats } from "../interface/types.ts";
-import type { GossipRandom } from "../../system/random.ts";
 
 /** Long lists are sent by stream as several messages of about this size. */
 export const streamChunkBytes = 32_768;
@@ -31,7 +31,7 @@ export const streamChunkBytes = 32_768;
 export class Node {
   readonly config: GossipConfig;
   readonly timing: Readonly<GossipTiming>;
-  readonly random: GossipRandom;
+  readonly random: Random;
   readonly effects: GossipEffects;
   readonly envelope: Envelope;
   readonly table: MemberTable = new MemberTable();
@@ -68,7 +68,7 @@ export class Node {
   /** Longest message body that fits into a datagram. */
   readonly maxNewsBytes: number;
 
-  constructor(config: GossipConfig, random: GossipRandom, effects: GossipEffects) {
+  constructor(config: GossipConfig, random: Random, effects: GossipEffects) {
     this.timing = resolveTiming(config);
     this.config = config;
     this.random = random;

@@ -15,13 +15,13 @@
  * A sender's salt is trusted if a trusted member has gossiped it as part of a member's update, or after the sender has answered a fresh
  * challenge (`trust.ts`). Until then only the challenges and echoes in its packets are read.
  */
+import type { Random } from "@pipit/core";
 import { aeadTagBytes, type Aead, type PacketKey } from "../interface/aead.ts";
 import type { Writer } from "./bytes.ts";
 import { checkKeys } from "../interface/config.ts";
 import { hashName } from "./hash.ts";
 import { ReplayWindow } from "./replay-window.ts";
 import type { GossipEvent } from "../interface/types.ts";
-import type { GossipRandom } from "../../system/random.ts";
 
 const formatVersion = 1;
 const sealedFlag = 1;
@@ -102,7 +102,7 @@ export class Envelope {
   #sealed: Uint8Array;
   readonly #peers = new Map<number, Peer>();
   readonly #unnamed: Peer[] = [];
-  readonly #random: GossipRandom;
+  readonly #random: Random;
   #lastEventMs = Number.NEGATIVE_INFINITY;
   #lastNoticeMs = Number.NEGATIVE_INFINITY;
   readonly #opened: MutableOpened = { bytes: noSalt, start: 0, end: 0, peer: undefined, addressed: false };
@@ -111,7 +111,7 @@ export class Envelope {
     cluster: string,
     aead: Aead | undefined,
     keys: readonly Uint8Array[] | undefined,
-    random: GossipRandom,
+    random: Random,
     maxDatagramBytes: number,
   ) {
     this.#clusterTag = hashName(cluster, 0);

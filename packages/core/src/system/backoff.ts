@@ -1,5 +1,4 @@
-import type { Random } from "@pipit/core";
-import { uniform } from "@pipit/core/internal";
+import { type Random, uniform } from "./random.ts";
 
 /** How long to stay away after failures. */
 export interface BackoffOptions {

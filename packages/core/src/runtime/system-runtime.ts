@@ -1,0 +1,127 @@
+// Everything that Pipit takes from the runtime: Node's implementation where there is one, else a portable fallback.
+import { findBuiltin } from "#builtin";
+
+/**
+ * Loads a Node module on first use. A static `import` would slow down every start, and break browser bundles.
+ *
+ * @throws Error if the runtime has no Node modules
+ */
+export function loadBuiltin(id: `node:${string}`): unknown {
+  const loaded = findBuiltin(id);
+  if (loaded === undefined) throw new Error(`This feature needs ${id}, which this runtime does not have`);
+  return loaded;
+}
+
+interface Host {
+  readonly process?: {
+    readonly versions?: Readonly<Record<string, string | undefined>>;
+    emitWarning?(warning: string | Error, type?: string): void;
+  };
+}
+
+/** Versions of the runtime and its libraries, as in Node's `process.versions`. Empty in a browser. */
+export const runtimeVersions: Readonly<Record<string, string | undefined>> =
+  (globalThis as Host).process?.versions ?? {};
+
+/** Emits a process warning, or writes it to the console if the runtime has no process warnings. */
+export function printWarning(warning: string | Error, type?: string): void {
+  const { process } = globalThis as Host;
+  if (process?.emitWarning === undefined) console.warn(warning);
+  else process.emitWarning(warning, type);
+}
+
+/**
+ * A captured async context: the store of every `AsyncLocalStorage`, including a tracer's active span.
+ *
+ * Connections, timers and queues are shared, so their callbacks run in the context of whichever call created them.
+ * User functions therefore run in a scope captured from their own call, handler, client or server.
+ */
+export interface AsyncScope {
+  runInAsyncScope<This, Result>(fn: (this: This, ...args: never[]) => Result, self?: This, ...args: unknown[]): Result;
+}
+
+/** The part of `AsyncLocalStorage` that Pipit uses. */
+export interface AsyncStorage<T> {
+  getStore(): T | undefined;
+  run<Result>(store: T, fn: () => Result): Result;
+}
+
+interface AsyncHooks {
+  readonly AsyncResource: new (type: string) => AsyncScope;
+  readonly AsyncLocalStorage: new <T>() => AsyncStorage<T>;
+}
+
+/** `node:async_hooks`. In the fallback, a store lasts only until the first `await`. */
+export const asyncHooks: AsyncHooks = (findBuiltin("node:async_hooks") as AsyncHooks | undefined) ?? {
+  AsyncResource: class implements AsyncScope {
+    runInAsyncScope<Result>(fn: (...args: never[]) => Result, self?: unknown, ...args: unknown[]): Result {
+      return Reflect.apply(fn, self, args) as Result;
+    }
+  },
+  AsyncLocalStorage: class<T> {
+    #store: T | undefined;
+    getStore(): T | undefined {
+      return this.#store;
+    }
+    run<Result>(store: T, fn: () => Result): Result {
+      const outer = this.#store;
+      this.#store = store;
+      try {
+        return fn();
+      } finally {
+        this.#store = outer;
+      }
+    }
+  },
+};
+
+/** A channel of `node:diagnostics_channel`. Check `hasSubscribers` before building a message. */
+export interface DiagnosticsChannel {
+  readonly hasSubscribers: boolean;
+  publish(message: unknown): void;
+}
+
+/** Returns the diagnostics channel with this name. The fallback never has subscribers. */
+export function diagnosticsChannel(name: string): DiagnosticsChannel {
+  const node = findBuiltin("node:diagnostics_channel") as { channel(name: string): DiagnosticsChannel } | undefined;
+  return node?.channel(name) ?? { hasSubscribers: false, publish() {} };
+}
+
+/** A timer handle: an object in Node, a number in browsers. */
+type Timer = number | { unref(): void };
+
+interface EventLoop {
+  setTimeout(fn: () => void, delayMs: number): Timer;
+  clearTimeout(timer: Timer): void;
+  setImmediate(fn: () => void): Timer;
+  clearImmediate(timer: Timer): void;
+  nextTick(fn: () => void): void;
+  /** Monotonic time in milliseconds. */
+  now(): number;
+}
+
+/**
+ * The real timers. Test tools can install fake globals at any time, and a dropped callback would stall a connection's
+ * flush forever. So these come from Node's own modules (Jest gives each test file a copy of `process`), read once.
+ */
+export const eventLoop: EventLoop = nodeEventLoop() ?? {
+  setTimeout: (fn, delayMs) => setTimeout(fn, delayMs),
+  clearTimeout: (timer) => clearTimeout(timer as number),
+  setImmediate: (fn) => setTimeout(fn),
+  clearImmediate: (timer) => clearTimeout(timer as number),
+  nextTick: (fn) => queueMicrotask(fn),
+  now: () => performance.now(),
+};
+
+function nodeEventLoop(): EventLoop | undefined {
+  const timers = findBuiltin("node:timers") as EventLoop | undefined;
+  if (timers === undefined) return undefined;
+  const { setTimeout, clearTimeout, setImmediate, clearImmediate } = timers;
+  const { hrtime, nextTick } = findBuiltin("node:process") as EventLoop & { hrtime(): [number, number] };
+  function now(): number {
+    // Not `performance.now()`, whose first use loads a dozen Node modules: 0.8 ms and 0.9 MiB.
+    const [seconds, nanoseconds] = hrtime();
+    return seconds * 1000 + nanoseconds / 1_000_000;
+  }
+  return { setTimeout, clearTimeout, setImmediate, clearImmediate, nextTick, now };
+}
