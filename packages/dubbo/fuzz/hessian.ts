@@ -2,7 +2,8 @@
 // on, or a CodecError, soon.
 import assert from "node:assert/strict";
 import { type AnyCodec, any, array, enumeration, i32, isCodecError, struct, tuple, uuid } from "@pipit/codec";
-import { type Random, uniform } from "@pipit/protocol";
+import { uniform } from "@pipit/core/internal";
+import type { Random } from "@pipit/protocol";
 import { hessian, type HessianCodec } from "../src/index.ts";
 import { javaBytes, javaValues } from "../test/java-values.ts";
 

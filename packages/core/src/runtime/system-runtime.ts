@@ -37,7 +37,8 @@ export function printWarning(warning: string | Error, type?: string): void {
  * User functions therefore run in a scope captured from their own call, handler, client or server.
  */
 export interface AsyncScope {
-  runInAsyncScope<This, Result>(fn: (this: This, ...args: never[]) => Result, self?: This, ...args: unknown[]): Result;
+  // oxlint-disable-next-line typescript/no-explicit-any -- the signature of `AsyncResource.runInAsyncScope`
+  runInAsyncScope<This, Result>(fn: (this: This, ...args: any[]) => Result, self?: This, ...args: unknown[]): Result;
 }
 
 /** The part of `AsyncLocalStorage` that Pipit uses. */
