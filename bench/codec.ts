@@ -1,17 +1,14 @@
-// `npm run bench -- codec [--quick] [--only tiny,users] [--mixed | --interpreter | --any] [--floors]`: Pipit's codec beside its peers.
+// `npm run bench -- codec [--quick] [--only tiny,users] [--mixed | --interpreter | --any]`: Pipit's codec beside its peers.
 //
 // Each data set has a process of its own, in which all codecs are measured in turns. Ratios are to the fastest peer in any of its modes,
 // including shared records and native add-ons. The goal follows in brackets.
 //
 // - `--mixed` measures how much slower Pipit is in a process that uses many types.
 // - `--interpreter` and `--any` measure Pipit without generated code, and without a schema.
-// - `--floors` adds the least code that handles just one value, for data sets with a goal that is or was missed. With `--interpreter`, it
-//   adds the smallest possible interpreter.
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { dataSets } from "./codec/data-sets.ts";
-import { floorNames, floors } from "./codec/floors.ts";
 import { anyGoal, goals, interpreterGoal, mixedLoss, objectSets } from "./codec/goals.ts";
 import { pipitName } from "./codec/pipit.ts";
 import type { RowAnswer, RowRequest, RowResult } from "./codec/row.ts";
@@ -27,7 +24,6 @@ const { values } = parseArgs({
     mixed: { type: "boolean", default: false },
     interpreter: { type: "boolean", default: false },
     any: { type: "boolean", default: false },
-    floors: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
     only: { type: "string" },
   },
@@ -48,9 +44,7 @@ const keptMemory = { MALLOC_TRIM_THRESHOLD_: "268435456", MALLOC_MMAP_THRESHOLD_
 const grownHeap = ["--min-semi-space-size=16", ...roomyHeap];
 /** The peers in the table of times, each in its fastest mode for objects. */
 const timedPeers = ["msgpackr records", "cbor-x records", "protobufjs", "avsc", "bebop", "JSON", "v8"];
-const wanted = dataSets.filter(
-  ({ name }) => only?.includes(name) !== false && (!values.floors || values.interpreter || name in floors),
-);
+const wanted = dataSets.filter(({ name }) => only?.includes(name) !== false);
 if (wanted.length === 0) {
   console.error(`No data set is called "${values.only}": there are ${dataSets.map(({ name }) => name).join(", ")}`);
   process.exit(2);
@@ -60,7 +54,6 @@ console.log(`${machineLine()}\n`);
 if (values.mixed) await mixed();
 else if (values.interpreter) await interpreter();
 else if (values.any) await withoutSchema();
-else if (values.floors) await againstFloors();
 else await compiled();
 
 async function compiled(): Promise<void> {
@@ -121,69 +114,26 @@ function shortTime(us: number): string {
   return us >= 100 ? us.toFixed(0) : String(Number(us.toPrecision(2)));
 }
 
-/** Shows whether a goal could be reached: compares Pipit with the least code for just this value, with and without checks. */
-async function againstFloors(): Promise<void> {
-  const rows: string[][] = [];
-  for (const { name, title } of wanted) {
-    const { ours, peers: all } = await row({ dataSet: name, pipit: "compiled", mixed: false, floors: true, pace });
-    const peers = all.filter(({ name: peer }) => !isFloor(peer));
-    for (const what of ["encode", "decode"] as const) {
-      const floor = floors[name]?.[what];
-      const goal = goals[name]?.[what];
-      if (floor === undefined || goal === undefined) continue;
-      const rate = `${what}PerSecond` as const;
-      const peer = fastest(peers, rate, what === "decode" ? goals[name]?.decodePeers : undefined);
-      const ratio = (kind: keyof typeof floorNames): number => {
-        const one = floor[kind] && all.find(({ name: other }) => other === floorNames[kind]);
-        return one === undefined ? Number.NaN : one[rate] / peer[rate];
-      };
-      const [pipit, checked, unchecked] = [ours[rate] / peer[rate], ratio("checked"), ratio("unchecked")];
-      const verdict = pipit >= goal ? "reached" : checked < goal ? "goal above the floor" : "room left";
-      rows.push([
-        `${title}, ${what}`,
-        goal.toFixed(2),
-        ...[pipit, checked, unchecked].map((one) => (Number.isNaN(one) ? "–" : one.toFixed(2))),
-        peer.name,
-        verdict,
-      ]);
-    }
-  }
-  console.log("Ratios to the fastest peer. Floors are written by hand for one value, and know it.\n");
-  printTable(["data set", "goal", "pipit", "floor", "unchecked", "fastest peer", "verdict"], rows);
-}
-
 /** Compares processes that have used all other types before with processes that have not. */
 async function mixed(): Promise<void> {
   const rows: string[][] = [];
   for (const { name, title } of wanted) {
-    const alone: RowResult[][] = [];
-    const among: RowResult[][] = [];
+    const alone: RowResult[] = [];
+    const among: RowResult[] = [];
     for (let turn = 0; turn < 5; turn++) {
-      const request = { dataSet: name, pipit: "compiled", peers: [], floors: values.floors, pace } as const;
-      alone.push(await results({ ...request, mixed: false }, grownHeap));
-      among.push(await results({ ...request, mixed: true }, grownHeap));
+      const request = { dataSet: name, pipit: "compiled", peers: [], pace } as const;
+      alone.push((await row({ ...request, mixed: false }, grownHeap)).ours);
+      among.push((await row({ ...request, mixed: true }, grownHeap)).ours);
     }
-    const loss = (what: "encode" | "decode", of: string): string => {
-      if (of !== pipitName && floors[name]?.[what] === undefined) return "–";
-      const middle = (turns: readonly RowResult[][]): number =>
-        median(turns.map((turn) => turn.find((one) => one.name === of)?.[`${what}PerSecond`] ?? Number.NaN));
+    const loss = (what: "encode" | "decode"): string => {
+      const middle = (turns: readonly RowResult[]): number => median(turns.map((turn) => turn[`${what}PerSecond`]));
       const lost = 1 - middle(among) / middle(alone);
-      return `${(100 * lost).toFixed(0)} %${of !== pipitName || lost <= mixedLoss ? "" : " ✗"}`;
+      return `${(100 * lost).toFixed(0)} %${lost <= mixedLoss ? "" : " ✗"}`;
     };
-    const whose = values.floors ? [pipitName, floorNames.checked] : [pipitName];
-    rows.push([title, ...whose.flatMap((of) => [loss("encode", of), loss("decode", of)])]);
+    rows.push([title, loss("encode"), loss("decode")]);
   }
   console.log(`Lost among many types; the goal is at most ${mixedLoss * 100} %.\n`);
-  printTable(["data set", "encode", "decode", ...(values.floors ? ["floor, encode", "floor, decode"] : [])], rows);
-}
-
-async function results(request: RowRequest, nodeFlags: readonly string[]): Promise<RowResult[]> {
-  const { ours, peers } = await row(request, nodeFlags);
-  return [ours, ...peers];
-}
-
-function isFloor(name: string): boolean {
-  return name === floorNames.checked || name === floorNames.unchecked;
+  printTable(["data set", "encode", "decode"], rows);
 }
 
 async function interpreter(): Promise<void> {
@@ -195,26 +145,21 @@ async function interpreter(): Promise<void> {
       pipit: "interpreted",
       peers: [peer],
       mixed: false,
-      floors: values.floors,
       pace,
     } as const;
     const { ours, peers } = await row(request);
     const other = fastest(peers, "encodePerSecond", [peer]);
-    const floor = peers.find((one) => isFloor(one.name));
     rows.push([
       title,
       short(ours.encodePerSecond),
       atLeast(ours.encodePerSecond / other.encodePerSecond, ratio),
       short(ours.decodePerSecond),
       atLeast(ours.decodePerSecond / other.decodePerSecond, ratio),
-      ...(values.floors
-        ? [floor === undefined ? "–" : (floor.decodePerSecond / other.decodePerSecond).toFixed(2)]
-        : []),
     ]);
   }
   console.log(`No generated code; ratios to ${peer}, which generates some.\n`);
   const columns = ["data set", "encode/s", "ratio ≥ goal", "decode/s", "ratio ≥ goal"];
-  printTable([...columns, ...(values.floors ? ["floor, decode"] : [])], rows);
+  printTable(columns, rows);
 }
 
 async function withoutSchema(): Promise<void> {

@@ -3,7 +3,6 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { type Floors, writeFloors } from "./footprint/floor.ts";
 import type { MemoryNow } from "./footprint/memory-now.ts";
 import { machineLine } from "./support/machine.ts";
 import { ask, next } from "./support/messages.ts";
@@ -14,13 +13,11 @@ import { printTable } from "./support/table.ts";
 /*
  * Measures what Pipit costs apart from its calls: the import in a new process, the time to the first reply, and the memory of a
  * connection that has been used. Always imports the built packages, also with `--source`, since loading TypeScript takes time of its own.
- * `--floor` adds what the start would cost if `pipit` contained only the functions that a first call runs.
  */
 
 const { values } = parseArgs({
   options: {
     quick: { type: "boolean", default: false },
-    floor: { type: "boolean", default: false },
     connections: { type: "string", default: "2000" },
   },
 });
@@ -79,7 +76,6 @@ const limit = await startServer("limit");
 const folder = mkdtempSync(join(tmpdir(), "pipit-footprint-"));
 const packageFolder = writeEmptyPackage();
 const here = fileOf(".");
-const floors = values.floor ? measureCoverage() : undefined;
 const cases = {
   nothing: () => fresh(importing(nothing), here),
   empty: () => fresh(importing(emptyPackage), packageFolder),
@@ -89,12 +85,6 @@ const cases = {
   codec: () => fresh(importing("@pipit/codec"), here),
   byHand: () => fresh(callingByHand(limit.port), here),
   call: () => fresh(calling(server.port), here),
-  ...(floors !== undefined && {
-    named: () => fresh(importing("pipit"), floors.named),
-    shortest: () => fresh(importing("pipit"), floors.shortest),
-    callNamed: () => fresh(calling(server.port), floors.named),
-    callShortest: () => fresh(calling(server.port), floors.shortest),
-  }),
 };
 const runs = new Map<string, Fresh[]>(Object.keys(cases).map((name) => [name, []]));
 for (let round = 0; round < starts; round++) {
@@ -112,15 +102,12 @@ if (hasCompileCache()) {
   compare("import of pipit with NODE_COMPILE_CACHE, second start on", above("cached", "nothing", "ms"), "ms");
 }
 compare("import of @pipit/codec alone", above("codec", "nothing", "ms"), "ms");
-compareFloors(["named", "shortest"], "nothing", "ms");
 compare("import of node:net, all that the raw limit needs", above("net", "nothing", "ms"), "ms");
 add("memory of the import of pipit, above an empty module", above("pipit", "nothing", "mib"), 2, "MiB");
 compare("of which Node's, for any package: an empty one", above("empty", "nothing", "mib"), "MiB");
-compareFloors(["named", "shortest"], "nothing", "mib");
 compare("import of node:net", above("net", "nothing", "mib"), "MiB");
 add("first reply, behind the raw limit", above("call", "byHand", "ms"), 12, "ms");
 compare("the same, processor time", above("call", "byHand", "cpuMs"), "ms");
-compareFloors(["callNamed", "callShortest"], "byHand", "ms");
 compare("first reply of the raw limit, from the start of the process", median(all("byHand").map(({ ms }) => ms)), "ms");
 
 server.process.disconnect();
@@ -159,14 +146,6 @@ function add(what: string, measured: number, goal: number, unit: string, samples
 /** Adds a row without a goal, for comparison. */
 function compare(what: string, measured: number, unit: string): void {
   rows.push([`– ${what}`, `${measured.toFixed(1)} ${unit}`, "", ""]);
-}
-
-/** Adds the same for a `pipit` with only the functions that a first call runs. Loading code later or in parts cannot be faster. */
-function compareFloors([named, shortest]: readonly [string, string], base: string, of: "ms" | "mib"): void {
-  if (floors === undefined) return;
-  const unit = of === "ms" ? "ms" : "MiB";
-  compare("floor: nothing but the functions that a first call runs", above(named, base, of), unit);
-  compare("floor: the same, with names of one letter", above(shortest, base, of), unit);
 }
 
 /** Writes an empty package. Returns the folder in which it can be imported by its name. */
@@ -212,13 +191,6 @@ async function connectionMemory(kind: "pipit" | "pipit-grpc" | "net"): Promise<M
 interface Server {
   readonly process: ChildProcess;
   readonly port: string;
-}
-
-/** Writes versions of `pipit` with only the functions that a first call runs, as recorded in a process that makes one. */
-function measureCoverage(): Floors {
-  const coverage = join(folder, "coverage");
-  fresh(calling(server.port), here, { NODE_V8_COVERAGE: coverage });
-  return writeFloors(folder, coverage);
 }
 
 /** Runs the text of a module in a new process, without the flags of this one. */

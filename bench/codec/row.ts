@@ -5,7 +5,6 @@ import { settle } from "../support/settle.ts";
 import { avscPeer } from "./avsc-peer.ts";
 import { bebopPeer } from "./bebop-peer.ts";
 import { type DataSet, dataSets } from "./data-sets.ts";
-import { floorNames, floorPeers } from "./floors.ts";
 import type { Peer, Prepared } from "./peer.ts";
 import { pipit, pipitAny, pipitInterpreted } from "./pipit.ts";
 import { bufbuildPeer, protobufjsPeer } from "./protobuf-peers.ts";
@@ -19,8 +18,6 @@ export interface RowRequest {
   readonly peers?: readonly string[] | undefined;
   /** Whether to use Pipit with all other data sets first. */
   readonly mixed: boolean;
-  /** Whether to measure the floors of the data set, too. */
-  readonly floors?: boolean;
   readonly pace: Pace;
 }
 
@@ -46,7 +43,7 @@ const request = JSON.parse(process.argv[2] ?? "") as RowRequest;
 process.send?.(await answer(request), () => process.disconnect?.());
 
 async function answer(request: RowRequest): Promise<RowAnswer> {
-  const { dataSet: name, pipit: mode, peers, mixed, floors = false, pace: given } = request;
+  const { dataSet: name, pipit: mode, peers, mixed, pace: given } = request;
   const pace: Pace = { ...given, settle };
   const ours = { compiled: pipit, interpreted: pipitInterpreted, any: pipitAny }[mode];
   const dataSet = dataSets.find((one) => one.name === name);
@@ -54,13 +51,12 @@ async function answer(request: RowRequest): Promise<RowAnswer> {
   if (mixed) for (const other of dataSets) if (other !== dataSet) use(ours, other);
 
   const others = [...schemalessPeers, protobufjsPeer, bufbuildPeer, avscPeer, bebopPeer];
-  const mustWork = [ours, ...(floors ? await floorsOf(name, ours, mode) : [])];
-  const wanted = [...mustWork, ...others.filter((peer) => peers?.includes(peer.name) !== false)];
+  const wanted = [ours, ...others.filter((peer) => peers?.includes(peer.name) !== false)];
   const left: string[] = [];
   const ready = wanted.flatMap((peer) => {
     const made = verified(peer, dataSet);
     if (typeof made !== "string") return [{ name: peer.name, ...made }];
-    if (mustWork.includes(peer) && made !== lacking) throw new Error(`${peer.name} failed on ${name}: ${made}`);
+    if (peer === ours && made !== lacking) throw new Error(`${peer.name} failed on ${name}: ${made}`);
     left.push(`${peer.name}: ${made}`);
     return [];
   });
@@ -79,13 +75,6 @@ async function answer(request: RowRequest): Promise<RowAnswer> {
     bytes: one.bytes.length,
   }));
   return { results, left };
-}
-
-/** The floor for the interpreter is loaded only if needed, since it imports dozens of modules. */
-async function floorsOf(name: string, ours: Peer, mode: RowRequest["pipit"]): Promise<readonly Peer[]> {
-  if (mode !== "interpreted") return floorPeers(name, ours);
-  const { interpreterFloor } = await import("./floors-interpreter.ts");
-  return [interpreterFloor(floorNames.checked, ours)];
 }
 
 /** Checks that a codec gives back the same value. Returns what is needed to measure it, or else the reason why it cannot be measured. */
