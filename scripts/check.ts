@@ -2,7 +2,7 @@
 // failed steps is printed in full, and a table at the end shows all results.
 import { parseArgs } from "node:util";
 import { inParallel } from "./support/in-parallel.ts";
-import { projectsUnder, publicPackages, root } from "./support/repository.ts";
+import { workspaces, publicPackages, root } from "./support/repository.ts";
 import { type RunResult, run } from "./support/run.ts";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -82,9 +82,7 @@ for (const { name, proves, run: runStep } of steps) {
 if (process.exitCode === 1) console.log(`\n${rows.join("\n")}`);
 
 function typedProjects(): string[] {
-  return [...projectsUnder("packages"), ...projectsUnder("apps")].filter((folder) =>
-    existsSync(join(root, folder, "tsconfig.json")),
-  );
+  return workspaces().filter((folder) => existsSync(join(root, folder, "tsconfig.json")));
 }
 
 /** Removes repeated lines: each project compiles the packages it uses from source, so one error is reported many times. */

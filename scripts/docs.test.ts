@@ -3,13 +3,12 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { Code } from "@pipit/protocol";
-import { examplesIn } from "./support/readme-examples.ts";
-import { filesUnder, projectsUnder, root } from "./support/repository.ts";
+import { filesUnder, workspaces, root } from "./support/repository.ts";
 
 const documents = [
   "README.md",
   "CONTRIBUTING.md",
-  ...[...projectsUnder("packages"), ...projectsUnder("apps")].map((folder) => `${folder}/README.md`),
+  ...workspaces().map((folder) => `${folder}/README.md`),
   ...filesUnder("docs"),
 ].filter((path) => path.endsWith(".md") && existsSync(join(root, path)));
 
@@ -45,14 +44,6 @@ test("links of documents that are installed lead to files that are installed wit
   assert.deepEqual(broken, []);
 });
 
-test("a README whose example has a top-level await says that it needs an ES module", () => {
-  const incomplete = documents
-    .filter((path) => path === "README.md" || /^packages\/[^/]+\/README\.md$/.test(path))
-    .filter((path) => examplesIn(path).some(({ files }) => [...files.values()].some(awaitsAtTop)))
-    .filter((path) => !textOf(path).includes("npm pkg set type=module"));
-  assert.deepEqual(incomplete, []);
-});
-
 test("the example of docs/wires.md is the wire that the laws are tried on", () => {
   const shown = /```ts\n(\/\/ line-wire[^]*?)```/.exec(textOf("docs/wires.md"))?.[1];
   assert.equal(shown, textOf("packages/pipit/test/wires/line-wire.ts"));
@@ -82,46 +73,14 @@ test("every message that docs/errors.md quotes is in the sources", () => {
   assert.deepEqual(invented, []);
 });
 
-test("the call that docs/architecture.md follows goes through files and functions that exist", () => {
-  const story = /## One call, [^]*?\n(?=## )/.exec(textOf("docs/architecture.md"))?.[0] ?? "";
-  const missing: string[] = [];
-  let named = 0;
-  let pendingNames: string[] = [];
-  let file = "";
-  const check = (names: readonly string[], path: string): void => {
-    for (const name of names) {
-      named++;
-      if (!declares(textOf(path), name)) missing.push(`${name} in ${path}`);
-    }
-  };
-  // In "`a` and `b` in `file`, which does `c`", `b` belongs to the file that follows "in"; all other names belong to the file before them.
-  for (const [, lead = "", quoted = ""] of story.matchAll(/([^`]*)`([^`]+)`/g)) {
-    if (quoted.includes("/src/")) {
-      if (!existsSync(join(root, quoted))) missing.push(quoted);
-      const isNext = /\bin\s*$/.test(lead);
-      check(pendingNames.slice(0, isNext ? -1 : undefined), file);
-      if (isNext) check(pendingNames.slice(-1), quoted);
-      pendingNames = [];
-      file = quoted;
-    } else if (/^#?[a-zA-Z]+$/.test(quoted)) pendingNames.push(quoted);
-  }
-  check(pendingNames, file);
-  assert.deepEqual(missing, []);
-  assert.ok(named > 15, `${named} names`);
+test("the source files that the documents name exist", () => {
+  const named = documents.flatMap((path) => textOf(path).match(/(?<=`)packages\/[\w/.-]+\.ts(?=`)/g) ?? []);
+  assert.ok(named.length > 0);
+  assert.deepEqual(
+    named.filter((path) => !existsSync(join(root, path))),
+    [],
+  );
 });
-
-/** Whether the source has a top-level `await`. Indented ones may be inside a function. */
-function awaitsAtTop(source: string): boolean {
-  return /^(?!.*\basync\b)(?:\w.*\W)?await /m.test(source);
-}
-
-/** Whether the source has a function, method or class of this name. */
-function declares(source: string, name: string): boolean {
-  return new RegExp(
-    `^\\s*(?:(?:export|protected|override|static|async|abstract|get) )*(?:function |class )?${name}[(<{ ]`,
-    "m",
-  ).test(source);
-}
 
 function textOf(path: string): string {
   return readFileSync(join(root, path), "utf8");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { projectsUnder, publicPackages, root } from "./support/repository.ts";
+import { workspaces, publicPackages, root } from "./support/repository.ts";
 
 interface Manifest {
   readonly keywords?: readonly string[];
@@ -26,7 +26,7 @@ test("the root, which people install from git, bundles every sibling of pipit an
 });
 
 test("every package has keywords, and none names a repository before there is a public address", () => {
-  for (const folder of [".", ...projectsUnder("packages"), ...projectsUnder("apps")]) {
+  for (const folder of [".", ...workspaces()]) {
     const { keywords = [], repository } = manifestOf(folder);
     assert.ok(keywords.length > 0, folder);
     assert.equal(repository, undefined, folder);

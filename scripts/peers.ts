@@ -4,7 +4,7 @@
 // returns the environment for the `*.test.ts` files beside it. PART is a part of the folder's path, such as `protobuf`.
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { filesUnder, projectsUnder, root } from "./support/repository.ts";
+import { filesUnder, workspaces, root } from "./support/repository.ts";
 import { run } from "./support/run.ts";
 
 /** What an `install.ts` exports. */
@@ -15,7 +15,7 @@ interface Installer {
 
 process.chdir(root);
 const parts = process.argv.slice(2);
-const folders = [...projectsUnder("packages"), ...projectsUnder("apps")]
+const folders = workspaces()
   .flatMap((project) => filesUnder(`${project}/peers`))
   .filter((path) => path.endsWith("/install.ts"))
   .map((path) => dirname(path));

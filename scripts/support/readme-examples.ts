@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { filesUnder, projectsUnder, root } from "./repository.ts";
+import { filesUnder, workspaces, root } from "./repository.ts";
 
 /**
  * A program in a document.
@@ -23,7 +23,7 @@ const tutorial = "docs/tutorial.md";
 
 /** The documents whose examples are run. */
 export function documentsWithExamples(): string[] {
-  const folders = ["", ...projectsUnder("packages"), ...projectsUnder("apps")];
+  const folders = ["", ...workspaces()];
   const readmes = folders.map((folder) => join(folder, "README.md")).filter((path) => existsSync(join(root, path)));
   return [...readmes, ...filesUnder("docs").filter((path) => /^docs\/[^/]+\.md$/.test(path) && path !== tutorial)];
 }

@@ -24,6 +24,11 @@ export function projectsUnder(folder: string): string[] {
     .filter((path) => existsSync(join(root, path, "package.json")));
 }
 
+/** The folders of all workspaces. */
+export function workspaces(): string[] {
+  return ["packages", "libs", "apps"].flatMap(projectsUnder);
+}
+
 /** A package that gets published. */
 export interface PublicPackage {
   /** The name on npm: `@pipit/codec`. */

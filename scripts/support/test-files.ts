@@ -1,4 +1,4 @@
-import { filesUnder, projectsUnder } from "./repository.ts";
+import { filesUnder, workspaces } from "./repository.ts";
 
 /**
  * All test files of the repository, or those with one of `parts` in their path.
@@ -10,7 +10,7 @@ export function testFiles(
   parts: readonly string[] = [],
   withLong: boolean = parts.some((part) => part.includes(".long")),
 ): string[] {
-  const projects = [...projectsUnder("apps"), ...projectsUnder("packages")];
+  const projects = workspaces();
   const folders = parts.some((part) => part.includes("/peers/")) ? ["peers"] : ["src", "test"];
   return ["scripts", ...projects.flatMap((path) => folders.map((folder) => `${path}/${folder}`))]
     .flatMap(filesUnder)

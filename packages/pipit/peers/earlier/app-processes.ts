@@ -47,10 +47,11 @@ export async function startAppProcess(
   settings: object,
 ): Promise<AppProcess> {
   const apps = join(sources[app], "apps");
-  const { exports } = JSON.parse(readFileSync(join(apps, "nodes/package.json"), "utf8")) as {
+  const nodes = join(sources[app], app === "today" ? "libs" : "apps", "nodes");
+  const { exports } = JSON.parse(readFileSync(join(nodes, "package.json"), "utf8")) as {
     readonly exports: Readonly<Record<string, string>>;
   };
-  const alias = Object.entries(exports).map(([path, file]) => [`nodes${path.slice(1)}`, join(apps, "nodes", file)]);
+  const alias = Object.entries(exports).map(([path, file]) => [`nodes${path.slice(1)}`, join(nodes, file)]);
   const outfile = join(releases.folder(packages), `apps-${app}`, main.replace(/ts$/u, "js"));
   await build({
     entryPoints: [join(apps, main)],

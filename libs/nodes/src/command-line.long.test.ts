@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 
-const apps = fileURLToPath(new URL("../../", import.meta.url));
+const apps = fileURLToPath(new URL("../../../apps/", import.meta.url));
 
 /** Runs an app until it ends by itself. */
 async function run(app: string, ...options: string[]) {
