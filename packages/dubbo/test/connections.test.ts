@@ -172,7 +172,7 @@ test("a client sends no call to a server that closes its connections at once, as
   });
   const client = createClient({ target: `${listener.host}:${listener.port}`, transport: classic(streams), clock });
   const failure = clock.runUntil(client.service(Greeter).sayHello("you", { timeoutMs: 1_000 }));
-  await assert.rejects(failure, { handled: "no", message: /before it answered: it is shutting down/ });
+  await assert.rejects(failure, { handled: "no", message: /before responding: it is shutting down/ });
   assert.ok(received.every((flags) => flags === 0xe2));
   await clock.runUntil(client.close());
 });

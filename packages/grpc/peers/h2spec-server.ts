@@ -1,6 +1,6 @@
 // A server that answers each request with "hello world". `h2spec.test.ts` runs it as a process, and reads its port.
 import { Reader } from "@pipit/codec";
-import { systemClock } from "@pipit/protocol";
+import { defaultLimits, type ServeOptions, systemClock } from "@pipit/core";
 import { SlabPool } from "@pipit/connection/unstable";
 import { tcpStreams } from "@pipit/transport-tcp";
 import { HeaderBlock } from "../src/http2/hpack-encoder.ts";
@@ -22,26 +22,23 @@ function answer({ sender }: Http2ServerSession, stream: Http2Stream): void {
   sender.endData(stream, start, true);
 }
 
+class HelloConnection extends Http2ServerConnection {
+  onRequest(stream: Http2Stream, _head: unknown, hasBody: boolean): void {
+    const { session } = this;
+    stream.handler = {
+      onData: (_bytes, start, end) => session.consume(stream, end - start),
+      onEnd: () => answer(session, stream),
+      onReset: () => session.reset(stream, 0),
+      onWritable: () => undefined,
+    };
+    if (!hasBody) answer(session, stream);
+  }
+}
+
+const options: Partial<ServeOptions> = { clock: systemClock, limits: defaultLimits, onGone: () => undefined };
+// h2spec treats frames above 16 KiB as too long, whatever the server has announced.
+const limits = { ...defaultHttp2Limits, maxFrameBytes: 16_384 };
 const { port } = await tcpStreams().listen({}, (byteStream) => {
-  const connection = new Http2ServerConnection(byteStream, {
-    clock: systemClock,
-    // h2spec takes frames of more than 16 KiB for too long, whatever the server has announced.
-    limits: { ...defaultHttp2Limits, maxFrameBytes: 16_384 },
-    slabs,
-    reader: new Reader(),
-    keepaliveMs: 10_000,
-    keepaliveTimeoutMs: 5000,
-    onRequest(session, stream, _head, hasBody) {
-      stream.handler = {
-        onData: (_bytes, start, end) => session.consume(stream, end - start),
-        onEnd: () => answer(session, stream),
-        onReset: () => session.reset(stream, 0),
-        onWritable: () => undefined,
-      };
-      if (!hasBody) answer(session, stream);
-    },
-    onClosed: () => undefined,
-  });
-  byteStream.start(connection);
+  new HelloConnection(byteStream, options as ServeOptions, { limits, slabs, reader: new Reader() });
 });
 console.log(port);

@@ -290,7 +290,7 @@ test("a draining server completes what it has, takes what was on its way, and cl
   world.connections[0]?.drain();
   const second = ask(connection, Buffer.from("second"));
   await world.clock.advance(10);
-  assert.equal(connection.canOpen, false);
+  assert.equal(connection.available, false);
   assert.equal(world.requests.length, 2);
   for (const { session, stream } of world.requests) {
     session.sender.sendHeaders(stream, new HeaderBlock([":status", "200"]), [], true);
@@ -343,10 +343,10 @@ test("a client opens no more streams than the server takes, and hears when there
   await world.clock.advance(10);
   ask(connection, Buffer.from("1"));
   ask(connection, Buffer.from("2"));
-  assert.equal(connection.canOpen, false);
+  assert.equal(connection.available, false);
   await world.clock.advance(10);
   const [{ session, stream }] = world.requests as [(typeof world.requests)[0]];
   session.sender.sendHeaders(stream, new HeaderBlock([":status", "200"]), [], true);
   await world.clock.advance(10);
-  assert.equal(connection.canOpen, true);
+  assert.equal(connection.available, true);
 });

@@ -155,7 +155,7 @@ test("a server that accepts the connection and says nothing did not break HTTP/2
   const client = createClient({ target: address, clock, random: seededRandom(1), transport });
   await assert.rejects(clock.runUntil(client.service(Shop).greet("Ann", { timeoutMs: 15_000 })), {
     code: "unavailable",
-    message: /^The connection to frozen:\d+ was accepted, and then nothing came; check the port \(/,
+    message: /^The connection to frozen:\d+ was closed: Handshake timeout: the server sent nothing; check the port \(/,
   });
 });
 

@@ -12,7 +12,7 @@ import type { Compression } from "./system/compression.ts";
 import { ConfirmedMethods } from "./session/bindings/confirmed-methods.ts";
 import { SchemaPool } from "./session/bindings/foreign-schemas.ts";
 import { SessionClientConnection } from "./session/connection/client-connection.ts";
-import { ServerConnection } from "./session/connection/server-connection.ts";
+import { SessionServerConnection } from "./session/connection/server-connection.ts";
 import type { SessionShare } from "./session/session.ts";
 import { beginsWithMagic } from "./session/frames/preface.ts";
 import { openPort } from "@pipit/connection";
@@ -42,7 +42,7 @@ export function createTransport(streams: ByteTransport, { compression, limits }:
     protocol: "pipit",
     answersStrangers: true,
     recognises: beginsWithMagic,
-    serve: (stream, options) => new ServerConnection(stream, bounded(options), shared),
+    serve: (stream, options) => new SessionServerConnection(stream, bounded(options), shared),
   };
   return {
     name: streams.name,

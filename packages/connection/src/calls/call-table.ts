@@ -1,63 +1,100 @@
-const firstSlots = 16;
+const initialSlots = 16;
 const maxSlots = 4096;
 
-/** A call with its number on the connection. Numbers only grow. */
-export interface Numbered {
-  readonly number: number;
-}
+/** The id of a call or stream on its connection. */
+export type CallId = number | bigint;
 
 /**
- * The open calls of a connection. As their numbers only grow, a ring finds them faster than a map would. A call that is still open when the ring
- * has come round moves to a map.
+ * The open calls or streams of a connection, by id. Ids increase, so a ring buffer finds them faster than a map. An
+ * entry moves to a map if it is still open when the ring wraps around. Entries with `bigint` ids are always in the map.
+ * The table reads no property of an entry, which keeps it monomorphic when several protocols share a process.
  */
-export class CallRing<C extends Numbered> {
-  #slots: (C | undefined)[] = emptySlots(firstSlots);
-  readonly #old = new Map<number, C>();
+export class CallTable<T> {
   count = 0;
+  readonly #shift: number;
+  #slots: (T | undefined)[] = filled(initialSlots, undefined);
+  #ids: number[] = filled(initialSlots, 0);
+  #newestSlot = 0;
+  #overflow: Map<CallId, T> | undefined = undefined;
+  /** The last lookup in the map, because the frames of a stream often arrive back to back. */
+  #cachedId: CallId | undefined = undefined;
+  #cached: T | undefined = undefined;
 
-  add(call: C): void {
-    if (this.count * 2 >= this.#slots.length && this.#slots.length < maxSlots) this.#grow();
+  /** @param step the difference between consecutive ids: 2 for HTTP/2 */
+  constructor(step: 1 | 2 = 1) {
+    this.#shift = step - 1;
+  }
+
+  get(id: CallId): T | undefined {
+    const slot = this.#find(id);
+    if (slot >= 0) return this.#slots[slot];
+    if (this.#cached !== undefined && this.#cachedId === id) return this.#cached;
+    this.#cachedId = id;
+    return (this.#cached = this.#overflow?.get(id));
+  }
+
+  /** Adds an entry. The id must not be in the table. */
+  add(id: CallId, entry: T): void {
     this.count++;
-    this.#place(call);
+    if (typeof id === "bigint") return this.#spill(id, entry);
+    if (this.count * 2 > this.#slots.length && this.#slots.length < maxSlots) this.#grow();
+    this.#place(id, entry);
   }
 
-  /** Removes the call with this number, and returns it; undefined if it is not open. */
-  take(number: number): C | undefined {
-    const slot = number & (this.#slots.length - 1);
-    const call = this.#slots[slot];
-    if (call !== undefined && call.number === number) {
-      this.#slots[slot] = undefined;
-      this.count--;
-      return call;
-    }
-    const old = this.#old.size === 0 ? undefined : this.#old.get(number);
-    if (old !== undefined) {
-      this.#old.delete(number);
-      this.count--;
-    }
-    return old;
+  /** Removes and returns an entry; undefined if the id is not in the table. */
+  take(id: CallId): T | undefined {
+    const slot = this.#find(id);
+    if (slot < 0) return this.#takeSpilled(id);
+    const entry = this.#slots[slot];
+    this.#slots[slot] = undefined;
+    this.count--;
+    return entry;
   }
 
-  /** A copy of the list of open calls. */
-  all(): C[] {
-    return [...this.#old.values(), ...this.#slots.filter((call) => call !== undefined)];
+  /** A snapshot of the entries, oldest first. */
+  all(): T[] {
+    const next = this.#newestSlot + 1;
+    const entries = [...(this.#overflow?.values() ?? []), ...this.#slots.slice(next), ...this.#slots.slice(0, next)];
+    return entries.filter((entry) => entry !== undefined);
   }
 
-  #place(call: C): void {
-    const slot = call.number & (this.#slots.length - 1);
+  /** The slot that holds an id, or -1. */
+  #find(id: CallId): number {
+    if (typeof id === "bigint") return -1;
+    const slot = (id >>> this.#shift) & (this.#slots.length - 1);
+    return this.#ids[slot] === id && this.#slots[slot] !== undefined ? slot : -1;
+  }
+
+  #place(id: number, entry: T): void {
+    const slot = (this.#newestSlot = (id >>> this.#shift) & (this.#slots.length - 1));
     const older = this.#slots[slot];
-    if (older !== undefined) this.#old.set(older.number, older);
-    this.#slots[slot] = call;
+    if (older !== undefined) this.#spill(this.#ids[slot] as number, older);
+    this.#slots[slot] = entry;
+    this.#ids[slot] = id;
+  }
+
+  #spill(id: CallId, entry: T): void {
+    (this.#overflow ??= new Map()).set(id, entry);
+  }
+
+  #takeSpilled(id: CallId): T | undefined {
+    const entry = this.#overflow?.get(id);
+    if (entry === undefined) return undefined;
+    this.#overflow?.delete(id);
+    this.#cached = undefined;
+    this.count--;
+    return entry;
   }
 
   #grow(): void {
-    const calls = this.all();
-    this.#slots = emptySlots(this.#slots.length * 2);
-    this.#old.clear();
-    for (const call of calls.sort((a, b) => a.number - b.number)) this.#place(call);
+    const [slots, ids] = [this.#slots, this.#ids];
+    this.#slots = filled(slots.length * 2, undefined);
+    this.#ids = filled(slots.length * 2, 0);
+    for (const [slot, entry] of slots.entries()) if (entry !== undefined) this.#place(ids[slot] as number, entry);
   }
 }
 
-function emptySlots(count: number): undefined[] {
-  return Array.from({ length: count }, () => undefined);
+/** An array without holes, which V8 reads faster. */
+function filled<V>(length: number, value: V): V[] {
+  return Array.from({ length }, () => value);
 }

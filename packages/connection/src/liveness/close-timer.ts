@@ -1,23 +1,28 @@
 import type { ByteStream, Clock } from "@pipit/core";
-import { lingerMs, unreadTimeoutMs } from "./linger.ts";
+
+/** How long a half-closed connection waits for the peer to close its half, in milliseconds. */
+export const lingerMs = 2000;
+
+/** How long a peer may leave data unread before its connection is closed, in milliseconds. */
+export const unreadTimeoutMs = 30_000;
 
 /**
- * The server's care for a client that may be slow to read its replies, or read none. It has the one timer that may close the connection: for
- * unread replies, for the client's end, or for what the connection itself waits for.
+ * The single timer that can close a server connection: while replies stay unread, while the connection lingers after
+ * a half-close, or while the protocol waits for the client.
  */
-export class SlowReader {
-  /** Whether no requests are taken, since the client does not read their replies. */
+export class CloseTimer {
+  /** Whether reading is paused because the client does not read its replies. */
   isPaused = false;
   readonly #stream: ByteStream;
   readonly #clock: Clock;
-  #stopTimer: (() => void) | undefined;
+  #cancel: (() => void) | undefined;
 
   constructor(stream: ByteStream, clock: Clock) {
     this.#stream = stream;
     this.#clock = clock;
   }
 
-  /** Too much is unsent: takes no more requests until it has been read. */
+  /** Pauses reading. The stream is destroyed unless {@link resume} follows within {@link unreadTimeoutMs}. */
   pause(): void {
     if (this.isPaused) return;
     this.isPaused = true;
@@ -25,42 +30,40 @@ export class SlowReader {
     this.destroyAfter(unreadTimeoutMs);
   }
 
-  /** All has been sent. Returns whether that ends a pause. */
-  onDrain(): boolean {
+  /** Resumes reading. Returns false if reading was not paused. */
+  resume(): boolean {
     if (!this.isPaused) return false;
     this.isPaused = false;
-    this.stopTimer();
+    this.stop();
     this.#stream.resume();
     return true;
   }
 
   /**
-   * Ends our half of the connection, then reads on to the client's end. Closing a socket with unread input would reset the connection, and the last
-   * replies could be lost.
+   * Half-closes the stream, and reads until the client closes its half. Closing a socket with unread input would reset
+   * the connection, and the last replies could be lost.
    *
-   * @param patienceMs longest wait for the client's end. Default: longer if something is unsent
+   * @param timeoutMs the longest wait for the client. Default 30 s if data is unsent, otherwise 2 s
    */
-  end(patienceMs?: number): void {
+  end(timeoutMs?: number): void {
     this.#stream.end();
-    if (this.isPaused) this.#stream.resume();
-    this.isPaused = false;
-    this.destroyAfter(patienceMs ?? (this.#stream.unsentBytes > 0 ? unreadTimeoutMs : lingerMs));
+    this.resume();
+    this.destroyAfter(timeoutMs ?? (this.#stream.unsentBytes > 0 ? unreadTimeoutMs : lingerMs));
   }
 
-  /** Closes the connection later, in place of what the timer was for. */
+  /** Replaces the running timer with one that destroys the stream. */
   destroyAfter(delayMs: number): void {
-    this.stopTimer();
+    this.stop();
     this.wait(delayMs, () => this.#stream.destroy());
   }
 
-  /** Runs `then` later, unless the timer runs already. */
-  wait(delayMs: number, then: () => void): void {
-    this.#stopTimer ??= this.#clock.after(delayMs, then, { background: true });
+  /** Runs `callback` after the delay, unless the timer is already in use. */
+  wait(delayMs: number, callback: () => void): void {
+    this.#cancel ??= this.#clock.after(delayMs, callback, { background: true });
   }
 
-  /** Also called when the stream is closed. */
-  stopTimer(): void {
-    this.#stopTimer?.();
-    this.#stopTimer = undefined;
+  stop(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
   }
 }

@@ -1,93 +1,94 @@
-import type { Clock, SessionLimits } from "@pipit/core";
+import { type Clock, type ConnectionLimits, RpcError } from "@pipit/core";
+import { afterReads } from "./stall-detector.ts";
 
-type Times = Pick<SessionLimits, "keepaliveMs" | "keepaliveTimeoutMs">;
+type KeepaliveTimes = Pick<ConnectionLimits, "keepaliveMs" | "keepaliveTimeoutMs">;
 
-/** What the keepalive asks of its connection. */
-export interface Watched {
-  /** When the last bytes came. */
+/** The connection that a {@link Keepalive} monitors. */
+export interface KeepaliveTarget {
+  /** When bytes were last received, on the connection's clock. */
   readonly receivedAtMs: number;
-  /** Whether calls wait for the peer. */
+  /** Whether calls are waiting for the peer. */
   readonly busy: boolean;
-  ping(): void;
-  /** Watching has begun, or has ended because no call waits for the peer any more. */
-  onWatching?(isWatching: boolean): void;
-  /** The peer did not answer a ping in time. */
-  onSilent(silentMs: number): void;
+  sendKeepalive(): void;
+  /** Keepalive has started, or has stopped because no call is waiting for the peer. */
+  onKeepaliveChange?(isRunning: boolean): void;
+  /** The peer did not respond to a ping in time. */
+  onKeepaliveTimeout(silentMs: number): void;
+}
+
+/** The error of calls whose peer did not respond to a keepalive ping. */
+export function keepaliveTimeout(address: string, silentMs: number): RpcError {
+  return new RpcError("unavailable", `Keepalive timeout: no response from ${address} for ${Math.round(silentMs)} ms`);
 }
 
 /**
- * Detects peers that have vanished while calls wait for them: sends a ping after `keepaliveMs` of silence, and gives up if nothing comes
- * for `keepaliveTimeoutMs` after that. One timer per busy connection; none for one that has been idle for `keepaliveMs`.
+ * Detects dead peers while calls are open: pings after `keepaliveMs` without input, and times out if nothing arrives
+ * within `keepaliveTimeoutMs` after that. Uses one timer per busy connection, and none after `keepaliveMs` of idleness.
  */
 export class Keepalive {
   readonly #clock: Clock;
-  readonly #limits: Times;
-  readonly #watched: Watched;
-  #disarm: (() => void) | undefined;
-  /** When watching began. Silence before that does not count. */
-  #sinceMs = 0;
-  /** When the ping was sent that is not answered yet. */
+  readonly #times: KeepaliveTimes;
+  readonly #target: KeepaliveTarget;
+  #cancel: (() => void) | undefined;
+  /** Silence before this time does not count. */
+  #startedAtMs = 0;
+  /** When the outstanding ping was sent. */
   #pingedAtMs: number | undefined;
 
-  constructor(clock: Clock, limits: Times, watched: Watched) {
+  constructor(clock: Clock, times: KeepaliveTimes, target: KeepaliveTarget) {
     this.#clock = clock;
-    this.#limits = limits;
-    this.#watched = watched;
+    this.#times = times;
+    this.#target = target;
   }
 
-  /** A call was opened. Costs nothing while already watching. */
-  watch(): void {
-    if (this.#disarm !== undefined) return;
-    this.#sinceMs = this.#clock.now();
+  /** Starts monitoring. Cheap enough to invoke for every call: it does nothing while keepalive is running. */
+  start(): void {
+    if (this.#cancel !== undefined) return;
+    this.#startedAtMs = this.#clock.now();
     this.#pingedAtMs = undefined;
-    this.#arm(this.#limits.keepaliveMs);
-    this.#watched.onWatching?.(true);
+    this.#schedule(this.#times.keepaliveMs);
+    this.#target.onKeepaliveChange?.(true);
   }
 
-  /** Called when the peer may have vanished: sends a ping now, not after `keepaliveMs` of silence. */
-  doubt(): void {
-    const awaited = this.#pingedAtMs !== undefined && this.#watched.receivedAtMs < this.#pingedAtMs;
-    if (this.#disarm === undefined || awaited) return;
-    this.#disarm();
-    this.#ask(this.#clock.now());
+  /** Pings now instead of after `keepaliveMs`. Does nothing if keepalive is stopped or a ping is outstanding. */
+  probe(): void {
+    const isOutstanding = this.#pingedAtMs !== undefined && this.#target.receivedAtMs < this.#pingedAtMs;
+    if (this.#cancel === undefined || isOutstanding) return;
+    this.#cancel();
+    this.#ping(this.#clock.now());
   }
 
   stop(): void {
-    this.#disarm?.();
-    this.#disarm = undefined;
+    this.#cancel?.();
+    this.#cancel = undefined;
   }
 
-  #arm(delayMs: number): void {
-    // Whole milliseconds: a tiny rest could be lost in the rounding of the clock, and the timer would be set again and again.
-    this.#disarm = this.#clock.after(Math.ceil(delayMs), () => this.#due(), { background: true });
+  #schedule(delayMs: number): void {
+    // Rounded up: the clock could round a tiny remainder to zero, and the timer would then be set again and again.
+    this.#cancel = afterReads(this.#clock, Math.ceil(delayMs), () => this.#check());
   }
 
-  /** Timers run before sockets are read, so after a stall the answer may be unread in the socket: decides one turn later. */
-  #due(): void {
-    this.#disarm = this.#clock.after(0, () => this.#judge(), { background: true });
-  }
-
-  #judge(): void {
-    this.#disarm = undefined;
-    const watched = this.#watched;
-    if (!watched.busy) return watched.onWatching?.(false);
-    const { keepaliveMs, keepaliveTimeoutMs } = this.#limits;
+  #check(): void {
+    this.#cancel = undefined;
+    const target = this.#target;
+    if (!target.busy) return target.onKeepaliveChange?.(false);
+    const { keepaliveMs, keepaliveTimeoutMs } = this.#times;
     const now = this.#clock.now();
-    const heardAtMs = Math.max(watched.receivedAtMs, this.#sinceMs);
-    if (this.#pingedAtMs !== undefined && heardAtMs < this.#pingedAtMs) {
+    const activeAtMs = Math.max(target.receivedAtMs, this.#startedAtMs);
+    if (this.#pingedAtMs !== undefined && activeAtMs < this.#pingedAtMs) {
       const waitedMs = now - this.#pingedAtMs;
-      if (waitedMs >= keepaliveTimeoutMs) return watched.onSilent(now - heardAtMs);
-      return this.#arm(keepaliveTimeoutMs - waitedMs);
+      if (waitedMs >= keepaliveTimeoutMs) return target.onKeepaliveTimeout(now - activeAtMs);
+      return this.#schedule(keepaliveTimeoutMs - waitedMs);
     }
     this.#pingedAtMs = undefined;
-    const silentMs = now - heardAtMs;
-    if (silentMs < keepaliveMs) return this.#arm(keepaliveMs - silentMs);
-    this.#ask(now);
+    const silentMs = now - activeAtMs;
+    if (silentMs < keepaliveMs) return this.#schedule(keepaliveMs - silentMs);
+    this.#ping(now);
   }
 
-  #ask(nowMs: number): void {
+  #ping(nowMs: number): void {
     this.#pingedAtMs = nowMs;
-    this.#watched.ping();
-    this.#arm(this.#limits.keepaliveTimeoutMs);
+    this.#target.sendKeepalive();
+    this.#schedule(this.#times.keepaliveTimeoutMs);
   }
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Clock } from "@pipit/core";
-import { PartialGuard } from "./stall-detector.ts";
+import { StallDetector } from "./stall-detector.ts";
 
 /** A guard for a session that has received a part of a frame. The test runs its timers. */
 function guarded(): { session: { partial: boolean; frames: number }; runTimer: () => void; faults: string[] } {
@@ -18,7 +18,7 @@ function guarded(): { session: { partial: boolean; frames: number }; runTimer: (
     },
     fault: (text: string) => void faults.push(text),
   };
-  new PartialGuard(clock, 10_000, session).check();
+  new StallDetector(clock, 10_000, session).check();
   return { session, runTimer: () => timers.shift()?.(), faults };
 }
 
@@ -36,5 +36,5 @@ test("a frame that is never completed ends the connection", () => {
   runTimer();
   assert.deepEqual(faults, []);
   runTimer();
-  assert.deepEqual(faults, ["No whole frame for 10000 ms after its first byte"]);
+  assert.deepEqual(faults, ["Peer stalled: no complete frame received for 10000 ms"]);
 });

@@ -1,81 +1,74 @@
 import type { Clock } from "@pipit/core";
 
 /**
- * Longest time without a chunk while a long message is unfinished, in milliseconds. Longer than the wait for a frame, since the chunks of
- * many messages take turns on a slow connection.
+ * The longest time without progress on a partly transferred message, in milliseconds. Longer than the timeout for a
+ * frame, because the chunks of many messages are interleaved on a slow connection.
  */
 const stalledMessageMs = 30_000;
 
-/** What the guard asks of its session. */
-export interface Guarded {
+/** The transfer progress that a {@link StallDetector} monitors. */
+export interface StallTarget {
   readonly closed: boolean;
-  /** Whether a preface or frame has come in part. */
+  /** Whether the handshake or a frame is partly received. */
   readonly partial: boolean;
-  /** Frames read so far. */
+  /** The number of frames received so far. */
   readonly frames: number;
-  /** Whether a long message has come or gone in part. */
+  /** Whether a long message is partly received or partly sent. */
   readonly unfinished: boolean;
-  /** Grows with each part of a long message. */
+  /** Increases with each chunk of a long message. */
   readonly chunks: number;
-  /** The peer has taken too long: ends the connection. */
+  /** Closes the connection because the peer has stalled. */
   fault(message: string): void;
 }
 
 /**
- * Closes connections on which a preface, a frame or a long message stays unfinished, since the peer does not send the rest, or does not read
- * it: a slow or hostile peer could hold memory that way.
+ * Runs `callback` one event loop turn after the delay, and returns a function that cancels it. Timers run before
+ * sockets are read, so after the event loop was blocked, the awaited bytes may still be unread when a timer fires.
  */
-export class PartialGuard {
+export function afterReads(clock: Clock, delayMs: number, callback: () => void): () => void {
+  const defer = (): void => void (cancel = clock.after(0, callback, { background: true }));
+  let cancel = clock.after(delayMs, defer, { background: true });
+  return () => cancel();
+}
+
+/**
+ * Closes a connection whose handshake, frame or long message stays incomplete because the peer does not send or read
+ * the rest. A slow or hostile peer could otherwise hold memory indefinitely.
+ */
+export class StallDetector {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
-  readonly #session: Guarded;
-  #disarm: (() => void) | undefined;
+  readonly #target: StallTarget;
+  #cancel: (() => void) | undefined;
 
-  /** @param timeoutMs longest wait for the rest of a preface or frame */
-  constructor(clock: Clock, timeoutMs: number, session: Guarded) {
+  /** @param timeoutMs the longest wait for the rest of the handshake or of a frame */
+  constructor(clock: Clock, timeoutMs: number, target: StallTarget) {
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
-    this.#session = session;
+    this.#target = target;
   }
 
-  /** Starts a timer if something is unfinished. Called when bytes have come, and when the stream is opened. */
+  /** Starts a timer if a transfer is incomplete. Call it when the stream opens, and after each read. */
   check(): void {
-    if (this.#disarm !== undefined || this.#session.closed) return;
-    if (this.#session.partial) this.#watchFrame();
-    else if (this.#session.unfinished) this.#watchMessage();
+    if (this.#cancel !== undefined || this.#target.closed) return;
+    if (this.#target.partial) this.#expect("partial", "frames", this.#timeoutMs, "no complete frame received");
+    else if (this.#target.unfinished)
+      this.#expect("unfinished", "chunks", stalledMessageMs, "no progress on a message");
   }
 
   stop(): void {
-    this.#disarm?.();
-    this.#disarm = undefined;
+    this.#cancel?.();
+    this.#cancel = undefined;
   }
 
-  #watchFrame(): void {
-    const { frames } = this.#session;
-    this.#after(this.#timeoutMs, () => {
-      if (!this.#session.partial || this.#session.frames !== frames) return;
-      this.#session.fault(`No whole frame for ${this.#timeoutMs} ms after its first byte`);
-    });
-  }
-
-  #watchMessage(): void {
-    const { chunks } = this.#session;
-    this.#after(stalledMessageMs, () => {
-      if (!this.#session.unfinished || this.#session.chunks !== chunks) return;
-      this.#session.fault(`No part of an unfinished message for ${stalledMessageMs} ms`);
-    });
-  }
-
-  /** Timers run before sockets are read, so after a stall the rest may be unread in the socket: decides one turn later. */
-  #after(delayMs: number, judge: () => void): void {
-    const look = (): void => {
-      this.#disarm = undefined;
-      judge();
+  /** Reports a stall if `flag` is still set after the timeout, and `counter` has not changed. */
+  #expect(flag: "partial" | "unfinished", counter: "frames" | "chunks", timeoutMs: number, problem: string): void {
+    const target = this.#target;
+    const count = target[counter];
+    this.#cancel = afterReads(this.#clock, timeoutMs, () => {
+      this.#cancel = undefined;
+      if (target[flag] && target[counter] === count) target.fault(`Peer stalled: ${problem} for ${timeoutMs} ms`);
       this.check();
-    };
-    const due = (): void => {
-      this.#disarm = this.#clock.after(0, look, { background: true });
-    };
-    this.#disarm = this.#clock.after(delayMs, due, { background: true });
+    });
   }
 }

@@ -14,7 +14,7 @@ const maxHttpHeadBytes = 8192;
 export type Stranger = "http" | "http_partial" | "tls" | "unknown";
 
 /** Recognises a protocol by its first bytes. */
-export function recognise(bytes: Uint8Array): Stranger {
+export function detectForeignProtocol(bytes: Uint8Array): Stranger {
   if (bytes[0] === 0x16 && (bytes.length < 2 || bytes[1] === 0x03)) return "tls";
   const text = ascii.decode(bytes.subarray(0, maxHttpHeadBytes));
   if (httpMethods.test(text)) {

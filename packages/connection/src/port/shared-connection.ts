@@ -1,7 +1,7 @@
 import type { ByteStream, RpcError, ServeOptions, Wire, WireConnection } from "@pipit/core";
 import { type Peek, PeekedStream } from "./peeked-stream.ts";
-import { SlowReader } from "../liveness/close-timer.ts";
-import { httpAnswer, recognise, tlsAlert } from "./foreign-protocols.ts";
+import { CloseTimer } from "../liveness/close-timer.ts";
+import { detectForeignProtocol, httpAnswer, tlsAlert } from "./foreign-protocols.ts";
 
 /** How long a stranger may take to read its answer, in milliseconds. */
 const lingerMs = 1_000;
@@ -16,15 +16,15 @@ export class SharedConnection implements WireConnection, Peek {
   #drained: { readonly why: RpcError | undefined } | undefined;
   #isAnswered = false;
   #hasSpoken = false;
-  readonly #reader: SlowReader;
+  readonly #timer: CloseTimer;
 
   constructor(stream: ByteStream, wires: readonly Wire[], options: ServeOptions) {
     this.#stream = new PeekedStream(stream, this);
     this.#wires = wires;
     this.#options = options;
     const patience = wires.map(({ silenceMs = 0 }) => silenceMs);
-    this.#reader = new SlowReader(this.#stream, options.clock);
-    this.#reader.destroyAfter(Math.max(options.limits.handshakeTimeoutMs, ...patience));
+    this.#timer = new CloseTimer(this.#stream, options.clock);
+    this.#timer.destroyAfter(Math.max(options.limits.handshakeTimeoutMs, ...patience));
     const { alpn } = stream.peer;
     const agreed = alpn === undefined ? undefined : wires.find((wire) => wire.alpn?.includes(alpn));
     if (agreed !== undefined) this.#serve(agreed);
@@ -35,7 +35,7 @@ export class SharedConnection implements WireConnection, Peek {
     if (this.#served !== undefined) return this.#served.drain(why);
     this.#drained = { why };
     // One that has said nothing has nothing to lose.
-    this.#reader.destroyAfter(lingerMs);
+    this.#timer.destroyAfter(lingerMs);
   }
 
   destroy(): void {
@@ -61,29 +61,29 @@ export class SharedConnection implements WireConnection, Peek {
   #awaitMore(): void {
     if (this.#hasSpoken || this.#drained !== undefined) return;
     this.#hasSpoken = true;
-    this.#reader.destroyAfter(this.#options.limits.handshakeTimeoutMs);
+    this.#timer.destroyAfter(this.#options.limits.handshakeTimeoutMs);
   }
 
   onLeft(): void {
-    this.#reader.stopTimer();
+    this.#timer.stop();
     this.#options.onGone();
   }
 
   #serve(wire: Wire): void {
-    this.#reader.stopTimer();
+    this.#timer.stop();
     this.#served = wire.serve(this.#stream, this.#options);
     if (this.#drained !== undefined) this.#served.drain(this.#drained.why);
     this.#stream.replay();
   }
 
   #answer(bytes: Uint8Array): void {
-    const stranger = recognise(bytes);
+    const stranger = detectForeignProtocol(bytes);
     if (stranger === "http_partial") return;
     this.#isAnswered = true;
     if (stranger === "http") this.#stream.write(httpAnswer(bytes, this.#options.acceptor.ready()));
     if (stranger === "tls") this.#stream.write(tlsAlert);
     const greeting = this.#wires.find((wire) => wire.greeting !== undefined)?.greeting;
     if (stranger === "unknown" && greeting !== undefined) this.#stream.write(greeting);
-    this.#reader.end(lingerMs);
+    this.#timer.end(lingerMs);
   }
 }

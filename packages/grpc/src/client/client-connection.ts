@@ -7,7 +7,6 @@ import {
   type OutgoingStream,
   type RpcError,
   type ServerIdentity,
-  type StreamPeer,
   streamsInput,
   streamsOutput,
 } from "@pipit/core";
@@ -24,116 +23,73 @@ import { http2Limits } from "../calls/http2-limits.ts";
 import type { MessageShare } from "../calls/message-share.ts";
 import type { GrpcShare } from "../calls/grpc-share.ts";
 
-/** The header blocks of a method's requests on one connection. */
+/** The cached header blocks of a method's requests on one connection. */
 interface MethodBlocks {
   readonly format: MethodFormat;
-  /** Whether requests are packed: the method asks for it, and the server has said that it can read them. */
+  /** Whether requests are compressed: the method has `compress`, and the server accepts gzip. */
   readonly packs: boolean;
-  /** Whether calls are one message and its reply, and nothing else is to be done for them. */
+  /** Whether calls are unary and uncompressed, which allows the fast path. */
   readonly isPlain: boolean;
-  /** By the text of their {@link commonFields}. */
+  /** Header blocks by the text of their {@link commonFields}. */
   readonly byFields: Map<string, HeaderBlock>;
-  /** The last one. It is right for the next call, too, if that lends as many retries, and has more time than `lowMs` and at most `highMs`. */
+  /** The last block used. It suits any call with the same `retriesLent` and a timeout in (`lowMs`, `highMs`]. */
   last: HeaderBlock | undefined;
   retriesLent: number;
   lowMs: number;
   highMs: number;
 }
 
-/** The client's end of a connection: Pipit's calls as gRPC's. */
-export class GrpcClientConnection implements ClientConnection, CallOwner {
-  readonly address: string;
-  /** Other servers than ours do not tell it. */
+/** The client side of a gRPC connection. */
+export class GrpcClientConnection extends Http2ClientConnection implements ClientConnection, CallOwner {
+  /** Only Pipit servers send their identity. */
   server: ServerIdentity | undefined = undefined;
-  openCalls = 0;
-  readonly #http2: Http2ClientConnection;
-  readonly #options: ConnectOptions;
   readonly #share: GrpcShare;
   readonly #messages: MessageShare;
   readonly #blocks = new Map<Method, MethodBlocks>();
-  #readsPacked = false;
+  #acceptsGzip = false;
   /** One-way calls that wait for the connection. */
   readonly #unwritten: GrpcClientCall[] = [];
-  /** Calls whose caller waits for the word to send. */
+  /** Streaming calls that wait to be accepted before their caller may send. */
   readonly #unaccepted: GrpcClientCall[] = [];
-  /** Those that the server was asked about. */
-  #asked: readonly GrpcClientCall[] = [];
+  /** Streaming calls that are accepted when the outstanding read confirmation arrives. */
+  #confirming: readonly GrpcClientCall[] = [];
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, share: GrpcShare) {
-    const { clock, limits, serverName, connectTimeoutMs, handler } = options;
-    this.address = address;
-    this.#options = options;
+    super(streams, address, options, { limits: http2Limits(options.limits), slabs: share.slabs, reader: share.reader });
     this.#share = share;
-    const held = new HeldBytes(share.held);
-    this.#http2 = new Http2ClientConnection(streams, address, {
-      clock,
-      limits: http2Limits(limits),
-      slabs: share.slabs,
-      reader: share.reader,
-      serverName,
-      connectTimeoutMs,
-      keepaliveMs: limits.keepaliveMs,
-      keepaliveTimeoutMs: limits.keepaliveTimeoutMs,
-      events: {
-        onConnected: () => {
-          for (const call of this.#unwritten.splice(0)) this.settleWhenWritten(call);
-          handler.onReady();
-        },
-        onRoom: () => handler.onRoom?.(),
-        onDraining: () => handler.onDraining(),
-        onSpoken: () => {
-          this.#askSoon();
-          if (this.isNarrow) handler.onRoom?.();
-        },
-        onRead: () => clock.soon(() => this.#acceptAsked()),
-        onExtension: (type, payload) => {
-          if (type === identityFrame) this.server = decodeIdentity(payload);
-        },
-        onClosed(error) {
-          held.close();
-          handler.onClosed(error);
-        },
-      },
-    });
-    this.#messages = share.messages(this.#http2.session, limits, held);
-  }
-
-  get state(): ClientConnection["state"] {
-    return this.#http2.state;
-  }
-
-  get peer(): StreamPeer | undefined {
-    return this.#http2.peer;
+    this.#messages = share.messages(this.session, options.limits, new HeldBytes(share.held));
   }
 
   get heard(): boolean {
-    return this.#http2.session.isReady;
-  }
-
-  get receivedAtMs(): number {
-    return this.#http2.receivedAtMs;
-  }
-
-  get lostBy(): RpcError | undefined {
-    return this.#http2.lostBy;
-  }
-
-  get available(): boolean {
-    return this.#http2.canOpen;
+    return this.session.isReady;
   }
 
   get isNarrow(): boolean {
-    return this.#http2.session.isNarrow;
+    return this.session.isNarrow;
   }
 
   onReadsPacked(): void {
-    if (this.#readsPacked) return;
-    this.#readsPacked = true;
-    this.#blocks.clear(); // those of methods that ask for it change
+    if (this.#acceptsGzip) return;
+    this.#acceptsGzip = true;
+    this.#blocks.clear(); // the headers of methods with `compress` change
   }
 
-  ping(): boolean {
-    return this.#http2.ask();
+  override onReady(): void {
+    this.#confirmSoon();
+    if (this.isNarrow) this.onRoom();
+  }
+
+  override onRead(): void {
+    this.options.clock.soon(() => {
+      const calls = this.#confirming;
+      this.#confirming = [];
+      for (const call of calls) call.accept();
+      this.#confirm();
+    });
+  }
+
+  override onExtension(type: number, payload: Uint8Array): void {
+    if (type === identityFrame) this.server = decodeIdentity(payload);
   }
 
   start(call: OutgoingCall): OutgoingStream {
@@ -144,57 +100,52 @@ export class GrpcClientConnection implements ClientConnection, CallOwner {
     const block = this.#blockFor(blocks, call.leftMs, call.retriesLent);
     this.openCalls++;
     if (blocks.isPlain && fields === noFields && call.requestBytes === undefined) {
-      grpcCall.stream = this.#http2.begin(grpcCall);
+      grpcCall.stream = this.begin(grpcCall);
       return grpcCall.sendAll(block);
     }
-    grpcCall.stream = this.#http2.open(grpcCall, block, fields, false);
+    grpcCall.stream = this.open(grpcCall, block, fields, false);
     if (streamsInput(method)) return this.#accepted(grpcCall);
     grpcCall.writeRequest();
     return streamsOutput(method) ? this.#accepted(grpcCall) : grpcCall;
   }
 
-  /** A one-way call ends for its caller when it is written, which is at the end of this turn. */
+  /** A one-way call succeeds once it is written, at the end of this event loop turn. */
   settleWhenWritten(call: GrpcClientCall): void {
     if (this.state === "connecting") this.#unwritten.push(call);
-    else this.#options.clock.soon(() => call.settle());
+    else this.options.clock.soon(() => call.settle());
   }
 
-  close(): void {
-    this.#http2.close();
+  protected override markReady(): void {
+    for (const call of this.#unwritten.splice(0)) this.options.clock.soon(() => call.settle());
+    super.markReady();
   }
 
-  destroy(error?: RpcError): void {
-    this.#http2.destroy(error);
+  protected override endCalls(reason: RpcError): void {
+    super.endCalls(reason);
+    this.#messages.held.close();
   }
 
   /**
-   * Our own servers say when they take a call. Others do not, so there the caller may begin to send as soon as the server has read the head of the
-   * request and has not refused it. What is taken from a stream of requests before that could be lost.
+   * Pipit servers report when they accept a call. With other servers, the caller may send once the server has read the
+   * request headers without refusing the stream. Items taken from the request stream before then could be lost.
    */
   #accepted(call: GrpcClientCall): GrpcClientCall {
     if (this.server !== undefined) return call;
     this.#unaccepted.push(call);
-    if (this.#http2.session.isReady && this.#unaccepted.length === 1) this.#askSoon();
+    if (this.session.isReady && this.#unaccepted.length === 1) this.#confirmSoon();
     return call;
   }
 
-  /** In a moment, for all calls of this turn; and since a server of ours says who it is right after it has said that it speaks HTTP/2. */
-  #askSoon(): void {
-    this.#options.clock.soon(() => this.#ask());
+  /** Deferred to cover all calls of this turn, and because a Pipit server sends its identity right after SETTINGS. */
+  #confirmSoon(): void {
+    this.options.clock.soon(() => this.#confirm());
   }
 
-  #ask(): void {
+  #confirm(): void {
     if (this.server !== undefined) this.#unaccepted.length = 0;
-    if (this.#asked.length > 0 || this.#unaccepted.length === 0 || this.state === "closed") return;
-    this.#asked = this.#unaccepted.splice(0);
-    this.#http2.session.askWhetherRead();
-  }
-
-  #acceptAsked(): void {
-    const calls = this.#asked;
-    this.#asked = [];
-    for (const call of calls) call.accept();
-    this.#ask();
+    if (this.#confirming.length > 0 || this.#unaccepted.length === 0 || this.closed) return;
+    this.#confirming = this.#unaccepted.splice(0);
+    this.session.askWhetherRead();
   }
 
   #blocksOf(method: Method): MethodBlocks {
@@ -202,7 +153,7 @@ export class GrpcClientConnection implements ClientConnection, CallOwner {
     for (const [name, value] of Object.entries({ ":path": format.path, ...format.fields })) {
       assertFieldValue(`Header ${name}`, value);
     }
-    const packs = method.compress && this.#readsPacked;
+    const packs = method.compress && this.#acceptsGzip;
     const isPlain = method.kind === "unary" && !packs;
     const blocks = {
       format,
@@ -231,20 +182,20 @@ export class GrpcClientConnection implements ClientConnection, CallOwner {
     if (block === undefined) {
       const all = this.#fieldsOf(blocks.format);
       if (blocks.packs) all.push("grpc-encoding", packedBy);
-      // The server's table keeps the first ones, which are the usual ones. Others would fill it.
+      // Only the first, most common values are indexed: the others would fill the server's HPACK table.
       block = blocks.byFields.size === 0 ? new HeaderBlock(all.concat(fields)) : new HeaderBlock(all, fields);
       blocks.byFields.set(key, block);
     }
     blocks.last = block;
     blocks.retriesLent = retriesLent;
-    // Times from here up to the rounded one have the same text.
+    // All timeouts from here up to the rounded value have the same `grpc-timeout`.
     blocks.lowMs = leftMs === Number.POSITIVE_INFINITY ? Number.MAX_VALUE : leftMs - 1e-9;
     blocks.highMs = roundTimeout(leftMs);
     return block;
   }
 
   #fieldsOf({ path, fields: own }: MethodFormat): string[] {
-    const { serverName } = this.#options;
+    const { serverName } = this.options;
     const authority = serverName ?? (this.address.startsWith("unix:") ? "localhost" : this.address);
     const fields = {
       ":method": "POST",

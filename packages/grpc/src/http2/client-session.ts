@@ -111,7 +111,7 @@ export class Http2ClientSession extends Http2Session {
     if (bytes[pos + 4] !== Flag.endHeaders || bytes[body + 4] !== 0 || bytes[tail + 4] !== endFlags) return pos;
     const id = view.getInt32(pos + 5);
     if (view.getInt32(body + 5) !== id || view.getInt32(tail + 5) !== id) return pos;
-    const stream = this.streams.find(id);
+    const stream = this.streams.get(id);
     if (stream === undefined || stream.hasResponse || !stream.localEnded || stream.unsent !== undefined) return pos;
     const head = this.#usualHead.find(bytes, pos + frameHeadBytes, body);
     const trailers = this.#usualEnd.find(bytes, tail + frameHeadBytes, next);
@@ -126,7 +126,7 @@ export class Http2ClientSession extends Http2Session {
   }
 
   protected override onHeaderBlock(id: number, bytes: Uint8Array, start: number, end: number, isEnd: boolean): void {
-    const stream = this.streams.find(id);
+    const stream = this.streams.get(id);
     if (stream?.hasResponse === true) {
       const trailers = this.decoder.decode(bytes, start, end, readTrailers);
       if (isEnd && trailers.problem === undefined) return this.endRemote(stream, trailers);
@@ -190,7 +190,7 @@ export class Http2ClientSession extends Http2Session {
 
   protected override onExtension(type: number, streamId: number, payload: Uint8Array): void {
     if (streamId === 0) this.#events.onExtension(type, payload);
-    else this.streams.find(streamId)?.handler?.onExtension?.(type);
+    else this.streams.get(streamId)?.handler?.onExtension?.(type);
   }
 
   protected override onResetByPeer(): void {

@@ -1,5 +1,5 @@
 import type { Reader } from "@pipit/codec";
-import { FloodGuard, type Guarded, ProtocolFault, type SlabPool } from "@pipit/connection/unstable";
+import { CallTable, FloodGuard, ProtocolFault, type SlabPool, type StallTarget } from "@pipit/connection/unstable";
 import { FrameParser, type FrameSink } from "./frame-parser.ts";
 import {
   defaultMaxFrameBytes,
@@ -21,7 +21,6 @@ import type { Http2Limits } from "./limits.ts";
 import { ReceiveWindow, tooMuch } from "./receive-window.ts";
 import { SendWindow } from "./send-window.ts";
 import { readSettings, Setting, writeSettings } from "./settings.ts";
-import { StreamRing } from "./stream-ring.ts";
 
 /*
  * The part of HTTP/2 (RFC 9113) that client and server share, without I/O: which frames may come when, and what each does. Received bytes come
@@ -44,7 +43,7 @@ export interface Http2Host {
   /** Call {@link Http2Sender.flush} at the end of this turn. */
   scheduleFlush(): void;
   /** The session has ended: send what is written, then close the connection. `fault` says what the peer did wrong. */
-  terminate(fault: Http2Fault | undefined): void;
+  terminate(fault: Http2Fault): void;
 }
 
 /** What a session is made with. */
@@ -57,7 +56,7 @@ export interface Http2SessionOptions {
 }
 
 /** One end of a connection. */
-export abstract class Http2Session implements FrameSink, Guarded, SenderHost {
+export abstract class Http2Session implements FrameSink, StallTarget, SenderHost {
   /** Nothing more is read or sent. */
   closed = false;
   /** Time of the last received bytes, on the clock of the shell. */
@@ -68,7 +67,7 @@ export abstract class Http2Session implements FrameSink, Guarded, SenderHost {
   contentFrames = 0;
   protected readonly limits: Http2Limits;
   readonly sender: Http2Sender;
-  protected readonly streams: StreamRing = new StreamRing();
+  protected readonly streams: CallTable<Http2Stream> = new CallTable(2);
   protected readonly flood: FloodGuard;
   protected readonly decoder: HpackDecoder;
   readonly #host: Http2Host;
@@ -219,7 +218,7 @@ export abstract class Http2Session implements FrameSink, Guarded, SenderHost {
     this.#expect(FrameType.data, streamId);
     const charge = end - start + padding;
     if (!this.window.take(charge)) throw tooMuch();
-    const stream = this.streams.find(streamId);
+    const stream = this.streams.get(streamId);
     const endsStream = isLast && (flags & Flag.endStream) !== 0;
     if (stream === undefined || stream.remoteEnded) {
       this.window.give(charge);
@@ -286,7 +285,7 @@ export abstract class Http2Session implements FrameSink, Guarded, SenderHost {
 
   protected openStream(id: number): Http2Stream {
     const stream = new Http2Stream(id, this.#sendWindow.firstBytes);
-    this.streams.add(stream);
+    this.streams.add(id, stream);
     return stream;
   }
 
@@ -311,7 +310,7 @@ export abstract class Http2Session implements FrameSink, Guarded, SenderHost {
   protected forget(stream: Http2Stream): void {
     if (stream.closed) return;
     stream.closed = true;
-    this.streams.remove(stream);
+    this.streams.take(stream.id);
     this.sender.drop(stream);
     if (stream.unreadBytes > 0 && !this.closed) this.window.giveFor(stream, stream.unreadBytes);
     this.onForgotten(stream);
@@ -380,7 +379,7 @@ export abstract class Http2Session implements FrameSink, Guarded, SenderHost {
     const more = u31(bytes, start);
     this.#countSent();
     this.#countControl(more < smallWindowBytes ? dearFrameCount : 1);
-    const stream = streamId === 0 ? undefined : this.streams.find(streamId);
+    const stream = streamId === 0 ? undefined : this.streams.get(streamId);
     if (stream === undefined && streamId !== 0) return this.onLateFrame(FrameType.windowUpdate, streamId, false);
     const fault = this.#sendWindow.add(stream, more);
     if (fault === undefined) return;
@@ -435,7 +434,7 @@ export abstract class Http2Session implements FrameSink, Guarded, SenderHost {
   #onResetFrame(streamId: number, code: number): void {
     this.#countSent();
     this.flood.countControl(this.receivedAtMs);
-    const stream = this.streams.find(streamId);
+    const stream = this.streams.get(streamId);
     if (stream === undefined) return this.onLateFrame(FrameType.rstStream, streamId, true);
     this.onResetByPeer(stream);
     this.#abandon(stream, code, "The peer has reset the stream");

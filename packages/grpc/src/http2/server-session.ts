@@ -142,7 +142,7 @@ export class Http2ServerSession extends Http2Session {
 
   #onTrailers(id: number, bytes: Uint8Array, start: number, end: number, isEnd: boolean): void {
     const trailers = this.decoder.decode(bytes, start, end, readTrailers);
-    const stream = this.streams.find(id);
+    const stream = this.streams.get(id);
     if (stream === undefined) return this.onLateFrame(FrameType.headers, id, isEnd);
     if (stream.remoteEnded) return this.failStream(stream, ErrorCode.streamClosed, "HEADERS after the end");
     if (!isEnd || trailers.problem !== undefined) {

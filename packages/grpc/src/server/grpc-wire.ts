@@ -35,12 +35,6 @@ export class GrpcWire implements Wire {
   }
 
   serve(stream: ByteStream, options: ServeOptions): WireConnection {
-    const connection = new GrpcServerConnection(stream, options, this.#share);
-    const { http2 } = connection;
-    stream.start(http2);
-    return {
-      drain: (why) => (why === undefined ? connection.drain() : http2.turnAway()),
-      destroy: () => http2.destroy(),
-    };
+    return new GrpcServerConnection(stream, options, this.#share);
   }
 }

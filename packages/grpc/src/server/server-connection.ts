@@ -1,12 +1,4 @@
-import {
-  type ByteStream,
-  type CallAcceptor,
-  type CallSource,
-  type Clock,
-  RpcError,
-  type ServeOptions,
-  type StreamPeer,
-} from "@pipit/core";
+import { type ByteStream, type CallAcceptor, type CallSource, RpcError, type ServeOptions } from "@pipit/core";
 import { uniform } from "@pipit/core/internal";
 import { HeldBytes, probeStatus } from "@pipit/connection/unstable";
 import { ErrorCode } from "../http2/frames.ts";
@@ -26,29 +18,28 @@ import { http2Limits } from "../calls/http2-limits.ts";
 import type { MessageShare } from "../calls/message-share.ts";
 import { GrpcServerCall, type Route } from "./server-call.ts";
 
-// Shared by all connections, since each idle one counts.
+// Shared by all connections, to keep the memory of idle connections low.
 const okFields = [":status", "200", "content-type", "application/grpc", "grpc-accept-encoding", acceptedEncodings];
 const packedFields = [...okFields, "grpc-encoding", packedBy];
 const okEndFields = ["grpc-status", "0"];
 
-/** What the head of a request is for: a method, or nothing here, with the whole answer. */
-interface Findings {
+/** The result of routing request headers: either a method, or the complete response. */
+interface Resolution {
   readonly route?: Route;
   readonly answer?: RpcError | HeaderBlock;
 }
 
 const emptyMessage = new Uint8Array(5);
 
-/** How long clients that {@link FoundMethod.needsNotice} may call on, in milliseconds. */
+/** How long clients of methods with `needsNotice` may keep calling after draining starts, in milliseconds. */
 const noticeMs = 1_000;
 
-/** The server's end of a connection: gRPC's calls as Pipit's. */
-export class GrpcServerConnection implements HealthSource {
+/** The server side of a gRPC connection. */
+export class GrpcServerConnection extends Http2ServerConnection implements HealthSource {
   readonly acceptor: CallAcceptor;
   readonly identity: unknown;
   readonly source: CallSource = { running: 0 };
   readonly messages: MessageShare;
-  readonly http2: Http2ServerConnection;
   /** Header blocks that all calls share. */
   readonly okHead: HeaderBlock = new HeaderBlock(okFields);
   readonly okEnd: HeaderBlock = new HeaderBlock(okEndFields);
@@ -56,57 +47,41 @@ export class GrpcServerConnection implements HealthSource {
   #packedHead: HeaderBlock | undefined = undefined;
   #needsNotice = false;
   readonly #share: GrpcShare;
-  readonly #clock: Clock;
-  readonly #maxStreams: number;
+  readonly #stopAging: (() => void) | undefined;
   #isDraining = false;
   #drainListeners: Set<() => void> | undefined = undefined;
 
   constructor(stream: ByteStream, options: ServeOptions, share: GrpcShare) {
-    const { clock, limits, acceptor } = options;
-    this.acceptor = acceptor;
+    const { clock, limits } = options;
+    super(stream, options, { limits: http2Limits(limits), slabs: share.slabs, reader: share.reader });
+    this.acceptor = options.acceptor;
     this.identity = options.caller;
     this.#share = share;
-    this.#clock = clock;
-    this.#maxStreams = limits.maxStreams;
-    const held = new HeldBytes(share.held);
-    this.http2 = new Http2ServerConnection(stream, {
-      clock,
-      limits: http2Limits(limits),
-      slabs: share.slabs,
-      reader: share.reader,
-      keepaliveMs: limits.keepaliveMs,
-      keepaliveTimeoutMs: limits.keepaliveTimeoutMs,
-      onRequest: (_session, request, head, hasBody) => this.#onRequest(request, head, hasBody),
-      onClosed() {
-        held.close();
-        stopAging?.();
-        options.onGone();
-      },
-    });
     const { maxConnectionAgeMs: ageMs } = share;
-    // Not all at the same time: those that came together would also come back together.
-    const drain = (): void => this.drain();
-    const spread = 0.9 + 0.2 * uniform(options.random);
-    const stopAging = ageMs === undefined ? undefined : clock.after(ageMs * spread, drain, { background: true });
-    this.http2.session.sender.writeExtension(identityFrame, 0, encodeIdentity(options.identity));
-    this.messages = share.messages(this.http2.session, limits, held);
+    // With jitter, so that clients that connected together do not reconnect together (gRFC A9).
+    const jitter = 0.9 + 0.2 * uniform(options.random);
+    if (ageMs !== undefined) this.#stopAging = clock.after(ageMs * jitter, () => this.drain(), { background: true });
+    this.session.sender.writeExtension(identityFrame, 0, encodeIdentity(options.identity));
+    this.messages = share.messages(this.session, limits, new HeldBytes(share.held));
   }
 
-  /** The same as {@link okHead}, for packed replies. */
+  /** The response headers for compressed replies. */
   get packedHead(): HeaderBlock {
     return (this.#packedHead ??= new HeaderBlock(packedFields));
   }
 
-  get peer(): StreamPeer {
-    return this.http2.peer;
-  }
-
-  /** Takes no more calls, and closes when the open ones have ended. */
-  drain(): void {
+  override drain(why?: RpcError): void {
+    if (why !== undefined) return this.reject(why);
     this.#isDraining = true;
     for (const listener of this.#drainListeners ?? []) listener();
-    if (!this.#needsNotice) return this.http2.drain();
-    this.#clock.after(noticeMs, () => this.http2.drain(), { background: true });
+    if (!this.#needsNotice) return super.drain();
+    this.options.clock.after(noticeMs, () => super.drain(), { background: true });
+  }
+
+  protected override onGone(): void {
+    this.messages.held.close();
+    this.#stopAging?.();
+    super.onGone();
   }
 
   hasService(name: string): boolean {
@@ -132,7 +107,7 @@ export class GrpcServerConnection implements HealthSource {
 
   /** Writes a message without fields. */
   writeEmpty(stream: Http2Stream): void {
-    const { sender } = this.http2.session;
+    const { sender } = this.session;
     const frame = sender.beginData();
     const { writer } = sender;
     writer.reserve(emptyMessage.length);
@@ -141,12 +116,12 @@ export class GrpcServerConnection implements HealthSource {
     sender.endData(stream, frame, false);
   }
 
-  #onRequest(stream: Http2Stream, head: RequestHead, hasBody: boolean): void {
-    const { session } = this.http2;
-    // Handlers of calls that the client has cancelled run on, and count until they end.
-    if (this.source.running >= this.#maxStreams) return session.reset(stream, ErrorCode.refusedStream);
-    const { route } = (head.note ??= this.#findingsOf(head)) as Findings;
-    if (route === undefined) return this.#turnDown(stream, head, hasBody);
+  onRequest(stream: Http2Stream, head: RequestHead, hasBody: boolean): void {
+    const { session } = this;
+    // Handlers of cancelled calls keep running, and count until they return.
+    if (this.source.running >= this.options.limits.maxStreams) return session.reset(stream, ErrorCode.refusedStream);
+    const { route } = (head.note ??= this.#resolve(head)) as Resolution;
+    if (route === undefined) return this.#respondWithoutCall(stream, head, hasBody);
     if (route.needsNotice === true && !route.isOurs) this.#needsNotice = true;
     const call = new GrpcServerCall(this, stream, route, session.receivedAtMs);
     stream.handler = call;
@@ -154,15 +129,15 @@ export class GrpcServerConnection implements HealthSource {
     if (!hasBody) call.onEnd();
   }
 
-  /** Answers a request that is for no method here: health probes as every port does, others unless another protocol takes them. */
-  #turnDown(stream: Http2Stream, head: RequestHead, hasBody: boolean): void {
-    const { session } = this.http2;
+  /** Responds to a health probe, or to a request that matches no method. */
+  #respondWithoutCall(stream: Http2Stream, head: RequestHead, hasBody: boolean): void {
+    const { session } = this;
     const isRead = head.method === "GET" || head.method === "HEAD";
     const health = isRead ? probeStatus(head.path, this.acceptor.ready()) : undefined;
     if (health !== undefined) {
       return session.sender.sendHeaders(stream, new HeaderBlock([":status", String(health)]), [], true);
     }
-    const { answer } = head.note as Findings;
+    const { answer } = head.note as Resolution;
     const isForOthers = answer instanceof HeaderBlock || answer?.code === "unimplemented";
     if (isForOthers && this.#share.others?.({ session, stream, head, hasBody }) === true) return;
     if (answer instanceof HeaderBlock) return session.sender.sendHeaders(stream, answer, [], true);
@@ -172,17 +147,17 @@ export class GrpcServerConnection implements HealthSource {
     session.sender.sendHeaders(stream, this.okHead, status, true);
   }
 
-  #findingsOf(head: RequestHead): Findings {
+  #resolve(head: RequestHead): Resolution {
     try {
       const found = this.#route(head);
       return found instanceof HeaderBlock || found instanceof RpcError ? { answer: found } : { route: found };
     } catch (error) {
-      // The contract does not fit the `.proto`.
+      // The contract is incompatible with the `.proto` file.
       return { answer: RpcError.from(error) };
     }
   }
 
-  /** What a request is for; an error if it is malformed, and a whole answer if it is not gRPC. */
+  /** The route of a request; an error if the request is malformed, or the complete response if it is not gRPC. */
   #route(head: RequestHead): Route | RpcError | HeaderBlock {
     const { fields, path, isCut } = head;
     const { formats } = this.#share;
@@ -203,7 +178,7 @@ export class GrpcServerConnection implements HealthSource {
   }
 }
 
-/** Infinity if there is none; undefined if it is malformed. */
+/** The request's timeout in milliseconds: Infinity if absent, undefined if malformed. */
 function timeoutOf(fields: readonly string[], { timeoutField }: Formats): number | undefined {
   const timeout = fieldOf(fields, "grpc-timeout");
   if (timeout !== undefined) return parseTimeout(timeout);

@@ -1,5 +1,5 @@
 import { Reader } from "@pipit/codec";
-import type { ByteTransport, RpcError } from "@pipit/protocol";
+import { type ByteTransport, defaultLimits, type RpcError, type ServeOptions } from "@pipit/core";
 import { SlabPool } from "@pipit/connection/unstable";
 import {
   seededRandom,
@@ -60,7 +60,6 @@ export interface Http2World {
 }
 
 const slabs = new SlabPool();
-const times = { keepaliveMs: 10_000, keepaliveTimeoutMs: 5000 };
 
 export async function http2World(options: Http2WorldOptions = {}): Promise<Http2World> {
   const { serve = echo, onHead = () => undefined, seed = 1, pieceBytes } = options;
@@ -76,13 +75,12 @@ export async function http2World(options: Http2WorldOptions = {}): Promise<Http2
   const faults: (Http2Fault | undefined)[] = [];
   const listener = await clock.runUntil(
     network.host("server").listen({}, (byteStream) => {
-      const connection = new Http2ServerConnection(byteStream, {
-        clock,
-        limits: { ...defaultHttp2Limits, ...options.limits },
-        slabs,
-        reader: new Reader(),
-        ...times,
-        onRequest(session, stream, head, hasBody) {
+      const http2 = { limits: { ...defaultHttp2Limits, ...options.limits }, slabs, reader: new Reader() };
+      const limits = { ...defaultLimits, ...options.limits };
+      const served = { clock, limits, onGone: () => void faults.push(connection.fault) } as Partial<ServeOptions>;
+      class Server extends Http2ServerConnection {
+        onRequest(stream: Http2Stream, head: RequestHead, hasBody: boolean): void {
+          const { session } = this;
           const request: ServedRequest = {
             session,
             stream,
@@ -108,11 +106,10 @@ export async function http2World(options: Http2WorldOptions = {}): Promise<Http2
           };
           onHead(request);
           if (!hasBody) serve(request);
-        },
-        onClosed: (fault) => void faults.push(fault),
-      });
+        }
+      }
+      const connection: Server = new Server(byteStream, served as ServeOptions, http2);
       connections.push(connection);
-      byteStream.start(connection);
     }),
   );
   const client: ByteTransport = network.host("client");
@@ -124,23 +121,15 @@ export async function http2World(options: Http2WorldOptions = {}): Promise<Http2
     connections,
     faults,
     connect({ limits, address = listener.address } = {}) {
-      const connection: Http2ClientConnection = new Http2ClientConnection(client, address, {
-        clock,
-        limits: { ...defaultHttp2Limits, ...limits },
-        slabs,
-        reader: new Reader(),
-        connectTimeoutMs: 1000,
-        ...times,
-        events: {
-          onConnected: () => undefined,
-          onRoom: () => undefined,
-          onDraining: () => undefined,
-          onSpoken: () => undefined,
-          onRead: () => undefined,
-          onExtension: () => undefined,
-          onClosed: (error) => void (ended.lostBy = error),
-        },
-      });
+      const ignore = (): void => undefined;
+      const onClosed = (error: RpcError | undefined): void => void (ended.lostBy = error);
+      const handler = { onReady: ignore, onLoad: ignore, onDraining: ignore, onClosed };
+      const connection: Http2ClientConnection = new Http2ClientConnection(
+        client,
+        address,
+        { clock, random: seededRandom(seed), limits: { ...defaultLimits, ...limits }, connectTimeoutMs: 1000, handler },
+        { limits: { ...defaultHttp2Limits, ...limits }, slabs, reader: new Reader() },
+      );
       const ended = Object.assign(connection, { lostBy: undefined as RpcError | undefined });
       return ended;
     },

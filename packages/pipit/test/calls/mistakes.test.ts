@@ -441,11 +441,11 @@ test("a port that hangs up on a client is to be checked, and a lost connection i
   for (const [listener, message] of [
     [
       hangUp,
-      /^127\.0\.0\.1:\d+ closed the connection without a word; check the port, and whether it lets this client in \(/,
+      /^127\.0\.0\.1:\d+ closed the connection before responding; check the port, and whether it accepts this client \(/,
     ],
     [
       reset,
-      /^The connection to 127\.0\.0\.1:\d+ failed: the peer reset the connection \(ECONNRESET\); check the port, and whether it lets this client in \(/,
+      /^The connection to 127\.0\.0\.1:\d+ failed: the peer reset the connection \(ECONNRESET\) before responding; check the port, and whether it accepts this client \(/,
     ],
   ] as const) {
     await new Promise<void>((resolve) => void listener.listen(0, "127.0.0.1", resolve));

@@ -268,7 +268,7 @@ export const lawTwo: Law = (it) => {
     const end = failure(client.call(Probe.methods.plain, { text: "" }, { timeoutMs: 60_000 }));
     await world.until(() => server.stats().inFlight === 1);
     world.faults.freeze();
-    assert.match(await world.run(reason.promise), /gave no sign of life for/);
+    assert.match(await world.run(reason.promise), /Keepalive timeout: no response from \S+ for/);
     await world.run(client.close({ graceMs: 0 }));
     await world.run(end);
   });

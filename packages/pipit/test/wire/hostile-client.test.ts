@@ -255,7 +255,7 @@ test("a frame that comes byte by byte ends the connection within twice the hands
     await world.clock.advance(1000);
     world.stranger.send(Uint8Array.of(0));
   }
-  await assertPunished(world, /No whole frame for 10000 ms/);
+  await assertPunished(world, /no complete frame received for 10000 ms/);
 });
 
 test("a connection on which nothing arrives is closed", async () => {
@@ -477,7 +477,7 @@ test("a message that is never finished ends the connection, even if other frames
     await clock.advance(1000);
     stranger.send(frame(0x0d, 0, Buffer.alloc(8)));
   }
-  await assertPunished(world, /No part of an unfinished message for 30000 ms/);
+  await assertPunished(world, /no progress on a message for 30000 ms/);
 });
 
 test("a long message may arrive slowly", async () => {

@@ -219,7 +219,7 @@ for (const [name, method, bytes, words] of scripts) {
 test("a connection to a server that accepts but sends nothing fails after the handshake timeout", async () => {
   const world = await scene();
   await world.clock.advance(10_100);
-  await assertFailed(world, /No whole frame for 10000 ms/);
+  await assertFailed(world, /no complete frame received for 10000 ms/);
 });
 
 test("a server that accepts a stream of requests twice cannot put off the end of its silence", async () => {
@@ -256,7 +256,7 @@ test("a server that sends a frame byte by byte loses the connection", async () =
     await world.clock.advance(1000);
     world.server.send(Uint8Array.of(0));
   }
-  await assertFailed(world, /No whole frame for 10000 ms/);
+  await assertFailed(world, /no complete frame received for 10000 ms/);
 });
 
 test("a server that never finishes a long reply loses the connection, even if it sends pings", async () => {
@@ -266,7 +266,7 @@ test("a server that never finishes a long reply loses the connection, even if it
     await world.clock.advance(1000);
     world.server.send(frame(0x0d, 0, Buffer.alloc(8)));
   }
-  await assertFailed(world, /No part of an unfinished message for 30000 ms/);
+  await assertFailed(world, /no progress on a message for 30000 ms/);
 });
 
 test("keepalive ends all calls to a server that never reads, of which there are at most as many as slots", async () => {
@@ -284,7 +284,7 @@ test("keepalive ends all calls to a server that never reads, of which there are 
   await world.clock.advance(16_000);
   assert.equal(world.connection.state, "closed");
   for (const { end } of calls) assert.ok(end?.type === "failure" && end.failure.error.code === "unavailable");
-  await assertFailed(world, /gave no sign of life/);
+  await assertFailed(world, /Keepalive timeout/);
 });
 
 test("a server that never gives credit gets no more items than fit into the first window, and their source waits", async () => {

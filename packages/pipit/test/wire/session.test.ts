@@ -436,7 +436,7 @@ test("keepalive detects a peer that becomes silent while a call is open", async 
   pair.network.partition(["client"], ["server"]);
   await pair.clock.advance(16_000);
   assert.ok(call.end?.type === "failure");
-  assert.match(call.end.failure.error.message, /gave no sign of life for 15\d\d\d ms/);
+  assert.match(call.end.failure.error.message, /Keepalive timeout: no response from \S+ for 15\d\d\d ms/);
   assert.equal(call.end.failure.handled, "maybe");
 });
 
@@ -456,7 +456,7 @@ test("keepalive starts only when a connection is ready", async () => {
   links[0]?.silence();
   await pair.clock.advance(1000);
   assert.ok(call.end?.type === "failure");
-  assert.match(call.end.failure.error.message, /gave no sign of life/);
+  assert.match(call.end.failure.error.message, /Keepalive timeout/);
 });
 
 test("keepalive does not end a long call if the peer answers pings", async () => {

@@ -108,7 +108,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.output.append(encodePreface(options.preface));
   }
 
-  /** Whether a frame has come in part, or the preface has not come. {@link PartialGuard} bounds the time for that. */
+  /** Whether a frame has come in part, or the preface has not come. {@link StallDetector} bounds the time for that. */
   get partial(): boolean {
     return this.#parser.partial || this.peerPreface === undefined;
   }

@@ -23,14 +23,6 @@ export interface MessageSplitter {
   push(chunk: Uint8Array): void;
 }
 
-/** The first bytes of a message, which a peer sends at once. The rest may take its time if it is long. */
-const beginningBytes = 64;
-
-/** Whether a message has come only in part, and so little of it that the peer is probably not sending the rest. */
-export function isBeginning({ heldBytes }: MessageSplitter): boolean {
-  return heldBytes > 0 && heldBytes < beginningBytes;
-}
-
 /** First size of the buffer for a message that comes in parts, unless so much has come that its length is believed. */
 const firstPartBytes = 4096;
 

@@ -1,16 +1,14 @@
 import { Reader } from "@pipit/codec";
-import { BytePool, SlabPool } from "@pipit/connection/unstable";
+import { SlabPool } from "@pipit/connection/unstable";
 import type { Style } from "../protocol/recognise.ts";
 import type { Formats } from "./formats.ts";
 
 // Shared by all transports, since they count towards limits of the whole process.
 const slabs = new SlabPool();
-const held = new BytePool();
 
 /** What all connections of one transport share. */
 export class ThriftShare {
   readonly slabs: SlabPool = slabs;
-  readonly held: BytePool = held;
   readonly formats: Formats;
   /** How clients of this transport speak. Servers take every style. */
   readonly style: Style;

@@ -1,0 +1,65 @@
+import type { SessionLimits } from "@pipit/core";
+import { BytePool, HeldBytes } from "../limits/held-bytes.ts";
+import type { StallTarget } from "../liveness/stall-detector.ts";
+
+/** Splits received bytes into frames, and passes each frame to its connection. */
+export interface Splitter {
+  /** Bytes buffered for a partly received frame. */
+  readonly heldBytes: number;
+  /** Whether a frame is partly received. */
+  readonly isPartial: boolean;
+  push(chunk: Uint8Array): void;
+}
+
+/** Settings in which protocols differ. */
+export interface FrameInputOptions {
+  /** The pool that `limits.maxProcessReassemblyBytes` applies to. Default: one pool for the process. */
+  readonly pool?: BytePool;
+  /** Whether `limits.handshakeTimeoutMs` applies to a whole frame. Default: only to its first 64 bytes. */
+  readonly timesWholeFrame?: boolean;
+}
+
+/** Peers send the first bytes of a frame together. The rest of a long frame may arrive slowly. */
+const frameStartBytes = 64;
+
+const processPool = /* @__PURE__ */ new BytePool();
+
+/** Accounts for the memory of a connection's partly received frame, and reports progress to the stall detector. */
+export class FrameInput implements StallTarget {
+  closed = false;
+  /** Incremented by the protocol for each frame. */
+  frames = 0;
+  chunks = 0;
+  readonly fault: (message: string) => void;
+  readonly #held: HeldBytes;
+  readonly #timesWholeFrame: boolean;
+  #splitter: Splitter | undefined;
+
+  constructor(fault: (message: string) => void, { pool = processPool, timesWholeFrame = false }: FrameInputOptions) {
+    this.fault = fault;
+    this.#held = new HeldBytes(pool);
+    this.#timesWholeFrame = timesWholeFrame;
+  }
+
+  get partial(): boolean {
+    const heldBytes = this.#splitter?.heldBytes ?? 0;
+    return this.#timesWholeFrame ? this.unfinished : heldBytes > 0 && heldBytes < frameStartBytes;
+  }
+
+  get unfinished(): boolean {
+    return this.#splitter?.isPartial === true;
+  }
+
+  push(splitter: Splitter, chunk: Uint8Array, { maxProcessReassemblyBytes: max }: SessionLimits): void {
+    this.#splitter = splitter;
+    this.chunks++;
+    splitter.push(chunk);
+    if (!this.#held.change(splitter.heldBytes, max)) return;
+    this.fault(`Partly received messages exceed ${max} bytes in this process (limits.maxProcessReassemblyBytes)`);
+  }
+
+  close(): void {
+    this.closed = true;
+    this.#held.close();
+  }
+}

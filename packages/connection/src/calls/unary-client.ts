@@ -1,0 +1,159 @@
+import {
+  type ByteTransport,
+  type ClientConnection,
+  type ConnectOptions,
+  type Handled,
+  type Metadata,
+  type OutgoingCall,
+  type OutgoingStream,
+  RpcError,
+} from "@pipit/core";
+import { BaseClientConnection } from "../client-connection.ts";
+import { CallTable } from "./call-table.ts";
+import { FrameInput, type FrameInputOptions, type Splitter } from "./frame-input.ts";
+
+/** A client call with one request and at most one reply. */
+export class UnaryClientCall implements OutgoingStream {
+  readonly id: number;
+  readonly call: OutgoingCall;
+  readonly writable = false;
+  readonly #connection: Pick<UnaryClientConnection, "cancel">;
+
+  constructor(connection: Pick<UnaryClientConnection, "cancel">, id: number, call: OutgoingCall) {
+    this.#connection = connection;
+    this.id = id;
+    this.call = call;
+  }
+
+  // Only streaming calls use these three methods.
+  send(): void {}
+  endInput(): void {}
+  release(): void {}
+
+  cancel(): void {
+    this.#connection.cancel(this.id);
+  }
+
+  /** The bytes are not kept: a retry encodes the request again. */
+  takeRequestBytes(): undefined {
+    return undefined;
+  }
+
+  succeed(reply: unknown, trailers?: Metadata, retriesReturned: number = this.call.retriesLent): void {
+    this.call.onReply(reply, trailers, retriesReturned);
+  }
+
+  /** @param refused true if the server rejected the call before any handler or interceptor ran */
+  fail(error: RpcError, handled: Handled, refused = false, retriesReturned: number = this.call.retriesLent): void {
+    const reported = RpcError.with(error, error.message, { handled });
+    this.call.onFailure({ error: reported, handled, refused, retriesReturned });
+  }
+}
+
+/**
+ * The client side of a protocol without streams, in which each reply carries the id of its request. A subclass writes
+ * the request in `start` and passes the call to {@link track}. For each reply it takes the call from {@link calls}.
+ */
+export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryClientCall>
+  extends BaseClientConnection
+  implements ClientConnection
+{
+  /** These protocols do not identify the server process. */
+  readonly server = undefined;
+  readonly maxMessageBytes: number;
+  heard = false;
+  protected readonly calls: CallTable<C> = new CallTable();
+  protected readonly session: FrameInput;
+  protected abstract readonly splitter: Splitter;
+
+  constructor(streams: ByteTransport, address: string, options: ConnectOptions, input: FrameInputOptions = {}) {
+    super(streams, address, options);
+    this.maxMessageBytes = options.limits.maxMessageBytes;
+    this.session = new FrameInput((message) => this.fault(message), input);
+  }
+
+  abstract start(call: OutgoingCall): OutgoingStream;
+
+  get openCalls(): number {
+    return this.calls.count;
+  }
+
+  get available(): boolean {
+    const { maxStreams, maxUnsentBytes } = this.options.limits;
+    if (this.state !== "ready" || this.isClosing || this.calls.count >= maxStreams) return false;
+    return (this.stream?.unsentBytes ?? 0) <= maxUnsentBytes;
+  }
+
+  get isReading(): boolean {
+    return !this.closed;
+  }
+
+  protected get closeHint(): string {
+    return this.heard ? "" : " before responding; check the port, the protocol and the framing";
+  }
+
+  /** Forgets an open call, so that its reply is dropped. Override it to notify the server. */
+  cancel(id: number): void {
+    if (this.calls.take(id) === undefined) return;
+    this.options.clock.soon(() => this.options.handler.onRoom?.());
+    this.#checkIdle();
+  }
+
+  onDrain(): void {
+    this.options.handler.onRoom?.();
+  }
+
+  /** The server violated the protocol: closes the connection. */
+  onFault(message: string): void {
+    this.fault(`Protocol error: ${message}`);
+  }
+
+  protected fault(message: string): void {
+    this.abort(new RpcError("unavailable", `The connection to ${this.address} was closed: ${message}`));
+  }
+
+  /** Registers a call whose request was written. A one-way call succeeds at the end of this event loop turn. */
+  protected track(call: C, isOneway = false): C {
+    if (this.calls.count === 0) this.stream?.ref?.();
+    this.calls.add(call.id, call);
+    if (isOneway) this.#succeedWhenWritten(call.id);
+    return call;
+  }
+
+  /** Fails a call whose reply exceeds `limits.maxMessageBytes`. */
+  protected failTooLong(id: number, size: number): void {
+    const text = `Reply of ${size} bytes exceeds the limit of ${this.maxMessageBytes} (limits.maxMessageBytes)`;
+    this.calls.take(id)?.fail(new RpcError("resource_exhausted", text), "yes");
+  }
+
+  protected override markReady(): void {
+    this.markIdle();
+    super.markReady();
+  }
+
+  protected receive(chunk: Uint8Array): void {
+    const hadCalls = this.calls.count > 0;
+    this.heard = true;
+    this.session.push(this.splitter, chunk, this.options.limits);
+    if (hadCalls) this.#checkIdle();
+  }
+
+  /** @param refused true if the server has confirmed that it accepted none of the open calls */
+  protected endCalls(reason: RpcError, refused = false): void {
+    this.session.close();
+    const handled = refused ? "no" : (reason.handled ?? "maybe");
+    // A caller that is notified may cancel other calls.
+    for (const { id } of this.calls.all()) this.calls.take(id)?.fail(reason, handled, refused);
+  }
+
+  #succeedWhenWritten(id: number): void {
+    this.options.clock.soon(() => {
+      this.calls.take(id)?.succeed(undefined);
+      this.#checkIdle();
+    });
+  }
+
+  #checkIdle(): void {
+    if (this.calls.count === 0 && !this.closed) this.markIdle();
+  }
+}

@@ -1,0 +1,221 @@
+import {
+  type ByteStream,
+  type CallSource,
+  type IncomingCall,
+  type IncomingHandler,
+  type Metadata,
+  type Method,
+  RpcError,
+  type ServeOptions,
+  type StreamPeer,
+} from "@pipit/core";
+import { BaseServerConnection, serverClosing } from "../server-connection.ts";
+import { type CallId, CallTable } from "./call-table.ts";
+import { FrameInput, type FrameInputOptions, type Splitter } from "./frame-input.ts";
+
+/** The members of a connection that its calls use. */
+type CallOwner = Pick<UnaryServerConnection, "peer" | "source" | "identity" | "onCallEnd">;
+
+/** A server call with one request and at most one reply. A subclass decodes the request and writes the response. */
+export abstract class UnaryServerCall<O extends CallOwner = CallOwner, Id extends CallId = CallId>
+  implements IncomingCall
+{
+  /** Unique among the open calls of the connection. */
+  readonly id: Id;
+  readonly method: Method;
+  /** False for one-way calls. */
+  readonly hasReply: boolean;
+  readonly writable = false;
+  handler: IncomingHandler | undefined = undefined;
+  open = true;
+  // Defaults for protocols whose requests do not carry these values.
+  metadata: Metadata | undefined = undefined;
+  idempotencyKey: string | undefined = undefined;
+  traceparent: string | undefined = undefined;
+  attempt = 1;
+  retriesLent = 0;
+  criticality: 0 | 1 | 2 = 1;
+  protected readonly connection: O;
+
+  constructor(connection: O, id: Id, method: Method, hasReply = true) {
+    this.connection = connection;
+    this.id = id;
+    this.method = method;
+    this.hasReply = hasReply;
+  }
+
+  abstract readonly requestBytes: Uint8Array;
+  abstract decodeRequest(): unknown;
+  /** @throws RpcError `internal` if the message cannot be encoded; the call then stays open */
+  protected abstract writeReply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void;
+  /** @param isRefused true if no handler or interceptor ran, so that the client may retry elsewhere */
+  protected abstract writeError(
+    error: RpcError,
+    isRefused: boolean,
+    trailers: Metadata | undefined,
+    retriesReturned: number,
+  ): void;
+
+  get peer(): StreamPeer {
+    return this.connection.peer;
+  }
+
+  get source(): CallSource {
+    return this.connection.source;
+  }
+
+  get identity(): unknown {
+    return this.connection.identity;
+  }
+
+  get deadlineMs(): number {
+    return Number.POSITIVE_INFINITY;
+  }
+
+  // Only streaming calls need these four methods.
+  accept(): void {}
+  sendMetadata(_metadata: Metadata): void {}
+  send(): void {}
+  release(): void {}
+
+  reply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void {
+    if (this.open && this.hasReply) this.writeReply(message, trailers, retriesReturned);
+    this.finish();
+  }
+
+  /** Ends a one-way method. Override it if clients can request a response to such a method. */
+  end(_trailers: Metadata | undefined, _retriesReturned: number): void {
+    this.finish();
+  }
+
+  fail(error: RpcError, trailers: Metadata | undefined, retriesReturned: number): void {
+    if (this.open && this.hasReply) this.writeError(error, false, trailers, retriesReturned);
+    this.finish();
+  }
+
+  refuse(error: RpcError): void {
+    if (this.open && this.hasReply) this.writeError(error, true, undefined, this.retriesLent);
+    this.finish();
+  }
+
+  /** The caller has cancelled or disconnected. The request is kept, because a queued one-way call still runs. */
+  cancel(reason: RpcError): void {
+    if (!this.open) return;
+    this.open = false;
+    this.connection.onCallEnd(this);
+    this.handler?.onCancel(reason);
+  }
+
+  /** Ends the call unless it has ended, which a getter of the reply can cause during encoding. */
+  protected finish(): void {
+    if (!this.open) return;
+    this.open = false;
+    this.onFinish();
+  }
+
+  /** The response was written. Override it to free the request. */
+  protected onFinish(): void {
+    this.connection.onCallEnd(this);
+  }
+}
+
+/**
+ * The server side of a protocol without streams. A subclass parses each request and passes it to {@link dispatch}.
+ * This class enforces `maxStreams`, `maxUnsentBytes` and `maxProcessReassemblyBytes`, and drains the connection.
+ */
+export abstract class UnaryServerConnection<C extends UnaryServerCall = UnaryServerCall> extends BaseServerConnection {
+  readonly source: CallSource = { running: 0 };
+  readonly identity: unknown;
+  readonly maxMessageBytes: number;
+  protected readonly calls: CallTable<C> = new CallTable();
+  protected readonly session: FrameInput;
+  protected abstract readonly splitter: Splitter;
+  /** The error for new calls. Set when draining starts. */
+  protected drainError: RpcError | undefined;
+
+  constructor(stream: ByteStream, options: ServeOptions, input: FrameInputOptions = {}) {
+    super(stream, options);
+    this.identity = options.caller;
+    this.maxMessageBytes = options.limits.maxMessageBytes;
+    this.session = new FrameInput((message) => this.#fault(message), input);
+  }
+
+  get openCalls(): number {
+    return this.calls.count;
+  }
+
+  get isReading(): boolean {
+    return !this.closed;
+  }
+
+  drain(why: RpcError = new RpcError("unavailable", "The server is shutting down")): void {
+    this.drainError ??= why;
+    this.endIfDrained();
+  }
+
+  onCallEnd(call: { readonly id: CallId }): void {
+    this.calls.take(call.id);
+    if (this.drainError !== undefined) this.endIfDrained();
+  }
+
+  /** The client violated the protocol: closes the connection. */
+  onFault(message: string): void {
+    this.#fault(`Protocol error from the client: ${message}`);
+  }
+
+  /** The error for a new call; undefined if the connection can accept the call. */
+  protected refusal(ignoresDrain = false): RpcError | undefined {
+    const { maxStreams } = this.options.limits;
+    if (this.drainError !== undefined && !ignoresDrain) return this.drainError;
+    if (this.calls.count < maxStreams) return undefined;
+    return new RpcError("resource_exhausted", `More than ${maxStreams} concurrent calls (limits.maxStreams)`);
+  }
+
+  /** Passes a call to the server, or refuses it if the connection is draining or full. */
+  protected dispatch(call: C, ignoresDrain = false): void {
+    if (this.calls.get(call.id) !== undefined) return this.onFault("two open calls have the same id");
+    const refusal = this.refusal(ignoresDrain);
+    this.calls.add(call.id, call);
+    if (refusal === undefined) this.options.acceptor.onCall(call);
+    else call.refuse(refusal);
+  }
+
+  /** The error for a request that exceeds `limits.maxMessageBytes`. */
+  protected tooLong(size: number): RpcError {
+    const text = `Request of ${size} bytes exceeds the limit of ${this.maxMessageBytes} (limits.maxMessageBytes)`;
+    return new RpcError("resource_exhausted", text, { handled: "no" });
+  }
+
+  protected receive(chunk: Uint8Array): void {
+    this.session.push(this.splitter, chunk, this.options.limits);
+  }
+
+  protected override read(chunk: Uint8Array, isBorrowed: boolean): void {
+    super.read(chunk, isBorrowed);
+    this.applyBackpressure();
+  }
+
+  protected endIfDrained(): void {
+    if (this.calls.count > 0 || this.closed) return;
+    // Deferred, because the last reply may still be being written.
+    this.options.clock.soon(() => {
+      if (this.calls.count === 0 && !this.closed) this.onDrained();
+    });
+  }
+
+  /** The last call of a draining connection has ended. Override it to notify the client first. */
+  protected onDrained(): void {
+    this.end(serverClosing());
+  }
+
+  protected endCalls({ message }: RpcError, calls: readonly C[] = this.calls.all()): void {
+    this.session.close();
+    const error = new RpcError("unavailable", message, { handled: "maybe" });
+    for (const call of calls) call.cancel(error);
+  }
+
+  #fault(message: string): void {
+    this.end(new RpcError("unavailable", message));
+    this.stream.destroy();
+  }
+}

@@ -1,0 +1,69 @@
+import type { ByteStreamHandler, EndOptions, RpcError } from "@pipit/core";
+import type { Keepalive } from "./liveness/keepalive.ts";
+import { StallDetector, type StallTarget } from "./liveness/stall-detector.ts";
+
+/**
+ * The part of a connection that clients and servers share: reading, stall detection, keepalive and closing once.
+ * Members of this class run per read or per connection. Per-call code stays in the protocols, where it is monomorphic.
+ */
+export abstract class Connection<O extends Pick<EndOptions, "clock" | "limits">> implements ByteStreamHandler {
+  /** True once the calls have been ended. Later input is ignored. */
+  closed = false;
+  protected readonly options: O;
+  /** Set by protocols that can ping. Stopped when the connection closes. */
+  protected readonly keepalive: Keepalive | undefined = undefined;
+  /** The parser's state, in which the stall detector sees partly received frames and messages. */
+  protected abstract readonly session: StallTarget;
+  #stallDetector: StallDetector | undefined;
+
+  constructor(options: O) {
+    this.options = options;
+  }
+
+  /** The number of calls that have not ended. */
+  abstract get openCalls(): number;
+  abstract onDrain(): void;
+  abstract onEnd(): void;
+  abstract onClose(error: Error | undefined): void;
+  /** Parses received bytes. A borrowed chunk is valid only until this method returns. */
+  protected abstract receive(chunk: Uint8Array, isBorrowed: boolean): void;
+  /** Writes buffered output to the stream. */
+  protected abstract flush(): void;
+  /** Ends all open calls with `reason`, and frees the protocol's memory and timers. Called once. */
+  protected abstract endCalls(reason: RpcError): void;
+
+  /** Whether a message is being encoded. A getter of the message may call `destroy`, which then waits for it. */
+  protected get isEncoding(): boolean {
+    return false;
+  }
+
+  /** A protocol that copies the bytes it keeps should add `onBorrowed(chunk)`, and call `read(chunk, true)` there. */
+  onData(chunk: Uint8Array): void {
+    this.read(chunk, false);
+  }
+
+  protected read(chunk: Uint8Array, isBorrowed: boolean): void {
+    if (this.closed) return;
+    this.receive(chunk, isBorrowed);
+    this.checkStall();
+  }
+
+  /** Starts the stall timer if the peer owes the rest of a handshake, frame or message. */
+  protected checkStall(): void {
+    this.#stallDetector ??= new StallDetector(this.options.clock, this.options.limits.handshakeTimeoutMs, this.session);
+    this.#stallDetector.check();
+  }
+
+  protected stopStallTimer(): void {
+    this.#stallDetector?.stop();
+  }
+
+  /** Stops the timers and ends the open calls, without closing the stream. Later invocations do nothing. */
+  protected release(reason: RpcError): void {
+    if (this.closed) return;
+    this.closed = true;
+    this.keepalive?.stop();
+    this.stopStallTimer();
+    this.endCalls(reason);
+  }
+}

@@ -1,0 +1,106 @@
+import { type ByteStream, RpcError, type ServeOptions, type StreamPeer, type WireConnection } from "@pipit/core";
+import { Connection } from "./connection.ts";
+import { CloseTimer } from "./liveness/close-timer.ts";
+import { keepaliveTimeout } from "./liveness/keepalive.ts";
+import { lostConnection } from "./lost-connection.ts";
+
+/** The error of calls that are open when the server closes their connection. */
+export function serverClosing(): RpcError {
+  return new RpcError("unavailable", "The server is closing", { handled: "maybe" });
+}
+
+/** The server side of a connection: applies backpressure to a client that does not read, and closes in order. */
+export abstract class BaseServerConnection extends Connection<ServeOptions> implements WireConnection {
+  protected readonly stream: ByteStream;
+  protected readonly closeTimer: CloseTimer;
+  /** True once this side has ended the stream, or the stream has closed. */
+  protected isEnded = false;
+
+  constructor(stream: ByteStream, options: ServeOptions) {
+    super(options);
+    this.stream = stream;
+    this.closeTimer = new CloseTimer(stream, options.clock);
+    stream.start(this);
+  }
+
+  abstract drain(why?: RpcError): void;
+
+  get peer(): StreamPeer {
+    return this.stream.peer;
+  }
+
+  /** Whether keepalive must run. False while reading is paused, because the client's pongs would not be read. */
+  get busy(): boolean {
+    return this.openCalls > 0 && !this.closeTimer.isPaused;
+  }
+
+  destroy(): void {
+    if (this.isEnded) return this.stream.destroy();
+    if (this.isEncoding) return this.options.clock.soon(() => this.destroy());
+    this.shutDown(serverClosing());
+  }
+
+  onKeepaliveTimeout(silentMs: number): void {
+    this.release(keepaliveTimeout(this.peer.address, silentMs));
+    this.stream.destroy();
+  }
+
+  onDrain(): void {
+    if (this.closeTimer.resume()) this.onResume();
+  }
+
+  /** The client has half-closed the stream, and reads no more replies. */
+  onEnd(): void {
+    this.end(new RpcError("unavailable", "The client closed the connection"));
+  }
+
+  onClose(error: Error | undefined): void {
+    this.isEnded = true;
+    this.closeTimer.stop();
+    if (!this.closed) this.release(lostConnection(this.peer.address, error));
+    this.onGone();
+  }
+
+  /** Implements {@link destroy}. Override it to notify the client first. */
+  protected shutDown(reason: RpcError): void {
+    this.end(reason);
+  }
+
+  /** The stream has closed. */
+  protected onGone(): void {
+    this.options.onGone();
+  }
+
+  /** Pauses reading while more than `limits.maxUnsentBytes` are waiting for the client to read them. */
+  protected applyBackpressure(): void {
+    if (this.isEnded || this.closeTimer.isPaused) return;
+    if (this.stream.unsentBytes <= this.options.limits.maxUnsentBytes) return;
+    this.closeTimer.pause();
+    // Neither the rest of a frame nor a pong can arrive while reading is paused.
+    this.stopStallTimer();
+    if (!this.busy) this.keepalive?.stop();
+  }
+
+  /** The client has read its replies, and reading has resumed. */
+  protected onResume(): void {
+    this.checkStall();
+    if (this.busy) this.keepalive?.start();
+  }
+
+  /** Flushes, cancels the open calls with `reason`, and half-closes the stream. */
+  protected end(reason: RpcError): void {
+    if (this.isEnded) return;
+    this.isEnded = true;
+    this.flush();
+    this.release(reason);
+    this.closeTimer.end();
+  }
+
+  /** Flushes and half-closes the stream, but keeps parsing input. @param timeoutMs see {@link CloseTimer.end} */
+  protected halfClose(timeoutMs?: number): void {
+    if (this.isEnded) return;
+    this.isEnded = true;
+    this.flush();
+    this.closeTimer.end(timeoutMs);
+  }
+}
