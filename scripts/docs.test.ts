@@ -46,7 +46,7 @@ test("links of documents that are installed lead to files that are installed wit
 
 test("the example of docs/wires.md is the wire that the laws are tried on", () => {
   const shown = /```ts\n(\/\/ line-wire[^]*?)```/.exec(textOf("docs/wires.md"))?.[1];
-  assert.equal(shown, textOf("packages/pipit/test/wires/line-wire.ts"));
+  assert.equal(shown, textOf("packages/conformance/test/protocols/line-wire.ts"));
 });
 
 test("docs/errors.md has every code", () => {

@@ -24,7 +24,7 @@ interface Runtime {
 const purePackages = ["packages/codec/", "packages/balancer/", "packages/idl/", "packages/protobuf/"];
 
 /** The tests of the laws of a call, over memory, the simulated network and TCP. */
-const laws = "packages/pipit/test/laws/";
+const laws = "packages/conformance/test/guarantees/";
 
 /** What Bun and Deno are tested with: everything without sockets, and the laws. */
 const portable = [

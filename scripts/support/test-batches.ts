@@ -6,7 +6,8 @@ import { pathToFileURL } from "node:url";
 /** Most files in one process. */
 const maxFiles = 15;
 /** Folders whose tests run in memory, and leave their process as it was. */
-const sharing = /^(?:\w+\/[^/]+\/src|packages\/(?:client|codec|protobuf)\/test|packages\/pipit\/test\/laws)\//;
+const sharing =
+  /^(?:\w+\/[^/]+\/src|packages\/(?:client|codec|protobuf)\/test|packages\/conformance\/test\/guarantees)\//;
 
 /**
  * Puts test files together that can share a process. To start one and load the packages costs up to a second of CPU time, more than most of these

@@ -1,0 +1,202 @@
+import assert from "node:assert/strict";
+import { createTransport } from "@pipit/protocol";
+import {
+  type SimulatedNetwork,
+  seededRandom,
+  simulatedNetwork,
+  type VirtualClock,
+  virtualClock,
+} from "@pipit/simulation";
+import {
+  createClient,
+  createServer,
+  type Interceptor,
+  isRpcError,
+  memoryRegistry,
+  type PipitClient,
+  type Registry,
+  type Server,
+} from "pipit";
+import { simulatedCompression } from "../../../protocol/test/support/simulated-compression.ts";
+import type { Dice } from "./dice.ts";
+import { ModelledCall } from "./modelled-call.ts";
+import { passes } from "./passes.ts";
+import { scriptedHandlers } from "./scripted-handlers.ts";
+import { Fuzz } from "./stack-contract.ts";
+
+/** Servers, clients, the network between them and what becomes of all three, as the dice fall. */
+export class StackScene {
+  readonly #dice: Dice;
+  readonly #clock: VirtualClock = virtualClock();
+  readonly #network: SimulatedNetwork;
+  readonly #limits: object;
+  readonly #compression: ReturnType<typeof simulatedCompression> | undefined;
+  readonly #registry: Registry = memoryRegistry();
+  readonly #hosts: readonly string[];
+  readonly #servers: Server[] = [];
+  readonly #clients: PipitClient[] = [];
+  readonly #calls = new Map<number, ModelledCall>();
+  readonly #handlersOpen = new Set<string>();
+  readonly #settling: Promise<void>[] = [];
+  readonly #closing: Promise<unknown>[] = [];
+
+  constructor(dice: Dice) {
+    this.#dice = dice;
+    this.#network = simulatedNetwork({
+      clock: this.#clock,
+      random: seededRandom(dice.seed()),
+      latencyMs: dice.of([0, 1, 5]),
+      jitterMs: dice.of([0, 3]),
+      bytesPerSecond: dice.of([Number.POSITIVE_INFINITY, 2_000_000]),
+      windowBytes: dice.of([undefined, 4096]),
+      pieceBytes: dice.of([65_536, "random"] as const),
+      copiesWrites: dice.chance(0.5),
+    });
+    this.#limits = {
+      ...(dice.chance(0.5) ? { streamWindowBytes: 4096, connectionWindowBytes: 16_384 } : {}),
+      ...(dice.chance(0.3) ? { maxMessageBytes: 20_000 } : {}),
+      ...(dice.chance(0.3) ? { maxStreams: 8 } : {}),
+      ...(dice.chance(0.3) ? { maxReassemblyBytes: 40_000 } : {}),
+      ...(dice.chance(0.3) ? { maxUnsentBytes: 10_000 } : {}),
+      ...(dice.chance(0.5) ? { keepaliveMs: 50, keepaliveTimeoutMs: 20 } : {}),
+    };
+    this.#compression = dice.chance(0.7) ? simulatedCompression(this.#clock, dice.of([0, 1, 4])) : undefined;
+    this.#hosts = ["s1", "s2", "s3"].slice(0, 1 + dice.below(3));
+  }
+
+  async begin(): Promise<void> {
+    for (const host of this.#hosts) await this.#clock.runUntil(this.#serve(host));
+    const count = 1 + this.#dice.below(2);
+    for (let index = 0; index < count; index++) this.#clients.push(this.#newClient());
+  }
+
+  /** Calls are made, or something happens to those who make and answer them. */
+  async step(): Promise<void> {
+    const dice = this.#dice;
+    const draw = dice.below(100);
+    if (draw < 70) {
+      for (let burst = 1 + dice.below(4); burst > 0; burst--) this.#call();
+    } else if (draw < 81) {
+      const { links } = this.#network;
+      const link = links.length === 0 ? undefined : dice.of(links);
+      if (draw < 75) link?.reset();
+      else if (draw < 78) link?.silence();
+      else link?.cutAfterBytes(dice.of(["toServer", "toClient"] as const), dice.below(3000));
+    } else if (draw < 84) {
+      const server = dice.of(this.#servers);
+      this.#closing.push(server.close({ graceMs: dice.of([0, 20, 1000]) }));
+    } else if (draw < 86) this.#closing.push(dice.of(this.#servers).drain());
+    else if (draw < 90) await this.#clock.runUntil(this.#serve(dice.of(this.#hosts)));
+    else if (draw < 92) {
+      const host = this.#network.host(dice.of(this.#hosts));
+      host.freeze();
+      this.#clock.after(dice.below(100), () => host.thaw());
+    } else if (draw < 94) {
+      this.#network.partition(["client"], [dice.of(this.#hosts)]);
+      this.#clock.after(dice.below(80), () => this.#network.heal());
+    }
+    if (dice.chance(0.6)) await this.#clock.advance(dice.below(20));
+  }
+
+  /**
+   * All settles, and nothing is left.
+   *
+   * @throws AssertionError
+   */
+  async end(): Promise<void> {
+    const clock = this.#clock;
+    this.#network.heal();
+    for (const host of this.#hosts) this.#network.host(host).thaw();
+    await clock.runUntil(Promise.all(this.#settling), { withinMs: 60_000 });
+    for (const client of this.#clients) {
+      const { inFlight, waiting, calls: counts } = client.stats();
+      assert.deepEqual({ inFlight, waiting }, { inFlight: 0, waiting: 0 }, "a client holds calls");
+      assert.equal(counts.started, counts.succeeded + counts.failed, "calls of a client that have not been counted");
+    }
+    // A once call outlives its connection, until its deadline.
+    await clock.advance(3000);
+    assert.deepEqual([...this.#handlersOpen], [], "handlers run whose calls are over");
+    for (const server of this.#servers) {
+      const { inFlight, queued, id } = server.stats();
+      assert.deepEqual({ inFlight, queued }, { inFlight: 0, queued: 0 }, `server ${id} holds calls`);
+    }
+    for (const call of this.#calls.values()) call.judge();
+    await clock.runUntil(Promise.all(this.#clients.map((client) => client.close())));
+    const closed = this.#servers.map((server) => server.close({ graceMs: 0 }));
+    await clock.runUntil(Promise.all([...this.#closing, ...closed]));
+    await clock.runUntil(this.#registry.close());
+    // A connection that goes keeps to a silent peer for its keepalive.
+    await clock.advance(20_000);
+    assert.equal(this.#network.links.length, 0, "connections are left");
+    for (const server of this.#servers) assert.equal(server.stats().connections, 0, "a server counts connections");
+    // Replies of once calls are kept for ten minutes from their deadline.
+    await clock.advance(1_300_000);
+    assert.equal(clock.waitingCount, 0, "timers are left");
+  }
+
+  async #serve(name: string): Promise<void> {
+    const dice = this.#dice;
+    const machine = this.#network.host(name);
+    const server = createServer({
+      id: `${name}-${this.#servers.length}`,
+      clock: machine.clock,
+      random: seededRandom(dice.seed()),
+      registry: this.#registry,
+      limits: this.#limits,
+      onError: () => undefined,
+      ...(dice.chance(0.4) ? { maxConcurrentCalls: 2, maxQueuedCalls: 3, maxQueueWaitMs: 20 } : {}),
+      ...(dice.chance(0.2) ? { authorize: async () => passes(machine.clock, 1).then(() => true) } : {}),
+    }).handle(Fuzz, scriptedHandlers(this.#calls, this.#handlersOpen, machine.clock) as never);
+    if (dice.chance(0.2)) server.use(async (request, next) => next(request));
+    this.#servers.push(server);
+    const transport = createTransport(machine, { compression: this.#compression });
+    await server.listen({ port: 0, transport }).catch(() => undefined);
+  }
+
+  #newClient(): PipitClient {
+    const dice = this.#dice;
+    const host = this.#network.host("client");
+    const client = createClient({
+      target: { registry: this.#registry },
+      transport: createTransport(host, { compression: this.#compression }),
+      clock: host.clock,
+      random: seededRandom(dice.seed()),
+      limits: this.#limits,
+      connection: {
+        connectionsPerEndpoint: 1 + dice.below(3),
+        connectTimeoutMs: 60,
+        idleTimeoutMs: dice.of([30, 300_000]),
+        maxAgeMs: dice.of([Number.POSITIVE_INFINITY, 100]),
+        backoff: { baseMs: 10, maxMs: 50 },
+        ...(dice.chance(0.2) ? { maxWaitingCalls: 4 } : {}),
+      },
+      ...(dice.chance(0.3) ? { hedge: { initialDelayMs: 5 } } : {}),
+      ...(dice.chance(0.3) ? { concurrency: { max: 4, maxQueued: 4, maxWaitMs: 30 } } : {}),
+    });
+    if (dice.chance(0.3)) client.use(sendAgain);
+    return client;
+  }
+
+  #call(): void {
+    const client = this.#dice.of(this.#clients);
+    const id = this.#calls.size + 1;
+    const call = new ModelledCall(id, this.#dice, this.#network.host("client").clock);
+    this.#calls.set(id, call);
+    const made = call.make(client);
+    // What breaks a law before the end is told at the end.
+    made.catch(() => undefined);
+    this.#settling.push(made);
+  }
+}
+
+/** As careful people do: only what did not run. */
+const sendAgain: Interceptor = async (request, next) => {
+  try {
+    return await next(request);
+  } catch (error) {
+    if (!request.streaming && isRpcError(error) && error.handled === "no" && error.code === "unavailable") {
+      return next(request);
+    }
+    throw error;
+  }
+};

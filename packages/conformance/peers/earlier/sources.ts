@@ -1,0 +1,66 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "../../../../scripts/support/repository.ts";
+
+/**
+ * The commits whose programs, stored data and processes work with every later one (docs/upgrading.md), oldest first.
+ * They are part of this repository's history. To test against another release, add it here.
+ */
+export const commits = {
+  c1c03c3: "c1c03c349886e8521021db0c89fce277b57cdcad",
+  "71e2556f": "71e2556f6e30112523c9226ebe52c74d706f72c0",
+} as const;
+
+export type EarlierRelease = keyof typeof commits;
+export type Release = EarlierRelease | "today";
+
+export const earlierReleases = Object.keys(commits) as readonly EarlierRelease[];
+
+/** The earlier releases from `first` on: those that have a feature which came with `first`. */
+export function releasesSince(first: EarlierRelease): readonly EarlierRelease[] {
+  return earlierReleases.slice(earlierReleases.indexOf(first));
+}
+
+/** Each of the releases paired with today's, in both orders. */
+export function pairsWithToday(releases: readonly EarlierRelease[]): readonly (readonly [Release, Release])[] {
+  return releases.flatMap((release) => [[release, "today"] as const, ["today", release] as const]);
+}
+
+/** The repository of each release. `install.ts` extracts the earlier ones. */
+export const sources = { ...JSON.parse(process.env["EARLIER"] ?? "{}"), today: root } as Readonly<
+  Record<Release, string>
+>;
+
+/** A package of a release. */
+export interface PackageSource {
+  readonly name: string;
+  /** `packages/pipit`. */
+  readonly folder: string;
+  /** What can be imported: the path in `exports` (`./testing`), and the source file without `.ts` (`src/testing`). */
+  readonly entries: readonly { readonly path: string; readonly file: string }[];
+}
+
+/** The packages of a release. */
+export function packagesOf(release: Release): readonly PackageSource[] {
+  const folders = readdirSync(join(sources[release], "packages")).map((name) => `packages/${name}`);
+  return folders.flatMap((folder) => {
+    if (!existsSync(join(sources[release], folder, "package.json"))) return [];
+    const { name, exports = {} } = JSON.parse(readFileSync(join(sources[release], folder, "package.json"), "utf8")) as {
+      readonly name: string;
+      readonly exports?: Readonly<Record<string, { readonly "pipit-source"?: string }>>;
+    };
+    const entries = Object.entries(exports).flatMap(([path, { "pipit-source": source }]) =>
+      source === undefined ? [] : [{ path, file: source.replace(/^\.\/|\.ts$/gu, "") }],
+    );
+    return [{ name, folder, entries }];
+  });
+}
+
+/** The source file of each entry point, relative to the repository and without `.ts`, by its import specifier. */
+export function entriesOf(release: Release): ReadonlyMap<string, string> {
+  return new Map(
+    packagesOf(release).flatMap(({ name, folder, entries }) =>
+      entries.map(({ path, file }) => [name + path.slice(1), `${folder}/${file}`] as const),
+    ),
+  );
+}

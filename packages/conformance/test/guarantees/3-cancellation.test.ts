@@ -1,0 +1,4 @@
+import { holdsEverywhere } from "../support/suite.ts";
+import { lawThree } from "./3-cancellation.ts";
+
+holdsEverywhere(lawThree);

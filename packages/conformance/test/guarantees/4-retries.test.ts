@@ -1,0 +1,4 @@
+import { holdsEverywhere } from "../support/suite.ts";
+import { lawFour } from "./4-retries.ts";
+
+holdsEverywhere(lawFour);

@@ -1,0 +1,468 @@
+import assert from "node:assert/strict";
+import {
+  array,
+  type Context,
+  type Interceptor,
+  map,
+  optional,
+  record,
+  RpcError,
+  service,
+  set,
+  string,
+  struct,
+  unary,
+} from "pipit";
+import { memoryReplyStore, type ReplyStore } from "@pipit/server";
+import { Probe } from "../support/contracts.ts";
+import type { Law } from "../support/suite.ts";
+import { deferred, failure, outcome } from "../support/outcome.ts";
+
+/** The handler of a `once` call runs once, even if the connection is lost. */
+export const lawFive: Law = (it) => {
+  it("if the connection breaks at any byte, the reply comes from the store, and the handler runs once", {
+    needs: ["once"],
+  }, async (world) => {
+    const runs = new Map<string, number>();
+    const server = world.server().handle(Probe, {
+      plain: () => ({ text: "warm" }),
+      once({ text }: { text: string }) {
+        runs.set(text, (runs.get(text) ?? 0) + 1);
+        return { text: `${text} done` };
+      },
+    } as never);
+    const address = await world.listen(server);
+    for (let count = 0; count < 300; count += world.isVirtual ? 1 : 23) {
+      const client = world.client(address, { retry: { baseMs: 1, maxMs: 5 } });
+      world.faults.resetNextAfter("received", count);
+      const text = `order ${count}`;
+      const end = await world.run(outcome(client.call(Probe.methods.once, { text }, { timeoutMs: 20_000 })));
+      const ran = runs.get(text) ?? 0;
+      assert.ok(ran <= 1, `ran ${ran} times when cut after ${count} bytes`);
+      if ("value" in end) assert.deepEqual([end.value, ran], [{ text: `${text} done` }, 1]);
+      // The call fails only if the client did not learn the server's id, by which it would recognise the server.
+      else assert.deepEqual([end.error.code, end.error.handled], ["unavailable", "maybe"]);
+      await world.run(client.close({ graceMs: 0 }));
+    }
+  });
+
+  it("control: for an idempotent method, without the store, the handler runs twice", {
+    needs: ["once"],
+  }, async (world) => {
+    let runs = 0;
+    const server = world.server().handle(Probe, {
+      safe({ text }: { text: string }) {
+        runs++;
+        return { text };
+      },
+    } as never);
+    const address = await world.listen(server);
+    let twice = 0;
+    for (let count = 0; count < 200; count += 10) {
+      const client = world.client(address, { retry: { baseMs: 1, maxMs: 5 } });
+      world.faults.resetNextAfter("received", count);
+      const before = runs;
+      await world.run(outcome(client.call(Probe.methods.safe, { text: "x" })));
+      if (runs - before > 1) twice++;
+      await world.run(client.close({ graceMs: 0 }));
+    }
+    assert.ok(twice > 0);
+  });
+
+  it("a repeated call waits for the running one, and gets its reply", { needs: ["once"] }, async (world) => {
+    const gate = deferred();
+    let runs = 0;
+    const server = world.server().handle(Probe, {
+      async once({ text }: { text: string }) {
+        runs++;
+        await gate.promise;
+        return { text: `${text}${runs}` };
+      },
+    } as never);
+    const client = world.client(await world.listen(server));
+    const options = { idempotencyKey: "k".repeat(32) };
+    const first = client.call(Probe.methods.once, { text: "a" }, options);
+    const second = client.call(Probe.methods.once, { text: "a" }, options);
+    await world.until(() => server.stats().inFlight === 2);
+    gate.resolve();
+    assert.deepEqual(await world.run(Promise.all([first, second])), [{ text: "a1" }, { text: "a1" }]);
+    assert.deepEqual(await world.run(client.call(Probe.methods.once, { text: "a" }, options)), { text: "a1" });
+    assert.equal(runs, 1);
+  });
+
+  it("a repeated call that is cancelled frees its place, and the first one continues", {
+    needs: ["once"],
+  }, async (world) => {
+    const gate = deferred();
+    const server = world.server().handle(Probe, {
+      once: () => gate.promise.then(() => ({ text: "ended" })),
+    } as never);
+    const client = world.client(await world.listen(server));
+    const options = { idempotencyKey: "k".repeat(32) };
+    const first = client.call(Probe.methods.once, { text: "a" }, options);
+    await world.until(() => server.stats().inFlight === 1);
+    const late = failure(client.call(Probe.methods.once, { text: "a" }, { ...options, timeoutMs: world.span(50) }));
+    const abort = new AbortController();
+    const left = failure(client.call(Probe.methods.once, { text: "a" }, { ...options, signal: abort.signal }));
+    await world.until(() => server.stats().inFlight === 3);
+    abort.abort();
+    const codes = (await world.run(Promise.all([late, left]))).map(({ code }) => code);
+    assert.deepEqual(codes, ["deadline_exceeded", "cancelled"]);
+    await world.until(() => server.stats().inFlight === 1);
+    gate.resolve();
+    assert.deepEqual(await world.run(first), { text: "ended" });
+    await world.until(() => server.stats().inFlight === 0);
+  });
+
+  it("the same key with another request is invalid_argument", { needs: ["keys"] }, async (world) => {
+    const server = world.server().handle(Probe, { once: ({ text }: { text: string }) => ({ text }) } as never);
+    const client = world.client(await world.listen(server));
+    const options = { idempotencyKey: "same" };
+    await world.run(client.call(Probe.methods.once, { text: "a" }, options));
+    const error = await world.run(failure(client.call(Probe.methods.once, { text: "b" }, options)));
+    assert.deepEqual([error.code, error.handled, error.record?.attempts.length], ["invalid_argument", "maybe", 1]);
+  });
+
+  it("maps, records and sets in another order are the same request", { needs: ["keys"] }, async (world) => {
+    const Order = struct({ prices: map(string, record(string)), tags: set(string), lines: array(string) });
+    const Orders = service("laws.Orders", { place: unary(Order, string, { idempotency: "once" }) });
+    let runs = 0;
+    const server = world.server().handle(Orders, { place: () => `receipt ${++runs}` });
+    const client = world.client(await world.listen(server));
+    const names = Array.from({ length: 40 }, (_, i) => `name ${i}`);
+    const place = (keys: string[], lines: string[]): Promise<string> => {
+      const prices = new Map(keys.map((key) => [key, Object.fromEntries(keys.map((name) => [name, key + name]))]));
+      return client.call(Orders.methods.place, { prices, tags: new Set(keys), lines }, { idempotencyKey: "k" });
+    };
+    const both = await world.run(Promise.all([place(names, names), place(names.toReversed(), names)]));
+    assert.deepEqual(both, ["receipt 1", "receipt 1"]);
+    for (const other of [() => place(names, names.toReversed()), () => place(names.slice(1), names)]) {
+      assert.equal((await world.run(failure(other()))).code, "invalid_argument");
+    }
+    assert.equal(runs, 1);
+  });
+
+  it("an idempotency key arrives unchanged, or is refused before it is sent", { needs: ["keys"] }, async (world) => {
+    const arrived: unknown[] = [];
+    const server = world.server().handle(Probe, {
+      once: (request: unknown, { idempotencyKey }: Context) => (arrived.push(idempotencyKey), request),
+    } as never);
+    const client = world.client(await world.listen(server));
+    const send = async (idempotencyKey: string): Promise<boolean> => {
+      const end = await world.run(outcome(client.call(Probe.methods.once, { text: "a" }, { idempotencyKey })));
+      assert.deepEqual(arrived.splice(0), "value" in end ? [idempotencyKey] : []);
+      if ("value" in end) return true;
+      assert.deepEqual([end.error.code, end.error.handled], ["invalid_argument", "no"]);
+      assert.match(end.error.message, /idempotency key/i);
+      return false;
+    };
+    for (const key of ["B-1", "a", "a b", "%", "%C5%82-1", "a,b", "é", "k".repeat(256), "é".repeat(128)]) {
+      assert.equal(await send(key), true, key);
+    }
+    for (const key of ["ł-1", "上-1", "🔑", " a", "a ", "a\t", "a\0", "a\r\nb: c", "\x7f", "\ufeffa", "\ufffd"]) {
+      await send(key);
+    }
+    for (const key of ["\ud800", "a\udc00", "k".repeat(257), "é".repeat(129), "k".repeat(20_000)]) {
+      assert.equal(await send(key), false, key);
+    }
+  });
+
+  it("a number as a key is its text, and a plain object is refused", { needs: ["keys"] }, async (world) => {
+    const server = world.server().handle(Probe, {
+      once: (_: unknown, { idempotencyKey }: Context) => ({ text: idempotencyKey }),
+    } as never);
+    const client = world.client(await world.listen(server));
+    const send = async (key: unknown): Promise<unknown> =>
+      client.call(Probe.methods.once, { text: "a" }, { idempotencyKey: key as string });
+    assert.deepEqual(await world.run(send(17)), { text: "17" });
+    await assert.rejects(send({ id: 17 }), /Option idempotencyKey: expected a string/);
+  });
+
+  it("the store also keeps errors, declared or not", { needs: ["once"] }, async (world) => {
+    let runs = 0;
+    const server = world.server().handle(Probe, {
+      once() {
+        runs++;
+        throw new RpcError("aborted", "lost the race");
+      },
+    } as never);
+    const client = world.client(await world.listen(server));
+    for (let i = 0; i < 2; i++) {
+      const error = await world.run(failure(client.call(Probe.methods.once, { text: "a" }, { idempotencyKey: "k" })));
+      assert.equal(error.code, "aborted");
+      assert.match(error.message, /^lost the race/);
+    }
+    assert.equal(runs, 1);
+  });
+
+  it("an error of an interceptor before the handler is not stored, but the same error of the handler is", {
+    needs: ["once"],
+  }, async (world) => {
+    for (const code of ["unavailable", "resource_exhausted"] as const) {
+      const runs: string[] = [];
+      let turnedAway = 0;
+      const server = world
+        .server()
+        .use((request, next) => {
+          if (turnedAway++ > 0) return next(request);
+          throw new RpcError(code, "warming up");
+        })
+        .handle(Probe, {
+          once({ text }: { text: string }) {
+            runs.push(text);
+            throw new RpcError(code, "sold out");
+          },
+        } as never);
+      const client = world.client(await world.listen(server), { retries: false });
+      const send = async (): Promise<string> => {
+        const call = client.call(Probe.methods.once, { text: "a" }, { idempotencyKey: "k" });
+        return (await world.run(failure(call))).message.split(" (")[0] ?? "";
+      };
+      assert.deepEqual([await send(), await send(), await send()], ["warming up", "sold out", "sold out"]);
+      assert.deepEqual(runs, ["a"]);
+    }
+  });
+
+  it("a call that an interceptor refused is retried, and its handler runs once", { needs: ["once"] }, async (world) => {
+    let [turnedAway, runs] = [0, 0];
+    const server = world
+      .server()
+      .use((request, next) => {
+        if (turnedAway++ > 0) return next(request);
+        throw new RpcError("unavailable", "warming up");
+      })
+      .handle(Probe, { once: ({ text }: { text: string }) => (runs++, { text }) } as never);
+    const client = world.client(await world.listen(server));
+    assert.deepEqual(await world.run(client.call(Probe.methods.once, { text: "a" })), { text: "a" });
+    assert.deepEqual([turnedAway, runs], [2, 1]);
+  });
+
+  it("an interceptor that has refused a call cannot run its handler afterwards", { needs: ["once"] }, async (world) => {
+    const late: Promise<unknown>[] = [];
+    const gate = deferred();
+    let runs = 0;
+    const lateNext = async (...[request, next]: Parameters<Interceptor>): Promise<string> => {
+      await gate.promise;
+      return (await failure(Promise.resolve(next(request)))).code;
+    };
+    const server = world
+      .server()
+      .use(async (request, next) => {
+        if (late.length > 0) return next(request);
+        late.push(lateNext(request, next));
+        throw new RpcError("unavailable", "too slow");
+      })
+      .handle(Probe, { once: ({ text }: { text: string }) => (runs++, { text }) } as never);
+    const client = world.client(await world.listen(server));
+    assert.deepEqual(await world.run(client.call(Probe.methods.once, { text: "a" })), { text: "a" });
+    gate.resolve();
+    assert.deepEqual([await world.run(Promise.all(late)), runs], [["cancelled"], 1]);
+  });
+
+  it("a repeated call is told to retry if an interceptor refuses the call that it waits for", {
+    needs: ["once"],
+  }, async (world) => {
+    const gate = deferred();
+    let [seen, runs] = [0, 0];
+    const server = world
+      .server()
+      .use(async (request, next) => {
+        if (seen++ > 0) return next(request);
+        await gate.promise;
+        throw new RpcError("unavailable", "warming up");
+      })
+      .handle(Probe, { once: ({ text }: { text: string }) => (runs++, { text }) } as never);
+    const client = world.client(await world.listen(server), { retry: { baseMs: 1, maxMs: 5 } });
+    const send = (): Promise<unknown> => client.call(Probe.methods.once, { text: "a" }, { idempotencyKey: "k" });
+    const both = [send(), send()];
+    await world.until(() => server.stats().inFlight === 2);
+    gate.resolve();
+    assert.deepEqual(await world.run(Promise.all(both)), [{ text: "a" }, { text: "a" }]);
+    assert.equal(runs, 1);
+  });
+
+  it("equal keys of different callers are different", { needs: ["once"] }, async (world) => {
+    let runs = 0;
+    let caller = "alice";
+    const server = world.server({ authenticate: () => caller }).handle(Probe, {
+      once: ({ text }: { text: string }, { peer }: Context) => (
+        runs++, { text: `${text} for ${String(peer.identity)}` }
+      ),
+    } as never);
+    const address = await world.listen(server);
+    const options = { idempotencyKey: "k" };
+    assert.equal(
+      (await world.run(world.client(address).call(Probe.methods.once, { text: "a" }, options))).text,
+      "a for alice",
+    );
+    caller = "bob";
+    assert.equal(
+      (await world.run(world.client(address).call(Probe.methods.once, { text: "a" }, options))).text,
+      "a for bob",
+    );
+    assert.equal(runs, 2);
+  });
+
+  it("a repeated call of a client whose contract has grown gets the stored reply, unless its request differs", {
+    needs: ["once", "schemas"],
+  }, async (world) => {
+    let runs = 0;
+    const address = await world.listen(
+      world.server().handle(Probe, { once: ({ text }: { text: string }) => (runs++, { text }) } as never),
+    );
+    const { once } = service(Probe.name, {
+      once: unary(struct({ text: string, note: optional(string) }), struct({ text: string }), { idempotency: "once" }),
+    }).methods;
+    const options = { idempotencyKey: "k" };
+    await world.run(world.client(address).call(Probe.methods.once, { text: "a" }, options));
+    assert.deepEqual(await world.run(world.client(address).call(once, { text: "a" }, options)), { text: "a" });
+    const error = await world.run(failure(world.client(address).call(once, { text: "b" }, options)));
+    assert.equal(error.code, "invalid_argument");
+    assert.match(error.message, /another version of the contract/);
+    assert.equal(runs, 1);
+  });
+
+  it("a once call is refused if its caller's identity is no string and there is no callerKey", {
+    needs: ["once"],
+  }, async (world) => {
+    const server = world
+      .server({ authenticate: () => ({ role: "user" }) })
+      .handle(Probe, { once: () => ({ text: "" }) } as never);
+    const client = world.client(await world.listen(server));
+    const error = await world.run(failure(client.call(Probe.methods.once, { text: "" })));
+    assert.equal(error.code, "failed_precondition");
+    assert.match(error.message, /callerKey/);
+  });
+
+  it("a full store refuses new calls, and keeps each reply at least until the deadline of its call", {
+    needs: ["once"],
+  }, async (world) => {
+    const replyStore = memoryReplyStore({ maxEntries: 1, ttlMs: 40, clock: world.clock });
+    let runs = 0;
+    const server = world
+      .server({ replyStore })
+      .handle(Probe, { once: ({ text }: { text: string }) => (runs++, { text }) } as never);
+    const client = world.client(await world.listen(server));
+    const once = (key: string): Promise<{ text: string }> =>
+      client.call(Probe.methods.once, { text: key }, { idempotencyKey: key, timeoutMs: 5000 });
+    await world.run(once("a"));
+    const error = await world.run(failure(once("b")));
+    assert.equal(error.code, "resource_exhausted");
+    assert.ok((error.retryAfterMs ?? 0) > 40, "kept for the call's deadline and a margin, not for 40 ms");
+    assert.deepEqual(await world.run(once("a")), { text: "a" });
+    assert.equal(runs, 1);
+  });
+
+  it("a once call is not retried at a server that was restarted, since its store is new", {
+    needs: ["once"],
+  }, async (world) => {
+    const started = deferred();
+    const server = world
+      .server()
+      .handle(Probe, { once: () => (started.resolve(), new Promise(() => undefined)) } as never);
+    const address = await world.listen(server);
+    const client = world.client(address, { retry: { baseMs: 1, maxMs: 2 } });
+    const end = failure(client.call(Probe.methods.once, { text: "a" }));
+    await world.run(started.promise);
+    let runs = 0;
+    await world.run(server.close({ graceMs: 0 }));
+    const port = Number(address.slice(address.lastIndexOf(":") + 1));
+    await world.listen(world.server().handle(Probe, { once: () => (runs++, { text: "" }) } as never), port);
+    const error = await world.run(end);
+    assert.deepEqual([error.code, error.handled, runs], ["unavailable", "maybe", 0]);
+  });
+
+  it("a lost connection does not cancel the handler of a once call, but its deadline does", {
+    needs: ["once"],
+  }, async (world) => {
+    const aborted: string[] = [];
+    const late = deferred<string>();
+    const gate = deferred();
+    const started = deferred();
+    const server = world.server().handle(Probe, {
+      async once({ text }: { text: string }, { signal }: Context) {
+        signal.addEventListener("abort", () => {
+          if (text === "late") late.resolve((signal.reason as RpcError).code);
+          else aborted.push(text);
+        });
+        started.resolve();
+        await (text === "late" ? new Promise(() => undefined) : gate.promise);
+        return { text: `${text} done` };
+      },
+    } as never);
+    const client = world.client(await world.listen(server), { retry: { baseMs: 1, maxMs: 2 } });
+    // Afterwards, the client knows the id of the server.
+    await world.run(failure(client.call(Probe.methods.plain, { text: "" })));
+    const call = client.call(Probe.methods.once, { text: "a" });
+    await world.run(started.promise);
+    world.faults.reset();
+    await world.pass(50);
+    gate.resolve();
+    assert.deepEqual(await world.run(call), { text: "a done" });
+    assert.deepEqual(aborted, []);
+    const left = failure(client.call(Probe.methods.once, { text: "late" }, { timeoutMs: world.span(100) }));
+    await world.until(() => server.stats().inFlight === 1);
+    world.faults.reset();
+    assert.equal(await world.run(late.promise), "deadline_exceeded");
+    assert.equal((await world.run(left)).handled, "maybe");
+  });
+
+  it("a cancel reaches the handler also when the client closes in the same turn", {
+    needs: ["once"],
+  }, async (world) => {
+    const [begun, aborted] = [deferred(), deferred<unknown>()];
+    const server = world.server().handle(Probe, {
+      once(_: unknown, { signal }: Context) {
+        signal.addEventListener("abort", () => aborted.resolve((signal.reason as RpcError).code));
+        begun.resolve();
+        return new Promise(() => undefined);
+      },
+    } as never);
+    const client = world.client(await world.listen(server));
+    const caller = new AbortController();
+    const call = failure(client.call(Probe.methods.once, { text: "" }, { signal: caller.signal }));
+    await world.run(begun.promise);
+    caller.abort();
+    const closed = client.close();
+    assert.equal((await world.run(call)).code, "cancelled");
+    await world.run(closed);
+    assert.equal(await world.run(aborted.promise), "cancelled");
+  });
+
+  it("a once call that started before a crash is answered with an error, and not run again", {
+    needs: ["once"],
+  }, async (world) => {
+    const lost: ReplyStore = { claim: async () => ({ type: "lost" }) };
+    let runs = 0;
+    const server = world.server({ replyStore: lost }).handle(Probe, { once: () => (runs++, { text: "" }) } as never);
+    const error = await world.run(
+      failure(world.client(await world.listen(server)).call(Probe.methods.once, { text: "" })),
+    );
+    assert.deepEqual([error.code, runs], ["data_loss", 0]);
+    assert.match(error.message, /may have run/);
+  });
+
+  it("a store can pass a transaction to the handler, and the reply is sent only after the commit", {
+    needs: ["once"],
+  }, async (world) => {
+    const order: string[] = [];
+    const replyStore: ReplyStore = {
+      claim: () => ({
+        type: "claimed",
+        transaction: { insert: (row: string) => order.push(`insert ${row}`) },
+        commit: async () => {
+          await Promise.resolve();
+          order.push("commit");
+        },
+      }),
+    };
+    const server = world.server({ replyStore }).handle(Probe, {
+      once({ text }: { text: string }, { transaction }: Context) {
+        (transaction as { insert(row: string): void }).insert(text);
+        return { text };
+      },
+    } as never);
+    await world.run(world.client(await world.listen(server)).call(Probe.methods.once, { text: "row" }));
+    assert.deepEqual(order, ["insert row", "commit"]);
+  });
+};

@@ -1,0 +1,200 @@
+import assert from "node:assert/strict";
+import { mock } from "node:test";
+import { type Context, type HandlerFailure, isRpcError, RpcError } from "pipit";
+import { Probe } from "../support/contracts.ts";
+import type { Law } from "../support/suite.ts";
+import { collect, failure } from "../support/outcome.ts";
+
+/** An unexpected error of a handler reaches the caller only as `internal` with an id. Declared errors arrive typed. */
+export const lawNine: Law = (it) => {
+  it("for a bug in a handler, the caller gets only an id, which is also in the log", {
+    needs: ["streams"],
+  }, async (world) => {
+    const log: { error: unknown; failure: HandlerFailure }[] = [];
+    const bug = new TypeError("password of root is hunter2");
+    const server = world.server({ onError: (error, details) => log.push({ error, failure: details }) }).handle(Probe, {
+      plain() {
+        throw bug;
+      },
+      safe: () => Promise.reject(bug),
+      async *items() {
+        yield { text: "1" };
+        throw bug;
+      },
+    } as never);
+    const client = world.client(await world.listen(server));
+    const errors = [
+      await world.run(failure(client.call(Probe.methods.plain, { text: "" }))),
+      await world.run(failure(client.call(Probe.methods.safe, { text: "" }))),
+      (await world.run(collect(client.call(Probe.methods.items, { text: "" })))).error,
+    ];
+    assert.equal(log.length, 3);
+    for (const [index, error] of errors.entries()) {
+      assert.equal(error?.code, "internal");
+      assert.ok(!JSON.stringify([error?.message, error?.cause, error?.record]).includes("hunter2"));
+      assert.ok(error?.message.includes(log[index]?.failure.id ?? "none"));
+      assert.equal(log[index]?.error, bug);
+    }
+    assert.equal(log[0]?.failure.method.name, "plain");
+  });
+
+  it("calls end, and free their places, even if onError throws or rejects", async (world) => {
+    const heard: string[] = [];
+    const listen = (warning: Error): void => void heard.push(warning.message);
+    process.on("warning", listen);
+    let told = 0;
+    const onError = (): void => {
+      if (told++ === 0) throw new Error("the log is full");
+      return Promise.reject(new Error("the log has gone")) as unknown as void;
+    };
+    const server = world.server({ onError }).handle(Probe, {
+      plain() {
+        throw new Error("bug");
+      },
+      safe: () => Promise.reject(new Error("bug")),
+    } as never);
+    const client = world.client(await world.listen(server));
+    for (const method of [Probe.methods.plain, Probe.methods.safe]) {
+      assert.equal((await world.run(failure(client.call(method, { text: "" })))).code, "internal");
+    }
+    await world.pass(5);
+    process.removeListener("warning", listen);
+    assert.deepEqual([heard, server.stats().inFlight], [["the log is full", "the log has gone"], 0]);
+  });
+
+  it("a handler that throws an object without a text fails its own call, and ends no server", async (world) => {
+    const thrown: unknown = Object.create(null);
+    const write = mock.method(process.stderr, "write", () => true);
+    const server = world.server({ onError: undefined }).handle(Probe, {
+      plain() {
+        throw thrown;
+      },
+      safe: () => Promise.reject(thrown as Error),
+    } as never);
+    const client = world.client(await world.listen(server));
+    for (const method of [Probe.methods.plain, Probe.methods.safe]) {
+      assert.equal((await world.run(failure(client.call(method, { text: "" })))).code, "internal");
+    }
+    const printed = write.mock.calls.map(({ arguments: [text] }) => String(text));
+    write.mock.restore();
+    assert.equal(printed.filter((text) => /^Handler of \S+ failed, id \w+\nobject\n$/.test(text)).length, 2);
+  });
+
+  it("a declared error arrives with its name and typed data", { needs: ["declared errors"] }, async (world) => {
+    const server = world.server().handle(Probe, {
+      declared(_: unknown, context: { error(name: string, data: unknown, options?: object): RpcError }) {
+        throw context.error("notFound", { id: 7 }, { message: "No order 7", code: "not_found" });
+      },
+    } as never);
+    const error = await world.run(
+      failure(world.client(await world.listen(server)).call(Probe.methods.declared, { text: "" })),
+    );
+    assert.ok(isRpcError(error, Probe.methods.declared));
+    assert.equal(error.error, "notFound");
+    assert.deepEqual([error.data.id, error.code], [7, "not_found"]);
+    assert.match(error.message, /^No order 7/);
+  });
+
+  it("the error of a nested call reaches the caller with its code, but without addresses", async (world) => {
+    const log: unknown[] = [];
+    const back = await world.listen(
+      world.server().handle(Probe, {
+        plain() {
+          throw new RpcError("permission_denied", "back says no");
+        },
+      } as never),
+    );
+    const backClient = world.client(back);
+    const front = world.server({ onError: (error) => log.push(error) }).handle(Probe, {
+      plain: () => backClient.call(Probe.methods.plain, { text: "" }),
+    } as never);
+    const error = await world.run(
+      failure(world.client(await world.listen(front)).call(Probe.methods.plain, { text: "" })),
+    );
+    assert.equal(error.code, "permission_denied");
+    assert.ok(!error.message.includes(back) && !error.message.includes("back says no"), error.message);
+    assert.equal((log[0] as RpcError).target, back);
+  });
+
+  it("a reply that does not fit the contract is internal for the caller, and the log has the details", {
+    needs: ["streams"],
+  }, async (world) => {
+    const log: unknown[] = [];
+    const server = world.server({ onError: (error) => log.push(error) }).handle(Probe, {
+      plain: () => ({ text: 5 }),
+      items: () => [{ text: "1" }, { text: 5 }],
+    } as never);
+    const client = world.client(await world.listen(server));
+    const errors = [
+      await world.run(failure(client.call(Probe.methods.plain, { text: "" }))),
+      (await world.run(collect(client.call(Probe.methods.items, { text: "" })))).error,
+    ];
+    assert.deepEqual(
+      errors.map((error) => error?.code),
+      ["internal", "internal"],
+    );
+    assert.equal(log.length, 2);
+    for (const error of log) assert.match(String(error), /\$\.text: expected string/);
+  });
+
+  it("a nested call that times out is logged, unless it had all the time of its caller", async (world) => {
+    const log: string[] = [];
+    const slow = world.server().handle(Probe, { plain: () => new Promise(() => undefined) } as never);
+    const nested = world.client(await world.listen(slow));
+    const call = (timeoutMs: number) => () => nested.call(Probe.methods.plain, { text: "" }, { timeoutMs });
+    const server = world
+      .server({ onError: (_, { method }) => log.push(method.name) })
+      .handle(Probe, { plain: call(60_000), safe: call(10) } as never);
+    const client = world.client(await world.listen(server));
+    for (const [method, timeoutMs] of [
+      [Probe.methods.plain, 100],
+      [Probe.methods.safe, 60_000],
+    ] as const) {
+      const error = await world.run(failure(client.call(method, { text: "" }, { timeoutMs })));
+      assert.equal(error.code, "deadline_exceeded");
+    }
+    assert.deepEqual(log, ["safe"]);
+  });
+
+  it("errors, trailers and metadata that cannot be sent fail only their own call, and are logged", {
+    needs: ["metadata", "streams"],
+  }, async (world) => {
+    const log: string[] = [];
+    const server = world.server({ onError: (error) => log.push(String(error)) }).handle(Probe, {
+      declared(_: unknown, context: { error(name: string, data: unknown): RpcError }) {
+        throw context.error("notFound", { id: "seven" });
+      },
+      plain(_: unknown, { trailers }: Context) {
+        trailers.set("long", "x".repeat(9000));
+        return { text: "" };
+      },
+      safe(_: unknown, { trailers }: Context) {
+        trailers.set("long", "x".repeat(9000));
+        throw new RpcError("not_found", "No order 7");
+      },
+      quick(_: unknown, { replyMetadata }: Context) {
+        replyMetadata.set("long", "x".repeat(9000));
+        return { text: "" };
+      },
+      *items(_: unknown, { trailers }: Context) {
+        trailers.set("long", "x".repeat(9000));
+        yield { text: "1" };
+      },
+      once: ({ text }: { text: string }) => ({ text }),
+    } as never);
+    const client = world.client(await world.listen(server));
+    const { methods } = Probe;
+    const options = { timeoutMs: 5000 };
+    const codes = [
+      (await world.run(failure(client.call(methods.declared, { text: "" })))).code,
+      (await world.run(failure(client.call(methods.plain, { text: "" })))).code,
+      (await world.run(failure(client.call(methods.safe, { text: "" })))).code,
+      (await world.run(failure(client.call(methods.quick, { text: "" }, options)))).code,
+      (await world.run(collect(client.call(methods.items, { text: "" })))).error?.code,
+    ];
+    assert.deepEqual(codes, ["internal", "internal", "not_found", "internal", "internal"]);
+    assert.equal(log.length, 4);
+    assert.deepEqual(await world.run(client.call(methods.once, { text: "still here" })), { text: "still here" });
+    assert.deepEqual([client.stats().inFlight, server.stats().inFlight], [0, 0]);
+  });
+};

@@ -1,0 +1,193 @@
+// Who may call, and whose replies a caller gets: `identify`, `authorize`, and the scope of `once` keys.
+import assert from "node:assert/strict";
+import { type Context, type IdentifyRequest, RpcError } from "pipit";
+import { Probe } from "../support/contracts.ts";
+import type { Law } from "../support/suite.ts";
+import { collect, deferred, failure, outcome } from "../support/outcome.ts";
+import { warningsOf } from "../support/warnings.ts";
+
+const users = new Map([
+  ["Bearer ada-1", { id: "ada" }],
+  ["Bearer ada-2", { id: "ada" }],
+  ["Bearer bob", { id: "bob" }],
+]);
+const byToken = ({ metadata }: IdentifyRequest) => users.get(metadata.text("authorization") ?? "");
+const withToken = (token: string) => ({ metadata: { authorization: `Bearer ${token}` } });
+const idOf = ({ user }: Context): string => (user as { id: string }).id;
+const empty = { text: "" };
+
+export const authentication: Law = (it) => {
+  it("handlers and interceptors get the user that identify returned", { needs: ["metadata"] }, async (world) => {
+    const seen: string[] = [];
+    const server = world.server({ identify: async (request) => byToken(request) });
+    server.use((request, next) => (seen.push((request.user as { id: string }).id), next(request)));
+    server.handle(Probe, { plain: (_: unknown, context: Context) => ({ text: idOf(context) }) } as never);
+    const { plain } = world.client(await world.listen(server)).service(Probe);
+    const replies = await world.run(Promise.all([plain(empty, withToken("ada-1")), plain(empty, withToken("bob"))]));
+    assert.deepEqual(replies, [{ text: "ada" }, { text: "bob" }]);
+    for (const options of [withToken("unknown"), {}]) {
+      const { code, handled } = await world.run(failure(plain(empty, options)));
+      assert.deepEqual([code, handled], ["unauthenticated", "no"]);
+    }
+    assert.deepEqual(seen, ["ada", "bob"]);
+  });
+
+  it("identify guards streams and one-way calls too", { needs: ["metadata", "streams"] }, async (world) => {
+    const ran: string[] = [];
+    const server = world.server({ identify: async (request) => byToken(request) }).handle(Probe, {
+      items: (_: unknown, context: Context) => (ran.push(idOf(context)), [empty]),
+      sum: (_: unknown, context: Context) => (ran.push(idOf(context)), empty),
+      chat: (requests: unknown, context: Context) => (ran.push(idOf(context)), requests),
+      note: (_: unknown, context: Context) => void ran.push(idOf(context)),
+    } as never);
+    const probe = world.client(await world.listen(server)).service(Probe);
+    const callAll = async (options: object) => {
+      await probe.note(empty, options);
+      const ends = [
+        await collect(probe.items(empty, options)),
+        await collect(probe.chat([empty], options)),
+        await outcome(probe.sum([empty], options)),
+      ];
+      return ends.map((end) => ("error" in end ? end.error?.code : undefined));
+    };
+    assert.deepEqual(await world.run(callAll(withToken("unknown"))), Array(3).fill("unauthenticated"));
+    assert.deepEqual(await world.run(callAll(withToken("bob"))), Array(3).fill(undefined));
+    assert.deepEqual(ran, Array(4).fill("bob"));
+  });
+
+  it("identify rejects a call unless it returns a user", async (world) => {
+    let result: unknown;
+    const logged: unknown[] = [];
+    const server = world.server({ identify: () => result as string, onError: (error) => logged.push(error) });
+    server.handle(Probe, { plain: () => ({ text: "in" }) } as never);
+    const { plain } = world.client(await world.listen(server)).service(Probe);
+    const endFor = async (value: unknown): Promise<string> => {
+      result = value;
+      const end = await world.run(outcome(plain(empty)));
+      return "error" in end ? end.error.code : end.value.text;
+    };
+    for (const wrap of [(value: unknown) => value, (value: unknown) => Promise.resolve(value)]) {
+      for (const value of [undefined, null, false, 0, "", Number.NaN])
+        assert.equal(await endFor(wrap(value)), "unauthenticated");
+      for (const value of [
+        true,
+        1,
+        [],
+        { sub: "secret" },
+        { id: "" },
+        { id: null },
+        { id: Number.NaN },
+        new Error("secret"),
+      ]) {
+        assert.equal(await endFor(wrap(value)), "internal");
+        assert.match(String(logged.pop()), /^TypeError: Option identify: expected a user id(?!.*secret)/);
+      }
+      for (const value of ["ada", { id: "ada" }, { id: 0 }, { id: 2n ** 63n }])
+        assert.equal(await endFor(wrap(value)), "in");
+    }
+  });
+
+  it("identify denies with the error that it throws, and authorize is asked after it", async (world) => {
+    const asked: string[] = [];
+    const server = world.server({
+      identify({ method }) {
+        if (method.name === "plain") throw new RpcError("permission_denied", "Admins only");
+        return "ada";
+      },
+      authorize: ({ name }) => (asked.push(name), false),
+    });
+    server.handle(Probe, { plain: () => assert.fail(), safe: () => assert.fail() } as never);
+    const { plain, safe } = world.client(await world.listen(server)).service(Probe);
+    assert.match((await world.run(failure(plain(empty)))).message, /Admins only/);
+    assert.equal((await world.run(failure(safe(empty)))).code, "permission_denied");
+    assert.deepEqual(asked, ["safe"]);
+  });
+
+  it("authorize denies with every falsy result but undefined, which admits with one warning", async (world) => {
+    let result: unknown;
+    const server = world.server({ authorize: () => result as boolean }).handle(Probe, { plain: () => empty } as never);
+    const { plain } = world.client(await world.listen(server)).service(Probe);
+    const warnings = await warningsOf(async () => {
+      for (result of [false, null, 0, "", Number.NaN, Promise.resolve(null)]) {
+        assert.equal((await world.run(failure(plain(empty)))).code, "permission_denied");
+      }
+      for (result of [true, "yes", undefined, Promise.resolve(undefined)])
+        assert.deepEqual(await world.run(plain(empty)), empty);
+    });
+    assert.equal(warnings.length, 1);
+    assert.match(warnings.join(), /authorize returned undefined for laws.Probe\/plain.*identify/);
+  });
+
+  it("a hook that hangs keeps its slot for a while after its call has ended, and not for ever", {
+    needs: ["deadlines"],
+  }, async (world) => {
+    const late = deferred<string>();
+    const signals: AbortSignal[] = [];
+    let ran = 0;
+    const server = world.server({
+      identify: ({ signal }) => (signals.push(signal) === 1 ? late.promise : "ada"),
+      limits: { handshakeTimeoutMs: world.span(100) },
+      maxConcurrentCalls: 1,
+    });
+    server.handle(Probe, { plain: () => (ran++, empty) } as never);
+    const { plain } = world.client(await world.listen(server)).service(Probe);
+    assert.equal((await world.run(failure(plain(empty, { timeoutMs: world.span(50) })))).code, "deadline_exceeded");
+    await world.until(() => signals[0]?.aborted === true);
+    if (world.isVirtual) assert.equal(server.stats().inFlight, 1);
+    await world.until(() => server.stats().inFlight === 0);
+    late.resolve("ada");
+    assert.deepEqual(await world.run(plain(empty)), empty);
+    assert.deepEqual([ran, server.stats().inFlight], [1, 0]);
+  });
+
+  it("users do not share once keys, and a retry with a renewed token runs once", { needs: ["once"] }, async (world) => {
+    let ran = 0;
+    // The connection's identity is the same for all users, as behind a gateway.
+    const server = world.server({ authenticate: () => "gateway", identify: byToken });
+    server.handle(Probe, { once: (_: unknown, context: Context) => ({ text: `${idOf(context)} ${++ran}` }) } as never);
+    const { once } = world.client(await world.listen(server)).service(Probe);
+    const texts: string[] = [];
+    const warnings = await warningsOf(async () => {
+      for (const token of ["ada-1", "bob", "ada-2", "bob"]) {
+        texts.push((await world.run(once(empty, { ...withToken(token), idempotencyKey: "order-1" }))).text);
+      }
+    });
+    assert.deepEqual(texts, ["ada 1", "bob 2", "ada 1", "bob 2"]);
+    assert.deepEqual(warnings, []);
+  });
+
+  it("callerKey narrows the scope of a user's once keys, and never widens it", { needs: ["once"] }, async (world) => {
+    let ran = 0;
+    let tenant = "";
+    const server = world.server({ identify: byToken, callerKey: () => tenant });
+    server.handle(Probe, { once: () => ({ text: String(++ran) }) } as never);
+    const { once } = world.client(await world.listen(server)).service(Probe);
+    let texts = "";
+    for (const [name, token] of [
+      ["a", "ada-1"],
+      ["a", "bob"],
+      ["b", "ada-1"],
+      ["a", "ada-2"],
+    ] as const) {
+      tenant = name;
+      texts += (await world.run(once(empty, { ...withToken(token), idempotencyKey: "order-1" }))).text;
+    }
+    assert.equal(texts, "1231");
+  });
+
+  it("without identify, once calls with a token share their keys, with one warning", {
+    needs: ["once"],
+  }, async (world) => {
+    let ran = 0;
+    const server = world.server().handle(Probe, { once: () => ({ text: String(++ran) }) } as never);
+    const { once } = world.client(await world.listen(server)).service(Probe);
+    assert.deepEqual(await warningsOf(() => world.run(once(empty))), []);
+    const warnings = await warningsOf(async () => {
+      for (const token of ["ada-1", "ada-2"]) {
+        assert.equal((await world.run(once(empty, { ...withToken(token), idempotencyKey: "order-1" }))).text, "2");
+      }
+    });
+    assert.equal(warnings.length, 1);
+    assert.match(warnings.join(), /laws.Probe\/once has authorization metadata(?!.*ada-1).*identify/);
+  });
+};
