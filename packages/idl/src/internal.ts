@@ -1,22 +1,31 @@
 /** Shared by the Protobuf and Thrift packages and the command line. Not a public API: any release may change it. */
-export type { Contract, ContractMethod } from "./match/contract.ts";
-export { matchChoices } from "./match/match-choices.ts";
-export { describeSchema, Mismatches } from "./match/mismatches.ts";
+export { type Contract, type ContractMethod, matchMethods } from "./match/contract.ts";
+export { type Language, type MatchResult, Mismatches } from "./match/mismatches.ts";
 export {
   choicesOf,
   enumerationOf,
   fallbackOf,
   findByName,
   findValues,
-  lastPart,
-  nameKey,
   inferredNames,
+  lastPart,
+  listNames,
+  nameKey,
   propertyName,
 } from "./match/names.ts";
-export { typedArrayItems } from "./match/typed-arrays.ts";
-export { commentOf } from "./source/comments.ts";
-export { decodeText, type ReadFile } from "./source/files.ts";
+export { choiceOf, type EnumPlan, type ScalarPlan } from "./match/plan.ts";
+export {
+  convertDefault,
+  fieldsOf,
+  integerTypes,
+  isKind,
+  listOf,
+  typedArrayItems,
+  wrapsItself,
+} from "./match/schemas.ts";
+export { TypeMatcher } from "./match/type-matcher.ts";
+export { assertSize, decodeText, type ReadFile, readText } from "./source/files.ts";
 export { folderOf, foldersAbove, isAbsolute, joinPath } from "./source/paths.ts";
-export { failAt, type Source } from "./source/source.ts";
-export { type Lexicon, tokensOf } from "./source/tokens.ts";
-export { describe, TokenReader } from "./source/token-reader.ts";
+export { type Draft, failAt, type Reference, type Source, type Span } from "./source/source.ts";
+export { TokenReader } from "./source/token-reader.ts";
+export type { Lexicon } from "./source/tokens.ts";

@@ -10,6 +10,7 @@ import {
   type Writer,
 } from "@pipit/codec";
 import { type MaybeChecked, withValidation } from "@pipit/codec/internal";
+import { lastPart } from "@pipit/idl/internal";
 import { MessageCodec } from "./codec/message-codec.ts";
 import { matchMessage } from "./match/match-message.ts";
 import type { ValuePlan } from "./match/plan.ts";
@@ -51,8 +52,8 @@ export function protobuf<C extends AnyCodec | StandardSchemaV1>(
   name: string,
 ): ProtobufCodec<Infer<C>, InferInput<C>> {
   const message = messageOf(proto, name);
-  const { plan, misfits } = matchMessage(codec, message, message.name.slice(message.name.lastIndexOf(".") + 1));
-  if (misfits.length > 0) throw new CodecError("incompatible", misfits.join("; "));
+  const { plan, mismatches } = matchMessage(codec, message, lastPart(message.name));
+  if (mismatches.length > 0) throw new CodecError("incompatible", mismatches.join("; "));
   return messageCodec(codec, plan) as ProtobufCodec<Infer<C>, InferInput<C>>;
 }
 

@@ -34,6 +34,7 @@ export {
   matchService,
   type MethodPlan,
   misfits,
+  mismatches,
   type ServiceMatch,
   type ServicePlan,
 } from "./match/match-service.ts";

@@ -1,4 +1,7 @@
-/** A contract as `service(…)` of `pipit` returns it. This package needs no more of it, and so nothing of `pipit`. */
+import type { Mismatches } from "./mismatches.ts";
+import { ambiguous, findByName, listNames, type Named } from "./names.ts";
+
+/** The parts of a contract, as `service(…)` returns it, that are matched against an IDL file. */
 export interface Contract {
   /** Full name, such as `helloworld.Greeter`. */
   readonly name: string;
@@ -14,4 +17,30 @@ export interface ContractMethod {
   readonly response: unknown;
   readonly errors: object;
   readonly idempotency: "none" | "safe" | "idempotent" | "once";
+}
+
+/**
+ * Finds each method of a contract in an IDL service, and returns the plans from `match` by the method's key.
+ * An ambiguous name is reported, and `match` receives all candidates.
+ */
+export function matchMethods<Method extends Named, Plan>(
+  contract: Contract,
+  service: Named & { readonly methods: readonly Method[] },
+  mismatches: Mismatches,
+  match: (method: ContractMethod, candidates: readonly [Method, ...Method[]], path: string) => Plan | undefined,
+): Map<string, Plan> {
+  const plans = new Map<string, Plan>();
+  for (const [key, method] of Object.entries(contract.methods)) {
+    const path = `${contract.name}/${key}`;
+    const [first, ...more] = findByName(service.methods, method.name);
+    if (first === undefined) {
+      const text = `${service.name} has no ${mismatches.language.method} of this name`;
+      mismatches.add(path, `${text}. It has ${listNames(service.methods)}`);
+      continue;
+    }
+    if (more.length > 0) mismatches.add(path, ambiguous("the name", [first, ...more], service));
+    const plan = match(method, [first, ...more], path);
+    if (plan !== undefined) plans.set(key, plan);
+  }
+  return plans;
 }

@@ -1,48 +1,73 @@
 import type { Schema } from "@pipit/codec";
 import { childrenOf } from "@pipit/codec/internal";
 
-/** What does not fit between a contract and a `.proto`. */
+/** The words that messages use for an IDL. */
+export interface Language {
+  readonly name: "Protobuf" | "Thrift";
+  readonly extension: ".proto" | ".thrift";
+  readonly method: "method" | "function";
+}
+
+/** The result of matching a contract, or one of its types, against an IDL file. */
+export interface MatchResult<Plan> {
+  /** How values are encoded. Valid only if there are no mismatches. */
+  readonly plan: Plan;
+  /** Every incompatibility, with its path: `request.age: HelloRequest has no field of this name`. Not enumerable. */
+  readonly mismatches: readonly string[];
+  /** The same list as `mismatches`. */
+  readonly misfits: readonly string[];
+}
+
+/** Collects the incompatibilities between a contract and an IDL file. */
 export class Mismatches {
-  readonly texts: string[] = [];
-  /** Types are used in many places, and each misfit is reported only at the first. */
-  readonly #known = new Set<string>();
+  readonly language: Language;
+  readonly #messages: string[] = [];
+  /** A type can be used in many places, but each of its mismatches is reported only at the first. */
+  readonly #reported = new Set<string>();
+  /** The field that is being matched: its path in the contract, and its name in the IDL. */
+  #field = { path: "", name: "" };
 
-  /** The member of a message that is being matched: its path in the contract, and its name in the `.proto`. */
-  #member = { path: "", name: "" };
-
-  /** Reports what is wrong at `path`. `owner` is the declaration that has it; without it, the place in the member that is being matched. */
-  add(path: string, text: string, owner: string = this.#member.name + path.slice(this.#member.path.length)): void {
-    const key = `${owner}\n${text}`;
-    if (this.#known.has(key)) return;
-    this.#known.add(key);
-    this.texts.push(`${path}: ${text}`);
+  constructor(language: Language) {
+    this.language = language;
   }
 
-  /** Matches a member of a message. */
-  within<T>(path: string, name: string, match: () => T): T {
-    const outer = this.#member;
-    this.#member = { path, name };
+  /** Reports a mismatch at `path`, once per `owner`: the IDL declaration at fault, by default the current field. */
+  add(path: string, text: string, owner: string = this.#field.name + path.slice(this.#field.path.length)): void {
+    const key = `${owner}\n${text}`;
+    if (this.#reported.has(key)) return;
+    this.#reported.add(key);
+    this.#messages.push(`${path}: ${text}`);
+  }
+
+  /** Reports that the contract declares one thing and the IDL file another. */
+  addConflict(path: string, inContract: string, inFile: string, hint = ""): void {
+    const text = `the contract has ${inContract}, the ${this.language.extension} has ${inFile}`;
+    this.add(path, hint === "" ? text : `${text}. ${hint}`);
+  }
+
+  /** Runs `match` with the IDL field `name` as the current field. */
+  inField<T>(path: string, name: string, match: () => T): T {
+    const outer = this.#field;
+    this.#field = { path, name };
     const result = match();
-    this.#member = outer;
+    this.#field = outer;
     return result;
+  }
+
+  /** Pairs `plan` with the mismatches. `mismatches` is not enumerable, so results deep-equal `{ plan, misfits }`. */
+  result<Plan>(plan: Plan): MatchResult<Plan> {
+    const value = this.#messages;
+    return Object.defineProperty({ plan, misfits: value }, "mismatches", { value }) as unknown as MatchResult<Plan>;
   }
 }
 
-/** A type of a contract in the words of its declaration: `array(string)`, `Order`. Types inside are named up to three levels down. */
+/** Formats a contract type as it is declared: `array(string)`, `Order`. Nested types are shown three levels deep. */
 export function describeSchema(schema: Schema, level = 0): string {
   if (typeof schema === "string") return schema;
   if (level > 3) return "…";
-  switch (schema.type) {
-    case "struct":
-      return schema.name ?? "struct";
-    case "enumeration":
-    case "union":
-      return schema.type;
-    case "typedArray":
-      return schema.of;
-    default:
-      return `${schema.type}(${childrenOf(schema)
-        .map((child) => describeSchema(child, level + 1))
-        .join(", ")})`;
-  }
+  if (schema.type === "struct") return schema.name ?? "struct";
+  if (schema.type === "enumeration" || schema.type === "union") return schema.type;
+  if (schema.type === "typedArray") return schema.of;
+  const children = childrenOf(schema).map((child) => describeSchema(child, level + 1));
+  return `${schema.type}(${children.join(", ")})`;
 }

@@ -1,13 +1,14 @@
 import type { Schema } from "@pipit/codec";
 
-/** An enum of a `.proto`, or of another language. */
-export interface NamedEnum<V extends { readonly name: string; readonly number: number }> {
+/** A declaration in an IDL file. */
+export interface Named {
   readonly name: string;
-  readonly values: readonly V[];
 }
 
-/** An enum whose values have no more than that. */
-export type AnyEnum = NamedEnum<{ readonly name: string; readonly number: number }>;
+/** An enum of any IDL. */
+export interface AnyEnum<Value = Named & { readonly number: number }> extends Named {
+  readonly values: readonly Value[];
+}
 
 /** `Orders` of `shop.v1.Orders` */
 export function lastPart(name: string): string {
@@ -23,7 +24,7 @@ export function nameKey(name: string): string {
  * Those that `name` means, or else one of its earlier names. More than one is left only if they differ in nothing but case and underscores,
  * and none of them is written exactly so.
  */
-export function findByName<T extends { readonly name: string }>(
+export function findByName<T extends Named>(
   all: readonly T[],
   name: string,
   aliases: readonly string[] = [],
@@ -45,7 +46,7 @@ export function propertyName(name: string): string {
 }
 
 /** The names that fields have in a contract, in their order: `userName` for `user_name`, unless several would be called so. */
-export function inferredNames(fields: readonly { readonly name: string }[]): readonly string[] {
+export function inferredNames(fields: readonly Named[]): readonly string[] {
   const names = fields.map(({ name }) => propertyName(name));
   return fields.map(({ name }, i) => {
     const property = names[i] as string;
@@ -60,7 +61,7 @@ function prefixOf({ name }: AnyEnum): string {
 }
 
 /** The values of an enum that a string of a contract means: with or without the enum's own name before it. */
-export function findValues<V extends AnyEnum["values"][number]>(type: NamedEnum<V>, choice: string): readonly V[] {
+export function findValues<V extends Named>(type: AnyEnum<V>, choice: string): readonly V[] {
   const key = nameKey(choice);
   const prefix = nameKey(lastPart(type.name));
   return type.values.filter(({ name }) => nameKey(name) === key || nameKey(name) === prefix + key);
@@ -85,4 +86,14 @@ export function fallbackOf(type: AnyEnum): string | undefined {
 export function enumerationOf(type: AnyEnum): Schema {
   const fallback = fallbackOf(type);
   return { type: "enumeration", of: choicesOf(type), ...(fallback === undefined ? {} : { fallback }) };
+}
+
+/** Formats names for a message: `Get, List`, or `none`. */
+export function listNames(declarations: readonly Named[]): string {
+  return declarations.map(({ name }) => name).join(", ") || "none";
+}
+
+/** The message for a name that matches several members of `owner`. */
+export function ambiguous(subject: string, found: readonly Named[], owner: Named): string {
+  return `${subject} is ambiguous: it matches ${found.map(({ name }) => name).join(" and ")} of ${owner.name}`;
 }

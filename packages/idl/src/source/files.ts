@@ -1,6 +1,21 @@
 /** Reads a file, such as `readFileSync`. Returns undefined if there is none. */
 export type ReadFile = (path: string) => Uint8Array | undefined;
 
+/** The size limit for a file together with all files that it imports, in characters. */
+const maxChars = 32 * 2 ** 20;
+
+/** @throws RangeError if `chars`, the size of `file` and its imports so far, exceeds the limit */
+export function assertSize(chars: number, file: string): void {
+  if (chars > maxChars) throw new RangeError(`${file} and its imports have more than ${maxChars} characters`);
+}
+
+/** Reads and decodes a file. @throws Error if it does not exist */
+export function readText(path: string, read: ReadFile): string {
+  const bytes = read(path);
+  if (bytes === undefined) throw new Error(`There is no file ${path}`);
+  return decodeText(bytes);
+}
+
 interface Globals {
   readonly TextDecoder: new (
     encoding: string,

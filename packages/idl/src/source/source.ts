@@ -5,6 +5,21 @@ export interface Source {
   readonly text: string;
 }
 
+/** A range in the text of a file: the offset of its first character, and the offset after its last. */
+export interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** An unresolved name as written, such as `shop.v1.Order`, with its offset in the file. */
+export interface Reference {
+  readonly name: string;
+  readonly at: number;
+}
+
+/** A declaration that is still mutable, because the linker completes it. */
+export type Draft<T> = { -readonly [K in keyof T]: T[K] };
+
 /** @throws SyntaxError always: `shop.proto:3:5: expected ";"`, or `line 3, column 5: …` for text without a name */
 export function failAt({ path, text }: Source, offset: number, message: string): never {
   const lines = text.slice(0, offset).split(/\r\n|\r|\n/);

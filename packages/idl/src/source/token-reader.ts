@@ -1,6 +1,6 @@
 import { commentOf } from "./comments.ts";
-import { failAt, type Source } from "./source.ts";
-import type { Token } from "./tokens.ts";
+import { failAt, type Source, type Span } from "./source.ts";
+import { type Lexicon, type Token, tokensOf } from "./tokens.ts";
 
 /** Reads the words of a file one by one, and says what it expected instead. */
 export class TokenReader {
@@ -9,9 +9,9 @@ export class TokenReader {
   /** Index of the next token. */
   position = 0;
 
-  constructor(source: Source, tokens: readonly Token[]) {
+  constructor(source: Source, lexicon: Lexicon) {
     this.source = source;
-    this.#tokens = tokens;
+    this.#tokens = tokensOf(source, lexicon);
   }
 
   get token(): Token {
@@ -44,6 +44,18 @@ export class TokenReader {
     if (!this.take(text)) this.expected(`"${text}"`);
   }
 
+  /** Reads `{`, and returns the offset after it. */
+  open(): number {
+    this.expect("{");
+    return this.end;
+  }
+
+  /** Reads the closing `mark` if it comes next. @throws SyntaxError at the end of the file */
+  close(mark = "}"): boolean {
+    if (this.token.kind === "end") this.fail(`the file ends before a "${mark}"`);
+    return this.take(mark);
+  }
+
   name(what: string): string {
     const { kind, text } = this.token;
     if (kind !== "name") this.expected(what);
@@ -57,23 +69,25 @@ export class TokenReader {
    * @param first position of the declaration's first token; its last one was just read
    * @param headEnd offset behind its `;` or `{`, where a comment may follow
    */
-  place(first: number, headEnd: number): { readonly doc: string; readonly span: Pick<Token, "start" | "end"> } {
+  place(first: number, headEnd: number): { readonly doc: string; readonly span: Span } {
     const { start } = this.#tokens[first] as Token;
     const doc = commentOf(this.source.text, this.#tokens[first - 1]?.end ?? 0, start, headEnd);
     return { doc, span: { start, end: this.end } };
   }
 
+  /** Formats the next token for an error message. */
+  describeToken(): string {
+    const { kind, text } = this.token;
+    if (kind === "end") return "the end of the file";
+    return kind === "text" ? text : `"${text}"`;
+  }
+
   expected(what: string): never {
-    this.fail(`expected ${what}, got ${describe(this.token)}`);
+    this.fail(`expected ${what}, got ${this.describeToken()}`);
   }
 
   /** Refuses the next token. */
   fail(message: string): never {
     failAt(this.source, this.token.start, message);
   }
-}
-
-export function describe({ kind, text }: Token): string {
-  if (kind === "end") return "the end of the file";
-  return kind === "text" ? text : `"${text}"`;
 }

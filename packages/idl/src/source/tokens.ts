@@ -1,30 +1,31 @@
-import { failAt, type Source } from "./source.ts";
+import { failAt, type Source, type Span } from "./source.ts";
 
 /** A word of a `.proto` file. */
-export interface Token {
+export interface Token extends Span {
   /** `mark` is any single character such as `{`; `end` follows the last token. */
   readonly kind: "name" | "number" | "text" | "mark" | "end";
   /** As it stands in the file, with the quotes of a text. */
   readonly text: string;
-  /** Offsets of its first character, and after its last one. */
-  readonly start: number;
-  readonly end: number;
 }
 
 /** How a language writes its words. */
 export interface Lexicon {
   /** Matches what stands between words: spaces, or one comment. */
   readonly gap: RegExp;
-  /** Matches a name, a number, a text, or any other character. The first three are its groups. */
-  readonly token: RegExp;
+  /** Match an identifier and a number literal. Neither may have capturing groups. */
+  readonly name: RegExp;
+  readonly number: RegExp;
   /** Matches the marks that mean something. */
   readonly mark: RegExp;
 }
 
+/** A string literal on one line, in double or single quotes. */
+const stringLiteral = /"[^"\\\r\n]*(?:\\[^\r\n][^"\\\r\n]*)*"|'[^'\\\r\n]*(?:\\[^\r\n][^'\\\r\n]*)*'/;
+
 /** Splits a file into its tokens. The last one is of the kind `end`. */
 export function tokensOf(source: Source, lexicon: Lexicon): readonly Token[] {
   const { text } = source;
-  const { token } = lexicon;
+  const token = new RegExp(`(${lexicon.name.source})|(${lexicon.number.source})|(${stringLiteral.source})|[^]`, "y");
   const tokens: Token[] = [];
   for (let at = 0; ; ) {
     const start = skipGap(text, at, lexicon);
@@ -36,7 +37,7 @@ export function tokensOf(source: Source, lexicon: Lexicon): readonly Token[] {
     const [found, name, number, quoted] = token.exec(text) as RegExpExecArray;
     at = token.lastIndex;
     const kind = name !== undefined ? "name" : number !== undefined ? "number" : quoted !== undefined ? "text" : "mark";
-    if (kind === "mark") refuseOddCharacter(source, start, found, lexicon);
+    if (kind === "mark") assertValidCharacter(source, start, found, lexicon);
     if (kind === "number" && /\w/.test(text.charAt(at)))
       failAt(source, start, `"${found}${text.charAt(at)}…" is no number`);
     tokens.push({ kind, text: found, start, end: at });
@@ -51,7 +52,7 @@ function skipGap(text: string, from: number, { gap }: Lexicon): number {
 }
 
 /** Says what is wrong with a character that begins no token. */
-function refuseOddCharacter(source: Source, start: number, character: string, { mark }: Lexicon): void {
+function assertValidCharacter(source: Source, start: number, character: string, { mark }: Lexicon): void {
   if (character === '"' || character === "'") failAt(source, start, "this text has no closing quote on its line");
   if (character === "/" && source.text.charAt(start + 1) === "*") failAt(source, start, "this comment has no end");
   if (/[“”„‘’«»]/.test(character)) failAt(source, start, `${character} is no quote of a program: write " instead`);

@@ -1,61 +1,182 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
-import { findByName, Mismatches } from "@pipit/idl/internal";
-import type { ProtoField, ProtoMessage, ProtoType } from "../proto/model/proto.ts";
-import { matchField, matchOneof } from "./match-field.ts";
-import { matchEnum, matchScalar } from "./match-scalar.ts";
-import { type Matching, misfit, startMatching } from "./matching.ts";
-import type { MemberPlan, MessagePlan, ValuePlan } from "./plan.ts";
+import type { MemberBase, ScalarType } from "@pipit/codec/internal";
+import {
+  choiceOf,
+  convertDefault,
+  fieldsOf,
+  findByName,
+  integerTypes,
+  isKind,
+  type Language,
+  listOf,
+  type MatchResult,
+  Mismatches,
+  nameKey,
+  TypeMatcher,
+  wrapsItself,
+} from "@pipit/idl/internal";
+import type { ProtoEnum, ProtoField, ProtoMessage, ProtoOneof, ProtoScalar, ProtoType } from "../proto/model/proto.ts";
+import { inferredSchema } from "./inferred-schema.ts";
+import type { ListPlan, MapPlan, MemberPlan, MessagePlan, OneofPlan, ScalarPlan, ValuePlan } from "./plan.ts";
 
-/** How a type of a contract meets a message. */
-export interface Match {
-  /** To be used only if there is no misfit. */
-  readonly plan: ValuePlan;
-  /** What does not fit, each with its path: `request.age: helloworld.HelloRequest has no field of this name`. */
-  readonly misfits: readonly string[];
-}
+/** The result of {@link matchMessage}. */
+export type Match = MatchResult<ValuePlan>;
+
+export const language: Language = { name: "Protobuf", extension: ".proto", method: "method" };
 
 /**
- * Matches a type of a contract with a message, by name.
+ * Matches a contract type against a Protobuf message, by field name.
  *
- * @param source a codec. For anything else, such as a Standard Schema, the `.proto` alone says what values are
- * @param path how misfits name the value, such as `request`
+ * @param source a codec. For anything else, such as a Standard Schema, the type is inferred from the message
+ * @param path the name of the value in mismatches, such as `request`
  */
 export function matchMessage(source: unknown, message: ProtoMessage, path: string): Match {
-  const misfits = new Mismatches();
-  return { plan: planMessage(source, message, path, misfits), misfits: misfits.texts };
+  const mismatches = new Mismatches(language);
+  return mismatches.result(planMessage(source, message, path, mismatches));
 }
 
-/** As {@link matchMessage}, for several types whose misfits are collected. */
-export function planMessage(source: unknown, message: ProtoMessage, path: string, misfits: Mismatches): ValuePlan {
-  const matching = startMatching(source, message, misfits, matchValue);
-  return matchValue(matching, matching.schema, message, path);
+/** Like {@link matchMessage}, but adds to the mismatches of a whole service. */
+export function planMessage(source: unknown, message: ProtoMessage, path: string, mismatches: Mismatches): ValuePlan {
+  const matcher = new ProtoMatcher(source, mismatches, () => inferredSchema(message));
+  return matcher.message(matcher.schema, message, path);
 }
 
-function matchValue(matching: Matching, schema: Schema, type: ProtoType, path: string): ValuePlan {
-  if (typeof type === "string") return matchScalar(matching, schema, type, path);
-  if (type.kind === "enum") return matchEnum(matching, schema, type, path);
-  const known = matching.plans.get(schema)?.get(type) ?? matchWellKnown(schema, type);
-  if (known !== undefined) return known;
-  const members: MemberPlan[] = [];
-  const composite = typeof schema === "object" ? schema : undefined;
-  const form = composite?.type === "struct" ? "object" : composite?.type === "tuple" ? "tuple" : "value";
-  const plan: MessagePlan = { kind: "message", name: type.name, form, members };
-  const plans = matching.plans.get(schema) ?? new Map<ProtoMessage, MessagePlan>();
-  matching.plans.set(schema, plans.set(type, plan));
-  if (composite?.type === "struct") members.push(...matchMembers(matching, composite.fields, type, path));
-  // The elements of a tuple are the fields `item1`, `item2`, …
-  else if (composite?.type === "tuple") {
-    const items = composite.of.map((of, i) => ({ name: `item${i + 1}`, of }));
-    members.push(...matchMembers(matching, items, type, path));
-  } else {
-    const member = matchOnlyMember(matching, schema, type, path);
-    if (member === undefined) return misfit(matching, path, schema, type.name);
-    members.push(member);
+/** The contract types that are compatible with each scalar other than the integers. */
+const compatibleTypes: Readonly<Partial<Record<ProtoScalar, readonly ScalarType[]>>> = {
+  bool: ["bool"],
+  bytes: ["bytes"],
+  string: ["string", "uuid"],
+  double: ["f64"],
+  float: ["f32"],
+};
+
+class ProtoMatcher extends TypeMatcher<ProtoMessage, ValuePlan> {
+  protected readonly placeholder: ValuePlan = { kind: "scalar", wire: "bytes", type: "bytes" };
+
+  message(schema: Schema, type: ProtoMessage, path: string): ValuePlan {
+    const known = this.plansOf(schema).get(type) ?? matchWellKnown(schema, type);
+    if (known !== undefined) return known;
+    const struct = fieldsOf(schema);
+    const members: MemberPlan[] = [];
+    const plan: MessagePlan = { kind: "message", name: type.name, form: struct?.form ?? "value", members };
+    this.plansOf(schema).set(type, plan);
+    const matched = struct ? this.#members(struct.fields, type, path) : this.#onlyMember(schema, type, path);
+    if (matched === undefined) return this.mismatch(path, schema, type.name);
+    members.push(...matched);
+    return plan;
   }
-  return plan;
+
+  #members(fields: readonly FieldSchema[], message: ProtoMessage, path: string): MemberPlan[] {
+    const { name } = message;
+    const required = message.fields.filter(({ oneof, presence }) => oneof === undefined && presence === "required");
+    const explainMissing = (given: FieldSchema): string | undefined => {
+      const [field] = findByName(message.fields, given.name, given.aliases);
+      return field && `${name} has this field in the oneof ${field.oneof}: declare the oneof as a union`;
+    };
+    const owner = { name, fields: membersOf(message), required, explainMissing };
+    return this.pairFields(fields, owner, path, (given, member, where): MemberPlan => {
+      const plan = this.#member(given, member, where);
+      // In a `google.protobuf.Value`, null is a value.
+      const isJson = plan.kind === "field" && plan.value.kind === "json";
+      return this.isInferred && !isJson ? { ...plan, mayBeOmitted: true } : plan;
+    });
+  }
+
+  /** A message with a single field or oneof can represent that value: wrappers, nested lists, standalone unions. */
+  #onlyMember(schema: Schema, message: ProtoMessage, path: string): MemberPlan[] | undefined {
+    const [member, ...more] = membersOf(message);
+    if (member === undefined || more.length > 0 || wrapsItself<ProtoType>(message, onlyFieldType)) return undefined;
+    if ("fields" in member && !isKind(isKind(schema, "nullable") ? schema.of : schema, "union")) return undefined;
+    return [this.#member({ name: (message.fields[0] as ProtoField).name, of: schema }, member, path)];
+  }
+
+  #member(given: FieldSchema, member: ProtoField | ProtoOneof, path: string): MemberPlan {
+    const { base, of } = this.unwrapField(given, path);
+    if ("fields" in member) return { ...base, kind: "oneof", cases: this.#cases(of, member, path) };
+    if (member.cardinality === "map") return this.#map(base, of, member, path);
+    if (member.cardinality === "repeated") return this.#list(base, of, member, path);
+    const { name, number, presence, delimited } = member;
+    if (base.absent === "null" && presence === "implicit") {
+      const hint = `mark it "optional" in the .proto, or use optional(…) in the contract`;
+      this.mismatches.add(path, `${name} cannot distinguish null from a zero or empty value: ${hint}`);
+    }
+    const value = this.#value(of, member, path);
+    const makeDefault = base.makeDefault ?? (base.absent === "refused" ? defaultMaker(member, value) : undefined);
+    return { ...base, kind: "field", number, value, presence, delimited, makeDefault };
+  }
+
+  /** Matches the type of a field's values, or of its keys if `type` is the map's key type. */
+  #value(schema: Schema, field: ProtoField, path: string, type: ProtoType = field.type): ValuePlan {
+    if (typeof type === "object") {
+      return type.kind === "enum" ? this.#enum(schema, type, path) : this.message(schema, type, path);
+    }
+    const plan = this.scalarPlan(schema, type, compatibleTypes[type] ?? integerTypes);
+    if (plan !== undefined) return type === "string" && !field.validatesUtf8 ? { ...plan, isLenient: true } : plan;
+    const isRounded = type === "float" && schema === "f64";
+    return this.mismatch(path, schema, type, isRounded ? "Values would be rounded: use f32" : "");
+  }
+
+  #enum(schema: Schema, type: ProtoEnum, path: string): ValuePlan {
+    const plan = this.enumPlan(schema, type, path);
+    if (plan === undefined) return this.mismatch(path, schema, type.name);
+    const { fallback } = plan;
+    const choices = [...plan.choices];
+    // A fallback without a number of its own is encoded as zero, unless another choice has that number.
+    if (fallback !== undefined && !choices.some(({ name, number }) => name === fallback || number === 0)) {
+      choices.push({ name: fallback, number: 0 });
+    }
+    // Without a codec, unknown numbers of an open enum pass through, as a newer peer may have more values.
+    const isOpen = this.isInferred && !type.closed;
+    return { ...plan, choices, isOpen, closed: type.closed ? type.values.map(({ number }) => number) : undefined };
+  }
+
+  #map(base: MemberBase, of: Schema, field: ProtoField, path: string): MapPlan {
+    const { number, mapKey } = field;
+    const container = isKind(of, "map") ? "map" : "record";
+    const plan = (key: ValuePlan, value: ValuePlan): MapPlan => {
+      return { ...base, kind: "map", number, key: key as ScalarPlan, value, container };
+    };
+    if (isKind(of, "map") || (isKind(of, "record") && mapKey === "string")) {
+      const key = this.#value(of.type === "map" ? of.key : "string", field, `${path} (key)`, mapKey);
+      return plan(key, this.#value(of.of, field, `${path}[]`));
+    }
+    return plan({ kind: "scalar", wire: "string", type: "string" }, this.mapMismatch(path, of, describeField(field)));
+  }
+
+  #list(base: MemberBase, of: Schema, field: ProtoField, path: string): ListPlan {
+    const { number, type, packed, delimited } = field;
+    const plan = (container: ListPlan["container"], value: ValuePlan): ListPlan => {
+      return { ...base, kind: "list", number, value, packed, delimited, container };
+    };
+    const list = isKind(of, "typedArray") && typeof type !== "string" ? undefined : listOf(of);
+    if (list !== undefined) return plan(list.container, this.#value(list.item, field, `${path}[]`));
+    if (!isKind(of, "map") || !isEntry(type)) return plan("array", this.mismatch(path, of, describeField(field)));
+    const members = Object.entries({ key: of.key, value: of.of }).map(([name, schema]) => {
+      const member = membersOf(type).find((candidate) => nameKey(candidate.name) === name);
+      return this.#member({ name, of: schema }, member as ProtoField | ProtoOneof, `${path}[] (${name})`);
+    });
+    return plan("entries", { kind: "message", name: type.name, form: "tuple", members });
+  }
+
+  /** Matches the cases of a union against the fields of a oneof. */
+  #cases(schema: Schema, oneof: ProtoOneof, path: string): OneofPlan["cases"] {
+    if (!isKind(schema, "union")) {
+      this.mismatch(path, schema, `the oneof ${oneof.name}`, "Use a union");
+      return [];
+    }
+    return schema.of.flatMap(({ tag, of }) => {
+      const where = `${path}.${tag}`;
+      const [field, ...more] = findByName(oneof.fields, tag);
+      if (field !== undefined && more.length === 0) {
+        return [{ tag, number: field.number, value: this.#value(of, field, where), delimited: field.delimited }];
+      }
+      this.mismatches.add(where, `the oneof ${oneof.name} has ${field ? "several fields" : "no field"} of this name`);
+      return [];
+    });
+  }
 }
 
-/** Messages with a meaning of their own. `Struct` and `ListValue` need nothing, as they have one field. */
+/** Well-known types with a special mapping. `Struct` and `ListValue` need none, as they have a single field. */
 function matchWellKnown(schema: Schema, { name }: ProtoMessage): ValuePlan | undefined {
   if (name === "google.protobuf.Timestamp" && schema === "date") return { kind: "date" };
   if (name === "google.protobuf.Value" && schema === "any") return { kind: "json" };
@@ -63,71 +184,33 @@ function matchWellKnown(schema: Schema, { name }: ProtoMessage): ValuePlan | und
   return name === "google.protobuf.Duration" && isMs ? { kind: "duration", type: schema } : undefined;
 }
 
-function matchMembers(
-  matching: Matching,
-  fields: readonly FieldSchema[],
-  message: ProtoMessage,
-  path: string,
-): MemberPlan[] {
-  const matched = new Map<string, string>();
-  const lone = message.fields.filter(({ oneof }) => oneof === undefined);
-  const plans = fields.flatMap((field): MemberPlan[] => {
-    const where = `${path}.${field.name}`;
-    const refuse = (text: string): [] => {
-      matching.misfits.add(where, text, `${message.name}.${field.name}`);
-      return [];
-    };
-    const found = findByName([...lone, ...message.oneofs], field.name, field.aliases);
-    const [member] = found;
-    if (member === undefined) {
-      const [inside] = findByName(message.fields, field.name, field.aliases);
-      if (inside === undefined) return refuse(`${message.name} has no field of this name`);
-      return refuse(`${message.name} has it in the oneof ${inside.oneof}, which is a union in a contract`);
-    }
-    if (found.length > 1) return refuse(`it can be ${found.map(({ name }) => name).join(" and ")} of ${message.name}`);
-    const other = matched.get(member.name);
-    if (other !== undefined) return refuse(`${member.name} of ${message.name} is ${other} already`);
-    matched.set(member.name, field.name);
-    const plan = (): MemberPlan =>
-      "fields" in member ? matchOneof(matching, field, member, where) : matchField(matching, field, member, where);
-    const matchedPlan = matching.misfits.within(where, `${message.name}.${member.name}`, plan);
-    // In a `google.protobuf.Value`, null is a value.
-    const isJson = matchedPlan.kind === "field" && matchedPlan.value.kind === "json";
-    return [matching.isInferred && !isJson ? { ...matchedPlan, mayBeOmitted: true } : matchedPlan];
-  });
-  const missing = lone.find(({ presence, name }) => presence === "required" && !matched.has(name));
-  if (missing !== undefined) {
-    matching.misfits.add(path, `${message.name} requires ${missing.name}, which the contract lacks`, message.name);
-  }
-  return plans;
+/** The oneofs of a message, and the fields outside them. Each is one field in a contract. */
+function membersOf({ fields, oneofs }: ProtoMessage): readonly (ProtoField | ProtoOneof)[] {
+  return [...fields.filter(({ oneof }) => oneof === undefined), ...oneofs];
 }
 
-/** A message with one field, or one oneof, may stand for its value: wrappers, lists in lists, unions that are no field. */
-function matchOnlyMember(
-  matching: Matching,
-  schema: Schema,
-  message: ProtoMessage,
-  path: string,
-): MemberPlan | undefined {
-  const [field] = message.fields;
-  const [oneof] = message.oneofs;
-  if (field === undefined || isEndless(message)) return undefined;
-  const value = { name: field.name, of: schema };
-  if (message.fields.length === 1 && field.oneof === undefined) return matchField(matching, value, field, path);
-  const inner = typeof schema === "object" && schema.type === "nullable" ? schema.of : schema;
-  const isUnion = typeof inner === "object" && inner.type === "union";
-  const isOneof = oneof !== undefined && oneof.fields.length === message.fields.length;
-  return isUnion && isOneof ? matchOneof(matching, value, oneof, path) : undefined;
+function onlyFieldType(type: ProtoType): ProtoType | undefined {
+  const [only, ...more] = typeof type === "object" && type.kind === "message" ? type.fields : [];
+  return more.length === 0 && only?.cardinality === "one" ? only.type : undefined;
 }
 
-/** Whether a message has nothing but itself, so that no value is ever reached. */
-function isEndless(message: ProtoMessage): boolean {
-  const seen = new Set<ProtoType>();
-  for (let type: ProtoType | undefined = message; typeof type === "object" && type.kind === "message"; ) {
-    if (seen.has(type)) return true;
-    seen.add(type);
-    const [only, ...more]: readonly ProtoField[] = type.fields;
-    type = more.length === 0 && only?.cardinality === "one" ? only.type : undefined;
-  }
-  return false;
+/** A map whose key type Protobuf does not allow is a list of messages with `key` and `value`, which may be oneofs. */
+function isEntry(type: ProtoType): type is ProtoMessage {
+  if (typeof type === "string" || type.kind === "enum") return false;
+  const names = membersOf(type).map(({ name }) => nameKey(name));
+  return names.sort().join(" ") === "key value";
+}
+
+/** Returns a factory for the field's `[default = …]`, converted to the contract's type. Undefined if it has none. */
+function defaultMaker({ default: value }: ProtoField, plan: ValuePlan): (() => unknown) | undefined {
+  if (value === undefined) return undefined;
+  if (value instanceof Uint8Array) return () => convertDefault(value, "bytes");
+  const converted = plan.kind === "enum" ? choiceOf(value, plan) : convertDefault(value, (plan as ScalarPlan).type);
+  return converted === undefined ? undefined : () => converted;
+}
+
+/** Formats the type of a repeated or map field as it is written in the `.proto`. */
+function describeField({ mapKey, type }: ProtoField): string {
+  const name = typeof type === "string" ? type : type.name;
+  return mapKey === undefined ? `repeated ${name}` : `map<${mapKey}, ${name}>`;
 }

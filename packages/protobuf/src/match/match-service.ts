@@ -1,111 +1,95 @@
-import { type Contract, type ContractMethod, findByName, lastPart, Mismatches, nameKey } from "@pipit/idl/internal";
+import {
+  type Contract,
+  type ContractMethod,
+  lastPart,
+  listNames,
+  matchMethods,
+  type MatchResult,
+  Mismatches,
+  nameKey,
+} from "@pipit/idl/internal";
 import type { Proto, ProtoMessage, ProtoMethod, ProtoService } from "../proto/model/proto.ts";
-import { planMessage } from "./match-message.ts";
+import { language, planMessage } from "./match-message.ts";
 import type { ValuePlan } from "./plan.ts";
 
-/** How a contract and a service of the `.proto` meet. */
+/** How the methods of a contract map to a service of the `.proto`. */
 export interface ServicePlan {
   readonly service: ProtoService;
-  /** By the method's name in the contract. */
+  /** Keyed by the method's name in the contract. */
   readonly methods: ReadonlyMap<string, MethodPlan>;
 }
 
-/** How a method and an `rpc` meet. */
+/** How a method of a contract maps to an `rpc`. */
 export interface MethodPlan {
   readonly method: ProtoMethod;
   readonly request: ValuePlan;
   readonly response: ValuePlan;
-  /** The messages of declared errors, by the error's name in the contract. */
+  /** The messages of the declared errors, keyed by the error's name in the contract. */
   readonly errors: ReadonlyMap<string, ErrorPlan>;
 }
 
-/** How the data of a declared error travels. */
+/** How the data of a declared error maps to a message. */
 export interface ErrorPlan {
   readonly message: ProtoMessage;
   readonly value: ValuePlan;
 }
 
-/** What {@link matchService} finds. */
-export interface ServiceMatch {
-  /** To be used only if there is no misfit. Undefined if the `.proto` has no such service. */
-  readonly plan: ServicePlan | undefined;
-  readonly misfits: readonly string[];
-}
+/** The result of {@link matchService}. `plan` is undefined if the `.proto` has no such service. */
+export type ServiceMatch = MatchResult<ServicePlan | undefined>;
 
-/** Matches a contract with the service of the same name. */
+/** Matches a contract against the service with the same full name. */
 export function matchService(contract: Contract, proto: Proto): ServiceMatch {
+  const mismatches = new Mismatches(language);
   const service = proto.services.get(contract.name);
   if (service === undefined) {
-    const names = [...proto.services.keys()].join(", ") || "none";
-    return { plan: undefined, misfits: [`${contract.name}: the .proto has no service of this name. It has ${names}`] };
+    const names = listNames([...proto.services.values()]);
+    mismatches.add(contract.name, `the .proto has no service of this name. It has ${names}`);
+    return mismatches.result(undefined);
   }
-  const misfits = new Mismatches();
-  const methods = new Map<string, MethodPlan>();
-  for (const [name, method] of Object.entries(contract.methods)) {
-    const plan = matchMethod(method, `${contract.name}/${name}`, service, proto, misfits);
-    if (plan !== undefined) methods.set(name, plan);
-  }
-  return { plan: { service, methods }, misfits: misfits.texts };
+  const methods = matchMethods(contract, service, mismatches, (given, [method], path): MethodPlan => {
+    const [expected, actual] = [streams[given.kind], streamsOf(method)];
+    if (expected !== actual) mismatches.addConflict(path, expected, actual);
+    const errors = new Map<string, ErrorPlan>();
+    for (const [name, source] of Object.entries(given.errors)) {
+      const where = `${path} error ${name}`;
+      const message = errorMessage(name, service, proto);
+      if (message !== undefined) errors.set(name, { message, value: planMessage(source, message, where, mismatches) });
+      else mismatches.add(where, "the .proto has no message of this name. `pipit export` adds it", name);
+    }
+    const request = planMessage(given.request, method.request, `${path} request`, mismatches);
+    const response = planMessage(given.response, method.response, `${path} reply`, mismatches);
+    return { method, request, response, errors };
+  });
+  return mismatches.result({ service, methods });
 }
 
 /**
- * What of a contract does not fit a `.proto`, in words. For a test: the list must be empty.
+ * Lists every incompatibility between a contract and a `.proto`. Assert in a test that the list is empty.
  *
  * @example
- * assert.deepEqual(misfits(Greeter, parseProto(readFileSync("greeter.proto", "utf8"))), []);
+ * assert.deepEqual(mismatches(Greeter, parseProto(readFileSync("greeter.proto", "utf8"))), []);
  */
-export function misfits(contract: Contract, proto: Proto): readonly string[] {
-  return matchService(contract, proto).misfits;
+export function mismatches(contract: Contract, proto: Proto): readonly string[] {
+  return matchService(contract, proto).mismatches;
 }
 
-function matchMethod(
-  contract: ContractMethod,
-  path: string,
-  service: ProtoService,
-  proto: Proto,
-  misfits: Mismatches,
-): MethodPlan | undefined {
-  const [method, ...more] = findByName(service.methods, contract.name);
-  if (method === undefined) {
-    const names = service.methods.map(({ name }) => name).join(", ") || "none";
-    misfits.add(path, `${service.name} has no method of this name. It has ${names}`);
-    return undefined;
-  }
-  if (more.length > 0) {
-    misfits.add(path, `it can be ${[method, ...more].map(({ name }) => name).join(" and ")} of ${service.name}`);
-  }
-  const expected = streams[contract.kind];
-  const actual = streamsOf(method);
-  if (expected !== actual) misfits.add(path, `the contract has ${expected}, the .proto has ${actual}`);
-  const errors = new Map<string, ErrorPlan>();
-  for (const [name, source] of Object.entries(contract.errors)) {
-    const message = errorMessage(name, service, proto);
-    if (message !== undefined) {
-      errors.set(name, { message, value: planMessage(source, message, `${path} error ${name}`, misfits) });
-    } else misfits.add(`${path} error ${name}`, "the .proto has no message of this name. `pipit export` adds it", name);
-  }
-  return {
-    method,
-    request: planMessage(contract.request, method.request, `${path} request`, misfits),
-    response: planMessage(contract.response, method.response, `${path} reply`, misfits),
-    errors,
-  };
-}
+/** Use {@link mismatches}. */
+export const misfits: typeof mismatches = mismatches;
 
-const streams = {
-  unary: "no stream",
-  oneway: "no stream",
-  server_stream: "a stream of replies",
-  client_stream: "a stream of requests",
-  bidi: "streams both ways",
-} as const;
+const streams: Readonly<Record<ContractMethod["kind"], string>> = {
+  unary: "a unary method",
+  oneway: "a unary method",
+  server_stream: "server streaming",
+  client_stream: "client streaming",
+  bidi: "bidirectional streaming",
+};
 
-function streamsOf({ requestStream, responseStream }: ProtoMethod): (typeof streams)[keyof typeof streams] {
+function streamsOf({ requestStream, responseStream }: ProtoMethod): string {
   if (requestStream) return responseStream ? streams.bidi : streams.client_stream;
   return responseStream ? streams.server_stream : streams.unary;
 }
 
-/** The message of a declared error: `NotFound` for `notFound`. One in the service's package comes first, then those of `google.rpc`. */
+/** Finds the message of a declared error: `NotFound` for `notFound`. Prefers the service's package, then google.rpc. */
 function errorMessage(name: string, service: ProtoService, proto: Proto): ProtoMessage | undefined {
   const found = [...proto.types.values()].filter(
     (type): type is ProtoMessage => type.kind === "message" && nameKey(lastPart(type.name)) === nameKey(name),

@@ -6,29 +6,20 @@
  * first, and add its members when they are known.
  */
 import type { MemberBase, ScalarType, TypedArrayName } from "@pipit/codec/internal";
+import type { EnumPlan as IdlEnumPlan, ScalarPlan as IdlScalarPlan } from "@pipit/idl/internal";
 import type { ProtoScalar } from "../proto/model/proto.ts";
 
 /** What one value is: in a field, in a list, in a map, or as the whole message. */
 export type ValuePlan = ScalarPlan | EnumPlan | MessagePlan | WellKnownPlan;
 
 /** A scalar. Integers are checked against the range of both types, also when they are read. */
-export interface ScalarPlan {
-  readonly kind: "scalar";
-  /** Type in the `.proto`. */
-  readonly wire: ProtoScalar;
-  /** Type in the contract. */
-  readonly type: ScalarType;
+export interface ScalarPlan extends IdlScalarPlan<ProtoScalar, ScalarType> {
   /** Whether bytes of a text that are not UTF-8 are read as U+FFFD. If not, they are refused. */
   readonly isLenient?: boolean | undefined;
 }
 
 /** A string of the contract for each number of an enum. */
-export interface EnumPlan {
-  readonly kind: "enum";
-  /** The strings that can be sent. Of several with one number, the first is what is read. */
-  readonly choices: readonly { readonly name: string; readonly number: number }[];
-  /** What is read in place of other numbers. */
-  readonly fallback?: string | undefined;
+export interface EnumPlan extends IdlEnumPlan {
   /** Whether other numbers are read as they are, and can be sent. If not, and without a `fallback`, they are refused. */
   readonly isOpen?: boolean | undefined;
   /**

@@ -1,12 +1,10 @@
+import { assertSize, type Draft } from "@pipit/idl/internal";
 import { descriptorFile } from "./descriptor-file.ts";
 import { link } from "./link/link.ts";
 import { parseFile } from "./parse/parse-file.ts";
 import type { Proto, ProtoImport } from "./model/proto.ts";
-import type { Draft, ParsedFile } from "./model/unlinked.ts";
+import type { ParsedFile } from "./model/unlinked.ts";
 import { wellKnownFiles } from "./well-known-files.ts";
-
-/** The largest `.proto` with all its imports, in characters. */
-const maxChars = 32 * 2 ** 20;
 
 /** The text of a file by the name that `import` has for it in the file `importer`, or undefined if there is none. */
 export type ReadImport = (path: string, importer: string) => string | undefined;
@@ -50,8 +48,7 @@ export function parseFiles(
   for (const [name, content] of pending) {
     if (files.has(name)) continue;
     chars += content.length;
-    if (chars > maxChars)
-      throw new RangeError(`${path || "The .proto"} has more than ${maxChars} characters with its imports`);
+    assertSize(chars, path || "The .proto");
     const parsed = parseFile({ path: name, text: content });
     files.set(name, parsed);
     for (const one of parsed.file.imports as readonly Draft<ProtoImport>[]) {

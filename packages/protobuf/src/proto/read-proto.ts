@@ -1,4 +1,4 @@
-import { decodeText, folderOf, foldersAbove, isAbsolute, joinPath, type ReadFile } from "@pipit/idl/internal";
+import { decodeText, folderOf, foldersAbove, isAbsolute, joinPath, type ReadFile, readText } from "@pipit/idl/internal";
 import { parseFiles } from "./parse-proto.ts";
 import type { Proto } from "./model/proto.ts";
 
@@ -12,12 +12,11 @@ import type { Proto } from "./model/proto.ts";
  * @throws SyntaxError as {@link parseProto}, Error if the file does not exist
  */
 export function readProto(path: string, read: ReadFile, cwd = ""): Proto {
-  const text = read(path);
-  if (text === undefined) throw new Error(`There is no file ${path}`);
+  const text = readText(path, read);
   const imports = new Imports(path, read, cwd);
   return parseFiles(
     path,
-    decodeText(text),
+    text,
     (name) => imports.textOf(name),
     (name, importer) => imports.nameOf(name, importer),
   );

@@ -1,7 +1,7 @@
-import { failAt } from "@pipit/idl/internal";
+import { failAt, type Reference } from "@pipit/idl/internal";
 import type { ThriftType } from "./model.ts";
 import type { Scope } from "./scope.ts";
-import type { Reference, TypeReference, Unlinked } from "./unlinked.ts";
+import type { TypeReference, Unlinked } from "./unlinked.ts";
 
 /**
  * How many others a type may have in it, up to the next struct. Each typedef can double them, and who walks through such a type would

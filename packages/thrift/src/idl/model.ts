@@ -1,3 +1,5 @@
+import type { Span } from "@pipit/idl/internal";
+
 /**
  * A `.thrift` file as `parseThrift` returns it, with all that it includes. Names are resolved: a field refers to its struct or enum as an
  * object, so structs that contain themselves make cycles, and a `typedef` is the type that it stands for.
@@ -40,10 +42,7 @@ export interface ThriftInclude {
 }
 
 /** Where a declaration stands in the text of its file: offsets of its first character, and after its last one. */
-export interface ThriftSpan {
-  readonly start: number;
-  readonly end: number;
-}
+export type ThriftSpan = Span;
 
 /** What all declarations have. */
 export interface ThriftDeclaration {

@@ -1,8 +1,8 @@
-import { failAt } from "@pipit/idl/internal";
+import { type Draft, failAt } from "@pipit/idl/internal";
 import type { ThriftField } from "./model.ts";
 import { parseLiteral, parseType } from "./parse-type.ts";
 import type { ThriftReader } from "./thrift-reader.ts";
-import { type Draft, type Unlinked, unknownType } from "./unlinked.ts";
+import { unknownType, type Unlinked } from "./unlinked.ts";
 
 /** What has fields: `call` are the arguments of a function. */
 export type FieldOwner = "struct" | "union" | "exception" | "call" | "throws";

@@ -1,4 +1,4 @@
-import { failAt, type Source } from "@pipit/idl/internal";
+import { type Draft, failAt, type Source } from "@pipit/idl/internal";
 import type {
   ThriftConstant,
   ThriftDeclaration,
@@ -15,7 +15,7 @@ import { parseService } from "./parse-service.ts";
 import { parseLiteral, parseType } from "./parse-type.ts";
 import { removedNumbers } from "./removed-numbers.ts";
 import { ThriftReader } from "./thrift-reader.ts";
-import { type Draft, type ParsedFile, type Unlinked, unknownType } from "./unlinked.ts";
+import { type ParsedFile, unknownType, type Unlinked } from "./unlinked.ts";
 
 /** Reads one file, without those that it includes. @throws SyntaxError with the place and the cause */
 export function parseFile(source: Source): ParsedFile {
@@ -130,8 +130,7 @@ function parseStruct(reader: ThriftReader, kind: ThriftStruct["kind"], unlinked:
   reader.expect(kind);
   const name = reader.ownName(`a name for the ${kind}`);
   reader.take("xsd_all");
-  reader.expect("{");
-  const headEnd = reader.end;
+  const headEnd = reader.open();
   const fields = parseFields(reader, "}", kind, unlinked);
   const removed = removedNumbers(reader.source.text.slice(headEnd, reader.end));
   const struct: ThriftStruct = {
@@ -149,8 +148,7 @@ function parseEnum(reader: ThriftReader, { types }: Unlinked): ThriftEnum {
   const first = reader.position;
   reader.expect("enum");
   const name = reader.ownName("a name for the enum");
-  reader.expect("{");
-  const headEnd = reader.end;
+  const headEnd = reader.open();
   const values: ThriftEnumValue[] = [];
   const names = new Set<string>();
   reader.until("}", () => {

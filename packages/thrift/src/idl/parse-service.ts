@@ -1,9 +1,9 @@
-import { failAt } from "@pipit/idl/internal";
+import { type Draft, failAt } from "@pipit/idl/internal";
 import type { ThriftFunction, ThriftService, ThriftSpan } from "./model.ts";
 import { parseFields } from "./parse-fields.ts";
 import { parseType } from "./parse-type.ts";
 import type { ThriftReader } from "./thrift-reader.ts";
-import type { Draft, Unlinked } from "./unlinked.ts";
+import type { Unlinked } from "./unlinked.ts";
 
 /** `service Orders extends Base { … }` */
 export function parseService(reader: ThriftReader, unlinked: Unlinked): ThriftService {
@@ -11,8 +11,7 @@ export function parseService(reader: ThriftReader, unlinked: Unlinked): ThriftSe
   reader.expect("service");
   const name = reader.ownName("a name for the service");
   const base = reader.take("extends") ? reader.reference("the service that it extends") : undefined;
-  reader.expect("{");
-  const headEnd = reader.end;
+  const headEnd = reader.open();
   const functions: ThriftFunction[] = [];
   const names = new Set<string>();
   reader.until("}", () => {

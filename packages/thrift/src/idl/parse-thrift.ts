@@ -1,11 +1,8 @@
-import { failAt, folderOf, joinPath } from "@pipit/idl/internal";
+import { assertSize, failAt, folderOf, joinPath } from "@pipit/idl/internal";
 import { link } from "./link.ts";
 import type { Thrift } from "./model.ts";
 import { parseFile } from "./parse-file.ts";
 import { Scope } from "./scope.ts";
-
-/** The largest `.thrift` with all that it includes, in characters. */
-const maxChars = 32 * 2 ** 20;
 
 /** How deep files may include each other. */
 const maxDepth = 100;
@@ -42,8 +39,7 @@ export function parseFiles(path: string, text: string, find: FindInclude): Thrif
   let chars = 0;
   const visit = (name: string, content: string, open: readonly string[]): Scope => {
     chars += content.length;
-    if (chars > maxChars)
-      throw new RangeError(`${path || "The .thrift"} has more than ${maxChars} characters with its includes`);
+    assertSize(chars, path || "The .thrift");
     const scope = new Scope(parseFile({ path: name, text: content }));
     scopes.set(name, scope);
     const { source, includes } = scope.parsed;

@@ -1,4 +1,4 @@
-import { decodeText, folderOf, foldersAbove, joinPath, type ReadFile } from "@pipit/idl/internal";
+import { decodeText, folderOf, foldersAbove, joinPath, type ReadFile, readText } from "@pipit/idl/internal";
 import type { Thrift } from "./model.ts";
 import { parseFiles } from "./parse-thrift.ts";
 
@@ -10,10 +10,9 @@ import { parseFiles } from "./parse-thrift.ts";
  * @throws SyntaxError as {@link parseThrift}, Error if the file does not exist
  */
 export function readThrift(path: string, read: ReadFile): Thrift {
-  const text = read(path);
-  if (text === undefined) throw new Error(`There is no file ${path}`);
+  const text = readText(path, read);
   const roots = new Set<string>();
-  return parseFiles(joinPath("", path), decodeText(text), (name, importer) => {
+  return parseFiles(joinPath("", path), text, (name, importer) => {
     for (const folder of [...foldersAbove(folderOf(importer)), ...roots]) {
       const found = joinPath(folder, name);
       const content = read(found);

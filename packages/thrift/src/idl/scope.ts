@@ -1,6 +1,6 @@
-import { failAt } from "@pipit/idl/internal";
+import { failAt, type Reference } from "@pipit/idl/internal";
 import type { ThriftEnum, ThriftInclude, ThriftService, ThriftStruct } from "./model.ts";
-import type { ParsedFile, Reference, Unlinked } from "./unlinked.ts";
+import type { ParsedFile, Unlinked } from "./unlinked.ts";
 
 /** What is declared in a file, by name. */
 export class Scope {

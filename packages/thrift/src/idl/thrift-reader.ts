@@ -1,12 +1,11 @@
-import { type Lexicon, type Source, tokensOf, TokenReader } from "@pipit/idl/internal";
+import { type Lexicon, type Reference, type Source, TokenReader } from "@pipit/idl/internal";
 import type { ThriftBlock, ThriftDeclaration } from "./model.ts";
 import { withoutRemoved } from "./removed-numbers.ts";
-import type { Reference } from "./unlinked.ts";
 
 const lexicon: Lexicon = {
   gap: /[\s\ufeff]+|(?:\/\/|#)[^\r\n]*|\/\*[^]*?\*\//y,
-  token:
-    /([A-Za-z_](?:\.?\w)*)|([-+]?(?:0[xX][\da-fA-F]+|(?:\d+(?:\.\d+)?|\.\d+)(?:[eE][+-]?\d+)?))|("[^"\\\r\n]*(?:\\[^\r\n][^"\\\r\n]*)*"|'[^'\\\r\n]*(?:\\[^\r\n][^'\\\r\n]*)*')|[^]/y,
+  name: /[A-Za-z_](?:\.?\w)*/,
+  number: /[-+]?(?:0[xX][\da-fA-F]+|(?:\d+(?:\.\d+)?|\.\d+)(?:[eE][+-]?\d+)?)/,
   mark: /[{}()[\]<>=;:,*&]/,
 };
 
@@ -15,7 +14,7 @@ const escapes: Readonly<Record<string, string>> = { r: "\r", n: "\n", t: "\t", '
 /** Reads the words of a `.thrift` file. */
 export class ThriftReader extends TokenReader {
   constructor(source: Source) {
-    super(source, tokensOf(source, lexicon));
+    super(source, lexicon);
   }
 
   /** Reads a name that may have that of another file before it. */
@@ -48,10 +47,7 @@ export class ThriftReader extends TokenReader {
 
   /** Reads members up to the closing mark. The opening one was just read. */
   until(close: string, readMember: () => void): void {
-    while (!this.take(close)) {
-      if (this.token.kind === "end") this.fail(`the file ends before a "${close}"`);
-      readMember();
-    }
+    while (!this.close(close)) readMember();
   }
 
   /** Reads `(name = "value", …)`, if it comes next. */

@@ -1,4 +1,4 @@
-import type { Source } from "@pipit/idl/internal";
+import type { Draft, Reference, Source } from "@pipit/idl/internal";
 import type {
   ThriftConstant,
   ThriftEnum,
@@ -12,15 +12,6 @@ import type {
   ThriftType,
   ThriftTypedef,
 } from "./model.ts";
-
-/** A declaration that linking completes. */
-export type Draft<T> = { -readonly [K in keyof T]: T[K] };
-
-/** A name as it is used, and where. */
-export interface Reference {
-  readonly name: string;
-  readonly at: number;
-}
 
 /** A type as it is written. */
 export type TypeReference =

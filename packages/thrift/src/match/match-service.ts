@@ -1,127 +1,115 @@
-import type { Schema } from "@pipit/codec";
-import { type Contract, type ContractMethod, findByName, lastPart, Mismatches } from "@pipit/idl/internal";
+import {
+  type Contract,
+  type ContractMethod,
+  findByName,
+  isKind,
+  lastPart,
+  listNames,
+  matchMethods,
+  type MatchResult,
+  Mismatches,
+} from "@pipit/idl/internal";
 import { functionsOf } from "../idl/functions-of.ts";
-import type { Thrift, ThriftField, ThriftFunction, ThriftService } from "../idl/model.ts";
-import { matchField, matchMembers } from "./match-value.ts";
-import { startMatching } from "./matching.ts";
+import type { Thrift, ThriftFunction, ThriftService } from "../idl/model.ts";
 import { findThrown, inferredRequest, inferredSchema } from "./inferred-schema.ts";
+import { type Field, language, ThriftMatcher } from "./match-value.ts";
 import type { MemberPlan, StructPlan } from "./plan.ts";
 
-/** How a contract and a service of the `.thrift` meet. */
+/** How the methods of a contract map to a service of the `.thrift`. */
 export interface ServicePlan {
   readonly service: ThriftService;
-  /** By the method's name in the contract. */
+  /** Keyed by the method's name in the contract. */
   readonly methods: ReadonlyMap<string, MethodPlan>;
 }
 
-/** How a method and a function meet. */
+/** How a method of a contract maps to a Thrift function. */
 export interface MethodPlan {
-  /** Its `name` is on the wire, and `oneway` says whether there is a reply. */
+  /** Its `name` is sent in the message header, and `oneway` says whether a reply follows. */
   readonly function: ThriftFunction;
-  /** The struct of the arguments. */
+  /** The arguments struct. */
   readonly request: StructPlan;
   /**
-   * Field 0 of the struct of the result. `undefined` for `void`: the struct is then empty, and the contract's value is `{}`, or `undefined`
-   * for a oneway function.
+   * Field 0 of the result struct. `undefined` for `void`: the struct is then empty, and the contract's value is `{}`,
+   * or `undefined` for a oneway function.
    */
   readonly response: MemberPlan | undefined;
-  /** The other fields of the result: the declared errors, of which `name` is the one in the contract. */
+  /** The other fields of the result struct: the declared errors. `name` is the error's name in the contract. */
   readonly errors: readonly MemberPlan[];
 }
 
-/** What {@link matchService} finds. */
-export interface ServiceMatch {
-  /** To be used only if there is no misfit. Undefined if the `.thrift` has no such service. */
-  readonly plan: ServicePlan | undefined;
-  readonly misfits: readonly string[];
-}
+/** The result of {@link matchService}. `plan` is undefined if the `.thrift` has no such service. */
+export type ServiceMatch = MatchResult<ServicePlan | undefined>;
 
-/** Matches a contract with the service that is called like the last part of its name. */
+/** Matches a contract against the service named by the last part of its name: `Orders` for `shop.v1.Orders`. */
 export function matchService(contract: Contract, thrift: Thrift): ServiceMatch {
+  const mismatches = new Mismatches(language);
   const name = lastPart(contract.name);
   const services = thrift.files.flatMap((file) => file.services);
-  const service = services.find((one) => one.name === name);
+  const service = services.find((candidate) => candidate.name === name);
   if (service === undefined) {
-    const names = services.map((one) => one.name).join(", ") || "none";
-    return { plan: undefined, misfits: [`${contract.name}: the .thrift has no service ${name}. It has ${names}`] };
+    mismatches.add(contract.name, `the .thrift has no service ${name}. It has ${listNames(services)}`);
+    return mismatches.result(undefined);
   }
-  const misfits = new Mismatches();
-  const functions = functionsOf(service);
-  const methods = new Map<string, MethodPlan>();
-  for (const [key, method] of Object.entries(contract.methods)) {
-    const path = `${contract.name}/${key}`;
-    const [found, ...more] = findByName(functions, method.name);
-    if (found === undefined) {
-      const names = functions.map((one) => one.name).join(", ") || "none";
-      misfits.add(path, `${name} has no function of this name. It has ${names}`);
-    } else if (more.length > 0) {
-      misfits.add(path, `it can be ${[found, ...more].map((one) => one.name).join(" and ")} of ${name}`);
-    } else methods.set(key, matchMethod(method, found, path, misfits));
-  }
-  return { plan: { service, methods }, misfits: misfits.texts };
+  const methods = matchMethods(contract, { name, methods: functionsOf(service) }, mismatches, (method, found, path) =>
+    found.length === 1 ? matchMethod(method, found[0], path, mismatches) : undefined,
+  );
+  return mismatches.result({ service, methods });
 }
 
 /**
- * What of a contract does not fit a `.thrift`, in words. For a test: the list must be empty.
+ * Lists every incompatibility between a contract and a `.thrift`. Assert in a test that the list is empty.
  *
  * @example
- * assert.deepEqual(misfits(Orders, parseThrift(readFileSync("orders.thrift", "utf8"))), []);
+ * assert.deepEqual(mismatches(Orders, parseThrift(readFileSync("orders.thrift", "utf8"))), []);
  */
-export function misfits(contract: Contract, thrift: Thrift): readonly string[] {
-  return matchService(contract, thrift).misfits;
+export function mismatches(contract: Contract, thrift: Thrift): readonly string[] {
+  return matchService(contract, thrift).mismatches;
 }
 
-function matchMethod(method: ContractMethod, found: ThriftFunction, path: string, misfits: Mismatches): MethodPlan {
+/** Use {@link mismatches}. */
+export const misfits: typeof mismatches = mismatches;
+
+function matchMethod(method: ContractMethod, found: ThriftFunction, path: string, mismatches: Mismatches): MethodPlan {
   const { kind, idempotency } = method;
-  if (kind !== "unary" && kind !== "oneway") misfits.add(path, "Thrift has no streams");
-  else if ((kind === "oneway") !== found.oneway) {
-    misfits.add(path, `the contract has ${kind}, the .thrift has ${found.oneway ? "oneway" : "a reply"}`);
-  }
-  if (idempotency === "once") {
-    misfits.add(path, "Thrift has no place for the key by which a server knows a repeated once call");
-  }
+  if (kind !== "unary" && kind !== "oneway") mismatches.add(path, "Thrift has no streams");
+  else if ((kind === "oneway") !== found.oneway)
+    mismatches.addConflict(path, kind, found.oneway ? "oneway" : "a reply");
+  if (idempotency === "once") mismatches.add(path, "Thrift cannot carry the idempotency key that a once method needs");
   const errors = Object.entries(method.errors).flatMap(([name, source]): MemberPlan[] => {
     const where = `${path} error ${name}`;
     const field = findThrown(found.throws, name);
-    if (field !== undefined) return [matchOne(source, field, name, where, misfits)];
-    misfits.add(where, `${found.name} throws no exception of this name`);
+    if (field !== undefined) return [matchResult(source, field, name, where, mismatches)];
+    mismatches.add(where, `${found.name} throws no exception of this name`);
     return [];
   });
   return {
     function: found,
-    request: matchRequest(method.request, found, `${path} request`, misfits),
-    response: matchResponse(method, found, `${path} reply`, misfits),
+    request: matchRequest(method.request, found, `${path} request`, mismatches),
+    response: matchResponse(method, found, `${path} reply`, mismatches),
     errors,
   };
 }
 
-/** Matches a type with one field, such as that of the reply. */
-function matchOne(source: unknown, field: ThriftField, name: string, path: string, misfits: Mismatches): MemberPlan {
-  const matching = startMatching(source, misfits, () => inferredSchema(field.type));
-  return matchField(matching, { name, of: matching.schema }, field, path);
+/** Matches a type against a field of the result struct: the return value or an exception. */
+function matchResult(source: unknown, field: Field, name: string, path: string, mismatches: Mismatches): MemberPlan {
+  const matcher = new ThriftMatcher(source, mismatches, () => inferredSchema(field.type));
+  return matcher.field({ name, of: matcher.schema }, field, path);
 }
 
-/** The request is a struct of the arguments, or the value of the only one. */
-function matchRequest(
-  source: unknown,
-  { name, arguments: fields }: ThriftFunction,
-  path: string,
-  misfits: Mismatches,
-): StructPlan {
-  const matching = startMatching(source, misfits, () => inferredRequest(fields));
-  const { schema } = matching;
-  const [only, ...more] = fields;
-  const isOne = only !== undefined && more.length === 0;
-  if (typeof schema === "object" && schema.type === "struct") {
-    const isStruct = typeof only?.type === "object" && only.type.kind === "struct";
-    const hasArgument = schema.fields.some((field) => findByName(fields, field.name, field.aliases).length > 0);
-    if (!isOne || !isStruct || hasArgument) {
-      const members = matchMembers(matching, schema.fields, { name, fields }, path);
-      return { kind: "struct", name, form: "object", members };
+/** The request is a struct of all arguments, or the value of the only argument. */
+function matchRequest(source: unknown, found: ThriftFunction, path: string, mismatches: Mismatches): StructPlan {
+  const { name, arguments: fields } = found;
+  const matcher = new ThriftMatcher(source, mismatches, () => inferredRequest(fields));
+  const { schema } = matcher;
+  const only = fields.length === 1 ? fields[0] : undefined;
+  if (isKind(schema, "struct")) {
+    const takesStruct = typeof only?.type === "object" && only.type.kind === "struct";
+    if (!takesStruct || schema.fields.some((field) => findByName(fields, field.name, field.aliases).length > 0)) {
+      return { kind: "struct", name, form: "object", members: matcher.members(schema.fields, name, fields, path) };
     }
   }
-  if (!isOne) misfits.add(path, `${name} has ${fields.length} arguments, so the request must be a struct with these`);
-  const members = isOne ? [matchField(matching, { name: only.name, of: schema }, only, path)] : [];
+  if (!only) mismatches.add(path, `${name} has ${fields.length} arguments, so the request must be a struct of them`);
+  const members = only ? [matcher.field({ name: only.name, of: schema }, only, path)] : [];
   return { kind: "struct", name, form: "value", members };
 }
 
@@ -129,29 +117,16 @@ function matchResponse(
   { kind, response }: ContractMethod,
   { returns }: ThriftFunction,
   path: string,
-  misfits: Mismatches,
+  mismatches: Mismatches,
 ): MemberPlan | undefined {
   if (kind === "oneway") return undefined;
   if (returns !== "void") {
-    const success: ThriftField = { ...resultField, type: returns };
-    return matchOne(response, success, "success", path, misfits);
+    // The return value is field 0 of the result struct.
+    const success: Field = { id: 0, type: returns, requiredness: "default", default: undefined };
+    return matchResult(response, success, "success", path, mismatches);
   }
-  const { schema } = startMatching(response, misfits, () => emptyStruct);
-  const isEmpty = typeof schema === "object" && schema.type === "struct" && schema.fields.length === 0;
-  if (!isEmpty) misfits.add(path, "the .thrift has void, for which a contract has struct({})");
+  const { schema } = new ThriftMatcher(response, mismatches, () => ({ type: "struct", fields: [] }));
+  const isEmpty = isKind(schema, "struct") && schema.fields.length === 0;
+  if (!isEmpty) mismatches.add(path, "the function returns void in the .thrift: use struct({}) in the contract");
   return undefined;
 }
-
-const emptyStruct: Schema = { type: "struct", fields: [] };
-
-/** What a function returns is field 0 of the struct of its result. */
-const resultField: Omit<ThriftField, "type"> = {
-  name: "success",
-  id: 0,
-  hasId: true,
-  requiredness: "default",
-  default: undefined,
-  doc: "",
-  annotations: new Map(),
-  span: { start: 0, end: 0 },
-};

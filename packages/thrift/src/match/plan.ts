@@ -4,32 +4,18 @@
  *
  * Plans are plain data, but for functions that make defaults. Types that contain themselves make cycles.
  */
-import type { ScalarType as ProtobufScalarType, TypedArrayName } from "@pipit/codec/internal";
+import type { ScalarType as CommonScalarType, TypedArrayName } from "@pipit/codec/internal";
+import type { EnumPlan, ScalarPlan as IdlScalarPlan } from "@pipit/idl/internal";
 import type { ThriftScalar } from "../idl/model.ts";
 
 /** What one value is: in a field, in a container, or as a whole reply. */
 export type ValuePlan = ScalarPlan | EnumPlan | ListPlan | MapPlan | StructPlan;
 
 /** Types of a contract that a scalar can have. `date` is for an `i64` in milliseconds since 1970. */
-export type ScalarType = ProtobufScalarType | "date";
+export type ScalarType = CommonScalarType | "date";
 
-/** A scalar. Integers are checked against the range of both types, also when they are read. */
-export interface ScalarPlan {
-  readonly kind: "scalar";
-  /** Type in the `.thrift`. */
-  readonly wire: ThriftScalar;
-  /** Type in the contract. */
-  readonly type: ScalarType;
-}
-
-/** A string of the contract for each number of an enum, which is an `i32` on the wire. */
-export interface EnumPlan {
-  readonly kind: "enum";
-  /** The strings that can be sent. Of several with one number, the first is what is read. */
-  readonly choices: readonly { readonly name: string; readonly number: number }[];
-  /** What is read in place of other numbers. Without it they are refused. */
-  readonly fallback?: string | undefined;
-}
+export type ScalarPlan = IdlScalarPlan<ThriftScalar, ScalarType>;
+export type { EnumPlan };
 
 /** A list or a set. */
 export interface ListPlan {

@@ -1,4 +1,4 @@
-import { failAt } from "@pipit/idl/internal";
+import { type Draft, failAt, type Reference } from "@pipit/idl/internal";
 import { checkEnum, checkMessage } from "./check-declarations.ts";
 import { checkNames } from "./declared-names.ts";
 import { defaultOf } from "./default-value.ts";
@@ -16,7 +16,7 @@ import type {
   ProtoType,
 } from "../model/proto.ts";
 import { Symbols } from "./symbols.ts";
-import type { Draft, ParsedFile, Reference, Scope, UnlinkedField } from "../model/unlinked.ts";
+import type { ParsedFile, Scope, UnlinkedField } from "../model/unlinked.ts";
 
 const scalars: ReadonlySet<string> = new Set<ProtoScalar>([
   "double",

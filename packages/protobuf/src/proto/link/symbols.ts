@@ -1,6 +1,6 @@
-import { failAt } from "@pipit/idl/internal";
+import { failAt, type Reference } from "@pipit/idl/internal";
 import type { ProtoEnum, ProtoMessage } from "../model/proto.ts";
-import { joinNames, type ParsedFile, type Reference, type Scope } from "../model/unlinked.ts";
+import { joinNames, type ParsedFile, type Scope } from "../model/unlinked.ts";
 
 type Type = ProtoMessage | ProtoEnum;
 

@@ -1,3 +1,5 @@
+import type { Span } from "@pipit/idl/internal";
+
 /**
  * A `.proto` file as `parseProto` returns it, with all that it imports. Names are resolved: a field refers to its message or enum
  * as an object, so messages that contain themselves make cycles. What the syntax (proto2, proto3) or the features of an edition
@@ -40,10 +42,7 @@ export interface ProtoImport {
 }
 
 /** Where a declaration stands in the text of its file: offsets of its first character, and after its last one. */
-export interface ProtoSpan {
-  readonly start: number;
-  readonly end: number;
-}
+export type ProtoSpan = Span;
 
 /** What all declarations have. */
 export interface ProtoDeclaration {

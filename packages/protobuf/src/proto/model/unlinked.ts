@@ -1,8 +1,5 @@
-import type { Source } from "@pipit/idl/internal";
+import type { Draft, Reference, Source } from "@pipit/idl/internal";
 import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage, ProtoMethod, ProtoOption } from "./proto.ts";
-
-/** An object that linking completes. */
-export type Draft<T> = { -readonly [K in keyof T]: T[K] };
 
 /** Where a declaration stands: names are looked up from here outwards, and features of editions hold for all that is inside. */
 export interface Scope {
@@ -10,12 +7,6 @@ export interface Scope {
   readonly name: string;
   readonly options: readonly ProtoOption[];
   readonly parent: Scope | undefined;
-}
-
-/** A name as it stands in the file: `Order`, `shop.v1.Order`, `.shop.v1.Order`. */
-export interface Reference {
-  readonly name: string;
-  readonly at: number;
 }
 
 /** A field whose type is still a name. */

@@ -1,8 +1,8 @@
-import { failAt } from "@pipit/idl/internal";
+import { type Draft, failAt } from "@pipit/idl/internal";
 import { parseFieldOptions, parseOptionStatement, parseReserved, type ReservedDraft } from "./parse-options.ts";
 import type { ProtoEnum, ProtoEnumValue, ProtoFile, ProtoOption, ProtoRange } from "../model/proto.ts";
 import type { ProtoReader } from "./proto-reader.ts";
-import { type Draft, joinNames, type Scope, type Unlinked } from "../model/unlinked.ts";
+import { joinNames, type Scope, type Unlinked } from "../model/unlinked.ts";
 
 /** Numbers that a value can have. */
 const enumNumbers: ProtoRange = { first: -(2 ** 31), last: 2 ** 31 - 1 };

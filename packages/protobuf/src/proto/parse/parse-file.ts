@@ -1,4 +1,4 @@
-import { commentOf, failAt, type Source } from "@pipit/idl/internal";
+import { failAt, type Source } from "@pipit/idl/internal";
 import { type FieldPlace, isTypeNext, parseExtend, parseType } from "./parse-message.ts";
 import { parseOptionStatement } from "./parse-options.ts";
 import { parseService } from "./parse-service.ts";
@@ -43,7 +43,7 @@ export function parseFile(source: Source): ParsedFile {
 const versions = { syntax: ["proto2", "proto3"], edition: ["2023", "2024"] } as const;
 
 function parseSyntax(reader: ProtoReader): Pick<ProtoFile, "syntax" | "doc"> {
-  const doc = commentOf(reader.source.text, 0, reader.token.start, reader.source.text.length);
+  const { doc } = reader.place(0, reader.source.text.length);
   const word = reader.takeOne(["syntax", "edition"]);
   if (word === "") return { syntax: "proto2", doc };
   reader.expect("=");

@@ -1,4 +1,4 @@
-import { failAt } from "@pipit/idl/internal";
+import { type Draft, failAt, type Reference } from "@pipit/idl/internal";
 import { parseEnum } from "./parse-enum.ts";
 import {
   parseFieldOptions,
@@ -19,7 +19,7 @@ import type {
   ProtoScalar,
 } from "../model/proto.ts";
 import type { ProtoReader } from "./proto-reader.ts";
-import { type Draft, joinNames, type Reference, type Scope, type Unlinked } from "../model/unlinked.ts";
+import { joinNames, type Scope, type Unlinked } from "../model/unlinked.ts";
 
 /** Messages inside messages, as deep as protoc allows. */
 const maxNesting = 32;

@@ -1,8 +1,9 @@
+import type { Draft, Reference } from "@pipit/idl/internal";
 import { identifierOf } from "../model/options.ts";
 import { parseOptionStatement } from "./parse-options.ts";
 import type { ProtoMessage, ProtoMethod, ProtoOption, ProtoService } from "../model/proto.ts";
 import type { ProtoReader } from "./proto-reader.ts";
-import { type Draft, joinNames, type Reference, type Scope, type Unlinked } from "../model/unlinked.ts";
+import { joinNames, type Scope, type Unlinked } from "../model/unlinked.ts";
 
 /** `service Orders { … }` */
 export function parseService(reader: ProtoReader, outer: Scope, unlinked: Unlinked): ProtoService {

@@ -1,38 +1,30 @@
-import { describe, failAt, type Lexicon, type Source, tokensOf, TokenReader } from "@pipit/idl/internal";
+import { failAt, type Lexicon, type Reference, type Source, TokenReader } from "@pipit/idl/internal";
 import { bytesOfLiteral, oddEscape, textOfBytes, wholeNumber } from "./literals.ts";
 import { identifierOf } from "../model/options.ts";
 import type { ProtoDeclaration, ProtoOption } from "../model/proto.ts";
-import type { Reference } from "../model/unlinked.ts";
 
 const lexicon: Lexicon = {
   gap: /[\s\ufeff]+|\/\/[^\r\n]*|\/\*[^]*?\*\//y,
-  token:
-    /([A-Za-z_]\w*)|(0[xX][\da-fA-F]+|(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?)|("[^"\\\r\n]*(?:\\[^\r\n][^"\\\r\n]*)*"|'[^'\\\r\n]*(?:\\[^\r\n][^'\\\r\n]*)*')|[^]/y,
+  name: /[A-Za-z_]\w*/,
+  number: /0[xX][\da-fA-F]+|(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?/,
   mark: /[-+{}()[\]<>=;:,./]/,
 };
 
 /** Reads the words of a `.proto` file. */
 export class ProtoReader extends TokenReader {
   constructor(source: Source) {
-    super(source, tokensOf(source, lexicon));
+    super(source, lexicon);
   }
 
   /** Reads the `;`. If it is missing, the error is where it belongs, and not on the next line. */
   endStatement(): void {
-    if (!this.take(";")) failAt(this.source, this.end, `expected ";" before ${describe(this.token)}`);
-  }
-
-  /** Reads `{`, and returns the offset behind it. */
-  open(): number {
-    this.expect("{");
-    return this.end;
+    if (!this.take(";")) failAt(this.source, this.end, `expected ";" before ${this.describeToken()}`);
   }
 
   /** Reads empty statements, then `}` if it comes next. */
-  close(): boolean {
+  override close(): boolean {
     while (this.take(";"));
-    if (this.token.kind === "end") this.fail('the file ends before a "}"');
-    return this.take("}");
+    return super.close();
   }
 
   /** Reads a name with dots. */

@@ -1,0 +1,73 @@
+/** How the types of a contract correspond to the scalars, lists and structs that every IDL has. */
+import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
+import { copyBytes, type ScalarType, type TypedArrayName } from "@pipit/codec/internal";
+
+/** The contract types that match any integer type of an IDL. Ranges are checked per value. */
+export const integerTypes: readonly ScalarType[] = [
+  "u8",
+  "u16",
+  "u32",
+  "uint",
+  "u64",
+  "i8",
+  "i16",
+  "i32",
+  "int",
+  "i64",
+];
+
+/** The contract type of the elements of each typed array. */
+export const typedArrayItems: Readonly<Record<TypedArrayName, ScalarType & LeafType>> = {
+  Int8Array: "i8",
+  Uint8Array: "u8",
+  Uint8ClampedArray: "u8",
+  Int16Array: "i16",
+  Uint16Array: "u16",
+  Int32Array: "i32",
+  Uint32Array: "u32",
+  Float32Array: "f32",
+  Float64Array: "f64",
+  BigInt64Array: "i64",
+  BigUint64Array: "u64",
+};
+
+/** Whether `schema` is a composite type of the given kind, such as `struct`. */
+export function isKind<K extends Exclude<Schema, string>["type"]>(
+  schema: Schema,
+  kind: K,
+): schema is Exclude<Schema, string> & { readonly type: K } {
+  return typeof schema === "object" && schema.type === kind;
+}
+
+/** The container and item type of an array, set or typed array. Undefined for other types. */
+export function listOf(schema: Schema): { container: "array" | "set" | TypedArrayName; item: Schema } | undefined {
+  if (isKind(schema, "array") || isKind(schema, "set")) return { container: schema.type, item: schema.of };
+  if (!isKind(schema, "typedArray")) return undefined;
+  const container = schema.of as TypedArrayName;
+  return container in typedArrayItems ? { container, item: typedArrayItems[container] } : undefined;
+}
+
+/** The fields of a struct, or a tuple's elements as the fields `item1`, `item2`, …. Undefined for other types. */
+export function fieldsOf(schema: Schema): { form: "object" | "tuple"; fields: readonly FieldSchema[] } | undefined {
+  if (isKind(schema, "struct")) return { form: "object", fields: schema.fields };
+  if (!isKind(schema, "tuple")) return undefined;
+  return { form: "tuple", fields: schema.of.map((of, i) => ({ name: `item${i + 1}`, of })) };
+}
+
+/** Whether unwrapping single-field structs loops forever. `unwrap` returns the type of the only field, if any. */
+export function wrapsItself<Type>(start: Type, unwrap: (type: Type) => Type | undefined): boolean {
+  const seen = new Set<Type>();
+  for (let type: Type | undefined = start; type !== undefined; type = unwrap(type)) {
+    if (seen.has(type)) return true;
+    seen.add(type);
+  }
+  return false;
+}
+
+/** Converts a scalar default from an IDL file to the contract's `type`. Bytes are copied. */
+export function convertDefault(value: unknown, type: ScalarType): unknown {
+  if (value instanceof Uint8Array) return copyBytes(value);
+  if (typeof value !== "bigint" && typeof value !== "number") return value;
+  const isLarge = type === "integer" && !Number.isSafeInteger(Number(value));
+  return type === "u64" || type === "i64" || isLarge ? BigInt(value) : Number(value);
+}

@@ -1,0 +1,131 @@
+import type { FieldSchema, Schema } from "@pipit/codec";
+import { type MemberBase, typeGraphOf } from "@pipit/codec/internal";
+import { describeSchema, type Mismatches } from "./mismatches.ts";
+import { ambiguous, type AnyEnum, findByName, findValues, type Named } from "./names.ts";
+import type { EnumPlan, ScalarPlan } from "./plan.ts";
+import { isKind } from "./schemas.ts";
+
+/** An IDL declaration with fields: a message, a struct, or the argument list of a function. */
+export interface FieldOwner<Field> {
+  readonly name: string;
+  readonly fields: readonly Field[];
+  /** The fields that a contract must have. */
+  readonly required: readonly Field[];
+  /** A more specific message for a contract field that matches none of `fields`. */
+  readonly explainMissing?: (given: FieldSchema) => string | undefined;
+}
+
+/** Matches one contract type against a `Type` of an IDL, by name, and builds the `Plan` for encoding its values. */
+export abstract class TypeMatcher<Type, Plan> {
+  /** The contract type. */
+  readonly schema: Schema;
+  protected readonly mismatches: Mismatches;
+  /** Whether the schema was inferred from the IDL file, because the contract has no codec. */
+  protected readonly isInferred: boolean;
+  /** Stands in for a type that does not match, so that matching continues and finds all mismatches. */
+  protected abstract readonly placeholder: Plan;
+  /** The factories of the contract's default values, by field. */
+  readonly #defaults: ReadonlyMap<FieldSchema, () => unknown>;
+  readonly #plans = new Map<Schema, Map<Type, Plan>>();
+
+  /** @param source a codec. For anything else, such as a Standard Schema, `infer` provides the schema */
+  constructor(source: unknown, mismatches: Mismatches, infer: () => Schema) {
+    const graph = typeGraphOf(source);
+    this.schema = graph?.schema ?? infer();
+    this.mismatches = mismatches;
+    this.isInferred = graph === undefined;
+    this.#defaults = graph?.defaults ?? new Map();
+  }
+
+  /** Reports that `schema` is incompatible with the IDL type that is written `type`, and returns the placeholder. */
+  protected mismatch(path: string, schema: Schema, type: string, hint = ""): Plan {
+    this.mismatches.addConflict(path, describeSchema(schema), type, hint);
+    return this.placeholder;
+  }
+
+  /** Reports that `schema` is incompatible with a map. A record is compatible only if the keys are strings. */
+  protected mapMismatch(path: string, schema: Schema, type: string): Plan {
+    return this.mismatch(path, schema, type, isKind(schema, "record") ? "Use map(…): the keys are not strings" : "");
+  }
+
+  /** The struct plans of `schema`, by IDL type. Add a plan before matching its fields, as types can be recursive. */
+  protected plansOf(schema: Schema): Map<Type, Plan> {
+    const plans = this.#plans.get(schema) ?? new Map<Type, Plan>();
+    this.#plans.set(schema, plans);
+    return plans;
+  }
+
+  /** Matches the IDL scalar `wire`, which is compatible with the contract types in `allowed`. Undefined otherwise. */
+  protected scalarPlan<W, T>(schema: Schema, wire: W, allowed: readonly T[]): ScalarPlan<W, T | "integer"> | undefined {
+    const name = isKind(schema, "typedArray") && schema.of === "Uint8Array" ? "bytes" : schema;
+    const type = allowed.find((candidate) => candidate === name);
+    if (type === undefined) return undefined;
+    // Without a codec, large integers decode to bigints, so no precision is lost.
+    return { kind: "scalar", wire, type: this.isInferred && (type === "int" || type === "uint") ? "integer" : type };
+  }
+
+  /** Finds the enum value for each string of an enumeration. Undefined if `schema` is not an enumeration. */
+  protected enumPlan(schema: Schema, type: AnyEnum, path: string): EnumPlan | undefined {
+    if (!isKind(schema, "enumeration")) return undefined;
+    const report = (text: string): void => this.mismatches.add(path, text, type.name);
+    const matched = new Map<Named, string>();
+    const choices = schema.of.flatMap((name) => {
+      const found = findValues(type, name);
+      const [value] = found;
+      if (value === undefined) {
+        // The fallback replaces unknown numbers, so it needs no number of its own.
+        if (name !== schema.fallback) report(`${type.name} has no value "${name}"`);
+        return [];
+      }
+      const other = matched.get(value);
+      if (other !== undefined) report(`"${other}" and "${name}" both match ${value.name} of ${type.name}`);
+      if (found.some(({ number }) => number !== value.number)) report(ambiguous(`"${name}"`, found, type));
+      matched.set(value, name);
+      return [{ name, number: value.number }];
+    });
+    return { kind: "enum", choices, fallback: schema.fallback };
+  }
+
+  /** Splits a contract field into its value type `of`, and how it represents an absent value. */
+  protected unwrapField(given: FieldSchema, path: string): { base: MemberBase; of: Schema } {
+    const { name, of, optional } = given;
+    const isNullable = isKind(of, "nullable");
+    if (isNullable && optional === true) {
+      const text = "cannot distinguish null from absent: use either optional or nullable";
+      this.mismatches.add(path, `${this.mismatches.language.name} ${text}`);
+    }
+    const absent = isNullable ? "null" : optional === true ? "undefined" : "refused";
+    return { base: { name, absent, makeDefault: this.#defaults.get(given) }, of: isNullable ? of.of : of };
+  }
+
+  /** Pairs the fields of a contract's struct with those of `owner`, and calls `match` for each pair. */
+  protected pairFields<Field extends Named, Member>(
+    fields: readonly FieldSchema[],
+    owner: FieldOwner<Field>,
+    path: string,
+    match: (given: FieldSchema, field: Field, path: string) => Member,
+  ): Member[] {
+    const matched = new Map<Field, string>();
+    const members = fields.flatMap((given) => {
+      const where = `${path}.${given.name}`;
+      const report = (text: string): [] => {
+        this.mismatches.add(where, text, `${owner.name}.${given.name}`);
+        return [];
+      };
+      const found = findByName(owner.fields, given.name, given.aliases);
+      const [field] = found;
+      if (field === undefined)
+        return report(owner.explainMissing?.(given) ?? `${owner.name} has no field of this name`);
+      if (found.length > 1) return report(ambiguous("the name", found, owner));
+      const other = matched.get(field);
+      if (other !== undefined) return report(`${field.name} of ${owner.name} is already matched by ${other}`);
+      matched.set(field, given.name);
+      return [this.mismatches.inField(where, `${owner.name}.${field.name}`, () => match(given, field, where))];
+    });
+    const missing = owner.required.find((field) => !matched.has(field));
+    if (missing !== undefined) {
+      this.mismatches.add(path, `${owner.name} requires ${missing.name}, which the contract lacks`, owner.name);
+    }
+    return members;
+  }
+}
