@@ -44,7 +44,7 @@ test("all that does not fit is said at once, and once", () => {
     "helloworld.Greeter/sayHello error gone: the .proto has no message of this name. `pipit export` adds it",
     "helloworld.Greeter/sayHello request.age: helloworld.HelloRequest has no field of this name",
     "helloworld.Greeter/sayHello reply.message: the contract has u32, the .proto has string",
-    "helloworld.Greeter/watch: the contract has streams both ways, the .proto has a stream of replies",
+    "helloworld.Greeter/watch: the contract has bidirectional streaming, the .proto has server streaming",
     "helloworld.Greeter/sayBye: helloworld.Greeter has no method of this name. It has SayHello, Watch, Forget",
   ]);
   assert.deepEqual(misfits(service("hello.Greeter", {}), proto), [

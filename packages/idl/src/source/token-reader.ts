@@ -52,7 +52,7 @@ export class TokenReader {
 
   /** Reads the closing `mark` if it comes next. @throws SyntaxError at the end of the file */
   close(mark = "}"): boolean {
-    if (this.token.kind === "end") this.fail(`the file ends before a "${mark}"`);
+    if (this.token.kind === "end") this.fail(`unexpected end of file: expected "${mark}"`);
     return this.take(mark);
   }
 

@@ -39,7 +39,7 @@ export function tokensOf(source: Source, lexicon: Lexicon): readonly Token[] {
     const kind = name !== undefined ? "name" : number !== undefined ? "number" : quoted !== undefined ? "text" : "mark";
     if (kind === "mark") assertValidCharacter(source, start, found, lexicon);
     if (kind === "number" && /\w/.test(text.charAt(at)))
-      failAt(source, start, `"${found}${text.charAt(at)}…" is no number`);
+      failAt(source, start, `"${found}${text.charAt(at)}…" is not a valid number`);
     tokens.push({ kind, text: found, start, end: at });
   }
 }
@@ -53,13 +53,13 @@ function skipGap(text: string, from: number, { gap }: Lexicon): number {
 
 /** Says what is wrong with a character that begins no token. */
 function assertValidCharacter(source: Source, start: number, character: string, { mark }: Lexicon): void {
-  if (character === '"' || character === "'") failAt(source, start, "this text has no closing quote on its line");
-  if (character === "/" && source.text.charAt(start + 1) === "*") failAt(source, start, "this comment has no end");
-  if (/[“”„‘’«»]/.test(character)) failAt(source, start, `${character} is no quote of a program: write " instead`);
+  if (character === '"' || character === "'") failAt(source, start, "unterminated string literal");
+  if (character === "/" && source.text.charAt(start + 1) === "*") failAt(source, start, "unterminated comment");
+  if (/[“”„‘’«»]/.test(character)) failAt(source, start, `${character} is a typographic quote: use " instead`);
   if (mark.test(character)) return;
   const code = source.text.codePointAt(start) as number;
   const name = /[\p{L}\p{N}\p{P}\p{S}]/u.test(String.fromCodePoint(code))
     ? `"${String.fromCodePoint(code)}"`
     : "an invisible character";
-  failAt(source, start, `${name} (U+${code.toString(16).toUpperCase().padStart(4, "0")}) means nothing here`);
+  failAt(source, start, `${name} (U+${code.toString(16).toUpperCase().padStart(4, "0")}) is not allowed here`);
 }

@@ -194,7 +194,7 @@ test("of several names the one that is written exactly so is meant", () => {
   const value = { fooBar: "a", foobar: "b" };
   assert.deepEqual(roundTrip(p.struct({ fooBar: p.string, foobar: p.string }), members, "", value), value);
   assert.deepEqual(match(p.struct({ FOOBAR: p.string }), members).misfits, [
-    "M.FOOBAR: it can be foo_bar and foobar of M",
+    "M.FOOBAR: the name is ambiguous: it matches foo_bar and foobar of M",
   ]);
 });
 
@@ -236,14 +236,14 @@ const misfits: readonly [what: string, type: unknown, members: string, expected:
     "f64 in float",
     p.f64,
     "float x = 1;",
-    "M.x: the contract has f64, the .proto has float. It would be rounded: use f32",
+    "M.x: the contract has f64, the .proto has float. Values would be rounded: use f32",
   ],
   ["an unknown choice", p.enumeration(["paid", "lost"]), "Status x = 1;", 'M.x: Status has no value "lost"'],
   [
     "two choices for one value",
     p.enumeration(["sent", "s-ent"]),
     "Status x = 1;",
-    'M.x: "sent" and "s-ent" are both SENT of Status',
+    'M.x: "sent" and "s-ent" both match SENT of Status',
   ],
   ["text for an enum", p.string, "Status x = 1;", "M.x: the contract has string, the .proto has Status"],
   ["struct for a scalar", Line, "string x = 1;", "M.x: the contract has struct, the .proto has string"],
@@ -251,7 +251,7 @@ const misfits: readonly [what: string, type: unknown, members: string, expected:
     "record with numbers",
     p.record(p.string),
     "map<int32, string> x = 1;",
-    "the .proto has map<int32, string>. Use map(…), as the keys are no text",
+    "the .proto has map<int32, string>. Use map(…): the keys are not strings",
   ],
   [
     "a key of another type",
@@ -281,13 +281,13 @@ const misfits: readonly [what: string, type: unknown, members: string, expected:
     "a field in a oneof",
     p.string,
     "oneof y { string x = 1; }",
-    "M.x: M has it in the oneof y, which is a union in a contract",
+    "M.x: M has this field in the oneof y: declare the oneof as a union",
   ],
   [
     "null without presence",
     p.nullable(p.string),
     "string x = 1;",
-    "M.x: x cannot tell null from a zero or empty value",
+    "M.x: x cannot distinguish null from a zero or empty value",
   ],
   [
     "null in a plain list",
@@ -299,7 +299,7 @@ const misfits: readonly [what: string, type: unknown, members: string, expected:
     "optional and nullable",
     p.optional(p.nullable(p.string)),
     "optional string x = 1;",
-    "M.x: Protobuf cannot tell null from absent: use one of optional and nullable",
+    "M.x: Protobuf cannot distinguish null from absent: use either optional or nullable",
   ],
   ["a message that only contains itself", p.string, "M x = 1;", "M.x: the contract has string, the .proto has M"],
   ["a tuple without its fields", p.tuple([p.i32]), "Line x = 1;", "M.x.item1: Line has no field of this name"],

@@ -124,16 +124,16 @@ const refused: readonly [what: string, text: string, message: string][] = [
     'line 2, column 15: expected ";" before "int32"',
   ],
   ["a missing number", "message A { string a; }", "line 1, column 21: field a needs a number, such as a = 1;"],
-  ["a missing brace", "message A {\n  string a = 1;\n", 'line 3, column 1: the file ends before a "}"'],
-  ["an unknown type", "message A { Strin a = 1; }", "line 1, column 13: there is no type Strin"],
-  ["a type of another package", "package a; message B {} message C { b.B x = 1; }", "there is no type b.B"],
+  ["a missing brace", "message A {\n  string a = 1;\n", 'line 3, column 1: unexpected end of file: expected "}"'],
+  ["an unknown type", "message A { Strin a = 1; }", "line 1, column 13: unknown type Strin"],
+  ["a type of another package", "package a; message B {} message C { b.B x = 1; }", "unknown type b.B"],
   [
     "a word that begins nothing",
     "massage A {}",
     'line 1, column 1: expected message, enum, service, extend, import, option or package, got "massage"',
   ],
-  ["a number twice", "message A { string a = 1; string b = 1; }", "b = 1: field a has this number"],
-  ["a name twice", "message A { string a = 1; string a = 2; }", "A.a is declared already"],
+  ["a number twice", "message A { string a = 1; string b = 1; }", "b = 1: this number is already used by field a"],
+  ["a name twice", "message A { string a = 1; string a = 2; }", "A.a is already declared"],
   ["a reserved number", "message A { reserved 1 to 3; string a = 2; }", "a = 2: this number is reserved"],
   ["a reserved name", 'message A { reserved "a"; string a = 2; }', "the name a is reserved"],
   [
@@ -143,24 +143,24 @@ const refused: readonly [what: string, text: string, message: string][] = [
   ],
   ["a number of Protobuf's own", "message A { string a = 19000; }", "field a cannot have the number 19000"],
   ["a negative number", "message A { string a = -1; }", "field a cannot have the number -1"],
-  ["a number that is none", "message A { string a = 1x; }", '"1x…" is no number'],
+  ["a number that is none", "message A { string a = 1x; }", '"1x…" is not a valid number'],
   [
     "an enum without zero",
     'syntax = "proto3"; enum A { B = 1; }',
-    "the first value of A must be 0, which is what an absent one means",
+    "the first value of A must be 0, the default for an absent field",
   ],
   ["an empty enum", "enum A {}", "A has no value"],
   [
     "a value twice",
     "enum A { B = 0; C = 0; }",
-    "C = 0: value B has this number. If that is meant, write option allow_alias = true;",
+    "C = 0: this number is already used by value B. If that is intended, add option allow_alias = true;",
   ],
-  ["a map's odd key", "message A { map<double, A> a = 1; }", "a map's keys are integers, bool or string, not double"],
+  ["a map's odd key", "message A { map<double, A> a = 1; }", "map keys must be integers, bool or string, not double"],
   ["a repeated map", "message A { repeated map<int32, A> a = 1; }", "a map cannot be repeated"],
   [
     "a map in a oneof",
     "message A { oneof b { map<int32, A> a = 1; } }",
-    "a oneof cannot have a map: put it into a message",
+    "a oneof cannot contain a map: wrap the map in a message",
   ],
   [
     "required in proto3",
@@ -175,12 +175,12 @@ const refused: readonly [what: string, text: string, message: string][] = [
   [
     "a misspelt feature",
     'edition = "2023"; option features.enum_type = CLOSE; enum E { A = 0; }',
-    "features.enum_type cannot be CLOSE: it is OPEN or CLOSED",
+    "features.enum_type cannot be CLOSE: expected OPEN or CLOSED",
   ],
   [
     "a closed enum without presence",
     'edition = "2023"; enum E { option features.enum_type = CLOSED; A = 0; } message M { E a = 1 [features.field_presence = IMPLICIT]; }',
-    "a cannot be E: a field that is left out as zero needs an open enum",
+    "a cannot be E: a field with implicit presence needs an open enum",
   ],
   [
     "a map of an enum without zero",
@@ -191,21 +191,21 @@ const refused: readonly [what: string, text: string, message: string][] = [
   [
     "a default of another type",
     "message A { optional int32 a = 1 [default = 3000000000]; }",
-    "a has a default that is no int32",
+    "a has a default that is not a valid int32",
   ],
   ["an unknown syntax", 'syntax = "proto4";', 'syntax "proto4" is unknown: expected proto2 or proto3'],
   ["a late syntax", 'package a; syntax = "proto3";', '"syntax" must be the first statement'],
   [
     "an enum as a request",
     "enum A { B = 0; } service S { rpc M(A) returns (A); }",
-    "a method takes and returns messages, and A is an enum",
+    "request and response types must be messages, but A is an enum",
   ],
-  ["a declaration twice", "message A {} enum A { B = 0; }", "A is declared already"],
-  ["an open text", 'syntax = "proto3;\nmessage A {}', "line 1, column 10: this text has no closing quote on its line"],
-  ["an open comment", "message A {} /* and so on", "this comment has no end"],
-  ["typographic quotes", "syntax = “proto3”;", '“ is no quote of a program: write " instead'],
-  ["an invisible character", "message\u200B A {}", "an invisible character (U+200B) means nothing here"],
-  ["text in UTF-16", "s\0y\0n\0t\0a\0x\0", "an invisible character (U+0000) means nothing here"],
+  ["a declaration twice", "message A {} enum A { B = 0; }", "A is already declared"],
+  ["an open text", 'syntax = "proto3;\nmessage A {}', "line 1, column 10: unterminated string literal"],
+  ["an open comment", "message A {} /* and so on", "unterminated comment"],
+  ["typographic quotes", "syntax = “proto3”;", '“ is a typographic quote: use " instead'],
+  ["an invisible character", "message\u200B A {}", "an invisible character (U+200B) is not allowed here"],
+  ["text in UTF-16", "s\0y\0n\0t\0a\0x\0", "an invisible character (U+0000) is not allowed here"],
   ["deep messages", "message A { ".repeat(40), "messages are nested more than 32 deep"],
 ];
 
@@ -225,29 +225,29 @@ for (const [what, text, message] of refused) {
 
 /** Files that protoc refuses, without their first line, and a part of the message. */
 const refusedByRule: readonly [text: string, message: string][] = [
-  ["enum A { NONE = 0; } enum B { NONE = 0; }", "NONE is declared already. The values of an enum are names beside it"],
-  ["enum A { Foo = 0; } message Foo {}", "Foo is declared already. The values of an enum are names beside it"],
-  ["message A {} service A {}", "A is declared already"],
-  ["message A {} service S { rpc M(A) returns (A); rpc M(A) returns (A); }", "S.M is declared already"],
-  ["message A { string B = 1; message B {} }", "A.B is declared already"],
-  ["message A { map<string, A> b_c = 1; message BCEntry {} }", "A.BCEntry is declared already"],
-  ["message A { string b_c = 1; string bC = 2; }", "bC and b_c of A are both bC in JSON"],
+  ["enum A { NONE = 0; } enum B { NONE = 0; }", "NONE is already declared. Enum values are siblings of their enum"],
+  ["enum A { Foo = 0; } message Foo {}", "Foo is already declared. Enum values are siblings of their enum"],
+  ["message A {} service A {}", "A is already declared"],
+  ["message A {} service S { rpc M(A) returns (A); rpc M(A) returns (A); }", "S.M is already declared"],
+  ["message A { string B = 1; message B {} }", "A.B is already declared"],
+  ["message A { map<string, A> b_c = 1; message BCEntry {} }", "A.BCEntry is already declared"],
+  ["message A { string b_c = 1; string bC = 2; }", "bC and b_c of A have the same JSON name bC"],
   ["message A { oneof b {} }", "the oneof b has no field"],
   ["message A { reserved 1 to 3, 2; }", "2 to 2 overlaps 1 to 3"],
   ["message A { reserved 0; }", "expected numbers from 1 to 536870911"],
   ['message A { reserved "a", "a"; }', "the name a is reserved twice"],
-  ["message A { reserved a; }", 'proto3 has reserved names in quotes: "a"'],
+  ["message A { reserved a; }", 'proto3 requires reserved names in quotes: "a"'],
   ["message A { extensions 1 to 5; }", "proto3 has no extension ranges"],
   ["message A { repeated group B = 1 {} }", "only proto2 has groups"],
-  ["message A { repeated string a = 1 [packed = true]; }", "a cannot be packed: only lists of numbers can"],
-  ["message A { optional int32 a = 1 [default = 5]; }", "a cannot have a default: proto3 has none"],
-  ['import "two.proto"; message A { Two a = 1; }', "a cannot be Two: proto3 takes no enum of proto2"],
-  ['import "two.proto"; import "two.proto";', '"two.proto" is imported already'],
-  ['import "two.proto"; extend Open { int32 a = 9; }', "Open has not left the number 9 to extensions"],
+  ["message A { repeated string a = 1 [packed = true]; }", "a cannot be packed: only repeated numeric, bool and enum fields can"],
+  ["message A { optional int32 a = 1 [default = 5]; }", "a cannot have a default: proto3 has no explicit defaults"],
+  ['import "two.proto"; message A { Two a = 1; }', "a cannot be Two: proto3 cannot use a closed (proto2) enum"],
+  ['import "two.proto"; import "two.proto";', '"two.proto" is already imported'],
+  ['import "two.proto"; extend Open { int32 a = 9; }', "Open does not declare 9 as an extension number"],
   ["enum A { B = 0; C = 2147483648; }", "value C cannot have the number 2147483648"],
-  ["enum A { option allow_alias = true; B = 0; }", "A has allow_alias, and no two values with one number"],
-  ["enum Kind { KIND_A = 0; A = 1; }", "A is KIND_A without the name of the enum"],
-  ['option java_package = "a\\q";', "\\q means nothing in a text: for a backslash write \\\\"],
+  ["enum A { option allow_alias = true; B = 0; }", "A sets allow_alias, but no two values share a number"],
+  ["enum Kind { KIND_A = 0; A = 1; }", "A conflicts with KIND_A once the enum's name prefix is removed"],
+  ['option java_package = "a\\q";', "\\q is not a valid escape sequence: for a backslash, write \\\\"],
 ];
 
 test("what breaks a rule of protoc is refused at its place", () => {
@@ -311,7 +311,7 @@ test("types are found in files that are imported, and in those that these import
     ["", "b.proto", "c.proto", "d.proto"],
   );
   assert.throws(() => parseProto('package b.a; import "b.proto"; message A { D d = 1; }', imports), {
-    message: /there is no type D\. b\.D is in "d\.proto", which this file does not import/,
+    message: /unknown type D\. b\.D is in "d\.proto", which this file does not import/,
   });
 });
 
@@ -319,7 +319,7 @@ test("a missing import is an error only if something of it is used", () => {
   const text = 'import "google/api/annotations.proto"; message A { option (google.api.http) = { get: "/" }; ';
   assert.equal(parseProto(`${text}}`).types.size, 1);
   assert.throws(() => parseProto(`${text} google.api.Http a = 1; }`), {
-    message: /there is no type google\.api\.Http\. "google\/api\/annotations\.proto" was not found/,
+    message: /unknown type google\.api\.Http\. "google\/api\/annotations\.proto" was not found/,
   });
 });
 

@@ -23,7 +23,7 @@ export type ReadImport = (path: string, importer: string) => string | undefined;
  * const proto = parseProto('syntax = "proto3"; import "money.proto"; …', { "money.proto": moneyText });
  */
 export function parseProto(text: string, imports: Readonly<Record<string, string>> | ReadImport = {}): Proto {
-  if (typeof text !== "string") throw new TypeError(`parseProto takes the text of a .proto, got ${typeof text}`);
+  if (typeof text !== "string") throw new TypeError(`parseProto takes the text of a .proto file, got ${typeof text}`);
   const read =
     typeof imports === "function"
       ? imports

@@ -30,7 +30,7 @@ export class TypeLinker {
     const key = reference.kind === "map" ? this.#resolve(scope, reference.key, depth) : undefined;
     const of = this.#resolve(scope, reference.of, depth);
     const parts = 1 + of.parts + (key?.parts ?? 0);
-    if (parts > maxParts) failAt(scope.parsed.source, reference.at, `this type has more than ${maxParts} others in it`);
+    if (parts > maxParts) failAt(scope.parsed.source, reference.at, `this type expands to more than ${maxParts} nested types`);
     if (key !== undefined) return { type: { kind: "map", key: key.type, of: of.type }, parts };
     return { type: { kind: reference.kind as "list" | "set", of: of.type }, parts };
   }
@@ -46,7 +46,7 @@ export class TypeLinker {
         failAt(
           scope.parsed.source,
           reference.at,
-          `the typedef ${name} ${known === "open" ? "stands for itself" : "stands for too many others"}`,
+          `the typedef ${name} ${known === "open" ? "refers to itself" : "is nested too deeply"}`,
         );
       }
       if (known !== undefined) return known;

@@ -21,10 +21,10 @@ export class ValueLinker {
   /** @throws SyntaxError for a value that the type cannot have */
   valueOf(scope: Scope, literal: Literal, type: ThriftType): ThriftValue {
     const { source } = scope.parsed;
-    if (--this.#valuesLeft < 0) failAt(source, literal.at, `constants have more than ${maxValues} values`);
+    if (--this.#valuesLeft < 0) failAt(source, literal.at, `constants expand to more than ${maxValues} values`);
     if (literal.kind === "name") return this.#named(scope, literal, type);
     const value = typeof type === "string" ? scalarOf(literal, type) : this.#compositeOf(scope, literal, type);
-    if (value === undefined) failAt(source, literal.at, `this is no ${describeType(type)}`);
+    if (value === undefined) failAt(source, literal.at, `this value is not a valid ${describeType(type)}`);
     return value;
   }
 
@@ -73,7 +73,7 @@ export class ValueLinker {
       if (value === undefined) continue;
       const converted =
         type === declared ? value.number : scalarOf({ kind: "number", text: String(value.number), at }, type);
-      return converted ?? failAt(source, at, `${text} is no ${describeType(type)}`);
+      return converted ?? failAt(source, at, `${text} is not a valid ${describeType(type)}`);
     }
     // Thrift's compiler looks only at the last part of what stands for a value of an enum.
     const value = typeof type === "object" && type.kind === "enum" ? this.#member(type, lastPart(text)) : undefined;
@@ -90,7 +90,7 @@ export class ValueLinker {
     const { source } = scope.parsed;
     const { name } = constant.constant;
     if (this.#open.has(constant)) failAt(source, at, `the constant ${name} refers to itself`);
-    if (this.#open.size === maxConstants) failAt(source, at, `more than ${maxConstants} constants refer to each other`);
+    if (this.#open.size === maxConstants) failAt(source, at, `constants are nested more than ${maxConstants} deep`);
     this.#open.add(constant);
     const value = this.valueOf(owner, constant.value, type);
     this.#open.delete(constant);

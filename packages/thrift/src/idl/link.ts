@@ -24,7 +24,7 @@ function linkTypes(scope: Scope, types: TypeLinker): void {
   for (const { field, type, isThrown } of fields) {
     field.type = types.typeOf(scope, type);
     if (isThrown && (typeof field.type === "string" || field.type.kind !== "exception")) {
-      failAt(source, field.span.start, `${field.name} is no exception, and so cannot be thrown`);
+      failAt(source, field.span.start, `${field.name} cannot be thrown: its type is not an exception`);
     }
   }
 }

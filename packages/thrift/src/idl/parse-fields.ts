@@ -24,8 +24,8 @@ export function parseFields(
     const field = parseField(reader, owner, nextId, unlinked);
     if (!field.hasId || field.id === nextId) nextId--;
     const other = ids.get(field.id);
-    if (other !== undefined) failAt(reader.source, at, `${field.name} has the number ${field.id}, as ${other} has`);
-    if (names.has(field.name)) failAt(reader.source, at, `there is a field ${field.name} already`);
+    if (other !== undefined) failAt(reader.source, at, `${field.name} has the same field id ${field.id} as ${other}`);
+    if (names.has(field.name)) failAt(reader.source, at, `duplicate field ${field.name}`);
     names.add(field.name);
     ids.set(field.id, field.name);
     fields.push(field);
@@ -67,10 +67,10 @@ function parseId(reader: ThriftReader, nextId: number): number {
   const { text } = reader.token;
   const id = Number(text);
   if (!Number.isInteger(id) || id > 32767 || id < -32768)
-    reader.fail(`${text} is no number for a field: they are 1 to 32767`);
+    reader.fail(`invalid field id ${text}: expected 1 to 32767`);
   // Only with `-allow-neg-keys` does Thrift's compiler take such a number as it stands.
   if (id <= 0 && id !== nextId) {
-    reader.fail(`Thrift's compiler ignores the number ${text}, and takes ${nextId}. Write that, or one from 1 on`);
+    reader.fail(`Thrift's compiler ignores field id ${text} and assigns ${nextId}: use that id or a positive one`);
   }
   reader.position++;
   reader.expect(":");

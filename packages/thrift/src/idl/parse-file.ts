@@ -33,12 +33,12 @@ export function parseFile(source: Source): ParsedFile {
   while (isHeader(reader)) parseHeader(reader, namespaces, unlinked.includes);
   const names = new Set<string>();
   while (reader.token.kind !== "end") {
-    if (isHeader(reader)) reader.fail(`"${reader.token.text}" must stand before all declarations`);
+    if (isHeader(reader)) reader.fail(`"${reader.token.text}" must come before all declarations`);
     const { text } = reader.token;
     const { name, span } = parseDeclaration(reader, unlinked);
     // Constants and services have names of their own.
     const key = `${text === "const" || text === "service" ? text : "type"} ${name}`;
-    if (names.has(key)) failAt(source, span.start, `there is a ${key} already`);
+    if (names.has(key)) failAt(source, span.start, `duplicate ${key}`);
     names.add(key);
   }
   const file: ThriftFile = {
@@ -153,7 +153,7 @@ function parseEnum(reader: ThriftReader, { types }: Unlinked): ThriftEnum {
   const names = new Set<string>();
   reader.until("}", () => {
     const value = parseEnumValue(reader, (values.at(-1)?.number ?? -1) + 1);
-    if (names.has(value.name)) failAt(reader.source, value.span.start, `${name} has a value ${value.name} already`);
+    if (names.has(value.name)) failAt(reader.source, value.span.start, `duplicate value ${value.name} in enum ${name}`);
     names.add(value.name);
     values.push(value);
   });
@@ -175,7 +175,7 @@ function parseEnumValue(reader: ThriftReader, next: number): ThriftEnumValue {
   const { text } = reader.token;
   const number = hasNumber ? Number(text) : next;
   if (!Number.isInteger(number) || number !== (number | 0)) {
-    reader.fail(`${hasNumber ? text : number} is no number for a value: they are whole, and at most 2147483647`);
+    reader.fail(`invalid enum value ${hasNumber ? text : number}: expected a 32-bit integer`);
   }
   if (hasNumber) reader.position++;
   return { number, ...reader.member(first, name) };

@@ -17,7 +17,7 @@ export function parseService(reader: ThriftReader, unlinked: Unlinked): ThriftSe
   reader.until("}", () => {
     const at = reader.token.start;
     const one = parseFunction(reader, unlinked);
-    if (names.has(one.name)) failAt(reader.source, at, `there is a function ${one.name} already`);
+    if (names.has(one.name)) failAt(reader.source, at, `duplicate function ${one.name}`);
     names.add(one.name);
     functions.push(one);
   });
@@ -43,7 +43,7 @@ function parseFunction(reader: ThriftReader, unlinked: Unlinked): ThriftFunction
   const argumentsSpan = { start: argumentsStart, end: reader.end };
   const throwsStart = reader.token.start;
   const hasThrows = reader.take("throws");
-  if (hasThrows && oneway) failAt(reader.source, throwsStart, `${name} is oneway, so nobody hears what it throws`);
+  if (hasThrows && oneway) failAt(reader.source, throwsStart, `${name} is oneway, so it cannot declare exceptions`);
   if (hasThrows) reader.expect("(");
   const throws = hasThrows ? parseFields(reader, ")", "throws", unlinked) : [];
   const throwsSpan: ThriftSpan | undefined = hasThrows ? { start: throwsStart, end: reader.end } : undefined;

@@ -144,42 +144,42 @@ test("numbers of removed members are known by their comments", () => {
 test("a mistake is named with its place", () => {
   const cases: readonly [text: string, message: string][] = [
     ["struct A {\n  1: i32\n}", 'line 3, column 1: expected a name for the field, got "}"'],
-    ["struct A {\n  1: i32 a", 'line 2, column 11: the file ends before a "}"'],
-    ["struct A { 1: i32 a 1: i32 b }", "line 1, column 21: b has the number 1, as a has"],
-    ["struct A { 1: i32 a 2: i32 a }", "line 1, column 21: there is a field a already"],
-    ["struct A { 40000: i32 a }", "line 1, column 12: 40000 is no number for a field: they are 1 to 32767"],
+    ["struct A {\n  1: i32 a", 'line 2, column 11: unexpected end of file: expected "}"'],
+    ["struct A { 1: i32 a 1: i32 b }", "line 1, column 21: b has the same field id 1 as a"],
+    ["struct A { 1: i32 a 2: i32 a }", "line 1, column 21: duplicate field a"],
+    ["struct A { 40000: i32 a }", "line 1, column 12: invalid field id 40000: expected 1 to 32767"],
     [
       "struct A { -5: i32 a }",
-      "line 1, column 12: Thrift's compiler ignores the number -5, and takes -1. Write that, or one from 1 on",
+      "line 1, column 12: Thrift's compiler ignores field id -5 and assigns -1: use that id or a positive one",
     ],
-    ["struct A {} union A {}", "line 1, column 13: there is a type A already"],
-    ["struct A { 1: Foo a }", "line 1, column 15: there is no type Foo"],
-    ['include "b.thrift" struct A { 1: b.Foo a }', "line 1, column 34: b.thrift, which has b.Foo, was not found"],
-    ["struct A {} namespace js a", 'line 1, column 13: "namespace" must stand before all declarations'],
+    ["struct A {} union A {}", "line 1, column 13: duplicate type A"],
+    ["struct A { 1: Foo a }", "line 1, column 15: unknown type Foo"],
+    ['include "b.thrift" struct A { 1: b.Foo a }', "line 1, column 34: cannot resolve b.Foo: the included file b.thrift was not found"],
+    ["struct A {} namespace js a", 'line 1, column 13: "namespace" must come before all declarations'],
     [
       "message A {}",
       'line 1, column 1: expected struct, union, exception, enum, typedef, const or service, got "message"',
     ],
-    ["enum A { B C B }", "line 1, column 14: A has a value B already"],
+    ["enum A { B C B }", "line 1, column 14: duplicate value B in enum A"],
     [
       "enum A { B = 2147483647 C }",
-      "line 1, column 27: 2147483648 is no number for a value: they are whole, and at most 2147483647",
+      "line 1, column 27: invalid enum value 2147483648: expected a 32-bit integer",
     ],
-    ["const i32 A = 1.5", "line 1, column 15: this is no i32"],
-    ["const string A = 'a", "line 1, column 18: this text has no closing quote on its line"],
-    ["const string A = '\\x41'", "line 1, column 18: \\x means nothing in a text: for a backslash write \\\\"],
+    ["const i32 A = 1.5", "line 1, column 15: this value is not a valid i32"],
+    ["const string A = 'a", "line 1, column 18: unterminated string literal"],
+    ["const string A = '\\x41'", "line 1, column 18: \\x is not a valid escape sequence: for a backslash, write \\\\"],
     ["const i32 A = B const i32 B = A", "line 1, column 15: the constant B refers to itself"],
-    ["typedef A B typedef B A", "line 1, column 9: the typedef A stands for itself"],
+    ["typedef A B typedef B A", "line 1, column 9: the typedef A refers to itself"],
     ["service A extends B {} service B extends A {}", "line 1, column 1: the service A extends itself"],
     [
       "struct E {} service S { void a() throws (1: E e) }",
-      "line 1, column 42: e is no exception, and so cannot be thrown",
+      "line 1, column 42: e cannot be thrown: its type is not an exception",
     ],
     [
       "exception E {} service S { oneway void a() throws (1: E e) }",
-      "line 1, column 44: a is oneway, so nobody hears what it throws",
+      "line 1, column 44: a is oneway, so it cannot declare exceptions",
     ],
-    ["struct A { 1: void a }", "line 1, column 15: there is no type void"],
+    ["struct A { 1: void a }", "line 1, column 15: unknown type void"],
   ];
   for (const [text, message] of cases) assert.throws(() => parse(text), { name: "SyntaxError", message }, text);
 });
@@ -197,7 +197,7 @@ test("files that include each other are refused with their path", () => {
     ["api/a.thrift", "api/b.thrift"],
   );
   assert.throws(() => readThrift("api/c.thrift", read), {
-    message: "lib/d.thrift:1:1: files include each other: api/c.thrift → lib/d.thrift → api/c.thrift",
+    message: "lib/d.thrift:1:1: circular include: api/c.thrift → lib/d.thrift → api/c.thrift",
   });
   assert.throws(() => readThrift("x.thrift", read), { message: "There is no file x.thrift" });
 });
@@ -206,14 +206,14 @@ test("a short file cannot stand for a huge one", () => {
   const doubled = (line: (i: number) => string) => Array.from({ length: 60 }, (_, i) => line(i)).join("\n");
   assert.throws(
     () => parse(`typedef i32 T0\n${doubled((i) => `typedef map<T${i}, T${i}> T${i + 1}`)}`),
-    /this type has more than 100 others in it/,
+    /this type expands to more than 100 nested types/,
   );
   assert.throws(
     () =>
       parse(
         `struct S { 1: list<S> s }\nconst S C0 = {}\n${doubled((i) => `const S C${i + 1} = {"s": [C${i}, C${i}]}`)}`,
       ),
-    /constants have more than 100000 values/,
+    /constants expand to more than 100000 values/,
   );
   assert.throws(() => parse(`struct S { 1: ${"list<".repeat(1e5)}`), /types are nested more than 64 levels deep/);
   assert.throws(() => parse(`const i32 A = ${"[".repeat(1e5)}`), /values are nested more than 64 levels deep/);

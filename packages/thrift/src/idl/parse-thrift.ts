@@ -26,7 +26,7 @@ export type FindInclude = (
  * const thrift = parseThrift('include "money.thrift" service Orders { … }', { "money.thrift": moneyText });
  */
 export function parseThrift(text: string, includes: Readonly<Record<string, string>> = {}): Thrift {
-  if (typeof text !== "string") throw new TypeError(`parseThrift takes the text of a .thrift, got ${typeof text}`);
+  if (typeof text !== "string") throw new TypeError(`parseThrift takes the text of a .thrift file, got ${typeof text}`);
   return parseFiles("", text, (path, importer) => {
     const found = [joinPath(folderOf(importer), path), path].find((one) => Object.hasOwn(includes, one));
     return found === undefined ? undefined : { path: found, text: includes[found] as string };
@@ -51,11 +51,11 @@ export function parseFiles(path: string, text: string, find: FindInclude): Thrif
         failAt(
           source,
           include.span.start,
-          `files include each other: ${[...circle, found.path].map((one) => one || "this file").join(" → ")}`,
+          `circular include: ${[...circle, found.path].map((one) => one || "this file").join(" → ")}`,
         );
       }
       if (inside.length > maxDepth)
-        failAt(source, include.span.start, `files include each other ${maxDepth} levels deep`);
+        failAt(source, include.span.start, `includes are nested more than ${maxDepth} levels deep`);
       const included = found && (scopes.get(found.path) ?? visit(found.path, found.text, inside));
       include.file = included?.parsed.file;
       scope.include(include, included);

@@ -43,8 +43,8 @@ export class Scope {
     const missing = this.#included.get(prefix)?.find(({ scope }) => scope === undefined);
     const text =
       missing === undefined
-        ? `there is no ${what} ${name}`
-        : `${missing.include.path}, which has ${name}, was not found`;
+        ? `unknown ${what} ${name}`
+        : `cannot resolve ${name}: the included file ${missing.include.path} was not found`;
     failAt(this.parsed.source, at, text);
   }
 }

@@ -26,7 +26,7 @@ export class ThriftReader extends TokenReader {
   /** Reads the name of something that is declared here. */
   ownName(what: string): string {
     const { text } = this.token;
-    if (text.includes(".")) this.fail(`${text} has a dot, which only names of other files have`);
+    if (text.includes(".")) this.fail(`${text} contains a dot, which is allowed only in references`);
     return this.name(what);
   }
 
@@ -37,9 +37,9 @@ export class ThriftReader extends TokenReader {
 
   text(): string {
     const { kind, text } = this.token;
-    if (kind !== "text") this.expected("a text in quotes");
+    if (kind !== "text") this.expected("a string literal");
     const value = text.slice(1, -1).replaceAll(/\\([^])/g, (escape, character: string) => {
-      return escapes[character] ?? this.fail(`${escape} means nothing in a text: for a backslash write \\\\`);
+      return escapes[character] ?? this.fail(`${escape} is not a valid escape sequence: for a backslash, write \\\\`);
     });
     this.position++;
     return value;

@@ -80,7 +80,7 @@ test("types that do not fit are named with both sides", () => {
     [
       p.record(p.i32),
       "map<i32, i32>",
-      "the contract has record(i32), the .thrift has map<i32, i32>. Use map(…), as the keys are no text",
+      "the contract has record(i32), the .thrift has map<i32, i32>. Use map(…): the keys are not strings",
     ],
     [Line, "Choice", "the contract has struct, the .thrift has Choice. Use a union"],
     [p.enumeration(["open", "lost"]), "Status", 'Status has no value "lost"'],
@@ -109,7 +109,7 @@ test("requests are the arguments, or the only one if that is a struct", () => {
     "value ids 3",
   ]);
   assert.deepEqual(problems({ request: p.string }, "void get(1: string a, 2: string b)"), [
-    "request: get has 2 arguments, so the request must be a struct with these",
+    "request: get has 2 arguments, so the request must be a struct of them",
   ]);
 });
 
@@ -142,14 +142,14 @@ test("what Thrift cannot carry is refused by name", () => {
     [
       { idempotency: "once" },
       "void get()",
-      "shop.v1.Orders/get: Thrift has no place for the key by which a server knows a repeated once call",
+      "shop.v1.Orders/get: Thrift cannot carry the idempotency key that a once method needs",
     ],
-    [{ response: p.string }, "void get()", "reply: the .thrift has void, for which a contract has struct({})"],
+    [{ response: p.string }, "void get()", "reply: the function returns void in the .thrift: use struct({}) in the contract"],
     [{}, "void put()", "shop.v1.Orders/get: Orders has no function of this name. It has put"],
     [
       { request: p.struct({ id: p.optional(p.nullable(p.string)) }) },
       "void get(1: string id)",
-      "request.id: Thrift cannot tell null from absent: use one of optional and nullable",
+      "request.id: Thrift cannot distinguish null from absent: use either optional or nullable",
     ],
   ];
   for (const [method, code, message] of cases) assert.deepEqual(problems(method, code), [message]);

@@ -430,7 +430,7 @@ test("null gets its presence in a file that had none", () => {
 
 test("what a .proto cannot have is refused", () => {
   assert.deepEqual(fileWith(struct({ a: optional(nullable(string)) })).problems, [
-    "a.A/put request.a: Protobuf cannot tell null from absent: use one of optional and nullable",
+    "a.A/put request.a: Protobuf cannot distinguish null from absent: use either optional or nullable",
   ]);
   assert.throws(() => fileWith(struct({ ключ: string })), { message: /"ключ" can be no name in a \.proto/ });
   const other = service("b.B", {});

@@ -20,10 +20,10 @@ export function checkMessage(source: Source, message: ProtoMessage, syntax: Prot
   const jsonNames = new Map<string, string>();
   for (const { name, number, span, jsonName } of fields) {
     const isExtension = extensionRanges.some(({ first, last }) => first <= number && number <= last);
-    if (isExtension) failAt(source, span.start, `${name} = ${number}: this number is left to extensions`);
+    if (isExtension) failAt(source, span.start, `${name} = ${number}: this number is in an extension range`);
     const other = jsonNames.get(jsonName);
     if (other !== undefined && syntax !== "proto2" && !isLegacy) {
-      failAt(source, span.start, `${name} and ${other} of ${owner} are both ${jsonName} in JSON`);
+      failAt(source, span.start, `${name} and ${other} of ${owner} have the same JSON name ${jsonName}`);
     }
     jsonNames.set(jsonName, name);
   }
@@ -38,12 +38,12 @@ export function checkEnum(source: Source, type: ProtoEnum): void {
   const [zero] = values;
   if (zero === undefined) failAt(source, whole.start, `${owner} has no value`);
   if (!type.closed && zero.number !== 0) {
-    failAt(source, zero.span.start, `the first value of ${owner} must be 0, which is what an absent one means`);
+    failAt(source, zero.span.start, `the first value of ${owner} must be 0, the default for an absent field`);
   }
   const isAliased = identifierOf(options, "allow_alias") === "true";
-  if (!isAliased) checkNumbers(source, values, "value", ". If that is meant, write option allow_alias = true;");
+  if (!isAliased) checkNumbers(source, values, "value", ". If that is intended, add option allow_alias = true;");
   else if (new Set(values.map(({ number }) => number)).size === values.length) {
-    failAt(source, whole.start, `${owner} has allow_alias, and no two values with one number: remove the option`);
+    failAt(source, whole.start, `${owner} sets allow_alias, but no two values share a number: remove the option`);
   }
   if (identifierOf(options, "deprecated_legacy_json_field_conflicts") !== "true") checkShortNames(source, type);
   checkReserved(source, type, values);
@@ -59,7 +59,7 @@ function checkShortNames(source: Source, { name: owner, values }: ProtoEnum): vo
     const key = words.filter((word) => word !== "").join(" ");
     const other = known.get(key);
     if (other !== undefined && other.number !== value.number) {
-      failAt(source, value.span.start, `${value.name} is ${other.name} without the name of the enum`);
+      failAt(source, value.span.start, `${value.name} conflicts with ${other.name} once the enum's name prefix is removed`);
     }
     known.set(key, value);
   }
@@ -69,7 +69,7 @@ function checkNumbers(source: Source, members: readonly Numbered[], what: string
   const names = new Map<number, string>();
   for (const { name, number, span } of members) {
     const other = names.get(number);
-    if (other !== undefined) failAt(source, span.start, `${name} = ${number}: ${what} ${other} has this number${hint}`);
+    if (other !== undefined) failAt(source, span.start, `${name} = ${number}: this number is already used by ${what} ${other}${hint}`);
     names.set(number, name);
   }
 }
@@ -98,7 +98,7 @@ function checkRanges(source: Source, at: number, ranges: readonly ProtoRange[]):
   for (const [i, { first, last }] of sorted.entries()) {
     const next = sorted[i + 1];
     if (next !== undefined && next.first <= last) {
-      failAt(source, at, `${next.first} to ${next.last} overlaps ${first} to ${last}, which is reserved already`);
+      failAt(source, at, `${next.first} to ${next.last} overlaps ${first} to ${last}, which is already reserved`);
     }
   }
 }

@@ -56,8 +56,8 @@ export function checkNames(files: Iterable<ParsedFile>): void {
       if (other !== undefined) {
         const where = other.path === file.path ? "" : ` in ${other.path || "the main file"}`;
         const isBeside = (ofEnum ?? other.ofEnum) !== undefined && ofEnum !== other.ofEnum;
-        const hint = isBeside ? ". The values of an enum are names beside it, so begin them with the enum's own" : "";
-        failAt(source, span.start, `${name} is declared already${where}${hint}`);
+        const hint = isBeside ? ". Enum values are siblings of their enum, so prefix them with its name" : "";
+        failAt(source, span.start, `${name} is already declared${where}${hint}`);
       }
       names.set(name, { path: file.path, ofEnum });
     }

@@ -10,17 +10,17 @@ export function defaultOf(source: Source, { field, defaultBytes }: UnlinkedField
   if (value === undefined) return undefined;
   const refuse = (message: string): never => failAt(source, field.span.start, `${field.name} ${message}`);
   if (field.cardinality !== "one" || (typeof field.type === "object" && field.type.kind === "message")) {
-    return refuse("cannot have a default: only single values that are no message can");
+    return refuse("cannot have a default: only singular scalar and enum fields can");
   }
   if (field.presence === "implicit")
-    return refuse("cannot have a default: without `optional` it is always sent as zero");
+    return refuse("cannot have a default: without `optional`, an absent field is zero");
   if (typeof field.type === "object") {
     const word = identifier(value);
     const found = field.type.values.find(({ name }) => name === word);
-    return found?.number ?? refuse(`has a default that is no value of ${field.type.name}`);
+    return found?.number ?? refuse(`has a default that is not a value of ${field.type.name}`);
   }
   const converted = convert(field.type, value, defaultBytes);
-  return converted ?? refuse(`has a default that is no ${field.type}`);
+  return converted ?? refuse(`has a default that is not a valid ${field.type}`);
 }
 
 function convert(type: ProtoScalar, value: ProtoOption["value"], bytes: Uint8Array | undefined): ProtoField["default"] {

@@ -55,7 +55,7 @@ export function featureOf<F extends keyof Features>(
   }
   const words: readonly string[] = choices[feature];
   if (chosen !== undefined && !words.includes(chosen)) {
-    failAt(source, span.start, `features.${feature} cannot be ${chosen}: it is ${words.join(" or ")}`);
+    failAt(source, span.start, `features.${feature} cannot be ${chosen}: expected ${words.join(" or ")}`);
   }
   return (chosen as Features[F] | undefined) ?? defaults[file.syntax][feature];
 }

@@ -55,7 +55,7 @@ export function link(files: ReadonlyMap<string, ParsedFile>): Proto {
   for (const parsed of files.values()) {
     for (const unlinked of parsed.fields) linkField(symbols, parsed, unlinked);
     for (const message of parsed.messages) checkMessage(parsed.source, message, parsed.file.syntax);
-    const rule = "a method takes and returns messages";
+    const rule = "request and response types must be messages";
     for (const { method, scope, request, response } of parsed.methods) {
       method.request = findMessage(symbols, parsed, scope, request, rule);
       method.response = findMessage(symbols, parsed, scope, response, rule);
@@ -87,7 +87,7 @@ function linkField(symbols: Symbols, parsed: ParsedFile, unlinked: UnlinkedField
   if (field.label === "required")
     failAt(parsed.source, field.span.start, `the extension ${field.name} cannot be required`);
   if (!extended.extensionRanges.some(({ first, last }) => first <= field.number && field.number <= last)) {
-    failAt(parsed.source, field.span.start, `${extended.name} has not left the number ${field.number} to extensions`);
+    failAt(parsed.source, field.span.start, `${extended.name} does not declare ${field.number} as an extension number`);
   }
 }
 
@@ -97,20 +97,20 @@ function checkField({ source, file }: ParsedFile, field: ProtoField): void {
   const refuse = (message: string): never => failAt(source, span.start, `${name} ${message}`);
   const isPackedList = cardinality === "repeated" && isPackable(type);
   if (!isPackedList && identifierOf(field.options, "packed") === "true")
-    refuse("cannot be packed: only lists of numbers can");
+    refuse("cannot be packed: only repeated numeric, bool and enum fields can");
   const closed = typeof type === "object" && type.kind === "enum" && type.closed ? type : undefined;
   if (file.syntax === "proto3") {
-    if (field.default !== undefined) refuse("cannot have a default: proto3 has none");
+    if (field.default !== undefined) refuse("cannot have a default: proto3 has no explicit defaults");
     if (closed !== undefined) {
-      refuse(`cannot be ${closed.name}: proto3 takes no enum of proto2, as it would lose unknown numbers`);
+      refuse(`cannot be ${closed.name}: proto3 cannot use a closed (proto2) enum, which drops unknown numbers`);
     }
   }
   if (closed === undefined) return;
   if (cardinality === "one" && field.presence === "implicit") {
-    refuse(`cannot be ${closed.name}: a field that is left out as zero needs an open enum`);
+    refuse(`cannot be ${closed.name}: a field with implicit presence needs an open enum`);
   }
   if (cardinality === "map" && closed.values[0]?.number !== 0) {
-    refuse(`cannot have values of ${closed.name}: its first value must be 0, which is what an absent one means`);
+    refuse(`cannot have values of ${closed.name}: its first value must be 0, the default for an absent field`);
   }
 }
 
@@ -145,5 +145,5 @@ function findMessage(
 ): ProtoMessage {
   const type = symbols.find(parsed, scope, reference);
   if (type.kind === "message") return type;
-  failAt(parsed.source, reference.at, `${rule}, and ${type.name} is an enum`);
+  failAt(parsed.source, reference.at, `${rule}, but ${type.name} is an enum`);
 }

@@ -86,8 +86,8 @@ export class Symbols {
         : elsewhere === undefined
           ? ""
           : elsewhere.file === file.path || elsewhere.file === ""
-            ? `. There is ${elsewhere.name}`
+            ? `. Did you mean ${elsewhere.name}?`
             : `. ${elsewhere.name} is in "${elsewhere.file}", which this file does not import`;
-    failAt(source, at, `there is no type ${bare}${hint}`);
+    failAt(source, at, `unknown type ${bare}${hint}`);
   }
 }

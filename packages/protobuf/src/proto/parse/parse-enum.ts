@@ -46,7 +46,7 @@ function parseValue(reader: ProtoReader): ProtoEnumValue {
   const numberAt = reader.token.start;
   const number = reader.integer("a number for the value");
   if (number < enumNumbers.first || number > enumNumbers.last) {
-    failAt(reader.source, numberAt, `value ${name} cannot have the number ${number}: it has more than 32 bits`);
+    failAt(reader.source, numberAt, `value ${name} cannot have the number ${number}: it does not fit in 32 bits`);
   }
   const options = parseFieldOptions(reader);
   reader.endStatement();

@@ -66,7 +66,7 @@ function findPackage(reader: ProtoReader): string {
   for (; reader.token.kind !== "end"; reader.position++) {
     const { kind, text } = reader.token;
     if (isStatement && depth === 0 && text === "package") {
-      if (name !== undefined) reader.fail(`this file has the package ${name} already`);
+      if (name !== undefined) reader.fail(`this file already declares the package ${name}`);
       name = parsePackage(reader);
       reader.position--;
     } else if (kind === "mark") depth += text === "{" ? 1 : text === "}" ? -1 : 0;
@@ -91,9 +91,9 @@ function parseImport(reader: ProtoReader, before: readonly ProtoImport[]): Proto
   const path = reader.text();
   const inFolder = path.replace(/^(?:\.{1,2}\/)+/, "");
   if (/(?:^|[\\/])\.{0,2}(?:[\\/]|$)|\\/.test(inFolder)) {
-    failAt(reader.source, start, `an import is a name such as "shop/money.proto", and no path of this machine`);
+    failAt(reader.source, start, `an import must be a relative name such as "shop/money.proto", not a filesystem path`);
   }
-  if (before.some((one) => one.path === path)) failAt(reader.source, start, `"${path}" is imported already`);
+  if (before.some((one) => one.path === path)) failAt(reader.source, start, `"${path}" is already imported`);
   reader.endStatement();
   return { path, kind, span: { start: first.start, end: reader.end } };
 }

@@ -135,7 +135,7 @@ function parseField(place: FieldPlace): void {
   if (label !== "") checkLabel(place, label);
   const isGroup = reader.token.text === "group" && reader.tokenAt(2).text === "=";
   if (isGroup && place.syntax !== "proto2")
-    reader.fail(`only proto2 has groups: write a message, and a field of its type`);
+    reader.fail(`only proto2 has groups: declare a message and a field of that type`);
   const map = reader.token.text === "map" && reader.tokenAt(1).text === "<" ? parseMapType(place, label) : undefined;
   let type = map?.value ?? reader.reference("a field, such as string name = 1;");
   const nameAt = reader.position;
@@ -204,12 +204,12 @@ function parseMapType(
   label: ProtoField["label"],
 ): { key: ProtoScalar; value: Reference } {
   if (label !== "") reader.fail(`a map cannot be ${label}`);
-  if (oneof !== undefined) reader.fail("a oneof cannot have a map: put it into a message");
+  if (oneof !== undefined) reader.fail("a oneof cannot contain a map: wrap the map in a message");
   if (extendee !== undefined) reader.fail("an extension cannot be a map");
   reader.position += 2;
   const key = reader.reference("a type for the map's keys");
   if (!mapKeys.has(key.name)) {
-    failAt(reader.source, key.at, `a map's keys are integers, bool or string, not ${key.name}`);
+    failAt(reader.source, key.at, `map keys must be integers, bool or string, not ${key.name}`);
   }
   reader.expect(",");
   const value = reader.reference("a type for the map's values");

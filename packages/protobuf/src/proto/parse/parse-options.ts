@@ -62,7 +62,7 @@ function parseAggregate(reader: ProtoReader): string {
   let depth = 0;
   do {
     const { kind, text } = reader.token;
-    if (kind === "end") failAt(reader.source, start, 'this "{" has no "}"');
+    if (kind === "end") failAt(reader.source, start, 'this "{" is never closed');
     if (kind === "mark") depth += text === "{" ? 1 : text === "}" ? -1 : 0;
     reader.position++;
   } while (depth > 0);
@@ -91,8 +91,8 @@ export function parseReserved(
   const isQuoted = syntax === "proto2" || syntax === "proto3";
   do {
     const { kind: next, text: written } = reader.token;
-    if (isQuoted && next === "name") reader.fail(`${syntax} has reserved names in quotes: "${written}"`);
-    if (!isQuoted && next === "text") reader.fail(`editions have reserved names without quotes: ${reader.text()}`);
+    if (isQuoted && next === "name") reader.fail(`${syntax} requires reserved names in quotes: "${written}"`);
+    if (!isQuoted && next === "text") reader.fail(`editions require reserved names without quotes: ${reader.text()}`);
     reserved.names.push(isQuoted && next === "text" ? reader.text() : reader.name("numbers, or names"));
   } while (reader.take(","));
   reader.endStatement();
@@ -107,7 +107,7 @@ export function parseRanges(reader: ProtoReader, allowed: ProtoRange): ProtoRang
     const first = reader.integer("a number");
     const hasLast = reader.take("to");
     const last = !hasLast ? first : reader.take("max") ? allowed.last : reader.integer('a number or "max"');
-    if (last < first) failAt(reader.source, at, `${first} to ${last}: the larger number comes last`);
+    if (last < first) failAt(reader.source, at, `${first} to ${last}: the end of a range must not be less than its start`);
     if (first < allowed.first || last > allowed.last) {
       failAt(reader.source, at, `expected numbers from ${allowed.first} to ${allowed.last}`);
     }

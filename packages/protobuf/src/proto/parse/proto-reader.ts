@@ -50,12 +50,12 @@ export class ProtoReader extends TokenReader {
 
   /** Reads a text as bytes. Several behind each other are one. */
   bytes(): Uint8Array {
-    if (this.token.kind !== "text") this.expected("a text in quotes");
+    if (this.token.kind !== "text") this.expected("a string literal");
     let literals = "";
     for (; this.token.kind === "text"; this.position++) {
       const literal = this.token.text.slice(1, -1);
       const odd = oddEscape(literal);
-      if (odd !== undefined) this.fail(`${odd} means nothing in a text: for a backslash write \\\\`);
+      if (odd !== undefined) this.fail(`${odd} is not a valid escape sequence: for a backslash, write \\\\`);
       literals += literal;
     }
     return bytesOfLiteral(literals);
