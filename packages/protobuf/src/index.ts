@@ -1,7 +1,7 @@
 // Messages.
 export { protobuf, type ProtobufCodec } from "./protobuf.ts";
 
-// What a .proto file says.
+// Parsing .proto files.
 export { parseFiles, parseProto, type ReadImport } from "./proto/parse-proto.ts";
 export type { ReadFile } from "@pipit/idl/internal";
 export { readProto } from "./proto/read-proto.ts";
@@ -27,7 +27,7 @@ export type {
   ProtoType,
 } from "./proto/model/proto.ts";
 
-// How a contract and a .proto meet.
+// Matching contracts against .proto files.
 export type { Contract, ContractMethod } from "@pipit/idl/internal";
 export {
   type ErrorPlan,

@@ -16,34 +16,35 @@ import { matchMessage } from "./match/match-message.ts";
 import type { ValuePlan } from "./match/plan.ts";
 import type { Proto, ProtoMessage } from "./proto/model/proto.ts";
 
-/** Encodes and decodes Protobuf messages. The values are those of the contract. */
+/** Encodes and decodes one Protobuf message type. Values have the contract's TypeScript type. */
 export interface ProtobufCodec<T, I = T> {
   /**
-   * The bytes of `value`.
+   * Encodes `value` as a Protobuf message.
    *
-   * @throws CodecError with the path of what does not fit the contract or the `.proto`
+   * @throws CodecError with the path of the part that is invalid for the contract or the `.proto`
    */
   encode(value: I, options?: EncodeOptions): ReturnType<Uint8Array["slice"]>;
-  /** @throws CodecError when `bytes` is no such message, or lacks what the contract demands: `$.createdAt: is missing` */
+  /** @throws CodecError if `bytes` is malformed or lacks a field that the contract requires */
   decode(bytes: Uint8Array, options?: DecodeOptions): T;
-  /** Writes the bytes of `value` at `writer.pos`. After an error `writer.pos` is where it was. */
+  /** Encodes `value` at `writer.pos`. After an error, `writer.pos` is unchanged. */
   encodeTo(writer: Writer, value: I): void;
   /** Decodes the message that fills `reader.pos..reader.end`, and leaves `reader.pos` at its end. */
   decodeFrom(reader: Reader, options?: DecodeOptions): T;
 }
 
 /**
- * Matches a type of a contract with a message of a `.proto` file, by name, and encodes and decodes that message: for Kafka, files, browsers.
+ * Creates a codec for a message of a `.proto` file, matched to a contract type by field name. Use it outside of calls:
+ * for Kafka, files or browsers.
  *
- * The first messages are interpreted, and code is generated for types that are used often, unless `new Function` is forbidden.
+ * Messages are interpreted at first. Frequently used types are then compiled, unless `new Function` is forbidden.
  *
  * @example
  * const Order = struct({ id: string, total: f64, createdAt: date });
  * const orders = protobuf(Order, parseProto(text), "shop.v1.Order");
  * const bytes = orders.encode({ id: "A-1", total: 9.5, createdAt: new Date() });
- * @param codec a codec, or a synchronous Standard Schema, which validates what the `.proto` alone says
+ * @param codec a codec, or a synchronous Standard Schema, which validates the values inferred from the `.proto`
  * @param name full name of the message, such as `shop.v1.Order`
- * @throws CodecError `incompatible`, with a list of all that does not fit
+ * @throws CodecError `incompatible`, listing every mismatch
  * @throws TypeError when `proto` has no message of this name
  */
 export function protobuf<C extends AnyCodec | StandardSchemaV1>(
@@ -57,7 +58,7 @@ export function protobuf<C extends AnyCodec | StandardSchemaV1>(
   return messageCodec(codec, plan) as ProtobufCodec<Infer<C>, InferInput<C>>;
 }
 
-/** The codec for a plan that `source` was matched with: a codec, a Standard Schema, or `undefined` for any value. */
+/** Creates the codec for a plan. `source` is what was matched: a codec, a Standard Schema, or `undefined`. */
 export function messageCodec(source: unknown, plan: ValuePlan): ProtobufCodec<unknown> {
   const messages = new MessageCodec(plan);
   return source === undefined ? messages : withValidation(source as MaybeChecked, messages);

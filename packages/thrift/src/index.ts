@@ -1,7 +1,7 @@
 // The transport.
 export { thrift, type ThriftOptions, type ThriftSource } from "./transport/thrift.ts";
 
-// What a .thrift file says.
+// Parsing .thrift files.
 export { parseThrift } from "./idl/parse-thrift.ts";
 export type { ReadFile } from "@pipit/idl/internal";
 export { readThrift } from "./idl/read-thrift.ts";
@@ -28,7 +28,7 @@ export type {
   ThriftValue,
 } from "./idl/model.ts";
 
-// How a contract and a .thrift meet.
+// Matching contracts against .thrift files.
 export type { Contract, ContractMethod } from "@pipit/idl/internal";
 export {
   matchService,

@@ -1,4 +1,4 @@
-/** What Pipit's command line needs to write contracts and `.thrift` files. Not for users: any release may change it. */
+/** Used by Pipit's command line to write contracts and `.thrift` files. Not a public API: any release may change it. */
 export { describeType } from "./idl/describe-type.ts";
 export { functionsOf } from "./idl/functions-of.ts";
 export {

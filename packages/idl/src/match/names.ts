@@ -10,19 +10,19 @@ export interface AnyEnum<Value = Named & { readonly number: number }> extends Na
   readonly values: readonly Value[];
 }
 
-/** `Orders` of `shop.v1.Orders` */
+/** The last component of a dotted name: `Orders` for `shop.v1.Orders`. */
 export function lastPart(name: string): string {
   return name.slice(name.lastIndexOf(".") + 1);
 }
 
-/** Names match if this is the same: it has only letters and digits. `userName`, `user_name`, `UserName` and `user-name` are one. */
+/** Normalizes a name to lowercase letters and digits, so `userName`, `user_name` and `user-name` compare equal. */
 export function nameKey(name: string): string {
   return name.replaceAll(/[^\p{L}\p{N}]+/gu, "").toLowerCase();
 }
 
 /**
- * Those that `name` means, or else one of its earlier names. More than one is left only if they differ in nothing but case and underscores,
- * and none of them is written exactly so.
+ * Finds the declarations that match `name`, or else one of its `aliases`. Returns several only if they differ just in
+ * case and underscores, and none is an exact match.
  */
 export function findByName<T extends Named>(
   all: readonly T[],
@@ -39,13 +39,13 @@ export function findByName<T extends Named>(
   return [];
 }
 
-/** `user_name` as people write it in TypeScript: `userName`. */
+/** Converts an IDL name to a TypeScript property name: `userName` for `user_name`. */
 export function propertyName(name: string): string {
   const camel = name.replaceAll(/_+([A-Za-z0-9])/g, (_, next: string) => next.toUpperCase());
   return camel.charAt(0).toLowerCase() + camel.slice(1);
 }
 
-/** The names that fields have in a contract, in their order: `userName` for `user_name`, unless several would be called so. */
+/** The property names of IDL fields, in order: `userName` for `user_name`. Names that would collide are kept. */
 export function inferredNames(fields: readonly Named[]): readonly string[] {
   const names = fields.map(({ name }) => propertyName(name));
   return fields.map(({ name }, i) => {
@@ -54,20 +54,20 @@ export function inferredNames(fields: readonly Named[]): readonly string[] {
   });
 }
 
-/** `ORDER_STATUS_` for the enum `OrderStatus`, which the names of its values often begin with. */
+/** The conventional prefix of an enum's values: `ORDER_STATUS_` for `OrderStatus`. */
 function prefixOf({ name }: AnyEnum): string {
   const words = lastPart(name).replaceAll(/([a-z0-9])([A-Z])|([A-Z])(?=[A-Z][a-z])/g, "$1$3_$2");
   return `${words.toUpperCase()}_`;
 }
 
-/** The values of an enum that a string of a contract means: with or without the enum's own name before it. */
+/** Finds the enum values that match a string of a contract, with or without the enum's name as a prefix. */
 export function findValues<V extends Named>(type: AnyEnum<V>, choice: string): readonly V[] {
   const key = nameKey(choice);
   const prefix = nameKey(lastPart(type.name));
   return type.values.filter(({ name }) => nameKey(name) === key || nameKey(name) === prefix + key);
 }
 
-/** The strings for an enum's values as people write them in TypeScript: `paid` for `ORDER_STATUS_PAID`. */
+/** The contract strings for an enum's values: `paid` for `ORDER_STATUS_PAID`. */
 export function choicesOf(type: AnyEnum): readonly string[] {
   const prefix = prefixOf(type);
   const names = type.values.map(({ name }) => name);
@@ -76,13 +76,13 @@ export function choicesOf(type: AnyEnum): readonly string[] {
   return new Set(choices).size === choices.length ? choices : names;
 }
 
-/** The choice for numbers that are not known: that for 0, if it is called so. */
+/** The string for unknown enum numbers: that of value 0, if it has a name like `UNSPECIFIED` or `UNKNOWN`. */
 export function fallbackOf(type: AnyEnum): string | undefined {
   const zero = choicesOf(type)[type.values.findIndex(({ number }) => number === 0)];
   return zero !== undefined && /(?:^|_)(?:unspecified|unknown|undefined|unrecognized)$/i.test(zero) ? zero : undefined;
 }
 
-/** The schema of an enum. */
+/** Infers the schema of an enum. */
 export function enumerationOf(type: AnyEnum): Schema {
   const fallback = fallbackOf(type);
   return { type: "enumeration", of: choicesOf(type), ...(fallback === undefined ? {} : { fallback }) };

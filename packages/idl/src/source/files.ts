@@ -1,4 +1,4 @@
-/** Reads a file, such as `readFileSync`. Returns undefined if there is none. */
+/** Reads a file synchronously, like `readFileSync`, but returns undefined if it does not exist. */
 export type ReadFile = (path: string) => Uint8Array | undefined;
 
 /** The size limit for a file together with all files that it imports, in characters. */
@@ -25,7 +25,7 @@ interface Globals {
 
 const { TextDecoder } = globalThis as unknown as Globals;
 
-/** The text of a file in UTF-8, or in UTF-16 as some editors on Windows write it. It keeps the byte order mark, if there is one. */
+/** Decodes a file as UTF-8, or as UTF-16 (written by some Windows editors). Keeps a byte order mark. */
 export function decodeText(bytes: Uint8Array): string {
   const [first, second] = bytes;
   const encoding =

@@ -1,11 +1,11 @@
-/** Paths of files, with `/` or `\`, as users give them. */
+/** Path handling without `node:path`. Both `/` and `\` are separators. */
 
-/** The folder of a path, with the slash at its end; empty for the current one. */
+/** The folder of a path, with a trailing slash. Empty for the current folder. */
 export function folderOf(path: string): string {
   return path.slice(0, Math.max(path.lastIndexOf("/"), path.lastIndexOf("\\")) + 1);
 }
 
-/** A folder and all above it. Those above the current one are `../`, `../../`, … */
+/** Yields a folder and its ancestors. Ancestors of the current folder are `../`, `../../`, … */
 export function* foldersAbove(folder: string): Iterable<string> {
   yield folder;
   for (let at = folder; at !== ""; ) {
@@ -17,10 +17,10 @@ export function* foldersAbove(folder: string): Iterable<string> {
   for (let i = 1; i <= maxFoldersAbove; i++) yield "../".repeat(i);
 }
 
-/** Folders above the current one, in which imports are looked for. */
+/** How many ancestors of the current folder are searched for imports. */
 const maxFoldersAbove = 32;
 
-/** Joins the path of a folder with one in it, without `.` and `..` as far as they can be resolved. */
+/** Joins a folder and a relative path, and resolves `.` and `..` where possible. */
 export function joinPath(folder: string, path: string): string {
   const parts: string[] = [];
   for (const part of (folder + path).split(/[\\/]/)) {

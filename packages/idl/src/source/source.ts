@@ -1,6 +1,6 @@
-/** The text of one file, which knows where its lines are. */
+/** The path and text of an IDL file. */
 export interface Source {
-  /** The name by which others import it. Empty for text that was passed without a name. */
+  /** The path by which other files import it. Empty for text that was passed without a path. */
   readonly path: string;
   readonly text: string;
 }
@@ -20,7 +20,7 @@ export interface Reference {
 /** A declaration that is still mutable, because the linker completes it. */
 export type Draft<T> = { -readonly [K in keyof T]: T[K] };
 
-/** @throws SyntaxError always: `shop.proto:3:5: expected ";"`, or `line 3, column 5: …` for text without a name */
+/** Throws a SyntaxError with a position: `shop.proto:3:5: …`, or `line 3, column 5: …` if there is no path. */
 export function failAt({ path, text }: Source, offset: number, message: string): never {
   const lines = text.slice(0, offset).split(/\r\n|\r|\n/);
   const [line, column] = [lines.length, (lines.at(-1) as string).length + 1];

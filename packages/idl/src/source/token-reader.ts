@@ -2,7 +2,7 @@ import { commentOf } from "./comments.ts";
 import { failAt, type Source, type Span } from "./source.ts";
 import { type Lexicon, type Token, tokensOf } from "./tokens.ts";
 
-/** Reads the words of a file one by one, and says what it expected instead. */
+/** A cursor over the tokens of a file. Its methods throw a SyntaxError that says what was expected. */
 export class TokenReader {
   readonly source: Source;
   readonly #tokens: readonly Token[];
@@ -28,14 +28,14 @@ export class TokenReader {
     return this.#tokens[this.position - 1]?.end ?? 0;
   }
 
-  /** Reads this word if it comes next. */
+  /** Consumes the next token if it is `text`, and returns whether it was. */
   take(text: string): boolean {
     if (this.token.text !== text || text === "") return false;
     this.position++;
     return true;
   }
 
-  /** Reads whichever of these words comes next. */
+  /** Consumes and returns the next token if it is one of `words`. Otherwise returns an empty string. */
   takeOne<W extends string>(words: readonly W[]): W | "" {
     return words.find((word) => this.take(word)) ?? "";
   }
@@ -64,14 +64,14 @@ export class TokenReader {
   }
 
   /**
-   * Where a declaration stands, and its comment.
+   * Returns the span and doc comment of the declaration that was just read.
    *
-   * @param first position of the declaration's first token; its last one was just read
-   * @param headEnd offset behind its `;` or `{`, where a comment may follow
+   * @param first index of the declaration's first token
+   * @param headerEnd offset after its `;` or `{`, where a trailing comment may follow
    */
-  place(first: number, headEnd: number): { readonly doc: string; readonly span: Span } {
+  docAndSpan(first: number, headerEnd: number): { readonly doc: string; readonly span: Span } {
     const { start } = this.#tokens[first] as Token;
-    const doc = commentOf(this.source.text, this.#tokens[first - 1]?.end ?? 0, start, headEnd);
+    const doc = commentOf(this.source.text, this.#tokens[first - 1]?.end ?? 0, start, headerEnd);
     return { doc, span: { start, end: this.end } };
   }
 
@@ -86,7 +86,7 @@ export class TokenReader {
     this.fail(`expected ${what}, got ${this.describeToken()}`);
   }
 
-  /** Refuses the next token. */
+  /** Throws a SyntaxError at the next token. */
   fail(message: string): never {
     failAt(this.source, this.token.start, message);
   }

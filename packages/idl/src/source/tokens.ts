@@ -1,28 +1,28 @@
 import { failAt, type Source, type Span } from "./source.ts";
 
-/** A word of a `.proto` file. */
+/** A token of an IDL file. */
 export interface Token extends Span {
-  /** `mark` is any single character such as `{`; `end` follows the last token. */
+  /** `text` is a string literal, `mark` a punctuation character such as `{`, and `end` the end of the file. */
   readonly kind: "name" | "number" | "text" | "mark" | "end";
-  /** As it stands in the file, with the quotes of a text. */
+  /** The source text, including the quotes of a string literal. */
   readonly text: string;
 }
 
-/** How a language writes its words. */
+/** The lexical rules of an IDL. */
 export interface Lexicon {
-  /** Matches what stands between words: spaces, or one comment. */
+  /** Matches whitespace or one comment. Must be sticky. */
   readonly gap: RegExp;
   /** Match an identifier and a number literal. Neither may have capturing groups. */
   readonly name: RegExp;
   readonly number: RegExp;
-  /** Matches the marks that mean something. */
+  /** Matches the valid punctuation characters. */
   readonly mark: RegExp;
 }
 
 /** A string literal on one line, in double or single quotes. */
 const stringLiteral = /"[^"\\\r\n]*(?:\\[^\r\n][^"\\\r\n]*)*"|'[^'\\\r\n]*(?:\\[^\r\n][^'\\\r\n]*)*'/;
 
-/** Splits a file into its tokens. The last one is of the kind `end`. */
+/** Splits a file into tokens. The last token has the kind `end`. */
 export function tokensOf(source: Source, lexicon: Lexicon): readonly Token[] {
   const { text } = source;
   const token = new RegExp(`(${lexicon.name.source})|(${lexicon.number.source})|(${stringLiteral.source})|[^]`, "y");
@@ -44,14 +44,14 @@ export function tokensOf(source: Source, lexicon: Lexicon): readonly Token[] {
   }
 }
 
-/** The offset of the next token. */
+/** Skips whitespace and comments, and returns the offset of the next token. */
 function skipGap(text: string, from: number, { gap }: Lexicon): number {
   let at = from;
   for (gap.lastIndex = at; gap.test(text); ) at = gap.lastIndex;
   return at;
 }
 
-/** Says what is wrong with a character that begins no token. */
+/** Throws a SyntaxError for a character that cannot start a token, naming the likely cause. */
 function assertValidCharacter(source: Source, start: number, character: string, { mark }: Lexicon): void {
   if (character === '"' || character === "'") failAt(source, start, "unterminated string literal");
   if (character === "/" && source.text.charAt(start + 1) === "*") failAt(source, start, "unterminated comment");

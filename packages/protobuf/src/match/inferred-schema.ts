@@ -2,7 +2,7 @@ import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
 import { enumerationOf, lastPart, inferredNames } from "@pipit/idl/internal";
 import type { ProtoEnum, ProtoField, ProtoMessage, ProtoScalar, ProtoType } from "../proto/model/proto.ts";
 
-/** The type of a contract that each scalar naturally has. Integers with 64 bits are numbers, but for those that hold hashes and ids. */
+/** The inferred type of each scalar. 64-bit integers are numbers, except fixed ones, which hold hashes and ids. */
 export const inferredLeaves: Readonly<Record<ProtoScalar, LeafType>> = {
   double: "f64",
   float: "f32",
@@ -21,7 +21,7 @@ export const inferredLeaves: Readonly<Record<ProtoScalar, LeafType>> = {
   bytes: "bytes",
 };
 
-/** Messages of `google/protobuf` that have a type of their own in a contract. */
+/** The well-known types that map to a built-in contract type. */
 export const inferredTypes: ReadonlyMap<string, Schema> = new Map<string, Schema>(
   Object.entries({
     Timestamp: "date",
@@ -42,17 +42,17 @@ export const inferredTypes: ReadonlyMap<string, Schema> = new Map<string, Schema
   } satisfies Record<string, Schema>).map(([name, schema]) => [`google.protobuf.${name}`, schema]),
 );
 
-/** A member of a message as a contract has it: a field, or a oneof with its fields. */
+/** A field of an inferred struct: a message field, or a oneof with its fields. */
 export interface InferredMember {
   readonly name: string;
   readonly field: ProtoField;
-  /** The fields of the oneof, of which `field` is the first. Undefined for a lone field. */
+  /** The fields of the oneof, starting with `field`. Undefined for a field outside a oneof. */
   readonly cases: readonly ProtoField[] | undefined;
-  /** Whether the contract has it as `optional`. */
+  /** Whether the contract declares the field `optional`. */
   readonly isOptional: boolean;
 }
 
-/** The members of a message, in the order of the file. */
+/** The fields and oneofs of a message, in declaration order. */
 export function inferredMembers({ fields }: ProtoMessage): readonly InferredMember[] {
   const firsts = fields.filter(({ oneof }, i) => oneof === undefined || fields[i - 1]?.oneof !== oneof);
   const names = inferredNames(firsts.map(({ oneof, name }) => ({ name: oneof ?? name })));
@@ -63,7 +63,7 @@ export function inferredMembers({ fields }: ProtoMessage): readonly InferredMemb
   });
 }
 
-/** The schema that the `.proto` alone gives a message; `pipit import` prints the same. What occurs again is the same object. */
+/** Infers a message's schema from the `.proto`, as `pipit import` prints it. Repeated types share one object. */
 export function inferredSchema(message: ProtoMessage): Schema {
   const schemas = new Map<ProtoType, Schema>(Object.entries(inferredLeaves) as [ProtoScalar, LeafType][]);
   const schemaOf = (type: ProtoType): Schema => {

@@ -1,73 +1,73 @@
 /**
- * How the values of a contract travel in the messages of a `.proto` file: what matching decides (`match.ts`), and what encoding and
- * decoding follow (`../codec`). A plan has all that they need, so they know neither schemas nor `.proto` files.
+ * A plan describes how the values of a contract map to Protobuf messages. The matcher builds it, and the encoders and
+ * decoders (`../codec`) follow it without knowing schemas or `.proto` files.
  *
- * Plans are plain data, but for functions that make defaults. Types that contain themselves make cycles: create the {@link MessagePlan}
- * first, and add its members when they are known.
+ * Plans are plain data, except for the factories of default values. Recursive types form cycles: create the {@link
+ * MessagePlan} first, then add its members.
  */
 import type { MemberBase, ScalarType, TypedArrayName } from "@pipit/codec/internal";
 import type { EnumPlan as IdlEnumPlan, ScalarPlan as IdlScalarPlan } from "@pipit/idl/internal";
 import type { ProtoScalar } from "../proto/model/proto.ts";
 
-/** What one value is: in a field, in a list, in a map, or as the whole message. */
+/** The plan for one value: a field, a list item, a map entry, or the whole message. */
 export type ValuePlan = ScalarPlan | EnumPlan | MessagePlan | WellKnownPlan;
 
 /** A scalar. Integers are checked against the range of both types, also when they are read. */
 export interface ScalarPlan extends IdlScalarPlan<ProtoScalar, ScalarType> {
-  /** Whether bytes of a text that are not UTF-8 are read as U+FFFD. If not, they are refused. */
+  /** Whether invalid UTF-8 in a string decodes to U+FFFD. Otherwise it is rejected. */
   readonly isLenient?: boolean | undefined;
 }
 
-/** A string of the contract for each number of an enum. */
+/** Maps the strings of a contract's enumeration to the numbers of a Protobuf enum. */
 export interface EnumPlan extends IdlEnumPlan {
-  /** Whether other numbers are read as they are, and can be sent. If not, and without a `fallback`, they are refused. */
+  /** Whether unknown numbers pass through as numbers. Otherwise they are rejected, unless there is a `fallback`. */
   readonly isOpen?: boolean | undefined;
   /**
-   * All numbers of a closed enum, which may be more than those of `choices`. Without a `fallback`, others count as unknown fields when they
-   * are read: a single field is then absent, a list lacks the item, and a map the entry.
+   * All numbers of a closed enum, possibly more than in `choices`. Without a `fallback`, other numbers are decoded as
+   * unknown fields: a singular field is then absent, a list lacks the item, and a map lacks the entry.
    */
   readonly closed?: readonly number[] | undefined;
 }
 
-/** A message. */
+/** The plan for a message. */
 export interface MessagePlan {
   readonly kind: "message";
   /** Full name: `shop.v1.Order`. */
   readonly name: string;
   /**
-   * What the contract has for it:
+   * How the contract represents the message:
    *
    * - `object`: a plain object with a property for each member, in this order
    * - `tuple`: an array with an element for each member
-   * - `value`: the value of its one member, as for wrappers, lists in lists, and unions that are no field
+   * - `value`: the value of its only member, as for wrappers, nested lists and standalone unions
    */
   readonly form: "object" | "tuple" | "value";
   readonly members: readonly MemberPlan[];
 }
 
 /**
- * Messages of `google/protobuf` with a meaning of their own.
+ * The well-known types with a special mapping.
  *
- * - `date`: a `Timestamp` as a `Date`. What is below a millisecond is cut off
- * - `duration`: a `Duration` in milliseconds, as `type` says. For integers, what is below a millisecond is cut off
- * - `json`: a `Value` as a JSON value. `Struct` and `ListValue` are messages of the form `value`, with a map and a list of these
+ * - `date`: a `Timestamp` as a `Date`, truncated to milliseconds
+ * - `duration`: a `Duration` in milliseconds, of the given `type`. Integer types truncate fractions
+ * - `json`: a `Value` as a JSON value. `Struct` and `ListValue` are `value` messages with a map or list of them
  */
 export type WellKnownPlan =
   | { readonly kind: "date" }
   | { readonly kind: "duration"; readonly type: "f64" | "int" | "uint" }
   | { readonly kind: "json" };
 
-/** A member of a message, as the contract sees it. */
+/** The plan for one field of a contract's struct: a message field or a oneof. */
 export type MemberPlan = FieldPlan | ListPlan | MapPlan | OneofPlan;
 
-/** A field with one value. */
+/** A singular field. */
 export interface FieldPlan extends MemberBase {
   readonly kind: "field";
   readonly number: number;
   readonly value: ValuePlan;
-  /** `implicit` fields are left out if their value is zero, false or empty. `required` ones are always sent, whatever the contract says. */
+  /** `implicit` fields are omitted if zero, false or empty. `required` fields are always sent. */
   readonly presence: "implicit" | "explicit" | "required";
-  /** Whether a message is written between two tags, as a group. Readers take both forms. */
+  /** Whether a message is encoded as a group, between two tags. Decoders accept both encodings. */
   readonly delimited?: boolean | undefined;
 }
 
@@ -75,12 +75,12 @@ export interface FieldPlan extends MemberBase {
 export interface ListPlan extends MemberBase {
   readonly kind: "list";
   readonly number: number;
-  /** Its items. For the container `entries` a message with two members: key and value. */
+  /** The item type. For the container `entries`, a message with the two members key and value. */
   readonly value: ValuePlan;
-  /** Whether numbers are written as one block. Readers take both forms. */
+  /** Whether numbers use the packed encoding. Decoders accept both encodings. */
   readonly packed: boolean;
   readonly delimited?: boolean | undefined;
-  /** What the contract has for the list. `entries` is a `Map`; others than the first three are the names of typed arrays. */
+  /** The JavaScript container in the contract. `entries` is a `Map`. */
   readonly container: "array" | "set" | "entries" | TypedArrayName;
 }
 
@@ -90,7 +90,7 @@ export interface MapPlan extends MemberBase {
   readonly number: number;
   readonly key: ScalarPlan;
   readonly value: ValuePlan;
-  /** Whether the contract has a plain object for it, whose keys are text, or a `Map`. */
+  /** The JavaScript container in the contract: a plain object with string keys, or a `Map`. */
   readonly container: "record" | "map";
 }
 
@@ -98,13 +98,13 @@ export interface MapPlan extends MemberBase {
 export interface OneofPlan extends MemberBase {
   readonly kind: "oneof";
   readonly cases: readonly CasePlan[];
-  /** What the path of an error has for the value of a case. Default: `.value` */
+  /** The segment that error paths use for the value of a case. Default: `.value` */
   readonly segment?: string | undefined;
 }
 
 /** One case of a {@link OneofPlan}. */
 export interface CasePlan {
-  /** The `type` in the contract. */
+  /** The value of `type` that selects this case in the contract. */
   readonly tag: string;
   readonly number: number;
   readonly value: ValuePlan;

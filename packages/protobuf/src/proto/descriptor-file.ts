@@ -1,4 +1,4 @@
-/** `google/protobuf/descriptor.proto`: the messages that describe `.proto` files, and the options that extensions add to. */
+/** The built-in `google/protobuf/descriptor.proto`: descriptor messages, and the options that extensions extend. */
 export const descriptorFile = `syntax = "proto2";
 package google.protobuf;
 message FileDescriptorSet {

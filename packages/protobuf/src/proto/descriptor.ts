@@ -15,12 +15,12 @@ import type {
   ProtoType,
 } from "./model/proto.ts";
 
-/** A message of `google/protobuf/descriptor.proto` in Protobuf's JSON form. What is absent, empty, zero or false is left out. */
+/** A `descriptor.proto` message in Protobuf's JSON form. Absent, empty, zero and false fields are omitted. */
 export type Descriptor = Readonly<Record<string, unknown>>;
 
 /**
- * The `google.protobuf.FileDescriptorProto` of a file: what `protoc --descriptor_set_out` writes, and gRPC's reflection serves. It has
- * neither comments nor options that extensions define.
+ * Builds the `google.protobuf.FileDescriptorProto` of a file, as `protoc --descriptor_set_out` writes it and gRPC
+ * reflection serves it. Comments and custom options are omitted.
  */
 export function descriptorOf(file: ProtoFile): Descriptor {
   const { path, imports, types, services, extensions, syntax, options } = file;
@@ -45,17 +45,18 @@ export function descriptorOf(file: ProtoFile): Descriptor {
 
 function messageOf(message: ProtoMessage, syntax: ProtoFile["syntax"]): Descriptor {
   const { name, fields, oneofs, types, extensions, extensionRanges, reserved, options } = message;
-  // An `optional` field of proto3 is in a oneof of its own, behind all others.
-  const lone = syntax === "proto3" ? fields.filter(({ label }) => label === "optional") : [];
+  // Each proto3 `optional` field gets a synthetic oneof, after all declared oneofs.
+  const optionals = syntax === "proto3" ? fields.filter(({ label }) => label === "optional") : [];
   const oneofDecl = [
     ...oneofs.map((oneof) => compact({ name: oneof.name, options: optionsOf(oneof.options) })),
-    ...loneNames(message, lone).map((oneof) => ({ name: oneof })),
+    ...syntheticOneofNames(message, optionals).map((oneof) => ({ name: oneof })),
   ];
   const oneofOf = (field: ProtoField): Descriptor => {
-    if (lone.includes(field)) return { oneofIndex: oneofs.length + lone.indexOf(field), proto3Optional: true };
+    if (optionals.includes(field))
+      return { oneofIndex: oneofs.length + optionals.indexOf(field), proto3Optional: true };
     return field.oneof === undefined ? {} : { oneofIndex: oneofs.findIndex((one) => one.name === field.oneof) };
   };
-  // Each map has a message for its entries, which stands where the map does.
+  // Each map has a nested entry message, ordered by the position of the map field.
   const nested = [
     ...types.flatMap((type) =>
       type.kind === "message" ? [{ at: type.span.start, descriptor: messageOf(type, syntax) }] : [],
@@ -78,10 +79,10 @@ function messageOf(message: ProtoMessage, syntax: ProtoFile["syntax"]): Descript
   });
 }
 
-/** `_note` for the field `note`, with an `X` before it for each other member of that name. */
-function loneNames({ fields, oneofs }: ProtoMessage, lone: readonly ProtoField[]): string[] {
+/** Names the synthetic oneofs: `_note` for the field `note`, prefixed with `X` until the name is unique. */
+function syntheticOneofNames({ fields, oneofs }: ProtoMessage, optionals: readonly ProtoField[]): string[] {
   const taken = new Set([...fields, ...oneofs].map(({ name }) => name));
-  return lone.map(({ name }) => {
+  return optionals.map(({ name }) => {
     let oneof = name.startsWith("_") ? name : `_${name}`;
     while (taken.has(oneof)) oneof = `X${oneof}`;
     taken.add(oneof);
@@ -102,7 +103,7 @@ function fieldOf(field: ProtoField, parent: string): Descriptor {
     number,
     label:
       isMap || label === "repeated" ? "LABEL_REPEATED" : label === "required" ? "LABEL_REQUIRED" : "LABEL_OPTIONAL",
-    type: isMap ? "TYPE_MESSAGE" : typeWord(field),
+    type: isMap ? "TYPE_MESSAGE" : typeEnumName(field),
     typeName: typeName === undefined ? "" : `.${typeName}`,
     defaultValue: defaultText(field),
     jsonName,
@@ -110,7 +111,7 @@ function fieldOf(field: ProtoField, parent: string): Descriptor {
   });
 }
 
-function typeWord({ type, isGroup }: Pick<ProtoField, "type" | "isGroup">): string {
+function typeEnumName({ type, isGroup }: Pick<ProtoField, "type" | "isGroup">): string {
   if (typeof type === "string") return `TYPE_${type.toUpperCase()}`;
   return type.kind === "enum" ? "TYPE_ENUM" : isGroup ? "TYPE_GROUP" : "TYPE_MESSAGE";
 }
@@ -122,7 +123,7 @@ function defaultText({ default: value, options }: ProtoField): string | undefine
   return value instanceof Uint8Array ? escapeBytes(value) : String(value);
 }
 
-/** Bytes as a literal of C. */
+/** Escapes bytes as in a C string literal. */
 function escapeBytes(bytes: Uint8Array): string {
   const escapes: Readonly<Record<number, string>> = {
     9: "\\t",
@@ -146,7 +147,7 @@ function entryOf({ name, mapKey, type }: ProtoField): Descriptor {
       name: key,
       number,
       label: "LABEL_OPTIONAL",
-      type: typeWord({ type: of, isGroup: false }),
+      type: typeEnumName({ type: of, isGroup: false }),
       typeName: typeof of === "string" ? "" : `.${of.name}`,
       jsonName: key,
     });
@@ -169,7 +170,7 @@ function enumOf({ name, values, reserved, options }: ProtoEnum): Descriptor {
       number: value.number,
       ...compact({ options: optionsOf(value.options) }),
     })),
-    // Unlike those of messages, these ranges include their end.
+    // Unlike the ranges of messages, enum ranges include their end.
     reservedRange: reserved.numbers.map(({ first, last }) => ({ start: first, end: last })),
     reservedName: reserved.names,
     options: optionsOf(options),
@@ -191,7 +192,7 @@ function methodOf(method: ProtoMethod): Descriptor {
   });
 }
 
-/** The options that `descriptor.proto` has, but for those with members of their own. Undefined if there is none. */
+/** Converts the standard options, skipping custom and aggregate ones. Undefined if there are none. */
 function optionsOf(options: readonly ProtoOption[]): Descriptor | undefined {
   const found: Record<string, unknown> = {};
   for (const { name, value } of options) {
@@ -201,16 +202,16 @@ function optionsOf(options: readonly ProtoOption[]): Descriptor | undefined {
     let target = found;
     for (const part of parts) target = (target[part] ??= {}) as Record<string, unknown>;
     target[last] =
-      typeof value === "bigint" ? Number(value) : typeof value === "object" ? wordValue(value.identifier) : value;
+      typeof value === "bigint" ? Number(value) : typeof value === "object" ? identifierValue(value.identifier) : value;
   }
   return Object.keys(found).length === 0 ? undefined : found;
 }
 
-function wordValue(word: string): string | boolean {
+function identifierValue(word: string): string | boolean {
   return word === "true" ? true : word === "false" ? false : word;
 }
 
-/** Without members that are absent, empty, zero or false. */
+/** Drops the properties that are absent, empty, zero or false. */
 function compact(members: Record<string, unknown>): Descriptor {
   const isPresent = (value: unknown): boolean => (Array.isArray(value) ? value.length > 0 : Boolean(value));
   return Object.fromEntries(Object.entries(members).filter(([, value]) => isPresent(value)));

@@ -239,7 +239,10 @@ const refusedByRule: readonly [text: string, message: string][] = [
   ["message A { reserved a; }", 'proto3 requires reserved names in quotes: "a"'],
   ["message A { extensions 1 to 5; }", "proto3 has no extension ranges"],
   ["message A { repeated group B = 1 {} }", "only proto2 has groups"],
-  ["message A { repeated string a = 1 [packed = true]; }", "a cannot be packed: only repeated numeric, bool and enum fields can"],
+  [
+    "message A { repeated string a = 1 [packed = true]; }",
+    "a cannot be packed: only repeated numeric, bool and enum fields can",
+  ],
   ["message A { optional int32 a = 1 [default = 5]; }", "a cannot have a default: proto3 has no explicit defaults"],
   ['import "two.proto"; message A { Two a = 1; }', "a cannot be Two: proto3 cannot use a closed (proto2) enum"],
   ['import "two.proto"; import "two.proto";', '"two.proto" is already imported'],

@@ -6,18 +6,18 @@ import type { Proto, ProtoImport } from "./model/proto.ts";
 import type { ParsedFile } from "./model/unlinked.ts";
 import { wellKnownFiles } from "./well-known-files.ts";
 
-/** The text of a file by the name that `import` has for it in the file `importer`, or undefined if there is none. */
+/** Returns the text of the file that `importer` imports as `path`, or undefined if it does not exist. */
 export type ReadImport = (path: string, importer: string) => string | undefined;
 
 /**
- * Reads a `.proto` file: proto2, proto3, or an edition up to 2024.
+ * Parses a `.proto` file: proto2, proto3, or an edition up to 2024.
  *
- * An import that is not found is an error only if something in it is used. So files that import options, such as
- * `google/api/annotations.proto`, need nothing beside them. `google/protobuf/…` is built in.
+ * A missing import is an error only if one of its types is used, so imports that only define options, such as
+ * `google/api/annotations.proto`, can be absent. `google/protobuf/…` is built in.
  *
- * @param text the file, without or with a byte order mark
- * @param imports the texts of the files that it imports, by the names that it has for them
- * @throws SyntaxError with line and column, for what protoc would refuse too: `line 3, column 5: expected ";" before "int32"`
+ * @param text the text of the file, with or without a byte order mark
+ * @param imports the texts of the imported files, keyed by import path
+ * @throws SyntaxError with line and column, for a file that protoc would also reject
  * @throws RangeError if the files have more than 32 Mi characters
  * @example
  * const proto = parseProto('syntax = "proto3"; import "money.proto"; …', { "money.proto": moneyText });
@@ -32,9 +32,9 @@ export function parseProto(text: string, imports: Readonly<Record<string, string
 }
 
 /**
- * As {@link parseProto}, with a name for the file, which errors begin with.
+ * Like {@link parseProto}, with a path for the file, which error messages start with.
  *
- * @param nameOf the one name of an imported file, for those that can be imported by several paths
+ * @param nameOf returns the canonical name of an imported file, for files that can be imported by several paths
  */
 export function parseFiles(
   path: string,

@@ -83,6 +83,8 @@ test("errors begin with the path as it was given", () => {
 test("an import is no path of a machine", () => {
   for (const path of ["/etc/money.proto", "shop\\\\money.proto", "shop/../money.proto", "..", ""]) {
     const files = { "/a.proto": `import "${path}";` };
-    assert.throws(() => readFrom(files, "/a.proto"), { message: /a\.proto:1:8: an import must be a relative name such as/ });
+    assert.throws(() => readFrom(files, "/a.proto"), {
+      message: /a\.proto:1:8: an import must be a relative name such as/,
+    });
   }
 });

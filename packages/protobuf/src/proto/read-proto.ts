@@ -3,12 +3,12 @@ import { parseFiles } from "./parse-proto.ts";
 import type { Proto } from "./model/proto.ts";
 
 /**
- * Reads a `.proto` file and what it imports. An import is looked for beside the file that has it, and in each folder above that; then
- * where others were found. So there is no include path. One that begins with `./` or `../`, which protoc refuses and protobuf.js demands, is
- * looked for only there.
+ * Reads and parses a `.proto` file and its imports, without an include path. An import is searched for in the folder of
+ * the importing file, then in its ancestors, then in folders where other imports were found. An import that starts with
+ * `./` or `../` (rejected by protoc, required by protobuf.js) is relative to the importing file.
  *
- * @param path with `/`, or `\` on Windows. Errors begin with it
- * @param cwd the current folder, such as `process.cwd()`. With it, `../shop/a.proto` and `a.proto` can be known as one file
+ * @param path separated by `/`, or `\` on Windows. Error messages start with it
+ * @param cwd the current folder, such as `process.cwd()`, to recognize `../shop/a.proto` and `a.proto` as one file
  * @throws SyntaxError as {@link parseProto}, Error if the file does not exist
  */
 export function readProto(path: string, read: ReadFile, cwd = ""): Proto {
@@ -22,13 +22,13 @@ export function readProto(path: string, read: ReadFile, cwd = ""): Proto {
   );
 }
 
-/** Finds the files that others import, and gives each one name, by whatever path it is imported. */
+/** Finds imported files, and gives each file one canonical name, whichever path it is imported by. */
 class Imports {
   readonly #main: string;
   readonly #read: ReadFile;
   readonly #cwd: string;
-  /** Where each file is, by its name, and the name of the file at each place. */
-  readonly #places = new Map<string, string>();
+  /** The location of each file by name, and its name by absolute location. */
+  readonly #locations = new Map<string, string>();
   readonly #names = new Map<string, string>();
   readonly #texts = new Map<string, string>();
   /** Folders in which imports were found. */
@@ -47,38 +47,38 @@ class Imports {
 
   nameOf(path: string, importer: string): string {
     const isRelative = path.startsWith(".");
-    if (!isRelative && this.#places.has(path)) return path;
-    const folder = folderOf(this.#places.get(importer) ?? "");
+    if (!isRelative && this.#locations.has(path)) return path;
+    const folder = folderOf(this.#locations.get(importer) ?? "");
     const folders = isRelative ? [folder] : [...foldersAbove(folder), ...this.#roots];
     for (const root of folders) {
-      const place = joinPath(root, path);
-      const known = this.#names.get(this.#absolute(place));
+      const location = joinPath(root, path);
+      const known = this.#names.get(this.#absolute(location));
       if (known !== undefined) return known;
-      const content = this.#read(place);
+      const content = this.#read(location);
       if (content === undefined) continue;
       if (!isRelative) this.#roots.add(root);
       const name = isRelative ? this.#nameFor(path, importer) : path;
-      this.#add(name, place);
+      this.#add(name, location);
       this.#texts.set(name, decodeText(content));
       return name;
     }
     return path;
   }
 
-  #add(name: string, place: string): void {
-    this.#places.set(name, place);
-    this.#names.set(this.#absolute(place), name);
+  #add(name: string, location: string): void {
+    this.#locations.set(name, location);
+    this.#names.set(this.#absolute(location), name);
   }
 
-  #absolute(place: string): string {
-    return isAbsolute(place) ? place : joinPath(this.#cwd, place);
+  #absolute(location: string): string {
+    return isAbsolute(location) ? location : joinPath(this.#cwd, location);
   }
 
-  /** A name as protoc would have it. The folder of the main file has none, and where it is on this machine must not show. */
+  /** Names a relative import as protoc would. The main file's folder is omitted, so that no local path leaks. */
   #nameFor(path: string, importer: string): string {
     const folder = importer === this.#main ? "" : folderOf(importer);
     let name = joinPath(folder, path).replace(/^(?:\.\.\/)+/, "");
-    while (this.#places.has(name)) name = `other/${name}`;
+    while (this.#locations.has(name)) name = `other/${name}`;
     return name;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The files of `google/protobuf` that others import, without comments and options. They are the same in all versions, and need not be
- * beside the user's files.
+ * The well-known types of `google/protobuf`, without comments and options. They are the same in all Protobuf versions,
+ * and are built in so that users need no copies.
  */
 export const wellKnownFiles: Readonly<Record<string, string>> = {
   "google/protobuf/any.proto": `syntax = "proto3";

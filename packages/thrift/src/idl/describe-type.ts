@@ -1,6 +1,6 @@
 import type { ThriftEnum, ThriftStruct, ThriftType } from "./model.ts";
 
-/** A type as it is written: `map<string, list<Order>>`. `nameOf` gives the names of structs and enums. */
+/** Formats a type as Thrift writes it: `map<string, list<Order>>`. `nameOf` provides struct and enum names. */
 export function describeType(
   type: ThriftType,
   nameOf: (declared: ThriftStruct | ThriftEnum) => string = ({ name }) => name,

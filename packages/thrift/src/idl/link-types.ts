@@ -4,22 +4,22 @@ import type { Scope } from "./scope.ts";
 import type { TypeReference, Unlinked } from "./unlinked.ts";
 
 /**
- * How many others a type may have in it, up to the next struct. Each typedef can double them, and who walks through such a type would
- * never come to an end.
+ * The limit on the number of types that a container type expands to, not looking into structs. Each typedef can double
+ * the number, so traversing the type could otherwise take exponential time.
  */
 const maxParts = 100;
 
 interface SizedType {
   readonly type: ThriftType;
-  /** How many types it has in it, with itself. */
+  /** The number of types that `type` expands to, including itself. */
   readonly parts: number;
 }
 
-/** Finds the types that names stand for. */
+/** Resolves type names and typedefs. */
 export class TypeLinker {
   readonly #typedefs = new Map<Unlinked["typedefs"][number], SizedType | "open">();
 
-  /** @throws SyntaxError for an unknown name, and for a typedef that stands for itself */
+  /** @throws SyntaxError for an unknown name, and for a typedef that refers to itself */
   typeOf(scope: Scope, reference: TypeReference): ThriftType {
     return this.#resolve(scope, reference, 0).type;
   }
@@ -30,7 +30,8 @@ export class TypeLinker {
     const key = reference.kind === "map" ? this.#resolve(scope, reference.key, depth) : undefined;
     const of = this.#resolve(scope, reference.of, depth);
     const parts = 1 + of.parts + (key?.parts ?? 0);
-    if (parts > maxParts) failAt(scope.parsed.source, reference.at, `this type expands to more than ${maxParts} nested types`);
+    if (parts > maxParts)
+      failAt(scope.parsed.source, reference.at, `this type expands to more than ${maxParts} nested types`);
     if (key !== undefined) return { type: { kind: "map", key: key.type, of: of.type }, parts };
     return { type: { kind: reference.kind as "list" | "set", of: of.type }, parts };
   }

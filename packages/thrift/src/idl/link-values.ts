@@ -4,21 +4,21 @@ import type { ThriftEnum, ThriftStruct, ThriftType, ThriftValue } from "./model.
 import type { Scope } from "./scope.ts";
 import type { Literal, Unlinked } from "./unlinked.ts";
 
-/** How many values all constants and defaults may have together, with those of the constants that they refer to. */
+/** The limit on the total number of values in constants and defaults, with references to constants expanded. */
 const maxValues = 100_000;
 
-/** How many constants may refer to each other in a row. */
+/** The limit on the length of a chain of references between constants. */
 const maxConstants = 64;
 
-/** Reads the values of constants and defaults as their types demand. */
+/** Evaluates the literals of constants and defaults according to their types. */
 export class ValueLinker {
   #valuesLeft = maxValues;
-  /** The constants that are being read. */
+  /** The constants that are being evaluated, to detect cycles. */
   readonly #open = new Set<Unlinked["constants"][number]>();
   /** The fields of structs and the values of enums, by name. */
   readonly #members = new Map<ThriftStruct | ThriftEnum, ReadonlyMap<string, { readonly name: string }>>();
 
-  /** @throws SyntaxError for a value that the type cannot have */
+  /** @throws SyntaxError for a value that is invalid for the type */
   valueOf(scope: Scope, literal: Literal, type: ThriftType): ThriftValue {
     const { source } = scope.parsed;
     if (--this.#valuesLeft < 0) failAt(source, literal.at, `constants expand to more than ${maxValues} values`);
@@ -61,7 +61,7 @@ export class ValueLinker {
     );
   }
 
-  /** A constant, or a value of an enum: `RED`, `Color.RED`, `shared.Color.RED`. */
+  /** Resolves the name of a constant or enum value: `RED`, `Color.RED`, `shared.Color.RED`. */
   #named(scope: Scope, { text, at }: { readonly text: string; readonly at: number }, type: ThriftType): ThriftValue {
     const { source } = scope.parsed;
     for (const [owner, name] of scope.candidates(text)) {
@@ -75,7 +75,7 @@ export class ValueLinker {
         type === declared ? value.number : scalarOf({ kind: "number", text: String(value.number), at }, type);
       return converted ?? failAt(source, at, `${text} is not a valid ${describeType(type)}`);
     }
-    // Thrift's compiler looks only at the last part of what stands for a value of an enum.
+    // For an enum value, Thrift's compiler looks only at the last component of the name.
     const value = typeof type === "object" && type.kind === "enum" ? this.#member(type, lastPart(text)) : undefined;
     return value?.number ?? scope.unknown({ name: text, at }, "constant");
   }
@@ -110,12 +110,12 @@ export class ValueLinker {
 
 type MemberOf<T> = T extends ThriftEnum ? ThriftEnum["values"][number] : ThriftStruct["fields"][number];
 
-/** `[]` and `{}` are the same. */
+/** Whether a literal is `[]` or `{}`. Thrift accepts either for any empty container. */
 function isEmpty(literal: Literal): boolean {
   return literal.kind === "list" ? literal.items.length === 0 : literal.kind === "map" && literal.entries.length === 0;
 }
 
-/** The value of a type without a declaration. Undefined if it has no such value. */
+/** Converts a literal to a base type. Undefined if it is invalid for the type. */
 function scalarOf(literal: Literal, type: ThriftType): ThriftValue | undefined {
   if (literal.kind === "text") {
     if (type === "string") return literal.text;
@@ -124,18 +124,18 @@ function scalarOf(literal: Literal, type: ThriftType): ThriftValue | undefined {
   }
   if (literal.kind !== "number") return undefined;
   if (type === "double") return Number(literal.text);
-  const whole = wholeNumber(literal.text);
+  const whole = parseInteger(literal.text);
   if (whole === undefined || BigInt.asIntN(64, whole) !== whole) return undefined;
   if (type === "bool") return whole !== 0n;
   if (type === "i64") return whole;
-  // Larger ones are cut off by some languages, and left as they are by others.
+  // There is no range check: some languages truncate larger values, and others keep them.
   return type === "i8" || type === "i16" || type === "i32" ? Number(whole) : undefined;
 }
 
-/** Also in braces. */
+/** Matches a UUID, with or without braces. */
 const uuid = /(?<=^\{)[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}(?=\}$)|^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
-function wholeNumber(text: string): bigint | undefined {
+function parseInteger(text: string): bigint | undefined {
   const [, sign, digits] = /^([-+]?)(0[xX][\da-fA-F]+|\d+)$/.exec(text) ?? [];
   if (digits === undefined) return undefined;
   return sign === "-" ? -BigInt(digits) : BigInt(digits);

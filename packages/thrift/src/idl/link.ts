@@ -4,15 +4,15 @@ import { ValueLinker } from "./link-values.ts";
 import type { Thrift, ThriftService } from "./model.ts";
 import type { Scope } from "./scope.ts";
 
-/** Resolves the names in all files. @throws SyntaxError for one that is unknown */
+/** Resolves the names in all files. @throws SyntaxError for an unknown name */
 export function link(scopes: readonly Scope[]): Thrift {
   const types = new TypeLinker();
   const values = new ValueLinker();
   for (const scope of scopes) linkTypes(scope, types);
-  // Defaults of structs need the types of their fields, which may stand in another file.
+  // Struct defaults need the types of their fields, which may be declared in another file.
   for (const scope of scopes) linkValues(scope, values);
   for (const scope of scopes) linkServices(scope);
-  refuseCircles(scopes);
+  assertNoCycles(scopes);
   return { files: scopes.map(({ parsed }) => parsed.file) };
 }
 
@@ -45,8 +45,8 @@ function linkServices(scope: Scope): void {
   }
 }
 
-/** Refuses services that extend themselves, in one or more steps. */
-function refuseCircles(scopes: readonly Scope[]): void {
+/** Rejects services that extend themselves, directly or indirectly. */
+function assertNoCycles(scopes: readonly Scope[]): void {
   const checked = new Set<ThriftService>();
   for (const { parsed } of scopes) {
     for (const service of parsed.file.services) {

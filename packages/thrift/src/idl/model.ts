@@ -1,17 +1,17 @@
 import type { Span } from "@pipit/idl/internal";
 
 /**
- * A `.thrift` file as `parseThrift` returns it, with all that it includes. Names are resolved: a field refers to its struct or enum as an
- * object, so structs that contain themselves make cycles, and a `typedef` is the type that it stands for.
+ * A parsed `.thrift` file with all its includes. Names are resolved: a field refers to its struct or enum object, so
+ * recursive structs form cycles, and a `typedef` is replaced by its underlying type.
  */
 export interface Thrift {
-  /** The parsed file, then those that it includes, directly or not. */
+  /** The main file, followed by its direct and indirect includes. */
   readonly files: readonly ThriftFile[];
 }
 
-/** One file. */
+/** A single `.thrift` file. */
 export interface ThriftFile {
-  /** Its path, as errors name it: `shared/money.thrift`. Empty for text that was passed without a name. */
+  /** The path as shown in errors: `shared/money.thrift`. Empty for text that was passed without a path. */
   readonly path: string;
   readonly namespaces: readonly ThriftNamespace[];
   readonly includes: readonly ThriftInclude[];
@@ -32,91 +32,91 @@ export interface ThriftNamespace {
 
 /** An `include` statement. */
 export interface ThriftInclude {
-  /** As written: `shared/money.thrift`. */
+  /** The path as written: `shared/money.thrift`. */
   readonly path: string;
-  /** What stands before the names of this file: `money`. */
+  /** The prefix of names from the included file: `money` in `money.Amount`. */
   readonly prefix: string;
-  /** Undefined if it was not found, and nothing of it is used. */
+  /** The included file. Undefined if it was not found and none of its names are used. */
   readonly file: ThriftFile | undefined;
   readonly span: ThriftSpan;
 }
 
-/** Where a declaration stands in the text of its file: offsets of its first character, and after its last one. */
+/** The range of a declaration in the text of its file. `start` is inclusive and `end` exclusive. */
 export type ThriftSpan = Span;
 
-/** What all declarations have. */
+/** The properties common to all declarations. */
 export interface ThriftDeclaration {
-  /** As in the file, and without the name of the file. */
+  /** The name as declared, without a file prefix. */
   readonly name: string;
-  /** The comment above it, or behind it on the same line, without its marks. Empty if there is none. */
+  /** The leading comment, or else the trailing comment, without comment markers. Empty if there is none. */
   readonly doc: string;
-  /** What stands in parentheses behind it: `(deprecated = "use total")`. Those without a value have `1`. */
+  /** The annotations, such as `(deprecated = "use total")`. An annotation without a value has the value `1`. */
   readonly annotations: ReadonlyMap<string, string>;
-  /** With its annotations, and the comma or semicolon behind it. */
+  /** The declaration's range, including its annotations and trailing comma or semicolon. */
   readonly span: ThriftSpan;
 }
 
-/** What declarations with a body have. */
+/** The properties common to declarations with a `{ … }` body. */
 export interface ThriftBlock extends ThriftDeclaration {
-  /** The path of its file. */
+  /** The path of the file that declares it. */
   readonly file: string;
-  /** Offset behind its `}`. */
+  /** The offset after the closing `}`. */
   readonly bodyEnd: number;
 }
 
-/** Types without a declaration. `byte` is `i8`. */
+/** The base types of Thrift. `byte` is represented as `i8`. */
 export type ThriftScalar = "bool" | "i8" | "i16" | "i32" | "i64" | "double" | "string" | "binary" | "uuid";
 
 /** The type of a value: the name of a scalar, or an object with its `kind`. */
 export type ThriftType = ThriftScalar | ThriftList | ThriftMap | ThriftStruct | ThriftEnum;
 
-/** `list<T>` and `set<T>`. */
+/** A `list<T>` or `set<T>` type. */
 export interface ThriftList {
   readonly kind: "list" | "set";
   readonly of: ThriftType;
 }
 
-/** `map<K, V>` */
+/** A `map<K, V>` type. */
 export interface ThriftMap {
   readonly kind: "map";
   readonly key: ThriftType;
   readonly of: ThriftType;
 }
 
-/** A struct, a union (of whose fields one is set), or an exception. */
+/** A `struct`, `union` or `exception` declaration. */
 export interface ThriftStruct extends ThriftBlock {
   readonly kind: "struct" | "union" | "exception";
-  /** In the order of the file. */
+  /** The fields in declaration order. */
   readonly fields: readonly ThriftField[];
-  /** Numbers in comments such as `// 4: string note`, which people leave behind so that nobody takes the number of a removed field. */
+  /** The ids of commented-out fields, such as `// 4: string note`, which by convention must not be reused. */
   readonly removedNumbers: readonly number[];
 }
 
 /** A field of a struct, an argument of a function, or an exception that it throws. */
 export interface ThriftField extends ThriftDeclaration {
-  /** -32768 to 32767. Fields without a number get -1, -2 and so on, as Thrift's compiler gives them. */
+  /** The field id, from -32768 to 32767. Fields without one get -1, -2 and so on, as in Thrift's compiler. */
   readonly id: number;
-  /** Whether the number stands in the file. */
+  /** Whether the file declares the id explicitly. */
   readonly hasId: boolean;
   readonly type: ThriftType;
-  /** The word before the type; `default` if there is none. Fields of unions are `optional`, whatever they say. */
+  /** The declared requiredness, or `default` if there is none. Union fields are always `optional`. */
   readonly requiredness: "required" | "optional" | "default";
-  /** What follows `=`. */
+  /** The default value after `=`, if any. */
   readonly default: ThriftValue | undefined;
 }
 
-/** An enum. */
+/** An `enum` declaration. */
 export interface ThriftEnum extends ThriftBlock {
   readonly kind: "enum";
-  /** In the order of the file; several may have one number, of which the first one is what is read. */
+  /** The values in declaration order. If several share a number, decoding returns the first. */
   readonly values: readonly ThriftEnumValue[];
-  /** Numbers in comments such as `// LOST = 3`. */
+  /** The numbers of commented-out values, such as `// LOST = 3`. */
   readonly removedNumbers: readonly number[];
 }
 
 /** One value of an enum. */
 export interface ThriftEnumValue extends ThriftDeclaration {
-  /** -2147483648 to 2147483647. Those without a number follow on the one before, the first one on -1. */
+  /** A 32-bit integer. Without an explicit number, it is the previous value's plus 1, starting at 0. */
   readonly number: number;
 }
 
@@ -132,8 +132,8 @@ export interface ThriftConstant extends ThriftDeclaration {
 }
 
 /**
- * The value of a constant or a default, by its type: a boolean, a number, a bigint for `i64`, text for `string` and `uuid`, bytes for `binary`, the
- * number of an enum's value, an array for lists and sets, the entries of a map, and the fields of a struct by their names.
+ * The value of a constant or default. Depending on its type: a boolean, a number (also for enums), a bigint (`i64`), a
+ * string (also `uuid`), bytes (`binary`), an array (lists and sets), or a `Map` (maps, and structs by field name).
  */
 export type ThriftValue =
   | boolean
@@ -144,24 +144,24 @@ export type ThriftValue =
   | readonly ThriftValue[]
   | ReadonlyMap<ThriftValue, ThriftValue>;
 
-/** A service. */
+/** A `service` declaration. */
 export interface ThriftService extends ThriftBlock {
   readonly kind: "service";
-  /** The service whose functions it has, too. */
+  /** The base service, whose functions this service inherits. */
   readonly extends: ThriftService | undefined;
-  /** Its own functions, without those of the service that it extends. */
+  /** The service's own functions, without the inherited ones. */
   readonly functions: readonly ThriftFunction[];
 }
 
 /** A function of a service. */
 export interface ThriftFunction extends ThriftDeclaration {
-  /** Whether there is no reply at all, not even an empty one. */
+  /** Whether the function is `oneway`: the server sends no reply, not even an empty one. */
   readonly oneway: boolean;
   readonly returns: ThriftType | "void";
   readonly arguments: readonly ThriftField[];
-  /** With their parentheses. */
+  /** The range of the argument list, including its parentheses. */
   readonly argumentsSpan: ThriftSpan;
   readonly throws: readonly ThriftField[];
-  /** With the word `throws` and the parentheses. Undefined if it throws nothing. */
+  /** The range of the whole `throws (…)` clause. Undefined if there is none. */
   readonly throwsSpan: ThriftSpan | undefined;
 }

@@ -4,10 +4,10 @@ import { parseLiteral, parseType } from "./parse-type.ts";
 import type { ThriftReader } from "./thrift-reader.ts";
 import { unknownType, type Unlinked } from "./unlinked.ts";
 
-/** What has fields: `call` are the arguments of a function. */
+/** The kinds of field lists. `call` is the argument list of a function. */
 export type FieldOwner = "struct" | "union" | "exception" | "call" | "throws";
 
-/** Reads fields up to the closing mark. Names and numbers are unique among them. */
+/** Parses fields up to the closing bracket. @throws SyntaxError for duplicate names and ids */
 export function parseFields(
   reader: ThriftReader,
   close: ")" | "}",
@@ -17,7 +17,7 @@ export function parseFields(
   const fields: ThriftField[] = [];
   const names = new Set<string>();
   const ids = new Map<number, string>();
-  /** What the next field without a number gets. */
+  /** The id for the next field that declares none. */
   let nextId = -1;
   reader.until(close, () => {
     const at = reader.token.start;
@@ -33,14 +33,14 @@ export function parseFields(
   return fields;
 }
 
-/** `4: optional string note = "none" (deprecated)` */
+/** Parses a field such as `4: optional string note = "none" (deprecated)`. */
 function parseField(reader: ThriftReader, owner: FieldOwner, nextId: number, unlinked: Unlinked): ThriftField {
   const first = reader.position;
   const hasId = reader.token.kind === "number";
   const id = hasId ? parseId(reader, nextId) : nextId;
   const requiredness = reader.takeOne(["required", "optional"]) || "default";
   const type = parseType(reader);
-  // A mark for C++, which then has a pointer.
+  // `&` makes the field a pointer in C++, and does not affect the encoding.
   reader.take("&");
   const name = reader.ownName("a name for the field");
   const value = reader.take("=") ? parseLiteral(reader) : undefined;
@@ -66,9 +66,8 @@ function isCall(owner: FieldOwner): boolean {
 function parseId(reader: ThriftReader, nextId: number): number {
   const { text } = reader.token;
   const id = Number(text);
-  if (!Number.isInteger(id) || id > 32767 || id < -32768)
-    reader.fail(`invalid field id ${text}: expected 1 to 32767`);
-  // Only with `-allow-neg-keys` does Thrift's compiler take such a number as it stands.
+  if (!Number.isInteger(id) || id > 32767 || id < -32768) reader.fail(`invalid field id ${text}: expected 1 to 32767`);
+  // Thrift's compiler keeps an id below 1 only with `-allow-neg-keys`.
   if (id <= 0 && id !== nextId) {
     reader.fail(`Thrift's compiler ignores field id ${text} and assigns ${nextId}: use that id or a positive one`);
   }

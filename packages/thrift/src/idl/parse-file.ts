@@ -17,7 +17,7 @@ import { removedNumbers } from "./removed-numbers.ts";
 import { ThriftReader } from "./thrift-reader.ts";
 import { type ParsedFile, unknownType, type Unlinked } from "./unlinked.ts";
 
-/** Reads one file, without those that it includes. @throws SyntaxError with the place and the cause */
+/** Parses one file, without its includes. @throws SyntaxError with the position and the cause */
 export function parseFile(source: Source): ParsedFile {
   const reader = new ThriftReader(source);
   const unlinked: Unlinked = {
@@ -36,7 +36,7 @@ export function parseFile(source: Source): ParsedFile {
     if (isHeader(reader)) reader.fail(`"${reader.token.text}" must come before all declarations`);
     const { text } = reader.token;
     const { name, span } = parseDeclaration(reader, unlinked);
-    // Constants and services have names of their own.
+    // Constants, services and types have separate namespaces.
     const key = `${text === "const" || text === "service" ? text : "type"} ${name}`;
     if (names.has(key)) failAt(source, span.start, `duplicate ${key}`);
     names.add(key);
@@ -53,7 +53,7 @@ export function parseFile(source: Source): ParsedFile {
   return { source, file, ...unlinked };
 }
 
-/** Old words for `namespace`, and the language that they mean. */
+/** Legacy keywords for `namespace`, with the language of each. */
 const oldNamespaces: Readonly<Record<string, string>> = {
   cpp_namespace: "cpp",
   java_package: "java",
@@ -90,7 +90,7 @@ function parseHeader(reader: ThriftReader, namespaces: ThriftNamespace[], includ
   reader.separator();
 }
 
-/** `const i32 LIMIT = 100` */
+/** Parses a constant such as `const i32 LIMIT = 100`. */
 function parseConstant(reader: ThriftReader, { constants }: Unlinked): ThriftDeclaration {
   const first = reader.position;
   reader.expect("const");
@@ -115,7 +115,7 @@ function parseDeclaration(reader: ThriftReader, unlinked: Unlinked): ThriftDecla
     case "typedef":
       return parseTypedef(reader, unlinked);
     case "senum":
-      return parseTextEnum(reader, unlinked);
+      return parseStringEnum(reader, unlinked);
     case "const":
       return parseConstant(reader, unlinked);
     case "service":
@@ -130,25 +130,25 @@ function parseStruct(reader: ThriftReader, kind: ThriftStruct["kind"], unlinked:
   reader.expect(kind);
   const name = reader.ownName(`a name for the ${kind}`);
   reader.take("xsd_all");
-  const headEnd = reader.open();
+  const headerEnd = reader.open();
   const fields = parseFields(reader, "}", kind, unlinked);
-  const removed = removedNumbers(reader.source.text.slice(headEnd, reader.end));
+  const removed = removedNumbers(reader.source.text.slice(headerEnd, reader.end));
   const struct: ThriftStruct = {
     kind,
     fields,
     removedNumbers: removed,
-    ...reader.restOfBlock(first, name, headEnd),
+    ...reader.restOfBlock(first, name, headerEnd),
   };
   unlinked.types.push(struct);
   return struct;
 }
 
-/** `enum Status { OPEN = 1, PAID }` */
+/** Parses an enum such as `enum Status { OPEN = 1, PAID }`. */
 function parseEnum(reader: ThriftReader, { types }: Unlinked): ThriftEnum {
   const first = reader.position;
   reader.expect("enum");
   const name = reader.ownName("a name for the enum");
-  const headEnd = reader.open();
+  const headerEnd = reader.open();
   const values: ThriftEnumValue[] = [];
   const names = new Set<string>();
   reader.until("}", () => {
@@ -157,12 +157,12 @@ function parseEnum(reader: ThriftReader, { types }: Unlinked): ThriftEnum {
     names.add(value.name);
     values.push(value);
   });
-  const removed = removedNumbers(reader.source.text.slice(headEnd, reader.end));
+  const removed = removedNumbers(reader.source.text.slice(headerEnd, reader.end));
   const result: ThriftEnum = {
     kind: "enum",
     values,
     removedNumbers: removed,
-    ...reader.restOfBlock(first, name, headEnd),
+    ...reader.restOfBlock(first, name, headerEnd),
   };
   types.push(result);
   return result;
@@ -181,7 +181,7 @@ function parseEnumValue(reader: ThriftReader, next: number): ThriftEnumValue {
   return { number, ...reader.member(first, name) };
 }
 
-/** `typedef i64 UserId` */
+/** Parses a typedef such as `typedef i64 UserId`. */
 function parseTypedef(reader: ThriftReader, { typedefs }: Unlinked): ThriftTypedef {
   const first = reader.position;
   reader.expect("typedef");
@@ -192,8 +192,8 @@ function parseTypedef(reader: ThriftReader, { typedefs }: Unlinked): ThriftTyped
   return typedef;
 }
 
-/** `senum Color { "red", "green" }`, an old word for some text. */
-function parseTextEnum(reader: ThriftReader, { typedefs }: Unlinked): ThriftTypedef {
+/** Parses `senum Color { "red", "green" }`, a legacy form of `typedef string Color`. */
+function parseStringEnum(reader: ThriftReader, { typedefs }: Unlinked): ThriftTypedef {
   const first = reader.position;
   reader.expect("senum");
   const name = reader.ownName("a name for the type");

@@ -5,13 +5,13 @@ import { parseType } from "./parse-type.ts";
 import type { ThriftReader } from "./thrift-reader.ts";
 import type { Unlinked } from "./unlinked.ts";
 
-/** `service Orders extends Base { … }` */
+/** Parses `service Orders extends Base { … }`. */
 export function parseService(reader: ThriftReader, unlinked: Unlinked): ThriftService {
   const first = reader.position;
   reader.expect("service");
   const name = reader.ownName("a name for the service");
   const base = reader.take("extends") ? reader.reference("the service that it extends") : undefined;
-  const headEnd = reader.open();
+  const headerEnd = reader.open();
   const functions: ThriftFunction[] = [];
   const names = new Set<string>();
   reader.until("}", () => {
@@ -25,13 +25,13 @@ export function parseService(reader: ThriftReader, unlinked: Unlinked): ThriftSe
     kind: "service",
     extends: undefined,
     functions,
-    ...reader.restOfBlock(first, name, headEnd),
+    ...reader.restOfBlock(first, name, headerEnd),
   };
   unlinked.services.push({ service, base });
   return service;
 }
 
-/** `i32 add(1: i32 a, 2: i32 b) throws (1: Overflow overflow)` */
+/** Parses a function such as `i32 add(1: i32 a, 2: i32 b) throws (1: Overflow overflow)`. */
 function parseFunction(reader: ThriftReader, unlinked: Unlinked): ThriftFunction {
   const first = reader.position;
   const oneway = reader.takeOne(["oneway", "async"]) !== "";
@@ -56,7 +56,7 @@ function parseFunction(reader: ThriftReader, unlinked: Unlinked): ThriftFunction
     throwsSpan,
     ...reader.rest(first, name),
   };
-  // What a oneway function returns never arrives.
+  // The return type of a oneway function is ignored, as no reply is sent.
   if (returns !== undefined && !oneway) unlinked.functions.push({ function: result, returns });
   return result;
 }

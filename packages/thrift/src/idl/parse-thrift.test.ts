@@ -154,17 +154,17 @@ test("a mistake is named with its place", () => {
     ],
     ["struct A {} union A {}", "line 1, column 13: duplicate type A"],
     ["struct A { 1: Foo a }", "line 1, column 15: unknown type Foo"],
-    ['include "b.thrift" struct A { 1: b.Foo a }', "line 1, column 34: cannot resolve b.Foo: the included file b.thrift was not found"],
+    [
+      'include "b.thrift" struct A { 1: b.Foo a }',
+      "line 1, column 34: cannot resolve b.Foo: the included file b.thrift was not found",
+    ],
     ["struct A {} namespace js a", 'line 1, column 13: "namespace" must come before all declarations'],
     [
       "message A {}",
       'line 1, column 1: expected struct, union, exception, enum, typedef, const or service, got "message"',
     ],
     ["enum A { B C B }", "line 1, column 14: duplicate value B in enum A"],
-    [
-      "enum A { B = 2147483647 C }",
-      "line 1, column 27: invalid enum value 2147483648: expected a 32-bit integer",
-    ],
+    ["enum A { B = 2147483647 C }", "line 1, column 27: invalid enum value 2147483648: expected a 32-bit integer"],
     ["const i32 A = 1.5", "line 1, column 15: this value is not a valid i32"],
     ["const string A = 'a", "line 1, column 18: unterminated string literal"],
     ["const string A = '\\x41'", "line 1, column 18: \\x is not a valid escape sequence: for a backslash, write \\\\"],

@@ -4,22 +4,22 @@ import type { Thrift } from "./model.ts";
 import { parseFile } from "./parse-file.ts";
 import { Scope } from "./scope.ts";
 
-/** How deep files may include each other. */
+/** The nesting limit for includes. */
 const maxDepth = 100;
 
-/** Finds the file that `importer` includes by this path. Its own path tells files apart. Undefined if there is none. */
+/** Finds the file that `importer` includes as `path`, if any. The returned path identifies the file. */
 export type FindInclude = (
   path: string,
   importer: string,
 ) => { readonly path: string; readonly text: string } | undefined;
 
 /**
- * Reads a `.thrift` file.
+ * Parses a `.thrift` file.
  *
- * An included file that is not found is an error only if something in it is used.
+ * A missing include is an error only if one of its names is used.
  *
- * @param text the file, without or with a byte order mark
- * @param includes the texts of the files that it includes, by the paths that it has for them
+ * @param text the text of the file, with or without a byte order mark
+ * @param includes the texts of the included files, keyed by include path
  * @throws SyntaxError with line and column: `line 3, column 5: expected a type, got "}"`
  * @throws RangeError if the files have more than 32 Mi characters
  * @example
@@ -33,7 +33,7 @@ export function parseThrift(text: string, includes: Readonly<Record<string, stri
   });
 }
 
-/** As {@link parseThrift}, with a path for the file, which errors begin with. */
+/** Like {@link parseThrift}, with a path for the file, which error messages start with. */
 export function parseFiles(path: string, text: string, find: FindInclude): Thrift {
   const scopes = new Map<string, Scope>();
   let chars = 0;
@@ -46,12 +46,12 @@ export function parseFiles(path: string, text: string, find: FindInclude): Thrif
     const inside = [...open, name];
     for (const include of includes) {
       const found = find(include.path, name);
-      const circle = found === undefined ? [] : inside.slice(inside.indexOf(found.path));
+      const cycle = found === undefined ? [] : inside.slice(inside.indexOf(found.path));
       if (found !== undefined && inside.includes(found.path)) {
         failAt(
           source,
           include.span.start,
-          `circular include: ${[...circle, found.path].map((one) => one || "this file").join(" → ")}`,
+          `circular include: ${[...cycle, found.path].map((one) => one || "this file").join(" → ")}`,
         );
       }
       if (inside.length > maxDepth)

@@ -2,10 +2,10 @@ import type { ThriftScalar } from "./model.ts";
 import type { ThriftReader } from "./thrift-reader.ts";
 import type { Literal, TypeReference } from "./unlinked.ts";
 
-/** How deep types and values may be nested in a file. */
+/** The nesting limit for types and values. */
 const maxDepth = 64;
 
-/** Words for types without a declaration. `byte` and `slist` are old ones. */
+/** The keywords of the base types. `byte` and `slist` are legacy names. */
 const scalars: ReadonlyMap<string, ThriftScalar> = new Map([
   ["bool", "bool"],
   ["byte", "i8"],
@@ -20,7 +20,7 @@ const scalars: ReadonlyMap<string, ThriftScalar> = new Map([
   ["uuid", "uuid"],
 ]);
 
-/** Reads a type with its annotations, and with the type that C++ has for it, which mean nothing here. */
+/** Parses a type. Its annotations and `cpp_type` are read and ignored. */
 export function parseType(reader: ThriftReader, depth = 0): TypeReference {
   if (depth > maxDepth) reader.fail(`types are nested more than ${maxDepth} levels deep`);
   const { name, at } = reader.reference("a type");

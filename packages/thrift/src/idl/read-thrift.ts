@@ -3,10 +3,10 @@ import type { Thrift } from "./model.ts";
 import { parseFiles } from "./parse-thrift.ts";
 
 /**
- * Reads a `.thrift` file and what it includes. An included file is looked for beside the one that has it, and in each folder above that; then
- * where others were found. So there is no include path.
+ * Reads and parses a `.thrift` file and its includes, without an include path. An include is searched for in the folder
+ * of the including file, then in its ancestors, then in folders where other includes were found.
  *
- * @param path with `/`, or `\` on Windows. Errors begin with it
+ * @param path separated by `/`, or `\` on Windows. Error messages start with it
  * @throws SyntaxError as {@link parseThrift}, Error if the file does not exist
  */
 export function readThrift(path: string, read: ReadFile): Thrift {

@@ -2,14 +2,14 @@ import { failAt, type Reference } from "@pipit/idl/internal";
 import type { ThriftEnum, ThriftInclude, ThriftService, ThriftStruct } from "./model.ts";
 import type { ParsedFile, Unlinked } from "./unlinked.ts";
 
-/** What is declared in a file, by name. */
+/** The declarations of one file, by name. */
 export class Scope {
   readonly parsed: ParsedFile;
   readonly types: ReadonlyMap<string, ThriftStruct | ThriftEnum>;
   readonly typedefs: ReadonlyMap<string, Unlinked["typedefs"][number]>;
   readonly constants: ReadonlyMap<string, Unlinked["constants"][number]>;
   readonly services: ReadonlyMap<string, ThriftService>;
-  /** The files that this one includes, by what stands before their names. Several may have one name. */
+  /** The included files, by prefix. Several files may share a prefix. */
   readonly #included = new Map<string, { readonly include: ThriftInclude; readonly scope: Scope | undefined }[]>();
 
   constructor(parsed: ParsedFile) {
@@ -26,10 +26,10 @@ export class Scope {
     else same.push({ include, scope });
   }
 
-  /** The scopes in which a name may be declared, with what is left of it there: `Money` for `shared.Money`. */
+  /** Yields each scope that may declare `name`, with the unprefixed name: `Money` for `shared.Money`. */
   *candidates(name: string): Iterable<[scope: Scope, name: string]> {
     yield [this, name];
-    // `shared.Color.RED` is a value of an enum.
+    // Try the last two dots, since `shared.Color.RED` is an enum value.
     for (let dot = name.lastIndexOf("."), i = 0; dot > 0 && i < 2; dot = name.lastIndexOf(".", dot - 1), i++) {
       for (const { scope } of this.#included.get(name.slice(0, dot)) ?? []) {
         if (scope !== undefined) yield [scope, name.slice(dot + 1)];
@@ -37,7 +37,7 @@ export class Scope {
     }
   }
 
-  /** Refuses a name that means nothing. */
+  /** Throws a SyntaxError for an unknown name. */
   unknown({ name, at }: Reference, what: string): never {
     const prefix = name.slice(0, Math.max(0, name.indexOf(".")));
     const missing = this.#included.get(prefix)?.find(({ scope }) => scope === undefined);

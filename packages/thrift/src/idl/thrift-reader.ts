@@ -11,26 +11,26 @@ const lexicon: Lexicon = {
 
 const escapes: Readonly<Record<string, string>> = { r: "\r", n: "\n", t: "\t", '"': '"', "'": "'", "\\": "\\" };
 
-/** Reads the words of a `.thrift` file. */
+/** Reads the tokens of a `.thrift` file. */
 export class ThriftReader extends TokenReader {
   constructor(source: Source) {
     super(source, lexicon);
   }
 
-  /** Reads a name that may have that of another file before it. */
+  /** Reads a name, which may have the prefix of an included file. */
   reference(what: string): Reference {
     const at = this.token.start;
     return { name: this.name(what), at };
   }
 
-  /** Reads the name of something that is declared here. */
+  /** Reads the name in a declaration, which must not contain a dot. */
   ownName(what: string): string {
     const { text } = this.token;
     if (text.includes(".")) this.fail(`${text} contains a dot, which is allowed only in references`);
     return this.name(what);
   }
 
-  /** Reads the comma or semicolon that may stand behind most things. */
+  /** Reads the optional comma or semicolon after a declaration or list item. */
   separator(): void {
     if (!this.take(",")) this.take(";");
   }
@@ -45,7 +45,7 @@ export class ThriftReader extends TokenReader {
     return value;
   }
 
-  /** Reads members up to the closing mark. The opening one was just read. */
+  /** Calls `readMember` until the closing bracket `close`. The opening bracket was just read. */
   until(close: string, readMember: () => void): void {
     while (!this.close(close)) readMember();
   }
@@ -63,28 +63,28 @@ export class ThriftReader extends TokenReader {
   }
 
   /**
-   * As {@link rest}, for a declaration whose `}` was just read.
+   * Like {@link rest}, for a declaration whose `}` was just read.
    *
-   * @param headEnd offset behind its `{`, where a comment may follow
+   * @param headerEnd offset after its `{`, where a trailing comment may follow
    */
-  restOfBlock(first: number, name: string, headEnd: number): ThriftBlock {
+  restOfBlock(first: number, name: string, headerEnd: number): ThriftBlock {
     const bodyEnd = this.end;
-    return { file: this.source.path, bodyEnd, ...this.rest(first, name, headEnd) };
+    return { file: this.source.path, bodyEnd, ...this.rest(first, name, headerEnd) };
   }
 
   /**
-   * Reads what may stand behind a declaration: annotations, then a comma or semicolon.
+   * Reads the rest of a declaration: optional annotations, then an optional comma or semicolon.
    *
-   * @param first position of the declaration's first token
-   * @param headEnd where a comment may follow. Default: its end
+   * @param first index of the declaration's first token
+   * @param headerEnd offset where a trailing comment may follow. Default: the end of the declaration
    */
-  rest(first: number, name: string, headEnd?: number): ThriftDeclaration {
+  rest(first: number, name: string, headerEnd?: number): ThriftDeclaration {
     const annotations = this.annotations();
     this.separator();
-    return { name, annotations, ...this.place(first, headEnd ?? this.end) };
+    return { name, annotations, ...this.docAndSpan(first, headerEnd ?? this.end) };
   }
 
-  /** As {@link rest}, for a field or a value of an enum. */
+  /** Like {@link rest}, for a field or an enum value. */
   member(first: number, name: string): ThriftDeclaration {
     const rest = this.rest(first, name);
     return { ...rest, doc: withoutRemoved(rest.doc) };

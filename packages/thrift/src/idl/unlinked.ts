@@ -13,14 +13,14 @@ import type {
   ThriftTypedef,
 } from "./model.ts";
 
-/** A type as it is written. */
+/** A type as written, before names are resolved. */
 export type TypeReference =
   | ThriftScalar
   | Reference
   | { readonly kind: "list" | "set"; readonly of: TypeReference; readonly at: number }
   | { readonly kind: "map"; readonly key: TypeReference; readonly of: TypeReference; readonly at: number };
 
-/** A value as it is written. */
+/** A constant value as written, before it is checked against its type. */
 export type Literal = { readonly at: number } & (
   | { readonly kind: "number" | "text" | "name"; readonly text: string }
   | { readonly kind: "list"; readonly items: readonly Literal[] }
@@ -33,7 +33,7 @@ export interface ParsedFile extends Unlinked {
   readonly file: ThriftFile;
 }
 
-/** What of a file has names that are to be resolved. */
+/** The declarations of a file that the linker must complete. */
 export interface Unlinked {
   readonly includes: Draft<ThriftInclude>[];
   readonly types: (ThriftStruct | ThriftEnum)[];
@@ -52,9 +52,9 @@ export interface UnlinkedField {
   readonly field: Draft<ThriftField>;
   readonly type: TypeReference;
   readonly value: Literal | undefined;
-  /** Whether it stands behind `throws`, and so is an exception. */
+  /** Whether the field is in a `throws` clause, so its type must be an exception. */
   readonly isThrown: boolean;
 }
 
-/** Stands in until the file is linked. */
+/** A placeholder until the file is linked. */
 export const unknownType: ThriftType = "bool";

@@ -2,7 +2,7 @@ import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
 import { enumerationOf, findByName, nameKey, inferredNames, propertyName } from "@pipit/idl/internal";
 import type { ThriftField, ThriftScalar, ThriftStruct, ThriftType } from "../idl/model.ts";
 
-/** The type of a contract that each scalar naturally has. */
+/** The inferred contract type of each scalar. */
 export const inferredLeaves: Readonly<Record<ThriftScalar, LeafType>> = {
   bool: "bool",
   i8: "i8",
@@ -15,41 +15,42 @@ export const inferredLeaves: Readonly<Record<ThriftScalar, LeafType>> = {
   uuid: "uuid",
 };
 
-/** The schema that the `.thrift` alone gives a type; `pipit import` prints the same. What occurs again is the same object. */
+/** Infers a type's schema from the `.thrift`, as `pipit import` prints it. Repeated types share one object. */
 export function inferredSchema(type: ThriftType): Schema {
   return new InferredSchemas().of(type);
 }
 
-/** The schema of the request of a function. */
+/** Infers the request schema from the arguments of a function. */
 export function inferredRequest(fields: readonly ThriftField[]): Schema {
   const whole = requestOf(fields);
   return whole === undefined ? { type: "struct", fields: new InferredSchemas().fields(fields) } : inferredSchema(whole);
 }
 
 /**
- * The struct that is the whole request of a function: its only argument, as in `Order create(1: CreateOrder request)`. Undefined if the request is
- * a struct of all arguments. That is so, too, if the struct has a field with the name of the argument: it could then mean either.
+ * The struct that is a function's whole request: its only argument, as in `Order create(1: CreateOrder request)`.
+ * Undefined if the request is a struct of all arguments. That includes a struct with a field named like the argument,
+ * which would be ambiguous.
  */
 export function requestOf([only, ...more]: readonly ThriftField[]): ThriftStruct | undefined {
   if (more.length > 0 || typeof only?.type !== "object" || only.type.kind !== "struct") return undefined;
   return findByName(only.type.fields, only.name).length > 0 ? undefined : only.type;
 }
 
-/** The names that declared errors have in a contract: `notFound` for `throws (1: NotFoundException e)`. */
+/** The contract names of the declared errors: `notFound` for `throws (1: NotFoundException e)`. */
 export function inferredErrors(throws: readonly ThriftField[]): readonly string[] {
   const names = throws.map(({ type }) => propertyName(errorName((type as ThriftStruct).name)));
-  const isClear = names.every((name, i) => findThrown(throws, name) === throws[i]);
-  return isClear ? names : inferredNames(throws);
+  const isUnambiguous = names.every((name, i) => findThrown(throws, name) === throws[i]);
+  return isUnambiguous ? names : inferredNames(throws);
 }
 
-/** The exception for a declared error: `notFound` is `throws (1: Missing notFound)`, and `throws (1: NotFoundException e)`. */
+/** Finds a declared error by field or type name: `notFound` is `1: Missing notFound` or `1: NotFoundException e`. */
 export function findThrown(throws: readonly ThriftField[], name: string): ThriftField | undefined {
   const [field] = findByName(throws, name);
   const key = nameKey(errorName(name));
   return field ?? throws.find(({ type }) => nameKey(errorName((type as ThriftStruct).name)) === key);
 }
 
-/** `NotFound` for `NotFoundException` and `NotFoundError`. */
+/** Strips the suffix of an exception name: `NotFound` for `NotFoundException` and `NotFoundError`. */
 function errorName(name: string): string {
   return name.replace(/(?<=.)_?(?:exception|error)$/i, "");
 }

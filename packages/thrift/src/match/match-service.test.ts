@@ -144,7 +144,11 @@ test("what Thrift cannot carry is refused by name", () => {
       "void get()",
       "shop.v1.Orders/get: Thrift cannot carry the idempotency key that a once method needs",
     ],
-    [{ response: p.string }, "void get()", "reply: the function returns void in the .thrift: use struct({}) in the contract"],
+    [
+      { response: p.string },
+      "void get()",
+      "reply: the function returns void in the .thrift: use struct({}) in the contract",
+    ],
     [{}, "void put()", "shop.v1.Orders/get: Orders has no function of this name. It has put"],
     [
       { request: p.struct({ id: p.optional(p.nullable(p.string)) }) },

@@ -1,17 +1,17 @@
 /**
- * How the values of a contract travel in the structs of a `.thrift` file: what matching decides, and what encoding and decoding follow. A plan
- * has all that they need, so they know neither schemas nor `.thrift` files.
+ * A plan describes how the values of a contract map to Thrift structs. The matcher builds it, and the encoders and
+ * decoders follow it without knowing schemas or `.thrift` files.
  *
- * Plans are plain data, but for functions that make defaults. Types that contain themselves make cycles.
+ * Plans are plain data, except for the factories of default values. Recursive types form cycles.
  */
 import type { ScalarType as CommonScalarType, TypedArrayName } from "@pipit/codec/internal";
 import type { EnumPlan, ScalarPlan as IdlScalarPlan } from "@pipit/idl/internal";
 import type { ThriftScalar } from "../idl/model.ts";
 
-/** What one value is: in a field, in a container, or as a whole reply. */
+/** The plan for one value: a field, a container item, or a whole reply. */
 export type ValuePlan = ScalarPlan | EnumPlan | ListPlan | MapPlan | StructPlan;
 
-/** Types of a contract that a scalar can have. `date` is for an `i64` in milliseconds since 1970. */
+/** The contract types of scalars. `date` is an `i64` of milliseconds since 1970. */
 export type ScalarType = CommonScalarType | "date";
 
 export type ScalarPlan = IdlScalarPlan<ThriftScalar, ScalarType>;
@@ -22,7 +22,7 @@ export interface ListPlan {
   readonly kind: "list";
   readonly wire: "list" | "set";
   readonly item: ValuePlan;
-  /** What the contract has for it. Others than the first two are the names of typed arrays. */
+  /** The JavaScript container in the contract. */
   readonly container: "array" | "set" | TypedArrayName;
 }
 
@@ -31,38 +31,38 @@ export interface MapPlan {
   readonly kind: "map";
   readonly key: ValuePlan;
   readonly value: ValuePlan;
-  /** Whether the contract has a plain object for it, whose keys are text, or a `Map`. */
+  /** The JavaScript container in the contract: a plain object with string keys, or a `Map`. */
   readonly container: "record" | "map";
 }
 
 /** A struct, a union or an exception, or the arguments of a function. */
 export interface StructPlan {
   readonly kind: "struct";
-  /** Its name in the `.thrift`. */
+  /** The name of the struct or function in the `.thrift`. */
   readonly name: string;
   /**
-   * What the contract has for it:
+   * How the contract represents the struct:
    *
    * - `object`: a plain object with a property for each member, in this order
    * - `tuple`: an array with an element for each member
-   * - `value`: the value of its one member
-   * - `union`: `{ type, value }`, of which `type` is the name of a member. Exactly one is on the wire
+   * - `value`: the value of its only member
+   * - `union`: `{ type, value }`, where `type` is the name of a member. Exactly one member is encoded
    */
   readonly form: "object" | "tuple" | "value" | "union";
   readonly members: readonly MemberPlan[];
 }
 
-/** A field of a struct, as the contract sees it. Fields that only the `.thrift` has are skipped, and not sent. */
+/** A struct field that the contract declares. Other fields are skipped when decoding, and never sent. */
 export interface MemberPlan {
-  /** Name of the property in the contract, or of the union's case. Unused in tuples, and in structs of the form `value`. */
+  /** The name of the contract's property or union case. Unused in the forms `tuple` and `value`. */
   readonly name: string;
-  /** The field's number in the `.thrift`. */
+  /** The field id in the `.thrift`. */
   readonly id: number;
   readonly value: ValuePlan;
-  /** What the contract has if the field is not there. With `undefined` the property is left out; `refused` demands a value. */
+  /** How an absent field is decoded: `undefined` omits the property, and `refused` is an error. */
   readonly absent: "undefined" | "null" | "refused";
-  /** Whether the `.thrift` says `required`: a struct without it is refused by others, and so is never written. */
+  /** Whether the field is `required`. Peers reject a struct without it, so encoding such a struct fails. */
   readonly isRequired: boolean;
-  /** Makes the value that is read if the field is absent, and sent if the contract's value is: the contract's default, else that of the `.thrift`. */
+  /** Creates the default for an absent value, in both directions: the contract's, or else the `.thrift` file's. */
   readonly makeDefault?: (() => unknown) | undefined;
 }

@@ -1,4 +1,4 @@
-/** Refuses declarations that would make bytes ambiguous, as protoc does. */
+/** Rejects declarations that would make the encoding ambiguous, as protoc does. */
 import { failAt, lastPart, type Source } from "@pipit/idl/internal";
 import { identifierOf } from "../model/options.ts";
 import type { ProtoDeclaration, ProtoEnum, ProtoFile, ProtoMessage, ProtoRange } from "../model/proto.ts";
@@ -9,7 +9,7 @@ interface Numbered extends ProtoDeclaration {
   readonly number: number;
 }
 
-/** @throws SyntaxError for fields that share a number or a name in JSON, for reserved ones, and for ranges that overlap */
+/** @throws SyntaxError for duplicate or reserved field numbers and names, JSON name conflicts, overlapping ranges */
 export function checkMessage(source: Source, message: ProtoMessage, syntax: ProtoFile["syntax"]): void {
   const { fields, oneofs, reserved, extensionRanges, name: owner, span: whole } = message;
   checkNumbers(source, fields, "field");
@@ -32,7 +32,7 @@ export function checkMessage(source: Source, message: ProtoMessage, syntax: Prot
   }
 }
 
-/** @throws SyntaxError for an enum without values, one without a zero at the start, and values that are used twice or reserved */
+/** @throws SyntaxError for an empty enum, an open enum that does not start at 0, and duplicate or reserved values */
 export function checkEnum(source: Source, type: ProtoEnum): void {
   const { values, reserved, options, name: owner, span: whole } = type;
   const [zero] = values;
@@ -50,7 +50,7 @@ export function checkEnum(source: Source, type: ProtoEnum): void {
   checkRanges(source, whole.start, reserved.numbers);
 }
 
-/** Refuses values that are one name without that of the enum, as `KIND_A` and `A` of `Kind`: languages that drop it could not tell them apart. */
+/** Rejects `KIND_A` beside `A` in the enum `Kind`: they collide in languages that strip the enum's prefix. */
 function checkShortNames(source: Source, { name: owner, values }: ProtoEnum): void {
   const prefix = new RegExp(`^_*${lastPart(owner).replaceAll("_", "").split("").join("_*")}_*(?=[^_])`, "i");
   const known = new Map<string, ProtoEnum["values"][number]>();
@@ -59,7 +59,11 @@ function checkShortNames(source: Source, { name: owner, values }: ProtoEnum): vo
     const key = words.filter((word) => word !== "").join(" ");
     const other = known.get(key);
     if (other !== undefined && other.number !== value.number) {
-      failAt(source, value.span.start, `${value.name} conflicts with ${other.name} once the enum's name prefix is removed`);
+      failAt(
+        source,
+        value.span.start,
+        `${value.name} conflicts with ${other.name} once the enum's name prefix is removed`,
+      );
     }
     known.set(key, value);
   }
@@ -69,7 +73,8 @@ function checkNumbers(source: Source, members: readonly Numbered[], what: string
   const names = new Map<number, string>();
   for (const { name, number, span } of members) {
     const other = names.get(number);
-    if (other !== undefined) failAt(source, span.start, `${name} = ${number}: this number is already used by ${what} ${other}${hint}`);
+    if (other !== undefined)
+      failAt(source, span.start, `${name} = ${number}: this number is already used by ${what} ${other}${hint}`);
     names.set(number, name);
   }
 }
@@ -92,7 +97,7 @@ function checkReserved(
   }
 }
 
-/** Refuses numbers that are reserved, or left to extensions, twice. */
+/** Rejects overlapping reserved and extension ranges. */
 function checkRanges(source: Source, at: number, ranges: readonly ProtoRange[]): void {
   const sorted = ranges.toSorted((a, b) => a.first - b.first);
   for (const [i, { first, last }] of sorted.entries()) {

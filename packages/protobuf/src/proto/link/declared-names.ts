@@ -3,16 +3,16 @@ import { camelCase } from "../model/names.ts";
 import type { ProtoDeclaration, ProtoEnum, ProtoFile, ProtoMessage } from "../model/proto.ts";
 import { joinNames, type ParsedFile } from "../model/unlinked.ts";
 
-/** A name that a file declares, as Protobuf counts them: all that stands in one message or package shares one space of names. */
+/** A name that a file declares. Everything in one message or package shares one namespace. */
 export interface DeclaredName {
-  /** In full: `shop.v1.Order.note` */
+  /** The full name: `shop.v1.Order.note`. */
   readonly name: string;
   readonly span: ProtoDeclaration["span"];
-  /** The enum, if this is one of its values. Such a name stands beside the enum, and not inside it. */
+  /** The enum, if the name is an enum value. Values are siblings of their enum, not children. */
   readonly ofEnum?: ProtoEnum;
 }
 
-/** All names of a file: of types, fields, values, services and methods. */
+/** Yields all names that a file declares: types, fields, enum values, services and methods. */
 export function* declaredNames({ package: scope, types, services, extensions }: ProtoFile): Iterable<DeclaredName> {
   yield* namesIn(scope, types, extensions);
   for (const service of services) {
@@ -41,7 +41,7 @@ function* namesIn(
   }
 }
 
-/** The message that a map stands for: `PricesEntry`. */
+/** The name of a map field's entry message: `PricesEntry` for `prices`. */
 export function entryName(field: string): string {
   const camel = camelCase(field);
   return `${camel.charAt(0).toUpperCase()}${camel.slice(1)}Entry`;
@@ -55,8 +55,8 @@ export function checkNames(files: Iterable<ParsedFile>): void {
       const other = names.get(name);
       if (other !== undefined) {
         const where = other.path === file.path ? "" : ` in ${other.path || "the main file"}`;
-        const isBeside = (ofEnum ?? other.ofEnum) !== undefined && ofEnum !== other.ofEnum;
-        const hint = isBeside ? ". Enum values are siblings of their enum, so prefix them with its name" : "";
+        const isSibling = (ofEnum ?? other.ofEnum) !== undefined && ofEnum !== other.ofEnum;
+        const hint = isSibling ? ". Enum values are siblings of their enum, so prefix them with its name" : "";
         failAt(source, span.start, `${name} is already declared${where}${hint}`);
       }
       names.set(name, { path: file.path, ofEnum });

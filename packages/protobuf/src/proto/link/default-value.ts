@@ -4,23 +4,23 @@ import { optionOf } from "../model/options.ts";
 import type { ProtoField, ProtoOption, ProtoScalar } from "../model/proto.ts";
 import type { UnlinkedField } from "../model/unlinked.ts";
 
-/** What `[default = …]` says, in the type of the field. @throws SyntaxError if it is of another type */
+/** Converts `[default = …]` to the field's type. @throws SyntaxError if the value is invalid for the type */
 export function defaultOf(source: Source, { field, defaultBytes }: UnlinkedField): ProtoField["default"] {
   const value = optionOf(field.options, "default");
   if (value === undefined) return undefined;
-  const refuse = (message: string): never => failAt(source, field.span.start, `${field.name} ${message}`);
+  const reject = (message: string): never => failAt(source, field.span.start, `${field.name} ${message}`);
   if (field.cardinality !== "one" || (typeof field.type === "object" && field.type.kind === "message")) {
-    return refuse("cannot have a default: only singular scalar and enum fields can");
+    return reject("cannot have a default: only singular scalar and enum fields can");
   }
   if (field.presence === "implicit")
-    return refuse("cannot have a default: without `optional`, an absent field is zero");
+    return reject("cannot have a default: without `optional`, an absent field is zero");
   if (typeof field.type === "object") {
     const word = identifier(value);
     const found = field.type.values.find(({ name }) => name === word);
-    return found?.number ?? refuse(`has a default that is not a value of ${field.type.name}`);
+    return found?.number ?? reject(`has a default that is not a value of ${field.type.name}`);
   }
   const converted = convert(field.type, value, defaultBytes);
-  return converted ?? refuse(`has a default that is not a valid ${field.type}`);
+  return converted ?? reject(`has a default that is not a valid ${field.type}`);
 }
 
 function convert(type: ProtoScalar, value: ProtoOption["value"], bytes: Uint8Array | undefined): ProtoField["default"] {

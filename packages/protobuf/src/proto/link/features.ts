@@ -2,7 +2,7 @@ import { failAt } from "@pipit/idl/internal";
 import type { ProtoDeclaration, ProtoFile, ProtoOption } from "../model/proto.ts";
 import type { ParsedFile, Scope } from "../model/unlinked.ts";
 
-/** What differs between the versions of the language, and what editions choose with `option features.… = …`. */
+/** The features in which proto2 and proto3 differ, and which editions set with `option features.… = …`. */
 const choices = {
   field_presence: ["EXPLICIT", "IMPLICIT", "LEGACY_REQUIRED"],
   enum_type: ["OPEN", "CLOSED"],
@@ -39,9 +39,9 @@ const defaults: Readonly<Record<ProtoFile["syntax"], Features>> = {
 };
 
 /**
- * What a feature is for a declaration: what the declaration itself says, or else the innermost one around it.
+ * Resolves a feature for a declaration: its own option, or else that of the innermost enclosing scope.
  *
- * @throws SyntaxError if that is a word that the feature does not have
+ * @throws SyntaxError if the value is invalid for the feature
  */
 export function featureOf<F extends keyof Features>(
   feature: F,
@@ -60,7 +60,7 @@ export function featureOf<F extends keyof Features>(
   return (chosen as Features[F] | undefined) ?? defaults[file.syntax][feature];
 }
 
-/** `features.enum_type = OPEN` or `features = { enum_type: OPEN }` */
+/** Reads a feature from options, in either form: `features.enum_type = OPEN` or `features = { enum_type: OPEN }`. */
 function chosenBy(options: readonly ProtoOption[], feature: string): string | undefined {
   for (const { name, value } of options) {
     if (typeof value !== "object") continue;

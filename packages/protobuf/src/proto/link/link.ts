@@ -37,10 +37,10 @@ const scalars: ReadonlySet<string> = new Set<ProtoScalar>([
 ]);
 
 /**
- * Puts declarations in place of their names, and settles what depends on the syntax or on features.
+ * Resolves type names to declarations, and applies the defaults of the syntax and of edition features.
  *
- * @param files by the path by which they are imported, the main one first
- * @throws SyntaxError for a name that means nothing, and for numbers or names that are used twice
+ * @param files keyed by import path, the main file first
+ * @throws SyntaxError for an unknown name, and for duplicate numbers or names
  */
 export function link(files: ReadonlyMap<string, ParsedFile>): Proto {
   checkNames(files.values());
@@ -91,26 +91,26 @@ function linkField(symbols: Symbols, parsed: ParsedFile, unlinked: UnlinkedField
   }
 }
 
-/** Refuses what a type or a syntax does not have. */
+/** Rejects options and enum types that the field's type or the file's syntax does not allow. */
 function checkField({ source, file }: ParsedFile, field: ProtoField): void {
   const { name, type, cardinality, span } = field;
-  const refuse = (message: string): never => failAt(source, span.start, `${name} ${message}`);
+  const reject = (message: string): never => failAt(source, span.start, `${name} ${message}`);
   const isPackedList = cardinality === "repeated" && isPackable(type);
   if (!isPackedList && identifierOf(field.options, "packed") === "true")
-    refuse("cannot be packed: only repeated numeric, bool and enum fields can");
+    reject("cannot be packed: only repeated numeric, bool and enum fields can");
   const closed = typeof type === "object" && type.kind === "enum" && type.closed ? type : undefined;
   if (file.syntax === "proto3") {
-    if (field.default !== undefined) refuse("cannot have a default: proto3 has no explicit defaults");
+    if (field.default !== undefined) reject("cannot have a default: proto3 has no explicit defaults");
     if (closed !== undefined) {
-      refuse(`cannot be ${closed.name}: proto3 cannot use a closed (proto2) enum, which drops unknown numbers`);
+      reject(`cannot be ${closed.name}: proto3 cannot use a closed (proto2) enum, which drops unknown numbers`);
     }
   }
   if (closed === undefined) return;
   if (cardinality === "one" && field.presence === "implicit") {
-    refuse(`cannot be ${closed.name}: a field with implicit presence needs an open enum`);
+    reject(`cannot be ${closed.name}: a field with implicit presence needs an open enum`);
   }
   if (cardinality === "map" && closed.values[0]?.number !== 0) {
-    refuse(`cannot have values of ${closed.name}: its first value must be 0, the default for an absent field`);
+    reject(`cannot have values of ${closed.name}: its first value must be 0, the default for an absent field`);
   }
 }
 
@@ -122,11 +122,11 @@ function presenceOf(
   if (field.cardinality !== "one") return "implicit";
   const { label } = field;
   if (label === "required" || presence === "LEGACY_REQUIRED") return "required";
-  const isTold = isMessage || label === "optional" || field.oneof !== undefined || extendee !== undefined;
-  return isTold || presence === "EXPLICIT" ? "explicit" : "implicit";
+  const hasPresence = isMessage || label === "optional" || field.oneof !== undefined || extendee !== undefined;
+  return hasPresence || presence === "EXPLICIT" ? "explicit" : "implicit";
 }
 
-/** Numbers, also those of enums, and bool. */
+/** Whether a repeated field of this type can be packed: numbers, enums and bool. */
 function isPackable(type: ProtoType): boolean {
   return typeof type === "string" ? type !== "string" && type !== "bytes" : type.kind === "enum";
 }

@@ -4,16 +4,16 @@ import { joinNames, type ParsedFile, type Scope } from "../model/unlinked.ts";
 
 type Type = ProtoMessage | ProtoEnum;
 
-/** Finds declarations by the names that files use for them. */
+/** The symbol table: resolves the type names that files use. */
 export class Symbols {
   readonly types: Map<string, Type> = new Map();
   readonly #files: ReadonlyMap<string, ParsedFile>;
-  /** For each file the paths of those whose declarations it may use. */
+  /** For each file, the paths of the files whose declarations are visible to it. */
   readonly #visible = new Map<string, ReadonlySet<string>>();
-  /** For each file the packages, with those around them, that it may use. */
+  /** For each file, the visible packages, including their parent packages. */
   readonly #packages = new Map<string, ReadonlySet<string>>();
 
-  /** @param files by the path by which they are imported */
+  /** @param files keyed by import path */
   constructor(files: ReadonlyMap<string, ParsedFile>) {
     this.#files = files;
     for (const { file } of files.values()) {
@@ -29,7 +29,7 @@ export class Symbols {
     }
   }
 
-  /** A file sees itself, what it imports, and what that imports publicly. */
+  /** A file sees itself, its imports, and their transitive public imports. */
   #visibleFrom(path: string): ReadonlySet<string> {
     const visible = new Set([path]);
     const imports = this.#files.get(path)?.file.imports.map((one) => one.path) ?? [];
@@ -49,14 +49,14 @@ export class Symbols {
   }
 
   /**
-   * The declaration that `name` means: it is looked for in the innermost scope first. Of a name with dots, the first part decides which
-   * scope is meant, as in protoc.
+   * Resolves `name`, starting in the innermost scope. As in protoc, the first component of a dotted name selects the
+   * scope.
    *
-   * @throws SyntaxError if there is none
+   * @throws SyntaxError if the name is unknown
    */
   find(parsed: ParsedFile, scope: Scope, { name, at }: Reference): Type {
     const found = name.startsWith(".") ? this.#get(parsed, name.slice(1)) : this.#search(parsed, scope.name, name);
-    return found ?? this.#refuse(parsed, name, at);
+    return found ?? this.#failUnknown(parsed, name, at);
   }
 
   #search(parsed: ParsedFile, scope: string, name: string): Type | undefined {
@@ -76,7 +76,7 @@ export class Symbols {
     return type !== undefined && this.#visible.get(parsed.file.path)?.has(type.file) === true ? type : undefined;
   }
 
-  #refuse({ source, file }: ParsedFile, name: string, at: number): never {
+  #failUnknown({ source, file }: ParsedFile, name: string, at: number): never {
     const bare = name.replace(/^\./, "");
     const elsewhere = [...this.types.values()].find((type) => type.name === bare || type.name.endsWith(`.${bare}`));
     const missing = file.imports.filter(({ path }) => !this.#files.has(path)).map(({ path }) => `"${path}"`);

@@ -1,36 +1,36 @@
 import type { Span } from "@pipit/idl/internal";
 
 /**
- * A `.proto` file as `parseProto` returns it, with all that it imports. Names are resolved: a field refers to its message or enum
- * as an object, so messages that contain themselves make cycles. What the syntax (proto2, proto3) or the features of an edition
- * leave to a default is settled in each field: whether it is packed, whether its absence can be told.
+ * A parsed `.proto` file with all its imports. Names are resolved: a field refers to its message or enum object, so
+ * recursive messages form cycles. The defaults of the syntax (proto2, proto3) or edition are applied to each field,
+ * such as packed encoding and field presence.
  */
 export interface Proto {
-  /** The parsed file, then those that it imports, directly or not. */
+  /** The main file, followed by its direct and indirect imports. */
   readonly files: readonly ProtoFile[];
-  /** All messages and enums of all files, also nested ones, by full name: `shop.v1.Order.Line`. */
+  /** All messages and enums of all files, including nested ones, by full name: `shop.v1.Order.Line`. */
   readonly types: ReadonlyMap<string, ProtoMessage | ProtoEnum>;
   /** All services of all files, by full name: `shop.v1.Orders`. */
   readonly services: ReadonlyMap<string, ProtoService>;
 }
 
-/** One file. */
+/** A single `.proto` file. */
 export interface ProtoFile {
-  /** The name by which others import it, such as `google/protobuf/any.proto`. Empty for text that was passed without a name. */
+  /** The import path, such as `google/protobuf/any.proto`. Empty for text that was passed without a path. */
   readonly path: string;
-  /** `proto2` is also the syntax of files that name none. */
+  /** The syntax or edition. A file that declares neither is `proto2`. */
   readonly syntax: "proto2" | "proto3" | "2023" | "2024";
-  /** Such as `shop.v1`; may be empty. */
+  /** The package name, such as `shop.v1`. Empty if the file declares none. */
   readonly package: string;
   readonly imports: readonly ProtoImport[];
-  /** Messages and enums on the top level. */
+  /** The top-level messages and enums. */
   readonly types: readonly (ProtoMessage | ProtoEnum)[];
   readonly services: readonly ProtoService[];
   readonly extensions: readonly ProtoExtension[];
   readonly options: readonly ProtoOption[];
   /** The comment above `syntax`, or at the top of the file. */
   readonly doc: string;
-  /** Offset behind the last of its `syntax`, `package` and `import` statements, where another `import` can stand. */
+  /** The offset after the last `syntax`, `package` or `import` statement, where an `import` can be inserted. */
   readonly headEnd: number;
 }
 
@@ -41,28 +41,28 @@ export interface ProtoImport {
   readonly span: ProtoSpan;
 }
 
-/** Where a declaration stands in the text of its file: offsets of its first character, and after its last one. */
+/** The range of a declaration in the text of its file. `start` is inclusive and `end` exclusive. */
 export type ProtoSpan = Span;
 
-/** What all declarations have. */
+/** The properties common to all declarations. */
 export interface ProtoDeclaration {
-  /** The comment above it, or behind it on the same line, without its marks. Empty if there is none. */
+  /** The leading comment, or else the trailing comment, without comment markers. Empty if there is none. */
   readonly doc: string;
   readonly deprecated: boolean;
-  /** All options as written. What they mean for the wire stands in members of their own. */
+  /** All options as written. Those that affect the encoding are also resolved into separate properties. */
   readonly options: readonly ProtoOption[];
   readonly span: ProtoSpan;
 }
 
-/** An option as written: `deprecated` and `true`, `(google.api.http)` and `{ get: "/v1/orders" }`. */
+/** An option as written, such as `deprecated = true` or `(google.api.http) = { get: "/v1/orders" }`. */
 export interface ProtoOption {
-  /** With its parentheses, if it is an extension. */
+  /** The option's name. Custom options keep their parentheses. */
   readonly name: string;
-  /** Text for a string, a bigint for a whole number, a name such as `SPEED` or `true` in `identifier`, and the text of `{ … }` in `aggregate`. */
+  /** A string, a float, an integer as a bigint, an `identifier` such as `SPEED`, or the `aggregate` text `{ … }`. */
   readonly value: string | number | bigint | { readonly identifier: string } | { readonly aggregate: string };
 }
 
-/** Types without a declaration. */
+/** The scalar value types of Protobuf. */
 export type ProtoScalar =
   | "double"
   | "float"
@@ -80,25 +80,25 @@ export type ProtoScalar =
   | "string"
   | "bytes";
 
-/** What a field contains: the name of a scalar, or a declaration, told apart by its `kind`. */
+/** The type of a field: the name of a scalar, or a message or enum, distinguished by `kind`. */
 export type ProtoType = ProtoScalar | ProtoMessage | ProtoEnum;
 
-/** A message. */
+/** A `message` declaration. */
 export interface ProtoMessage extends ProtoDeclaration {
   readonly kind: "message";
   /** Full name: `shop.v1.Order.Line`. */
   readonly name: string;
-  /** The path of its file. */
+  /** The path of the file that declares it. */
   readonly file: string;
-  /** In the order of the file, with those of its oneofs. */
+  /** All fields in declaration order, including the fields of oneofs. */
   readonly fields: readonly ProtoField[];
   readonly oneofs: readonly ProtoOneof[];
-  /** Messages and enums that are declared inside. */
+  /** The nested messages and enums. */
   readonly types: readonly (ProtoMessage | ProtoEnum)[];
   readonly reserved: ProtoReserved;
-  /** Numbers that are left to extensions. */
+  /** The field numbers that `extensions` statements set aside. */
   readonly extensionRanges: readonly ProtoRange[];
-  /** Extensions of other messages that are declared inside. */
+  /** Extensions of other messages that are declared in this message. */
   readonly extensions: readonly ProtoExtension[];
 }
 
@@ -108,7 +108,7 @@ export interface ProtoRange {
   readonly last: number;
 }
 
-/** What must not be used again. */
+/** The numbers and names of `reserved` statements. */
 export interface ProtoReserved {
   readonly numbers: readonly ProtoRange[];
   readonly names: readonly string[];
@@ -116,94 +116,94 @@ export interface ProtoReserved {
 
 /** A field of a message. */
 export interface ProtoField extends ProtoDeclaration {
-  /** As in the file: `user_name`. */
+  /** The name as declared: `user_name`. */
   readonly name: string;
-  /** Its name in JSON: `userName`, or what `json_name` says. */
+  /** The JSON name: `userName`, or the value of the `json_name` option. */
   readonly jsonName: string;
-  /** 1 to 536870911. */
+  /** The field number, from 1 to 536870911. */
   readonly number: number;
-  /** Type of the value; of one item, if the field is repeated; of the map's values, if it is a map. */
+  /** The type of the value. For a repeated field the item type, and for a map the value type. */
   readonly type: ProtoType;
   readonly cardinality: "one" | "repeated" | "map";
-  /** The word before the type, as written. What it means for the wire stands in `cardinality` and `presence`. */
+  /** The label as written. `cardinality` and `presence` describe its effect. */
   readonly label: "" | "optional" | "required" | "repeated";
   /** Type of a map's keys; undefined unless `cardinality` is `map`. */
   readonly mapKey: ProtoScalar | undefined;
   /**
-   * - `explicit`: absent and the default can be told apart, as with `optional`, messages, members of a oneof and all of proto2.
-   * - `implicit`: the default is not sent, and what is absent is the default. Also repeated fields and maps.
-   * - `required`: proto2's.
+   * - `explicit`: absence is distinct from the default: `optional`, message, oneof and proto2 fields.
+   * - `implicit`: the default is not sent, and an absent field has the default. Also repeated fields and maps.
+   * - `required`: a proto2 `required` field.
    */
   readonly presence: "explicit" | "implicit" | "required";
-  /** Whether a repeated number is written in one block. Readers accept both forms. */
+  /** Whether a repeated numeric field uses the packed encoding. Decoders accept both encodings. */
   readonly packed: boolean;
-  /** Whether it was declared as a `group` of proto2. */
+  /** Whether the field is declared as a proto2 `group`. */
   readonly isGroup: boolean;
-  /** Whether a message is written as a group, between two tags, and not after its length. */
+  /** Whether a message is encoded as a group, between two tags, instead of length-prefixed. */
   readonly delimited: boolean;
-  /** Whether text that is no UTF-8 is an error. If not, as in proto2, its other bytes are read as U+FFFD. */
+  /** Whether invalid UTF-8 in a string is an error. Otherwise, as in proto2, it decodes to U+FFFD. */
   readonly validatesUtf8: boolean;
   /**
-   * What `[default = …]` says, by the type: a string, boolean, bytes, a bigint for types with 64 bits, the number of an enum's value, else a
-   * number. Undefined if it says nothing: then 0, empty or false, and for an enum its first value.
+   * The value of `[default = …]`: a string, boolean, bytes, bigint (64-bit types) or number (also for enums). Undefined
+   * without the option: the default is then 0, empty or false, or an enum's first value.
    */
   readonly default: string | number | bigint | boolean | Uint8Array | undefined;
-  /** Name of the `oneof` that it belongs to. Undefined for a lone `optional` field. */
+  /** The name of the field's `oneof`, if any. The synthetic oneof of a proto3 `optional` field does not count. */
   readonly oneof: string | undefined;
 }
 
-/** A field that is added to a message from outside. */
+/** A field that an `extend` block adds to a message. */
 export interface ProtoExtension extends ProtoField {
-  /** Full name of the message to which it is added. */
+  /** Full name of the extended message. */
   readonly extendee: string;
 }
 
-/** Fields of which only one can be set. */
+/** A `oneof`: a set of fields of which at most one is set. */
 export interface ProtoOneof extends ProtoDeclaration {
   readonly name: string;
   readonly fields: readonly ProtoField[];
 }
 
-/** An enum. */
+/** An `enum` declaration. */
 export interface ProtoEnum extends ProtoDeclaration {
   readonly kind: "enum";
   /** Full name: `shop.v1.Order.Status`. */
   readonly name: string;
-  /** The path of its file. */
+  /** The path of the file that declares it. */
   readonly file: string;
-  /** In the order of the file; several may have one number, of which the first one is written. The very first is the default. */
+  /** The values in declaration order. The first is the default. Of aliases for one number, the first is used. */
   readonly values: readonly ProtoEnumValue[];
-  /** Whether a reader treats numbers that are not listed like an unknown field, as proto2 does. */
+  /** Whether decoders treat unlisted numbers as unknown fields, as in proto2. */
   readonly closed: boolean;
   readonly reserved: ProtoReserved;
 }
 
 /** One value of an enum. */
 export interface ProtoEnumValue extends ProtoDeclaration {
-  /** As in the file: `ORDER_STATUS_PAID`. */
+  /** The name as declared: `ORDER_STATUS_PAID`. */
   readonly name: string;
-  /** -2147483648 to 2147483647. */
+  /** The value's number, from -2147483648 to 2147483647. */
   readonly number: number;
 }
 
-/** A service. */
+/** A `service` declaration. */
 export interface ProtoService extends ProtoDeclaration {
   readonly kind: "service";
   /** Full name: `shop.v1.Orders`. */
   readonly name: string;
-  /** The path of its file. */
+  /** The path of the file that declares it. */
   readonly file: string;
   readonly methods: readonly ProtoMethod[];
 }
 
 /** An `rpc` of a service. */
 export interface ProtoMethod extends ProtoDeclaration {
-  /** As in the file and on the wire: `SayHello`. */
+  /** The name as declared, which is also used in the gRPC path: `SayHello`. */
   readonly name: string;
   readonly request: ProtoMessage;
   readonly response: ProtoMessage;
   readonly requestStream: boolean;
   readonly responseStream: boolean;
-  /** What `idempotency_level` says: `NO_SIDE_EFFECTS` is `safe`. */
+  /** The `idempotency_level` option. `NO_SIDE_EFFECTS` is `safe`. */
   readonly idempotency: "none" | "safe" | "idempotent";
 }

@@ -1,26 +1,26 @@
 import type { Draft, Reference, Source } from "@pipit/idl/internal";
 import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage, ProtoMethod, ProtoOption } from "./proto.ts";
 
-/** Where a declaration stands: names are looked up from here outwards, and features of editions hold for all that is inside. */
+/** A lexical scope. Names are resolved from here outwards, and edition features apply to everything inside. */
 export interface Scope {
-  /** Full name of the package or message; that of the message for a oneof. */
+  /** Full name of the package or message. A oneof has the name of its message. */
   readonly name: string;
   readonly options: readonly ProtoOption[];
   readonly parent: Scope | undefined;
 }
 
-/** A field whose type is still a name. */
+/** A field whose type name is not resolved yet. */
 export interface UnlinkedField {
   readonly field: Draft<ProtoField>;
   readonly scope: Scope;
   readonly type: Reference;
-  /** The bytes of `[default = "…"]`, which need not be text. */
+  /** The bytes of `[default = "…"]`, which need not be valid UTF-8. */
   readonly defaultBytes: Uint8Array | undefined;
-  /** For an extension the message that it extends. */
+  /** The extended message, if the field is an extension. */
   readonly extendee: Reference | undefined;
 }
 
-/** An `rpc` whose messages are still names. */
+/** An `rpc` whose request and response names are not resolved yet. */
 export interface UnlinkedMethod {
   readonly method: Draft<ProtoMethod>;
   readonly scope: Scope;
@@ -28,13 +28,13 @@ export interface UnlinkedMethod {
   readonly response: Reference;
 }
 
-/** An enum of which is not yet known whether it is closed. */
+/** An enum that is not yet known to be open or closed. */
 export interface UnlinkedEnum {
   readonly type: Draft<ProtoEnum>;
   readonly scope: Scope;
 }
 
-/** What linking must complete. */
+/** The declarations that the linker must complete. */
 export interface Unlinked {
   readonly fields: UnlinkedField[];
   readonly methods: UnlinkedMethod[];
@@ -42,13 +42,13 @@ export interface Unlinked {
   readonly messages: ProtoMessage[];
 }
 
-/** A file with all that can be said without its imports. */
+/** A parsed file, before its names are resolved against its imports. */
 export interface ParsedFile extends Unlinked {
   readonly source: Source;
   readonly file: ProtoFile;
 }
 
-/** Name of what is declared inside `scope`. */
+/** The full name of a declaration inside `scope`. */
 export function joinNames(scope: string, name: string): string {
   return scope === "" ? name : `${scope}.${name}`;
 }

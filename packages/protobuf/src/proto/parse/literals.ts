@@ -1,7 +1,7 @@
-/** Numbers and texts as a `.proto` writes them. */
+/** The number and string literals of a `.proto` file. */
 
-/** Decimal, hexadecimal after `0x`, octal after `0`. Undefined if it is no whole number. */
-export function wholeNumber(text: string): bigint | undefined {
+/** Parses a decimal, hexadecimal (`0x`) or octal (`0`) integer. Undefined if the text is not an integer. */
+export function parseInteger(text: string): bigint | undefined {
   if (/^0[0-7]+$/.test(text)) return BigInt(`0o${text.slice(1)}`);
   return /^(?:0|[1-9]\d*|0[xX][\da-fA-F]+)$/.test(text) ? BigInt(text) : undefined;
 }
@@ -18,7 +18,7 @@ const { TextEncoder, TextDecoder } = globalThis as unknown as Globals;
 
 const escapes: Readonly<Record<string, number>> = { a: 7, b: 8, t: 9, n: 10, v: 11, f: 12, r: 13 };
 
-/** The bytes of a text, which comes without its quotes. Escapes such as `\xff` and `\377` are single bytes, which need not be UTF-8. */
+/** Decodes a string literal without its quotes. Escapes such as `\xff` are single bytes, and need not be UTF-8. */
 export function bytesOfLiteral(literal: string): Uint8Array {
   const encoder = new TextEncoder();
   const bytes: number[] = [];
@@ -38,13 +38,13 @@ export function bytesOfLiteral(literal: string): Uint8Array {
   return Uint8Array.from(bytes);
 }
 
-/** The first escape of a text, without its quotes, that Protobuf does not have. */
-export function oddEscape(literal: string): string | undefined {
+/** Returns the first invalid escape sequence in a string literal without its quotes. */
+export function invalidEscape(literal: string): string | undefined {
   const escapesOf = literal.match(/\\(?:x[\da-fA-F]|X[\da-fA-F]|u[\da-fA-F]{4}|U[\da-fA-F]{8}|[^])/g) ?? [];
   return escapesOf.find((escape) => !/^\\(?:[0-7abtnvfr\\'"?]|[xXuU].)/.test(escape));
 }
 
-/** The text that these bytes are in UTF-8. What is none becomes U+FFFD. */
+/** Decodes UTF-8, replacing invalid sequences with U+FFFD. */
 export function textOfBytes(bytes: Uint8Array): string {
   return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
 }

@@ -4,10 +4,10 @@ import type { ProtoEnum, ProtoEnumValue, ProtoFile, ProtoOption, ProtoRange } fr
 import type { ProtoReader } from "./proto-reader.ts";
 import { joinNames, type Scope, type Unlinked } from "../model/unlinked.ts";
 
-/** Numbers that a value can have. */
+/** The valid numbers of enum values. */
 const enumNumbers: ProtoRange = { first: -(2 ** 31), last: 2 ** 31 - 1 };
 
-/** What follows the word `enum`. `first` is the position of the declaration's first token. */
+/** Parses an enum after the keyword `enum`. `first` is the index of the declaration's first token. */
 export function parseEnum(
   reader: ProtoReader,
   first: number,
@@ -19,7 +19,7 @@ export function parseEnum(
   const values: ProtoEnumValue[] = [];
   const options: ProtoOption[] = [];
   const reserved: ReservedDraft = { numbers: [], names: [] };
-  const headEnd = reader.open();
+  const headerEnd = reader.open();
   while (!reader.close()) {
     const isValue = reader.tokenAt(1).text === "=";
     if (!isValue && reader.token.text === "option") options.push(parseOptionStatement(reader));
@@ -33,7 +33,7 @@ export function parseEnum(
     values,
     closed: false,
     reserved,
-    ...reader.declaration(first, headEnd, options),
+    ...reader.declaration(first, headerEnd, options),
   };
   unlinked.enums.push({ type, scope });
   return type;

@@ -1,12 +1,12 @@
 import { failAt, type Source } from "@pipit/idl/internal";
-import { type FieldPlace, isTypeNext, parseExtend, parseType } from "./parse-message.ts";
+import { type Block, isTypeNext, parseExtend, parseType } from "./parse-message.ts";
 import { parseOptionStatement } from "./parse-options.ts";
 import { parseService } from "./parse-service.ts";
 import type { ProtoExtension, ProtoFile, ProtoImport, ProtoOption, ProtoService } from "../model/proto.ts";
 import { ProtoReader } from "./proto-reader.ts";
 import type { ParsedFile, Unlinked } from "../model/unlinked.ts";
 
-/** Reads one file, without its imports. @throws SyntaxError with the place and the cause */
+/** Parses one file, without its imports. @throws SyntaxError with the position and the cause */
 export function parseFile(source: Source): ParsedFile {
   const reader = new ProtoReader(source);
   const { syntax, doc } = parseSyntax(reader);
@@ -18,7 +18,7 @@ export function parseFile(source: Source): ParsedFile {
   const options: ProtoOption[] = [];
   const unlinked: Unlinked = { fields: [], methods: [], enums: [], messages: [] };
   const scope = { name, options, parent: undefined };
-  const place: FieldPlace = { reader, syntax, unlinked, scope, depth: 0, fields: [], types: [] };
+  const block: Block = { reader, syntax, unlinked, scope, depth: 0, fields: [], types: [] };
   while (reader.token.kind !== "end") {
     const { text } = reader.token;
     if (reader.take(";")) continue;
@@ -28,22 +28,22 @@ export function parseFile(source: Source): ParsedFile {
       headEnd = reader.end;
     } else if (text === "option") options.push(parseOptionStatement(reader));
     else if (text === "service") services.push(parseService(reader, scope, unlinked));
-    else if (text === "extend") extensions.push(...parseExtend(place));
-    else if (isTypeNext(reader)) parseType(place);
+    else if (text === "extend") extensions.push(...parseExtend(block));
+    else if (isTypeNext(reader)) parseType(block);
     else if (text === "syntax" || text === "edition") reader.fail(`"${text}" must be the first statement`);
     else reader.expected("message, enum, service, extend, import, option or package");
   }
   const { path } = source;
-  const { types } = place;
+  const { types } = block;
   const file: ProtoFile = { path, syntax, package: name, imports, types, services, extensions, options, doc, headEnd };
   return { source, file, ...unlinked };
 }
 
-/** The versions of the language, by the word that names them. */
+/** The supported language versions, by keyword. */
 const versions = { syntax: ["proto2", "proto3"], edition: ["2023", "2024"] } as const;
 
 function parseSyntax(reader: ProtoReader): Pick<ProtoFile, "syntax" | "doc"> {
-  const { doc } = reader.place(0, reader.source.text.length);
+  const { doc } = reader.docAndSpan(0, reader.source.text.length);
   const word = reader.takeOne(["syntax", "edition"]);
   if (word === "") return { syntax: "proto2", doc };
   reader.expect("=");
@@ -57,7 +57,7 @@ function parseSyntax(reader: ProtoReader): Pick<ProtoFile, "syntax" | "doc"> {
   return { syntax, doc };
 }
 
-/** The package's name. It may stand below what is in the package. */
+/** Looks ahead for the package name, since the `package` statement may follow declarations. */
 function findPackage(reader: ProtoReader): string {
   const start = reader.position;
   let depth = 0;

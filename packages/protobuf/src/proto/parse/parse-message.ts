@@ -21,46 +21,46 @@ import type {
 import type { ProtoReader } from "./proto-reader.ts";
 import { joinNames, type Scope, type Unlinked } from "../model/unlinked.ts";
 
-/** Messages inside messages, as deep as protoc allows. */
+/** The nesting limit for messages, the same as protoc's. */
 const maxNesting = 32;
-/** Largest number of a field. */
+/** The largest valid field number. */
 export const maxFieldNumber: number = 2 ** 29 - 1;
 const fieldNumbers: ProtoRange = { first: 1, last: maxFieldNumber };
 
-/** Where fields are read: in a message, or in a `oneof` or `extend` inside it. */
-export interface FieldPlace {
+/** The block in which fields are parsed: a message, or a `oneof` or `extend` inside it. */
+export interface Block {
   readonly reader: ProtoReader;
   readonly syntax: ProtoFile["syntax"];
   readonly unlinked: Unlinked;
   readonly scope: Scope;
   readonly depth: number;
-  /** The fields so far, and the types that are declared beside them. */
+  /** The fields parsed so far, and the types declared in the same block. */
   readonly fields: ProtoField[];
   readonly types: (ProtoMessage | ProtoEnum)[];
   readonly oneof?: string;
   readonly extendee?: Reference;
 }
 
-/** Whether a message or an enum comes next. Editions from 2024 on can say before it who may import it. */
+/** Whether a message or enum comes next. Since edition 2024, `export` or `local` may precede it. */
 export function isTypeNext(reader: ProtoReader): boolean {
   const isModifier = /^(?:export|local)$/.test(reader.token.text);
   return /^(?:message|enum)$/.test(reader.tokenAt(isModifier ? 1 : 0).text);
 }
 
-/** Reads a message or an enum into `place.types`. */
-export function parseType(place: FieldPlace): void {
-  const { reader, scope, types, unlinked } = place;
+/** Reads a message or an enum into `block.types`. */
+export function parseType(block: Block): void {
+  const { reader, scope, types, unlinked } = block;
   const first = reader.position;
   reader.takeOne(["export", "local"]);
-  if (reader.take("enum")) types.push(parseEnum(reader, first, scope, unlinked, place.syntax));
+  if (reader.take("enum")) types.push(parseEnum(reader, first, scope, unlinked, block.syntax));
   else {
     reader.expect("message");
-    types.push(parseMessageBody(place, first, reader.name("a name for the message")));
+    types.push(parseMessageBody(block, first, reader.name("a name for the message")));
   }
 }
 
-/** `{ … }` of a message or group. */
-function parseMessageBody(outer: FieldPlace, first: number, localName: string): ProtoMessage {
+/** Parses the `{ … }` body of a message or group. */
+function parseMessageBody(outer: Block, first: number, localName: string): ProtoMessage {
   const { reader, unlinked } = outer;
   if (outer.depth >= maxNesting) reader.fail(`messages are nested more than ${maxNesting} deep`);
   const name = joinNames(outer.scope.name, localName);
@@ -71,19 +71,19 @@ function parseMessageBody(outer: FieldPlace, first: number, localName: string): 
   const options: ProtoOption[] = [];
   const scope: Scope = { name, options, parent: outer.scope };
   const { syntax } = outer;
-  const place: FieldPlace = { reader, syntax, unlinked, scope, depth: outer.depth + 1, fields: [], types: [] };
-  const headEnd = reader.open();
+  const block: Block = { reader, syntax, unlinked, scope, depth: outer.depth + 1, fields: [], types: [] };
+  const headerEnd = reader.open();
   while (!reader.close()) {
     const { text } = reader.token;
     if (text === "option") options.push(parseOptionStatement(reader));
     else if (text === "reserved") parseReserved(reader, fieldNumbers, outer.syntax, reserved);
     else if (text === "extensions") extensionRanges.push(...parseRanges(reader, fieldNumbers));
-    else if (text === "extend") extensions.push(...parseExtend(place));
-    else if (text === "oneof") oneofs.push(parseOneof(place));
-    else if (isTypeNext(reader)) parseType(place);
-    else parseField(place);
+    else if (text === "extend") extensions.push(...parseExtend(block));
+    else if (text === "oneof") oneofs.push(parseOneof(block));
+    else if (isTypeNext(reader)) parseType(block);
+    else parseField(block);
   }
-  const { fields, types } = place;
+  const { fields, types } = block;
   const message: ProtoMessage = {
     kind: "message",
     name,
@@ -94,13 +94,13 @@ function parseMessageBody(outer: FieldPlace, first: number, localName: string): 
     reserved,
     extensionRanges,
     extensions,
-    ...reader.declaration(first, headEnd, options),
+    ...reader.declaration(first, headerEnd, options),
   };
   unlinked.messages.push(message);
   return message;
 }
 
-function parseOneof(message: FieldPlace): ProtoOneof {
+function parseOneof(message: Block): ProtoOneof {
   const { reader } = message;
   const first = reader.position;
   reader.expect("oneof");
@@ -108,35 +108,35 @@ function parseOneof(message: FieldPlace): ProtoOneof {
   const options: ProtoOption[] = [];
   const scope: Scope = { name: message.scope.name, options, parent: message.scope };
   const start = message.fields.length;
-  const headEnd = reader.open();
+  const headerEnd = reader.open();
   while (!reader.close()) {
     if (reader.token.text === "option") options.push(parseOptionStatement(reader));
     else parseField({ ...message, scope, oneof: name });
   }
-  return { name, fields: message.fields.slice(start), ...reader.declaration(first, headEnd, options) };
+  return { name, fields: message.fields.slice(start), ...reader.declaration(first, headerEnd, options) };
 }
 
-/** `extend Order { … }`. The place is that where it stands: its types are those of groups inside. */
-export function parseExtend(place: FieldPlace): ProtoExtension[] {
-  const { reader } = place;
+/** Parses `extend Order { … }`. The types of groups inside it are added to the enclosing block. */
+export function parseExtend(block: Block): ProtoExtension[] {
+  const { reader } = block;
   reader.expect("extend");
   const extendee = reader.reference("the name of a message");
   const fields: ProtoField[] = [];
   reader.open();
-  while (!reader.close()) parseField({ ...place, fields, extendee });
+  while (!reader.close()) parseField({ ...block, fields, extendee });
   return fields as ProtoExtension[];
 }
 
-/** Reads a field into `place.fields`. */
-function parseField(place: FieldPlace): void {
-  const { reader, fields, types, scope, oneof, extendee, unlinked } = place;
+/** Reads a field into `block.fields`. */
+function parseField(block: Block): void {
+  const { reader, fields, types, scope, oneof, extendee, unlinked } = block;
   const first = reader.position;
   const label = reader.takeOne(["optional", "required", "repeated"]);
-  if (label !== "") checkLabel(place, label);
+  if (label !== "") checkLabel(block, label);
   const isGroup = reader.token.text === "group" && reader.tokenAt(2).text === "=";
-  if (isGroup && place.syntax !== "proto2")
+  if (isGroup && block.syntax !== "proto2")
     reader.fail(`only proto2 has groups: declare a message and a field of that type`);
-  const map = reader.token.text === "map" && reader.tokenAt(1).text === "<" ? parseMapType(place, label) : undefined;
+  const map = reader.token.text === "map" && reader.tokenAt(1).text === "<" ? parseMapType(block, label) : undefined;
   let type = map?.value ?? reader.reference("a field, such as string name = 1;");
   const nameAt = reader.position;
   const name = reader.name(`a name for the field, then "=" and its number`);
@@ -152,14 +152,14 @@ function parseField(place: FieldPlace): void {
   }
   const defaults: { bytes?: Uint8Array } = {};
   const options = parseFieldOptions(reader, defaults);
-  let headEnd = reader.token.end;
+  let headerEnd = reader.token.end;
   if (isGroup) {
-    const message = parseMessageBody(place, nameAt, name);
+    const message = parseMessageBody(block, nameAt, name);
     types.push(message);
     type = { name: `.${message.name}`, at: type.at };
   } else {
     reader.endStatement();
-    headEnd = reader.end;
+    headerEnd = reader.end;
   }
   const field: Draft<ProtoField> = {
     name: isGroup ? name.toLowerCase() : name,
@@ -176,31 +176,31 @@ function parseField(place: FieldPlace): void {
     validatesUtf8: false,
     default: undefined,
     oneof,
-    ...reader.declaration(first, headEnd, options),
+    ...reader.declaration(first, headerEnd, options),
   };
   fields.push(field);
   unlinked.fields.push({ field, scope, type, defaultBytes: defaults.bytes, extendee });
 }
 
-/** Refuses labels that this syntax or place does not have. They have just been read. */
-function checkLabel({ reader, syntax, oneof }: FieldPlace, label: Exclude<ProtoField["label"], "">): void {
-  const refuse = (message: string): never => failAt(reader.source, reader.end - label.length, message);
-  if (oneof !== undefined) refuse(`a field in a oneof cannot be ${label}`);
+/** Rejects the label that was just read, if the syntax or the enclosing block does not allow it. */
+function checkLabel({ reader, syntax, oneof }: Block, label: Exclude<ProtoField["label"], "">): void {
+  const reject = (message: string): never => failAt(reader.source, reader.end - label.length, message);
+  if (oneof !== undefined) reject(`a field in a oneof cannot be ${label}`);
   if (label === "repeated" || syntax === "proto2") return;
   if (syntax !== "proto3") {
     const feature = label === "required" ? "LEGACY_REQUIRED" : "EXPLICIT";
-    refuse(`editions have no "${label}": write [features.field_presence = ${feature}]`);
+    reject(`editions have no "${label}": write [features.field_presence = ${feature}]`);
   }
-  if (label === "required") refuse("proto3 has no required fields");
+  if (label === "required") reject("proto3 has no required fields");
 }
 
 const mapKeys: ReadonlySet<string> = new Set(
   "int32 int64 uint32 uint64 sint32 sint64 fixed32 fixed64 sfixed32 sfixed64 bool string".split(" "),
 );
 
-/** `map<string, Order>` */
+/** Parses a map type such as `map<string, Order>`. */
 function parseMapType(
-  { reader, oneof, extendee }: FieldPlace,
+  { reader, oneof, extendee }: Block,
   label: ProtoField["label"],
 ): { key: ProtoScalar; value: Reference } {
   if (label !== "") reader.fail(`a map cannot be ${label}`);

@@ -1,9 +1,9 @@
 import { failAt } from "@pipit/idl/internal";
-import { textOfBytes, wholeNumber } from "./literals.ts";
+import { textOfBytes, parseInteger } from "./literals.ts";
 import type { ProtoFile, ProtoOption, ProtoRange } from "../model/proto.ts";
 import type { ProtoReader } from "./proto-reader.ts";
 
-/** `option deprecated = true;` */
+/** Parses a statement such as `option deprecated = true;`. */
 export function parseOptionStatement(reader: ProtoReader): ProtoOption {
   reader.expect("option");
   const option = parseOption(reader);
@@ -11,7 +11,7 @@ export function parseOptionStatement(reader: ProtoReader): ProtoOption {
   return option;
 }
 
-/** `[deprecated = true, …]`, or nothing. `defaults` receives the bytes of a `default` that is a text. */
+/** Parses `[deprecated = true, …]`, if present. `defaults` receives the bytes of a string `default`. */
 export function parseFieldOptions(reader: ProtoReader, defaults?: { bytes?: Uint8Array }): ProtoOption[] {
   const options: ProtoOption[] = [];
   if (!reader.take("[")) return options;
@@ -30,10 +30,10 @@ function parseOption(reader: ProtoReader, defaults?: { bytes?: Uint8Array }): Pr
     if (name === "default" && defaults !== undefined) defaults.bytes = bytes;
     return { name, value: textOfBytes(bytes) };
   }
-  return { name, value: text === "{" ? { aggregate: parseAggregate(reader) } : parseWord(reader) };
+  return { name, value: text === "{" ? { aggregate: parseAggregate(reader) } : parseConstant(reader) };
 }
 
-/** `deprecated`, `features.field_presence`, `(google.api.http).get` */
+/** Parses an option name: `deprecated`, `features.field_presence`, `(google.api.http).get`. */
 function parseName(reader: ProtoReader): string {
   const parts: string[] = [];
   do {
@@ -45,18 +45,18 @@ function parseName(reader: ProtoReader): string {
   return parts.join(".");
 }
 
-function parseWord(reader: ProtoReader): ProtoOption["value"] {
+function parseConstant(reader: ProtoReader): ProtoOption["value"] {
   const sign = reader.takeOne(["-", "+"]) === "-" ? "-" : "";
   const { kind, text } = reader.token;
   if (kind !== "name" && kind !== "number") reader.expected("a value for the option");
   reader.position++;
   if (kind === "name") return { identifier: sign + text };
-  const whole = wholeNumber(text);
+  const whole = parseInteger(text);
   if (whole === undefined) return Number(sign + text);
   return sign === "" ? whole : -whole;
 }
 
-/** The text of `{ … }`. */
+/** Returns the source text of an aggregate value `{ … }`. */
 function parseAggregate(reader: ProtoReader): string {
   const { start } = reader.token;
   let depth = 0;
@@ -69,13 +69,13 @@ function parseAggregate(reader: ProtoReader): string {
   return reader.source.text.slice(start, reader.end);
 }
 
-/** What `reserved` statements say, while they are read. */
+/** Accumulates the `reserved` statements of a message or enum. */
 export interface ReservedDraft {
   readonly numbers: ProtoRange[];
   readonly names: string[];
 }
 
-/** `reserved 2, 9 to 11;`, `reserved "old";`. `allowed` are the numbers that can be reserved. */
+/** Parses `reserved 2, 9 to 11;` or `reserved "old";`. Only numbers in `allowed` can be reserved. */
 export function parseReserved(
   reader: ProtoReader,
   allowed: ProtoRange,
@@ -98,7 +98,7 @@ export function parseReserved(
   reader.endStatement();
 }
 
-/** The numbers behind `reserved` or `extensions`. */
+/** Parses the number ranges of a `reserved` or `extensions` statement. */
 export function parseRanges(reader: ProtoReader, allowed: ProtoRange): ProtoRange[] {
   const ranges: ProtoRange[] = [];
   reader.position++;
@@ -107,7 +107,8 @@ export function parseRanges(reader: ProtoReader, allowed: ProtoRange): ProtoRang
     const first = reader.integer("a number");
     const hasLast = reader.take("to");
     const last = !hasLast ? first : reader.take("max") ? allowed.last : reader.integer('a number or "max"');
-    if (last < first) failAt(reader.source, at, `${first} to ${last}: the end of a range must not be less than its start`);
+    if (last < first)
+      failAt(reader.source, at, `${first} to ${last}: the end of a range must not be less than its start`);
     if (first < allowed.first || last > allowed.last) {
       failAt(reader.source, at, `expected numbers from ${allowed.first} to ${allowed.last}`);
     }

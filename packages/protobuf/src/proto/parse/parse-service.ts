@@ -5,7 +5,7 @@ import type { ProtoMessage, ProtoMethod, ProtoOption, ProtoService } from "../mo
 import type { ProtoReader } from "./proto-reader.ts";
 import { joinNames, type Scope, type Unlinked } from "../model/unlinked.ts";
 
-/** `service Orders { … }` */
+/** Parses `service Orders { … }`. */
 export function parseService(reader: ProtoReader, outer: Scope, unlinked: Unlinked): ProtoService {
   const first = reader.position;
   reader.expect("service");
@@ -13,12 +13,12 @@ export function parseService(reader: ProtoReader, outer: Scope, unlinked: Unlink
   const methods: ProtoMethod[] = [];
   const options: ProtoOption[] = [];
   const scope: Scope = { name, options, parent: outer };
-  const headEnd = reader.open();
+  const headerEnd = reader.open();
   while (!reader.close()) {
     if (reader.token.text === "option") options.push(parseOptionStatement(reader));
     else methods.push(parseMethod(reader, scope, unlinked));
   }
-  return { kind: "service", name, file: reader.source.path, methods, ...reader.declaration(first, headEnd, options) };
+  return { kind: "service", name, file: reader.source.path, methods, ...reader.declaration(first, headerEnd, options) };
 }
 
 function parseMethod(reader: ProtoReader, scope: Scope, unlinked: Unlinked): ProtoMethod {
@@ -29,7 +29,7 @@ function parseMethod(reader: ProtoReader, scope: Scope, unlinked: Unlinked): Pro
   reader.expect("returns");
   const response = parseMessageType(reader);
   const options: ProtoOption[] = [];
-  const headEnd = reader.token.end;
+  const headerEnd = reader.token.end;
   if (reader.take("{")) while (!reader.close()) options.push(parseOptionStatement(reader));
   else reader.endStatement();
   const method: Draft<ProtoMethod> = {
@@ -39,7 +39,7 @@ function parseMethod(reader: ProtoReader, scope: Scope, unlinked: Unlinked): Pro
     requestStream: request.isStream,
     responseStream: response.isStream,
     idempotency: idempotencies[identifierOf(options, "idempotency_level") ?? ""] ?? "none",
-    ...reader.declaration(first, headEnd, options),
+    ...reader.declaration(first, headerEnd, options),
   };
   unlinked.methods.push({ method, scope, request: request.type, response: response.type });
   return method;
@@ -50,10 +50,10 @@ const idempotencies: Readonly<Record<string, ProtoMethod["idempotency"]>> = {
   IDEMPOTENT: "idempotent",
 };
 
-/** Stands in until the file is linked. */
+/** A placeholder until the file is linked. */
 const unknownMessage = undefined as unknown as ProtoMessage;
 
-/** `(stream Order)` */
+/** Parses a request or response type: `(Order)` or `(stream Order)`. */
 function parseMessageType(reader: ProtoReader): { isStream: boolean; type: Reference } {
   reader.expect("(");
   const isStream = reader.tokenAt(1).text !== ")" && reader.take("stream");

@@ -1,5 +1,5 @@
 import { failAt, type Lexicon, type Reference, type Source, TokenReader } from "@pipit/idl/internal";
-import { bytesOfLiteral, oddEscape, textOfBytes, wholeNumber } from "./literals.ts";
+import { bytesOfLiteral, invalidEscape, textOfBytes, parseInteger } from "./literals.ts";
 import { identifierOf } from "../model/options.ts";
 import type { ProtoDeclaration, ProtoOption } from "../model/proto.ts";
 
@@ -10,13 +10,13 @@ const lexicon: Lexicon = {
   mark: /[-+{}()[\]<>=;:,./]/,
 };
 
-/** Reads the words of a `.proto` file. */
+/** Reads the tokens of a `.proto` file. */
 export class ProtoReader extends TokenReader {
   constructor(source: Source) {
     super(source, lexicon);
   }
 
-  /** Reads the `;`. If it is missing, the error is where it belongs, and not on the next line. */
+  /** Reads a `;`. If it is missing, the error points to the end of the statement, not to the next line. */
   endStatement(): void {
     if (!this.take(";")) failAt(this.source, this.end, `expected ";" before ${this.describeToken()}`);
   }
@@ -27,7 +27,7 @@ export class ProtoReader extends TokenReader {
     return super.close();
   }
 
-  /** Reads a name with dots. */
+  /** Reads a dotted name, such as `.shop.v1.Order`. */
   reference(what: string): Reference {
     const at = this.token.start;
     let name = this.take(".") ? "." : "";
@@ -38,7 +38,7 @@ export class ProtoReader extends TokenReader {
 
   integer(what: string): number {
     const sign = this.take("-") ? -1 : 1;
-    const value = this.token.kind === "number" ? wholeNumber(this.token.text) : undefined;
+    const value = this.token.kind === "number" ? parseInteger(this.token.text) : undefined;
     if (value === undefined) this.expected(what);
     this.position++;
     return sign * Number(value);
@@ -48,21 +48,25 @@ export class ProtoReader extends TokenReader {
     return textOfBytes(this.bytes());
   }
 
-  /** Reads a text as bytes. Several behind each other are one. */
+  /** Reads a string literal as bytes. Adjacent literals are concatenated. */
   bytes(): Uint8Array {
     if (this.token.kind !== "text") this.expected("a string literal");
     let literals = "";
     for (; this.token.kind === "text"; this.position++) {
       const literal = this.token.text.slice(1, -1);
-      const odd = oddEscape(literal);
-      if (odd !== undefined) this.fail(`${odd} is not a valid escape sequence: for a backslash, write \\\\`);
+      const invalid = invalidEscape(literal);
+      if (invalid !== undefined) this.fail(`${invalid} is not a valid escape sequence: for a backslash, write \\\\`);
       literals += literal;
     }
     return bytesOfLiteral(literals);
   }
 
-  /** What all declarations have. The parameters are those of {@link place}. */
-  declaration(first: number, headEnd: number, options: readonly ProtoOption[]): ProtoDeclaration {
-    return { ...this.place(first, headEnd), deprecated: identifierOf(options, "deprecated") === "true", options };
+  /** The properties common to all declarations. The parameters are those of {@link docAndSpan}. */
+  declaration(first: number, headerEnd: number, options: readonly ProtoOption[]): ProtoDeclaration {
+    return {
+      ...this.docAndSpan(first, headerEnd),
+      deprecated: identifierOf(options, "deprecated") === "true",
+      options,
+    };
   }
 }
