@@ -199,8 +199,9 @@ test("of several names the one that is written exactly so is meant", () => {
 });
 
 test("without a codec values are as the .proto says", () => {
-  const members = `string user_name = 1; int64 big = 2; Status status = 3; optional Line line = 4; repeated Line lines = 5;
-    map<string, Line> by_sku = 6; google.protobuf.Timestamp at = 7; oneof payment { string card = 8; Line voucher = 9; } M inner = 10;`;
+  const members = `string user_name = 1; int64 big = 2; Status status = 3; optional Line line = 4;
+    repeated Line lines = 5; map<string, Line> by_sku = 6; google.protobuf.Timestamp at = 7;
+    oneof payment { string card = 8; Line voucher = 9; } M inner = 10;`;
   const value = {
     userName: "a",
     big: 2n ** 60n,
@@ -315,7 +316,8 @@ for (const [what, type, members, expected] of misfits) {
 
 test("what proto2 requires must be in the contract, and its defaults count", () => {
   const proto = parseProto(
-    "message M { required string a = 1; optional int32 b = 2 [default = 7]; optional E c = 3 [default = E_Y]; } enum E { E_X = 0; E_Y = 1; }",
+    "message M { required string a = 1; optional int32 b = 2 [default = 7]; " +
+      "optional E c = 3 [default = E_Y]; } enum E { E_X = 0; E_Y = 1; }",
   );
   const message = proto.types.get("M") as ProtoMessage;
   assert.deepEqual(matchMessage(p.struct({ b: p.i32 }), message, "M").misfits, [

@@ -179,7 +179,8 @@ const refused: readonly [what: string, text: string, message: string][] = [
   ],
   [
     "a closed enum without presence",
-    'edition = "2023"; enum E { option features.enum_type = CLOSED; A = 0; } message M { E a = 1 [features.field_presence = IMPLICIT]; }',
+    'edition = "2023"; enum E { option features.enum_type = CLOSED; A = 0; } ' +
+      "message M { E a = 1 [features.field_presence = IMPLICIT]; }",
     "a cannot be E: a field with implicit presence needs an open enum",
   ],
   [

@@ -50,7 +50,8 @@ test("old and odd words mean what they mean to Thrift's compiler", () => {
     ["1 default map<i64, set<A>> string"],
   );
   const old =
-    'java_package com.shop\ncpp_include "x.h"\nnamespace * shop; senum Color { "red", "green" } struct A { 1: Color c }';
+    'java_package com.shop\ncpp_include "x.h"\nnamespace * shop; ' +
+    'senum Color { "red", "green" } struct A { 1: Color c }';
   assert.deepEqual(
     parse(old).namespaces.map(({ language, name }) => `${language} ${name}`),
     ["java com.shop", "* shop"],
@@ -82,7 +83,8 @@ test("names mean the same in every order, through typedefs and files", () => {
     "units.thrift": "enum Unit { CENT = 1, EURO = 100 } const i64 ONE = Unit.CENT",
   };
   const text =
-    'include "base/money.thrift" struct A { 1: Bs b 2: money.Unit u = money.Unit.EURO } typedef list<B> Bs struct B { 1: A a 2: money.Money m = {"n": 7} }';
+    'include "base/money.thrift" struct A { 1: Bs b 2: money.Unit u = money.Unit.EURO } ' +
+    'typedef list<B> Bs struct B { 1: A a 2: money.Money m = {"n": 7} }';
   const file = parse(text, includes);
   const [a, b] = file.types as [ThriftStruct, ThriftStruct];
   assert.deepEqual(
@@ -134,7 +136,8 @@ test("values are those of their types", () => {
 
 test("numbers of removed members are known by their comments", () => {
   const file = parse(
-    "struct A {\n  1: i32 a\n  // 2: string b\n  // The third\n  3: i32 c\n} enum E {\n  A = 1, // B = 2\n  /* C = 7 */\n}",
+    "struct A {\n  1: i32 a\n  // 2: string b\n  // The third\n  3: i32 c\n} " +
+      "enum E {\n  A = 1, // B = 2\n  /* C = 7 */\n}",
   );
   const [struct, numbers] = file.types as [ThriftStruct, ThriftEnum];
   assert.deepEqual([struct.removedNumbers, numbers.removedNumbers], [[2], [2, 7]]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Contract, ContractMethod } from "@pipit/idl/internal";
 import { parseThrift } from "../idl/parse-thrift.ts";
-import { matchService, type MethodPlan, misfits } from "./match-service.ts";
+import { matchService, type MethodPlan, mismatches } from "./match-service.ts";
 import type { ListPlan, MemberPlan, StructPlan } from "./plan.ts";
 import * as p from "@pipit/codec";
 
@@ -23,18 +23,19 @@ function contract(method: Partial<ContractMethod>): Contract {
 /** Matches a method with the function `get`. */
 function plan(method: Partial<ContractMethod>, code: string, others = ""): MethodPlan {
   const match = matchService(contract(method), parseThrift(`${others} service Orders { ${code} }`));
-  assert.deepEqual(match.misfits, []);
+  assert.deepEqual(match.mismatches, []);
   return match.plan?.methods.get("get") as MethodPlan;
 }
 
 /** What does not fit between a method and the function `get`. */
 function problems(method: Partial<ContractMethod>, code: string, others = ""): readonly string[] {
-  return misfits(contract(method), parseThrift(`${others} service Orders { ${code} }`)).map((one) => {
+  return mismatches(contract(method), parseThrift(`${others} service Orders { ${code} }`)).map((one) => {
     return one.replace("shop.v1.Orders/get ", "");
   });
 }
 
-const types = `struct Line { 1: string sku 2: i32 n } struct Row { 1: list<double> values } struct Pair { 1: string item1 2: double item2 }
+const types = `struct Line { 1: string sku 2: i32 n } struct Row { 1: list<double> values }
+  struct Pair { 1: string item1 2: double item2 }
   union Choice { 1: Line line 2: i32 code } enum Status { STATUS_OPEN = 1, STATUS_PAID = 5 }`;
 const Line = p.struct({ sku: p.string, n: p.i32 });
 
@@ -131,7 +132,7 @@ test("declared errors are exceptions, by the name of either", () => {
 
 test("functions of the services that it extends belong to a service", () => {
   const thrift = parseThrift("service Base { void get() } service Orders extends Base { void put() }");
-  assert.deepEqual(misfits(contract({}), thrift), []);
+  assert.deepEqual(mismatches(contract({}), thrift), []);
 });
 
 test("what Thrift cannot carry is refused by name", () => {
@@ -157,7 +158,7 @@ test("what Thrift cannot carry is refused by name", () => {
     ],
   ];
   for (const [method, code, message] of cases) assert.deepEqual(problems(method, code), [message]);
-  assert.deepEqual(misfits(contract({}), parseThrift("service Shop {}")), [
+  assert.deepEqual(mismatches(contract({}), parseThrift("service Shop {}")), [
     "shop.v1.Orders: the .thrift has no service Orders. It has Shop",
   ]);
 });
@@ -173,7 +174,8 @@ test("an absent field is what the contract says, else the default of the .thrift
     line: Line,
     times: p.set(p.date),
   });
-  const struct = `struct Item { 1: string plain 2: optional string opt = "x" 3: string none 4: i32 own = 4 5: required Status status = Status.STATUS_PAID
+  const struct = `struct Item { 1: string plain 2: optional string opt = "x" 3: string none
+    4: i32 own = 4 5: required Status status = Status.STATUS_PAID
     6: map<string, list<i64>> rows = {"a": [1]} 7: Line line = {"n": 1, "sku": "b"} 8: list<i64> times = [5] }`;
   const { value } = plan({ response: Item }, "Item get()", `${types} ${struct}`).response as MemberPlan;
   const absent = (value as StructPlan).members.map((one) => [
@@ -212,4 +214,11 @@ test("without a codec, values are what the .thrift says", () => {
   const tree = (method.response as MemberPlan).value as StructPlan;
   const [trees] = tree.members as [MemberPlan];
   assert.equal((trees.value as ListPlan).item, tree);
+});
+
+test("a result has its mismatches under both names, and only the released one is enumerable", () => {
+  const result = matchService({ name: "Shop", methods: {} }, parseThrift(""));
+  const expected = ["Shop: the .thrift has no service Shop. It has none"];
+  assert.deepEqual(result.mismatches, expected);
+  assert.deepEqual(result, { plan: undefined, misfits: expected });
 });
