@@ -26,9 +26,10 @@ interface Globals {
 const { TextDecoder } = globalThis as unknown as Globals;
 
 /** Decodes a file as UTF-8, or as UTF-16 (written by some Windows editors). Keeps a byte order mark. */
-export function decodeText(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  const encoding =
-    first === 0xff && second === 0xfe ? "utf-16le" : first === 0xfe && second === 0xff ? "utf-16be" : "utf-8";
+export function decodeText(bytes: Uint8Array, encoding: string = encodingOf(bytes)): string {
   return new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes);
+}
+
+function encodingOf([first, second]: Uint8Array): string {
+  return first === 0xff && second === 0xfe ? "utf-16le" : first === 0xfe && second === 0xff ? "utf-16be" : "utf-8";
 }

@@ -2,8 +2,8 @@
  * A plan describes how the values of a contract map to Protobuf messages. The matcher builds it, and the encoders and
  * decoders (`../codec`) follow it without knowing schemas or `.proto` files.
  *
- * Plans are plain data, except for the factories of default values. Recursive types form cycles: create the {@link
- * MessagePlan} first, then add its members.
+ * Plans are plain data, except for the factories of default values. Recursive types form cycles: create the
+ * {@link MessagePlan} first, then add its members.
  */
 import type { MemberBase, ScalarType, TypedArrayName } from "@pipit/codec/internal";
 import type { EnumPlan as IdlEnumPlan, ScalarPlan as IdlScalarPlan } from "@pipit/idl/internal";
@@ -12,7 +12,7 @@ import type { ProtoScalar } from "../proto/model/proto.ts";
 /** The plan for one value: a field, a list item, a map entry, or the whole message. */
 export type ValuePlan = ScalarPlan | EnumPlan | MessagePlan | WellKnownPlan;
 
-/** A scalar. Integers are checked against the range of both types, also when they are read. */
+/** A scalar. Integers are checked against the ranges of both types, when encoding and when decoding. */
 export interface ScalarPlan extends IdlScalarPlan<ProtoScalar, ScalarType> {
   /** Whether invalid UTF-8 in a string decodes to U+FFFD. Otherwise it is rejected. */
   readonly isLenient?: boolean | undefined;

@@ -14,6 +14,7 @@ import type {
   ProtoService,
   ProtoType,
 } from "./model/proto.ts";
+import { identifierOf } from "./model/options.ts";
 
 /** A `descriptor.proto` message in Protobuf's JSON form. Absent, empty, zero and false fields are omitted. */
 export type Descriptor = Readonly<Record<string, unknown>>;
@@ -118,9 +119,7 @@ function typeEnumName({ type, isGroup }: Pick<ProtoField, "type" | "isGroup">): 
 
 function defaultText({ default: value, options }: ProtoField): string | undefined {
   if (value === undefined) return undefined;
-  const written = options.findLast(({ name }) => name === "default")?.value;
-  if (typeof written === "object" && "identifier" in written) return written.identifier;
-  return value instanceof Uint8Array ? escapeBytes(value) : String(value);
+  return identifierOf(options, "default") ?? (value instanceof Uint8Array ? escapeBytes(value) : String(value));
 }
 
 /** Escapes bytes as in a C string literal. */

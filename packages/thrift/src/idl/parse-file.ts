@@ -13,7 +13,6 @@ import type {
 import { parseFields } from "./parse-fields.ts";
 import { parseService } from "./parse-service.ts";
 import { parseLiteral, parseType } from "./parse-type.ts";
-import { removedNumbers } from "./removed-numbers.ts";
 import { ThriftReader } from "./thrift-reader.ts";
 import { type ParsedFile, unknownType, type Unlinked } from "./unlinked.ts";
 
@@ -91,9 +90,7 @@ function parseHeader(reader: ThriftReader, namespaces: ThriftNamespace[], includ
 }
 
 /** Parses a constant such as `const i32 LIMIT = 100`. */
-function parseConstant(reader: ThriftReader, { constants }: Unlinked): ThriftDeclaration {
-  const first = reader.position;
-  reader.expect("const");
+function parseConstant(reader: ThriftReader, first: number, { constants }: Unlinked): ThriftDeclaration {
   const type = parseType(reader);
   const name = reader.ownName("a name for the constant");
   reader.expect("=");
@@ -104,49 +101,45 @@ function parseConstant(reader: ThriftReader, { constants }: Unlinked): ThriftDec
 }
 
 function parseDeclaration(reader: ThriftReader, unlinked: Unlinked): ThriftDeclaration {
-  const { text } = reader.token;
+  const first = reader.position;
+  const text = reader.takeOne(["struct", "union", "exception", "enum", "typedef", "senum", "const", "service"]);
   switch (text) {
     case "struct":
     case "union":
     case "exception":
-      return parseStruct(reader, text, unlinked);
+      return parseStruct(reader, first, text, unlinked);
     case "enum":
-      return parseEnum(reader, unlinked);
+      return parseEnum(reader, first, unlinked);
     case "typedef":
-      return parseTypedef(reader, unlinked);
+      return parseTypedef(reader, first, unlinked);
     case "senum":
-      return parseStringEnum(reader, unlinked);
+      return parseStringEnum(reader, first, unlinked);
     case "const":
-      return parseConstant(reader, unlinked);
+      return parseConstant(reader, first, unlinked);
     case "service":
-      return parseService(reader, unlinked);
+      return parseService(reader, first, unlinked);
     default:
       return reader.expected("struct, union, exception, enum, typedef, const or service");
   }
 }
 
-function parseStruct(reader: ThriftReader, kind: ThriftStruct["kind"], unlinked: Unlinked): ThriftStruct {
-  const first = reader.position;
-  reader.expect(kind);
+function parseStruct(
+  reader: ThriftReader,
+  first: number,
+  kind: ThriftStruct["kind"],
+  unlinked: Unlinked,
+): ThriftStruct {
   const name = reader.ownName(`a name for the ${kind}`);
   reader.take("xsd_all");
   const headerEnd = reader.open();
   const fields = parseFields(reader, "}", kind, unlinked);
-  const removed = removedNumbers(reader.source.text.slice(headerEnd, reader.end));
-  const struct: ThriftStruct = {
-    kind,
-    fields,
-    removedNumbers: removed,
-    ...reader.restOfBlock(first, name, headerEnd),
-  };
+  const struct: ThriftStruct = { kind, fields, ...reader.restOfType(first, name, headerEnd) };
   unlinked.types.push(struct);
   return struct;
 }
 
 /** Parses an enum such as `enum Status { OPEN = 1, PAID }`. */
-function parseEnum(reader: ThriftReader, { types }: Unlinked): ThriftEnum {
-  const first = reader.position;
-  reader.expect("enum");
+function parseEnum(reader: ThriftReader, first: number, { types }: Unlinked): ThriftEnum {
   const name = reader.ownName("a name for the enum");
   const headerEnd = reader.open();
   const values: ThriftEnumValue[] = [];
@@ -157,13 +150,7 @@ function parseEnum(reader: ThriftReader, { types }: Unlinked): ThriftEnum {
     names.add(value.name);
     values.push(value);
   });
-  const removed = removedNumbers(reader.source.text.slice(headerEnd, reader.end));
-  const result: ThriftEnum = {
-    kind: "enum",
-    values,
-    removedNumbers: removed,
-    ...reader.restOfBlock(first, name, headerEnd),
-  };
+  const result: ThriftEnum = { kind: "enum", values, ...reader.restOfType(first, name, headerEnd) };
   types.push(result);
   return result;
 }
@@ -182,9 +169,7 @@ function parseEnumValue(reader: ThriftReader, next: number): ThriftEnumValue {
 }
 
 /** Parses a typedef such as `typedef i64 UserId`. */
-function parseTypedef(reader: ThriftReader, { typedefs }: Unlinked): ThriftTypedef {
-  const first = reader.position;
-  reader.expect("typedef");
+function parseTypedef(reader: ThriftReader, first: number, { typedefs }: Unlinked): ThriftTypedef {
   const type = parseType(reader);
   const name = reader.ownName("a name for the type");
   const typedef: Draft<ThriftTypedef> = { type: unknownType, ...reader.rest(first, name) };
@@ -193,9 +178,7 @@ function parseTypedef(reader: ThriftReader, { typedefs }: Unlinked): ThriftTyped
 }
 
 /** Parses `senum Color { "red", "green" }`, a legacy form of `typedef string Color`. */
-function parseStringEnum(reader: ThriftReader, { typedefs }: Unlinked): ThriftTypedef {
-  const first = reader.position;
-  reader.expect("senum");
+function parseStringEnum(reader: ThriftReader, first: number, { typedefs }: Unlinked): ThriftTypedef {
   const name = reader.ownName("a name for the type");
   reader.expect("{");
   reader.until("}", () => {

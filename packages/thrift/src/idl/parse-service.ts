@@ -6,9 +6,7 @@ import type { ThriftReader } from "./thrift-reader.ts";
 import type { Unlinked } from "./unlinked.ts";
 
 /** Parses `service Orders extends Base { … }`. */
-export function parseService(reader: ThriftReader, unlinked: Unlinked): ThriftService {
-  const first = reader.position;
-  reader.expect("service");
+export function parseService(reader: ThriftReader, first: number, unlinked: Unlinked): ThriftService {
   const name = reader.ownName("a name for the service");
   const base = reader.take("extends") ? reader.reference("the service that it extends") : undefined;
   const headerEnd = reader.open();

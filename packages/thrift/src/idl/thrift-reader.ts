@@ -1,6 +1,6 @@
 import { type Lexicon, type Reference, type Source, TokenReader } from "@pipit/idl/internal";
 import type { ThriftBlock, ThriftDeclaration } from "./model.ts";
-import { withoutRemoved } from "./removed-numbers.ts";
+import { removedNumbers, withoutRemoved } from "./removed-numbers.ts";
 
 const lexicon: Lexicon = {
   gap: /[\s\ufeff]+|(?:\/\/|#)[^\r\n]*|\/\*[^]*?\*\//y,
@@ -70,6 +70,12 @@ export class ThriftReader extends TokenReader {
   restOfBlock(first: number, name: string, headerEnd: number): ThriftBlock {
     const bodyEnd = this.end;
     return { file: this.source.path, bodyEnd, ...this.rest(first, name, headerEnd) };
+  }
+
+  /** Like {@link restOfBlock}, for a struct or enum, whose comments may list removed members. */
+  restOfType(first: number, name: string, headerEnd: number): ThriftBlock & { removedNumbers: readonly number[] } {
+    const body = this.source.text.slice(headerEnd, this.end);
+    return { removedNumbers: removedNumbers(body), ...this.restOfBlock(first, name, headerEnd) };
   }
 
   /**

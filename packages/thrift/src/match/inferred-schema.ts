@@ -1,4 +1,4 @@
-import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
+import type { CaseSchema, FieldSchema, LeafType, Schema } from "@pipit/codec";
 import { enumerationOf, findByName, nameKey, inferredNames, propertyName } from "@pipit/idl/internal";
 import type { ThriftField, ThriftScalar, ThriftStruct, ThriftType } from "../idl/model.ts";
 
@@ -17,13 +17,43 @@ export const inferredLeaves: Readonly<Record<ThriftScalar, LeafType>> = {
 
 /** Infers a type's schema from the `.thrift`, as `pipit import` prints it. Repeated types share one object. */
 export function inferredSchema(type: ThriftType): Schema {
-  return new InferredSchemas().of(type);
+  return infer(type, new Map());
+}
+
+function infer(type: ThriftType, known: Map<ThriftType, Schema>): Schema {
+  if (typeof type === "string") return inferredLeaves[type];
+  if ("of" in type) {
+    const of = infer(type.of, known);
+    if (type.kind !== "map") return { type: type.kind === "list" ? "array" : "set", of };
+    return type.key === "string" ? { type: "record", of } : { type: "map", key: infer(type.key, known), of };
+  }
+  if (!known.has(type)) {
+    if (type.kind === "enum") known.set(type, enumerationOf(type));
+    else if (type.kind === "union") {
+      const of: CaseSchema[] = [];
+      known.set(type, { type: "union", of });
+      of.push(...inferredFields(type.fields, known).map((field) => ({ tag: field.name, of: field.of })));
+    } else {
+      const fields: FieldSchema[] = [];
+      known.set(type, { type: "struct", name: type.name, fields });
+      fields.push(...inferredFields(type.fields, known));
+    }
+  }
+  return known.get(type) as Schema;
+}
+
+function inferredFields(fields: readonly ThriftField[], known: Map<ThriftType, Schema>): readonly FieldSchema[] {
+  const names = inferredNames(fields);
+  return fields.map(({ type, requiredness }, i) => {
+    const field = { name: names[i] as string, of: infer(type, known) };
+    return requiredness === "optional" ? { ...field, optional: true } : field;
+  });
 }
 
 /** Infers the request schema from the arguments of a function. */
 export function inferredRequest(fields: readonly ThriftField[]): Schema {
   const whole = requestOf(fields);
-  return whole === undefined ? { type: "struct", fields: new InferredSchemas().fields(fields) } : inferredSchema(whole);
+  return whole === undefined ? { type: "struct", fields: inferredFields(fields, new Map()) } : inferredSchema(whole);
 }
 
 /**
@@ -53,54 +83,4 @@ export function findThrown(throws: readonly ThriftField[], name: string): Thrift
 /** Strips the suffix of an exception name: `NotFound` for `NotFoundException` and `NotFoundError`. */
 function errorName(name: string): string {
   return name.replace(/(?<=.)_?(?:exception|error)$/i, "");
-}
-
-class InferredSchemas {
-  readonly #known = new Map<ThriftType, Schema>();
-
-  of(type: ThriftType): Schema {
-    if (typeof type === "string") return inferredLeaves[type];
-    const known = this.#known.get(type);
-    if (known !== undefined) return known;
-    switch (type.kind) {
-      case "list":
-        return { type: "array", of: this.of(type.of) };
-      case "set":
-        return { type: "set", of: this.of(type.of) };
-      case "map": {
-        const of = this.of(type.of);
-        return type.key === "string" ? { type: "record", of } : { type: "map", key: this.of(type.key), of };
-      }
-      case "enum":
-        return this.#keep(type, enumerationOf(type));
-      default:
-        return this.#struct(type);
-    }
-  }
-
-  fields(fields: readonly ThriftField[]): readonly FieldSchema[] {
-    const names = inferredNames(fields);
-    return fields.map(({ type, requiredness }, i) => {
-      const field = { name: names[i] as string, of: this.of(type) };
-      return requiredness === "optional" ? { ...field, optional: true } : field;
-    });
-  }
-
-  #struct(type: ThriftStruct): Schema {
-    if (type.kind === "union") {
-      const of: { tag: string; of: Schema }[] = [];
-      const union = this.#keep(type, { type: "union", of });
-      of.push(...this.fields(type.fields).map((field) => ({ tag: field.name, of: field.of })));
-      return union;
-    }
-    const fields: FieldSchema[] = [];
-    const struct = this.#keep(type, { type: "struct", name: type.name, fields });
-    fields.push(...this.fields(type.fields));
-    return struct;
-  }
-
-  #keep(type: ThriftType, schema: Schema): Schema {
-    this.#known.set(type, schema);
-    return schema;
-  }
 }

@@ -1,6 +1,6 @@
 import { failAt, type Source } from "@pipit/idl/internal";
 import { textOfBytes } from "../parse/literals.ts";
-import { optionOf } from "../model/options.ts";
+import { asIdentifier, optionOf } from "../model/options.ts";
 import type { ProtoField, ProtoOption, ProtoScalar } from "../model/proto.ts";
 import type { UnlinkedField } from "../model/unlinked.ts";
 
@@ -15,7 +15,7 @@ export function defaultOf(source: Source, { field, defaultBytes }: UnlinkedField
   if (field.presence === "implicit")
     return reject("cannot have a default: without `optional`, an absent field is zero");
   if (typeof field.type === "object") {
-    const word = identifier(value);
+    const word = asIdentifier(value);
     const found = field.type.values.find(({ name }) => name === word);
     return found?.number ?? reject(`has a default that is not a value of ${field.type.name}`);
   }
@@ -26,7 +26,7 @@ export function defaultOf(source: Source, { field, defaultBytes }: UnlinkedField
 function convert(type: ProtoScalar, value: ProtoOption["value"], bytes: Uint8Array | undefined): ProtoField["default"] {
   if (type === "string") return bytes && textOfBytes(bytes);
   if (type === "bytes") return bytes;
-  const word = identifier(value);
+  const word = asIdentifier(value);
   if (type === "bool") return word === "true" ? true : word === "false" ? false : undefined;
   if (type === "double" || type === "float") return word === undefined ? number(value) : notFinite[word.toLowerCase()];
   if (typeof value !== "bigint") return undefined;
@@ -42,10 +42,6 @@ const notFinite: Readonly<Record<string, number>> = {
   nan: Number.NaN,
   "-nan": Number.NaN,
 };
-
-function identifier(value: ProtoOption["value"]): string | undefined {
-  return typeof value === "object" && "identifier" in value ? value.identifier : undefined;
-}
 
 function number(value: ProtoOption["value"]): number | undefined {
   return typeof value === "number" || typeof value === "bigint" ? Number(value) : undefined;

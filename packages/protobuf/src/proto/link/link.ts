@@ -5,36 +5,18 @@ import { defaultOf } from "./default-value.ts";
 import { type Features, featureOf } from "./features.ts";
 import { camelCase } from "../model/names.ts";
 import { identifierOf, optionOf } from "../model/options.ts";
-import type {
-  Proto,
-  ProtoExtension,
-  ProtoField,
-  ProtoMessage,
-  ProtoOption,
-  ProtoScalar,
-  ProtoService,
-  ProtoType,
+import {
+  type Proto,
+  type ProtoExtension,
+  type ProtoField,
+  type ProtoMessage,
+  type ProtoOption,
+  protoScalars,
+  type ProtoService,
+  type ProtoType,
 } from "../model/proto.ts";
 import { Symbols } from "./symbols.ts";
 import type { ParsedFile, Scope, UnlinkedField } from "../model/unlinked.ts";
-
-const scalars: ReadonlySet<string> = new Set<ProtoScalar>([
-  "double",
-  "float",
-  "int32",
-  "int64",
-  "uint32",
-  "uint64",
-  "sint32",
-  "sint64",
-  "fixed32",
-  "fixed64",
-  "sfixed32",
-  "sfixed64",
-  "bool",
-  "string",
-  "bytes",
-]);
 
 /**
  * Resolves type names to declarations, and applies the defaults of the syntax and of edition features.
@@ -68,7 +50,7 @@ export function link(files: ReadonlyMap<string, ParsedFile>): Proto {
 function linkField(symbols: Symbols, parsed: ParsedFile, unlinked: UnlinkedField): void {
   const { field, scope, type, extendee } = unlinked;
   const feature = <F extends keyof Features>(name: F): Features[F] => featureOf(name, parsed, field, scope);
-  field.type = scalars.has(type.name) ? (type.name as ProtoScalar) : symbols.find(parsed, scope, type);
+  field.type = protoScalars.find((name) => name === type.name) ?? symbols.find(parsed, scope, type);
   const isMessage = typeof field.type === "object" && field.type.kind === "message";
   const isList = field.cardinality === "repeated";
   const jsonName = optionOf(field.options, "json_name");

@@ -7,6 +7,9 @@ export function optionOf(options: readonly ProtoOption[], name: string): ProtoOp
 
 /** The value of an option if it is an identifier, such as `true` or `SPEED`. */
 export function identifierOf(options: readonly ProtoOption[], name: string): string | undefined {
-  const value = optionOf(options, name);
+  return asIdentifier(optionOf(options, name));
+}
+
+export function asIdentifier(value: ProtoOption["value"] | undefined): string | undefined {
   return typeof value === "object" && "identifier" in value ? value.identifier : undefined;
 }

@@ -62,23 +62,26 @@ export interface ProtoOption {
   readonly value: string | number | bigint | { readonly identifier: string } | { readonly aggregate: string };
 }
 
+export const protoScalars = [
+  "double",
+  "float",
+  "int32",
+  "int64",
+  "uint32",
+  "uint64",
+  "sint32",
+  "sint64",
+  "fixed32",
+  "fixed64",
+  "sfixed32",
+  "sfixed64",
+  "bool",
+  "string",
+  "bytes",
+] as const;
+
 /** The scalar value types of Protobuf. */
-export type ProtoScalar =
-  | "double"
-  | "float"
-  | "int32"
-  | "int64"
-  | "uint32"
-  | "uint64"
-  | "sint32"
-  | "sint64"
-  | "fixed32"
-  | "fixed64"
-  | "sfixed32"
-  | "sfixed64"
-  | "bool"
-  | "string"
-  | "bytes";
+export type ProtoScalar = (typeof protoScalars)[number];
 
 /** The type of a field: the name of a scalar, or a message or enum, distinguished by `kind`. */
 export type ProtoType = ProtoScalar | ProtoMessage | ProtoEnum;

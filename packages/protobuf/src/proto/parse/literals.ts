@@ -1,4 +1,5 @@
 /** The number and string literals of a `.proto` file. */
+import { decodeText } from "@pipit/idl/internal";
 
 /** Parses a decimal, hexadecimal (`0x`) or octal (`0`) integer. Undefined if the text is not an integer. */
 export function parseInteger(text: string): bigint | undefined {
@@ -6,15 +7,7 @@ export function parseInteger(text: string): bigint | undefined {
   return /^(?:0|[1-9]\d*|0[xX][\da-fA-F]+)$/.test(text) ? BigInt(text) : undefined;
 }
 
-interface Globals {
-  readonly TextEncoder: new () => { encode(text: string): Uint8Array };
-  readonly TextDecoder: new (
-    encoding: string,
-    options: { ignoreBOM: boolean },
-  ) => { decode(bytes: Uint8Array): string };
-}
-
-const { TextEncoder, TextDecoder } = globalThis as unknown as Globals;
+const { TextEncoder } = globalThis as unknown as { TextEncoder: new () => { encode(text: string): Uint8Array } };
 
 const escapes: Readonly<Record<string, number>> = { a: 7, b: 8, t: 9, n: 10, v: 11, f: 12, r: 13 };
 
@@ -46,5 +39,5 @@ export function invalidEscape(literal: string): string | undefined {
 
 /** Decodes UTF-8, replacing invalid sequences with U+FFFD. */
 export function textOfBytes(bytes: Uint8Array): string {
-  return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+  return decodeText(bytes, "utf-8");
 }
