@@ -48,7 +48,7 @@ export function testSimulatedFreezes(api: KeyValueApi, build: () => Promise<Simu
 
   for (const [method, timeoutMs] of [
     ["put", 30],
-    ["put", 4000],
+    ["put", 1500],
     ["legacyPut", 8000],
     ["delete", 30],
   ] as const) {
@@ -65,7 +65,7 @@ export function testSimulatedFreezes(api: KeyValueApi, build: () => Promise<Simu
   test("a write whose reply is delayed is not repeated over a write that has read it", async () => {
     let overwritten = 0;
     await sweep(async ({ user, hashKey, other, freeze, thaw, readAll, wait }, key) => {
-      const pending = Promise.allSettled([api.put(user, key, "first", { hashKey, timeoutMs: 5000 })]);
+      const pending = Promise.allSettled([api.put(user, key, "first", { hashKey, timeoutMs: 4000 })]);
       await freeze();
       const isVisible = (await wait(50).then(() => api.get(other, key))) === "first";
       if (isVisible) await api.put(other, key, "last");
