@@ -40,7 +40,7 @@ export async function serveStorePage(store: RunningNodes, port: number): Promise
       return `“${id}” is changed by hand in the file of ${node}`;
     }
     try {
-      await client.service(Store).put({ id, value: type === "delete" ? null : value }, { timeoutMs: 2000 });
+      await client.service(Store).put({ id, value: type === "delete" ? null : value }, { timeoutMs: 5000 });
     } catch (error) {
       if (isRpcError(error)) throw new ActionError(`${node} does not answer`);
       throw error;
