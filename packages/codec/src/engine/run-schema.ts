@@ -1,3 +1,4 @@
+import { guardZod } from "./guard-zod.ts";
 import type { StandardIssue, StandardResult, StandardSchemaV1 } from "./types.ts";
 
 /** The result of a validation. If it is asynchronous, it is a native promise, whatever the validator returned. */
@@ -19,6 +20,7 @@ export function runSchemas(schemas: readonly StandardSchemaV1[], value: unknown)
 
 /** Validates with one schema. @throws what the validator throws */
 export function runSchema(schema: StandardSchemaV1, value: unknown): Validation {
+  guardZod(schema);
   const result = isZod4(schema) ? runZod4(schema, value) : schema["~standard"].validate(value);
   const isThenable = typeof (result as { readonly then?: unknown }).then === "function";
   return isThenable ? Promise.resolve(result) : result;

@@ -1,0 +1,77 @@
+/*
+ * Zod starts all async refinements and transforms of a schema at once, and abandons their promises when one of them
+ * fails. If an abandoned promise rejects, as when a database is down, the process exits. Callers cannot reach these
+ * promises, so the functions inside the schema are wrapped in place. Results and errors of every parse stay the same.
+ */
+
+type Fields = Record<string, unknown>;
+
+const guarded = new WeakSet<object>();
+/** The parse contexts and check payloads for which Zod holds a promise. */
+const waiting = new WeakSet<object>();
+
+/** Keeps a schema of Zod 3 or 4 from causing unhandled rejections. Ignores all other values. */
+export function guardZod(schema: unknown): void {
+  if (!isObject(schema) || guarded.has(schema)) return;
+  const { _zod: internals, _def: def } = schema;
+  if (isObject(internals)) {
+    guarded.add(schema);
+    wrap(internals, "check");
+    wrap(internals, "run", () => guardParts(internals["def"], internals["innerType"]));
+  } else if (isObject(def) && typeof schema["_parseSync"] === "function") {
+    guarded.add(schema);
+    wrap(schema, "_parse", () => guardZod3Parts(def));
+  }
+}
+
+function guardZod3Parts(def: Fields): void {
+  const { effect, getter, shape } = def;
+  if (isObject(effect)) for (const name of ["refinement", "transform"]) wrap(effect, name);
+  // `z.lazy` may return a new schema each time.
+  if (typeof getter === "function") {
+    Reflect.set(def, "getter", (): unknown => {
+      const inner: unknown = getter();
+      guardZod(inner);
+      return inner;
+    });
+  }
+  guardParts(def, typeof shape === "function" ? Object.values(shape() as Fields) : undefined);
+}
+
+function guardParts(def: unknown, more: unknown): void {
+  if (!isObject(def)) return;
+  // Reading `defaultValue` would call the user's function.
+  const parts = Object.keys(def).flatMap((key) => (key === "defaultValue" ? [] : def[key]));
+  for (const part of parts.concat(more, isObject(def["shape"]) ? Object.values(def["shape"]) : [])) guardZod(part);
+}
+
+/** @param prepare runs before the first call, and no earlier: recursive schemas can be endless */
+function wrap(owner: Fields, name: string, prepare?: () => void): void {
+  const original = owner[name] as (this: unknown, input: unknown, context: unknown) => unknown;
+  if (typeof original !== "function" || guarded.has(original)) return;
+  let pendingPrepare = prepare;
+  function wrapper(this: unknown, input: unknown, context: unknown): unknown {
+    pendingPrepare?.();
+    pendingPrepare = undefined;
+    const parse = (context ?? input) as object;
+    let result: unknown;
+    try {
+      result = original.call(this, input, context);
+    } catch (error) {
+      // An exception would skip the code that awaits the earlier promises.
+      if (!waiting.has(parse)) throw error;
+      result = Promise.reject(error);
+    }
+    if (result instanceof Promise) {
+      waiting.add(parse);
+      result.catch(() => undefined);
+    }
+    return result;
+  }
+  guarded.add(wrapper);
+  Reflect.set(owner, name, Object.assign(wrapper, original));
+}
+
+function isObject(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null;
+}
