@@ -199,6 +199,16 @@ const validation: Law = (it) => {
     assert.equal(runs, 0);
   });
 
+  it("calls that time out start no more validators than there are slots", { needs: ["deadlines"] }, async (world) => {
+    let started = 0;
+    const Stuck = Query.refine(() => (started++, deferred<boolean>().promise));
+    const { call, server } = await serve(world, "get", unary(Stuck, Name), explode, { maxConcurrentCalls: 2 });
+    for (let i = 0; i < 5; i++) await world.run(failure(call({ text: "a" }, { timeoutMs: 50 })));
+    assert.equal(started, 2);
+    await world.pass(15_000);
+    assert.equal(server.stats().inFlight, 0);
+  });
+
   it("a once call that ends during validation can be repeated", { needs: ["once"] }, async (world) => {
     let isStuck = true;
     const Slow = Query.refine(() => (isStuck ? deferred<boolean>().promise : true));

@@ -248,7 +248,6 @@ const serverRows: readonly CallRow[] = [
     name: "validator of a request",
     result: awaited("internal"),
     isGuard: true,
-    keepsSlot: true,
     setup: (hook) => ({ contract: validating("request", hook) }),
   },
   {

@@ -9,8 +9,8 @@ export interface ValidRequest {
 }
 
 /**
- * Validates a request in the context of its call. A returned promise rejects as soon as the call is cancelled, even if
- * the validator never settles.
+ * Validates a request in the context of its call. If the call is cancelled, a returned promise rejects when the
+ * validator settles, or after `hookGraceMs`. Until then the call keeps its concurrency slot, as in `awaitHook`.
  *
  * @throws RpcError for the caller, and rejects with nothing else
  */
@@ -28,11 +28,21 @@ export function validateRequest(
   if (!(result instanceof Promise)) return requireValid(result);
   const pending = result;
   return new Promise((resolve, reject) => {
-    const dependent = { onParentCancelled: reject };
+    const { clock, hookGraceMs } = call.core;
+    let stopTimer: (() => void) | undefined;
+    const dependent = {
+      onParentCancelled(reason: RpcError): void {
+        stopTimer = clock.after(hookGraceMs, () => reject(reason), { background: true });
+      },
+    };
     call.addDependent(dependent);
     pending
       .then(requireValid, (thrown: unknown) => Promise.reject(validatorFailure(call, thrown)))
-      .finally(() => call.removeDependent(dependent))
+      .finally(() => {
+        call.removeDependent(dependent);
+        stopTimer?.();
+        if (call.cancelled !== undefined) throw call.cancelled;
+      })
       .then(resolve, reject);
   });
 }
