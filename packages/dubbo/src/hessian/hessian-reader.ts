@@ -4,7 +4,7 @@ import { JavaClass, type JavaContainer, JavaList, JavaMap, JavaObject } from "./
 import { recallClass, rememberClass } from "./known-classes.ts";
 
 /** Most objects, lists and maps in one message. Each takes some 100 bytes of memory, and may be a single byte in the message. */
-const maxContainers = 500_000;
+export const maxContainers = 500_000;
 
 /** Furthest date from 1970 that JavaScript has, in milliseconds. */
 const maxDateMs = 8.64e15;

@@ -9,6 +9,8 @@ export class HessianWriter {
   readonly out: Writer;
   readonly #classes: ClassDefinition[] = [];
   readonly #types: string[] = [];
+  /** The number of objects, lists and maps written. */
+  containers = 0;
 
   constructor(out: Writer = new Writer(256)) {
     this.out = out;
@@ -163,6 +165,7 @@ export class HessianWriter {
 
   /** Begins a list; its items follow. `type` is a class, or that of an array such as `[int`. Default: an `ArrayList`. */
   list(length: number, type?: string): void {
+    this.containers++;
     if (length < 8) this.#byte((type === undefined ? 0x78 : 0x70) + length);
     else this.#byte(type === undefined ? 0x58 : 0x56);
     if (type !== undefined) this.#type(type);
@@ -178,6 +181,7 @@ export class HessianWriter {
 
   /** Begins a `HashMap`; its keys and values follow in turn, then {@link endMap}. */
   beginMap(): void {
+    this.containers++;
     this.#byte(0x48);
   }
 
@@ -193,6 +197,7 @@ export class HessianWriter {
 
   /** Begins an object; the values of its fields follow. */
   object(type: ClassDefinition): void {
+    this.containers++;
     let index = this.#classes.indexOf(type);
     if (index < 0) {
       index = this.#classes.push(type) - 1;

@@ -324,3 +324,10 @@ test("the deepest value that can be written is read back, also if its innermost 
   assert.throws(() => codec.encode(nest(maxDepth + 1)), { code: "depth" });
   assert.equal(JSON.stringify(codec.decode(codec.encode(nest(maxDepth)))).indexOf("1"), maxDepth + 1);
 });
+
+test("a value with more containers than can be read back is not encoded", () => {
+  const codec = hessian(array(any));
+  const items = (count: number): unknown[] => Array.from({ length: count }, (_, i) => (i % 2 === 0 ? [] : {}));
+  assert.equal(codec.decode(codec.encode(items(499_999))).length, 499_999);
+  assert.throws(() => codec.encode(items(500_000)), { code: "limit" });
+});

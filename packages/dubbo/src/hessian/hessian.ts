@@ -1,6 +1,14 @@
-import type { AnyCodec, Infer, InferInput, StandardSchemaV1 } from "@pipit/codec";
+import {
+  type AnyCodec,
+  CodecError,
+  type Infer,
+  type InferInput,
+  type StandardSchemaV1,
+  type Writer,
+} from "@pipit/codec";
 import { Slabs } from "@pipit/codec/internal";
-import { HessianReader, readWhole } from "./hessian-reader.ts";
+import { HessianReader, maxContainers, readWhole } from "./hessian-reader.ts";
+import { HessianWriter } from "./hessian-writer.ts";
 import { MessageType } from "./message-type.ts";
 
 /** Encodes and decodes values in Hessian2. */
@@ -19,7 +27,16 @@ export interface HessianCodec<T, I = T> {
  */
 export function hessian<C extends AnyCodec | StandardSchemaV1>(codec: C): HessianCodec<Infer<C>, InferInput<C>> {
   const type = new MessageType(codec);
-  const { format } = type;
+  const format = {
+    encodeTo(out: Writer, value: unknown): void {
+      const to = new HessianWriter(out);
+      type.write(to, value);
+      // Stored bytes must be readable later. Calls leave this check to the receiver, since Java has no such limit.
+      if (to.containers > maxContainers) {
+        throw new CodecError("limit", `more than ${maxContainers} objects, lists and maps in one message`);
+      }
+    },
+  };
   const slabs = new Slabs();
   return {
     encode: (value) => slabs.encode(format, value, false),
