@@ -45,7 +45,7 @@ export function contentOf(value: object): Fields {
   if (value instanceof Map) return [...value].flat() as unknown as Fields;
   if (value instanceof Set) return [...value] as unknown as Fields;
   if (isDate(value)) return [value.getTime()] as unknown as Fields;
-  if (value instanceof URL) return [value.href] as unknown as Fields;
+  if (value instanceof URL || value instanceof RegExp) return [value.toString()] as unknown as Fields;
   return value as Fields;
 }
 

@@ -93,6 +93,14 @@ const cases: Readonly<Record<string, readonly [schema: object, message: unknown,
     { at: new Date(5000), data: Buffer.from("a"), hash: "x" },
     { at: new Date(5000), data: Uint8Array.of(97) },
   ],
+  "a copied object whose output has a regular expression": [
+    z.preprocess(
+      (value) => ({ ...(value as object) }),
+      z.object({ name: z.string().transform((text) => RegExp(text)) }),
+    ),
+    row,
+    name,
+  ],
   "an empty object": [z.object({}), row, {}],
   "a union whose other member reads the field": [
     z.array(z.union([Admin, Name])),
