@@ -108,6 +108,19 @@ export const lawEight: Law = (it) => {
     );
   });
 
+  it("binary metadata is sent as it was when the call started", { needs: ["metadata"] }, async (world) => {
+    const server = world.server().handle(Probe, {
+      plain: (_: unknown, { metadata }: { metadata: Map<string, Uint8Array> }) => ({
+        text: metadata.get("id-bin")?.join(),
+      }),
+    } as never);
+    const client = world.client(await world.listen(server));
+    const id = Buffer.from([1, 2]);
+    const reply = client.call(Probe.methods.plain, { text: "" }, { metadata: { "id-bin": id } });
+    id.fill(0);
+    assert.deepEqual(await world.run(reply), { text: "1,2" });
+  });
+
   it("metadata reaches the handler; that of the call replaces that of the service and of the client", {
     needs: ["metadata"],
   }, async (world) => {
