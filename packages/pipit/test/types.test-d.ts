@@ -153,6 +153,11 @@ const guarded = createServer({ identify: async ({ metadata }) => accounts.get(me
   .use((request, next) => (same<typeof request.user, Account>(true), next(request)))
   .handle(Vault, { open: (_, { user }) => (same<typeof user, Account>(true), user.roles.join()) });
 createServer({ identify: ({ metadata }) => metadata.text("user") }).handle(Vault, { open: (_, { user }) => user });
+createServer({ identify: async ({ method }) => (method.name === "check" ? "probe" : accounts.get("")) }).handle(Vault, {
+  open: (_, { user }) => (typeof user === "string" ? user : user.roles.join()),
+});
+declare const token: string | undefined;
+createServer({ identify: () => token && accounts.get(token) }).handle(Vault, { open: (_, { user }) => `${user.id}` });
 declare const anyHandlers: Implementation<typeof Vault>;
 declare const anyInterceptor: Interceptor;
 guarded.handle(Vault, anyHandlers).use(anyInterceptor) satisfies Server;

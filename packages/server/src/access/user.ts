@@ -14,9 +14,12 @@ export interface IdentifyRequest {
 }
 
 /** The server's `identify` option. Returns the user, or a falsy value to reject the call. */
-export type Identify<U> = (request: IdentifyRequest) => IdentifyResult<U> | PromiseLike<IdentifyResult<U>>;
+export type Identify<U> = Returning<U> & Returning<User>;
 
-type IdentifyResult<U> = (U & User) | undefined | null | false;
+/** Two signatures, because TypeScript does not infer a union for `U` from a result of type `U & User`. */
+type Returning<U> = (request: IdentifyRequest) => U | NoUser | PromiseLike<U | NoUser>;
+
+type NoUser = undefined | null | false | "";
 
 /** The id of a user as text; undefined if the value is not a {@link User}. */
 export function userId(user: unknown): string | undefined {
