@@ -50,6 +50,19 @@ test("Protobuf fields and map entries in any order are the same request; long ke
   assert.equal(runs, 2);
 });
 
+test("keys with spaces at the ends or control characters arrive unchanged at a Pipit server", async (t) => {
+  let runs = 0;
+  const server = createServer().handle(Shop, { buy: (order) => ({ ...order, name: String(runs++) }) });
+  const { port } = await server.listen({ transport: grpc({ proto }) });
+  const client = createClient({ target: `127.0.0.1:${port}`, transport: grpc({ proto }) });
+  t.after(() => client.close().then(() => server.close()));
+  const keys = ["a", " a", "a ", "a\t", " ", "a\x1fb", "\x7f"];
+  for (const idempotencyKey of [...keys, ...keys]) {
+    const { name } = await client.call(Shop.methods.buy, { name: "", items: {} }, { idempotencyKey });
+    assert.equal(name, String(keys.indexOf(idempotencyKey)));
+  }
+});
+
 test("header values are sent unchanged or refused, never cut to their low bytes", async (t) => {
   const seen: IncomingHttpHeaders[] = [];
   const server = createHttp2Server().on("stream", (stream, headers) => {
@@ -66,7 +79,7 @@ test("header values are sent unchanged or refused, never cut to their low bytes"
   const Polish = service("t.Sklep", { płać: unary(Order, Order) });
   for (const refused of [
     () => client.call(Shop.methods.buy, order, { idempotencyKey: "ł-1" }),
-    () => client.call(Shop.methods.buy, order, { idempotencyKey: "a " }),
+    () => client.call(Shop.methods.buy, order, { idempotencyKey: "a\r\nb: c" }),
     () => client.call(Shop.methods.buy, order, { metadata: { traceparent: "上" } }),
     () => client.call(Polish.methods.płać, order),
   ]) {

@@ -27,7 +27,7 @@ export interface CallOptions {
   /**
    * Key of a `once` call. A later call with the same key gets the same reply or error, and does not run again, if it reaches the same server or
    * all share a reply store. At most 256 bytes;
-   * over gRPC, a valid header value. Default: 128 random bits.
+   * over gRPC, Latin-1 without line breaks. Default: 128 random bits.
    */
   readonly idempotencyKey?: string | undefined;
   /** For balancer policies that hash: equal keys go to the same endpoint, calls without a key to any. */

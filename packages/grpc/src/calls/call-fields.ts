@@ -57,7 +57,7 @@ function unusualFields(call: OutgoingCall): readonly string[] {
 /** @throws RpcError `invalid_argument` if a header cannot carry the value unchanged */
 export function assertFieldValue(what: string, value: string): void {
   if (isFieldValue(value)) return;
-  const rule = "a header takes only printable ASCII or Latin-1, without spaces at the ends";
+  const rule = "a header takes only Latin-1 characters, without line breaks or NUL";
   throw new RpcError("invalid_argument", `${what} cannot be sent over gRPC: ${rule}`, { handled: "no" });
 }
 

@@ -83,11 +83,11 @@ export function readTrailers(fields: HeaderFields, isCut: boolean): Trailers {
 }
 
 /**
- * Whether text is a valid field value (RFC 9110, section 5.5), with one byte for each character. Proxies trim, drop or
- * reject other values, and HPACK would keep only the low byte of characters beyond U+00FF.
+ * Whether a Pipit peer receives this field value unchanged. HPACK would keep only the low byte of characters beyond
+ * U+00FF. RFC 9110 also forbids control characters and spaces at the ends, but released programs send them.
  */
 export function isFieldValue(text: string): boolean {
-  return !/[^\t\x20-\x7e\x80-\xff]|^[\t ]|[\t ]$/.test(text);
+  return !/[\0\r\n\u0100-\uffff]/.test(text);
 }
 
 /** The first value of a field. */
