@@ -7,15 +7,15 @@ import { memoryReplyStore, type MemoryReplyStoreOptions } from "./memory-reply-s
 import type { ReplyClaim } from "./reply-store.ts";
 
 /** A store under load from one caller, and the warnings that it has emitted. */
-function loadedStore(t: TestContext, options: MemoryReplyStoreOptions = {}) {
+function loadedStore(t: TestContext, options: MemoryReplyStoreOptions = {}, keyLength = 36) {
   let nowMs = 0;
   let calls = 0;
   const warnings: { atMs: number; text: string }[] = [];
   t.mock.method(process, "emitWarning", (text: string) => void warnings.push({ atMs: nowMs, text }));
   const store = memoryReplyStore({ ...options, clock: { ...virtualClock(), now: () => nowMs } });
   const claim = (call: number): ReplyClaim => {
-    const key = String(call).padStart(36, "0");
-    const digest = (): string => Buffer.from(key).toString("hex", 4);
+    const key = String(call).padStart(keyLength, "0");
+    const digest = (): string => Buffer.from(key).toString("hex", keyLength - 32);
     const digests = { requestDigest: digest(), valueDigest: digest() };
     const names = { caller: "ada", owner: "caller ada", method: "example.Shop/pay", key };
     return store.claim({ ...names, ...digests, remainingMs: 10_000 }) as ReplyClaim;
@@ -33,10 +33,10 @@ function loadedStore(t: TestContext, options: MemoryReplyStoreOptions = {}) {
   return { warnings, claim, call, run };
 }
 
-test("by default one caller can make 200 calls a second for ever, and replies of 1 KiB are all kept", (t) => {
+test("by default one caller can make 200 calls a second for ever, and replies of 256 bytes are all kept", (t) => {
   const { warnings, claim, run } = loadedStore(t);
-  run(200, 1300, 1024);
-  assert.deepEqual(claim(200 * 701), { type: "replied", reply: { type: "reply", bytes: new Uint8Array(1024) } });
+  run(200, 1300, 256);
+  assert.deepEqual(claim(200 * 701), { type: "replied", reply: { type: "reply", bytes: new Uint8Array(256) } });
   assert.deepEqual(warnings, []);
 });
 
@@ -44,32 +44,43 @@ test("by default 200 calls a second with replies of 4 kB are not refused, and th
   const { warnings, run } = loadedStore(t);
   run(200, 650, 4000);
   assert.equal(warnings.length, 1);
-  assert.match(warnings[0]?.text ?? "", /raise maxBytes from 268435456 to \d+, or lower ttlMs/);
+  assert.match(warnings[0]?.text ?? "", /raise maxBytes from 167772160 to \d+, or lower ttlMs/);
 });
 
 test("a rate that would fill the store is reported once, within seconds, with a limit that is enough", (t) => {
   const { warnings, run } = loadedStore(t);
-  run(310, 60, 10);
+  run(230, 60, 10);
   assert.equal(warnings.length, 0);
-  run(320, 60, 10);
+  run(240, 60, 10);
   assert.equal(warnings.length, 1);
   const { atMs, text } = warnings[0] ?? assert.fail();
   assert.ok(atMs < 81_000, `${atMs}`);
-  const [, maxEntries] = /rate of 320 once calls a second.*maxEntries from 200000 to (\d+),/.exec(text) ?? [];
+  const [, maxEntries] = /rate of 240 once calls a second.*maxEntries from 150000 to (\d+),/.exec(text) ?? [];
   const larger = loadedStore(t, { maxEntries: Number(maxEntries) });
-  larger.run(320, 650, 10);
+  larger.run(240, 650, 10);
   assert.deepEqual(larger.warnings, []);
 });
 
-test("a full store uses about maxBytes of memory, also if its replies were views of large buffers", (t) => {
+/** Bytes in use after garbage collection. */
+function used(): number {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as () => void;
-  const used = (): number => {
-    collect();
-    collect();
-    const { heapUsed, arrayBuffers } = process.memoryUsage();
-    return heapUsed + arrayBuffers;
-  };
+  collect();
+  collect();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
+}
+
+test("by default a full store leaves a third of a 256 MB heap free, also with the longest keys", (t) => {
+  const { call, claim } = loadedStore(t, {}, 256);
+  const before = used();
+  while (call(new Uint8Array(64)));
+  const bytes = used() - before;
+  assert.ok(bytes < 170_000_000, `${bytes}`);
+  assert.equal(claim(0).type, "replied");
+});
+
+test("a full store uses about maxBytes of memory, also if its replies were views of large buffers", (t) => {
   const maxBytes = 20_000_000;
   const { call, claim } = loadedStore(t, { maxBytes });
   const before = used();

@@ -17,21 +17,22 @@ export interface MemoryReplyStoreOptions {
   readonly ttlMs?: number | undefined;
   /**
    * Most entries, including running calls; past it new calls are refused. One caller can make
-   * 0.94 × `maxEntries` calls per `ttlMs`: 313 a second by default. Default 200,000.
+   * 0.94 × `maxEntries` calls per `ttlMs`: 235 a second by default. Default 150,000.
    */
   readonly maxEntries?: number | undefined;
   /**
    * Memory for entries, in bytes: each counts about 1 kB plus its reply. Past it the oldest replies whose callers'
    * deadlines have passed are dropped, but never their keys; new calls are refused if that is not enough. Replies of
-   * calls that are running by then are still kept, in addition. Default 256 MiB.
+   * calls that are running by then are still kept, in addition. Default 160 MiB.
    */
   readonly maxBytes?: number | undefined;
   readonly clock?: Clock | undefined;
 }
 
 const defaultTtlMs = 600_000;
-const defaultMaxEntries = 200_000;
-const defaultMaxBytes = 256 * 1024 * 1024;
+const defaultMaxEntries = 150_000;
+/** Keys, errors and small replies are on the heap, so this must fit into a heap of 256 MB beside the application. */
+const defaultMaxBytes = 160 * 1024 * 1024;
 /** Memory of an entry without its key and reply: objects, digests, map and queue slots. Measured on Node 20. */
 const entryOverheadBytes = 560;
 /** Memory of a reply besides its content: the object, a `Uint8Array` and its `ArrayBuffer`. */
