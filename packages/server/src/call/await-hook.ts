@@ -6,17 +6,21 @@ import type { Call } from "./call.ts";
  * A pending hook keeps the call's concurrency slot after the call has ended, or a client could start any number of
  * lookups by cancelling calls. It keeps it only for `hookGraceMs`, or hooks that hung during an outage would block the
  * server after it. `onValue` or `onError` still runs if the promise settles later.
+ *
+ * @param graceMs replaces `hookGraceMs`; with 0 the slot is released as soon as the call ends
  */
 export function awaitHook<T>(
   call: Call,
   pending: PromiseLike<T>,
   onValue: (value: T) => void,
   onError: (error: unknown) => void,
+  graceMs: number = call.core.hookGraceMs,
 ): void {
   const { core } = call;
   let stopTimer: (() => void) | undefined;
   const startTimer = (): void => {
-    stopTimer = core.clock.after(core.hookGraceMs, () => releaseEarly(call), { background: true });
+    if (graceMs === 0) releaseEarly(call);
+    else stopTimer = core.clock.after(graceMs, () => releaseEarly(call), { background: true });
   };
   const settle = (): void => {
     call.whenEnded = undefined;

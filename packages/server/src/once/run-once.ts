@@ -221,13 +221,14 @@ function storedError(call: Call, { code, message, error, data }: RpcError): Stor
   return { type: "error", code, message, error, data: encodeMessage(call.method, { error }, data) };
 }
 
-/** An earlier attempt is running: waits for its reply. */
+/** Waits for the reply of an earlier attempt. That starts no work, so the slot is freed as soon as this call ends. */
 function awaitReply(call: Call, reply: PromiseLike<StoredReply>): void {
   awaitHook(
     call,
     reply,
     (stored) => replay(call, stored),
     (error: unknown) => endWithThrown(call, error),
+    0,
   );
 }
 
