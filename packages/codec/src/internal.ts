@@ -11,6 +11,7 @@ export { defineOwn, getOwn, setOwn } from "./engine/own-properties.ts";
 export { viewOf } from "./bytes/reader.ts";
 export { maxDepth } from "./engine/state.ts";
 export { Slabs } from "./bytes/slabs.ts";
+export { allocate, appendBytes } from "./bytes/writer.ts";
 export { readLatin1, readUtf8, writeUtf8 } from "./bytes/text-encodings.ts";
 export { readUuid, toUuid, writeUuid } from "./kinds/uuid.ts";
 export { assertBytes, copyBytes, isBytes, mapPairs, recordPairs, setElements, toMs } from "./engine/values.ts";

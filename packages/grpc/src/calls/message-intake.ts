@@ -112,7 +112,7 @@ export class MessageIntake implements MessageSink {
   }
 
   #hold(): void {
-    const size = this.#partial?.size ?? 0;
+    const size = this.#partial?.heldBytes ?? 0;
     const { held, maxHeldBytes } = this.#share;
     if (size >= this.#heldBytes) held.take(size - this.#heldBytes);
     else held.giveBack(this.#heldBytes - size);
@@ -128,8 +128,8 @@ export class MessageIntake implements MessageSink {
   /** A message longer than the window could never arrive. So its parts count as consumed when its reader has taken all before it. */
   #lend(partial: PartialMessage): void {
     if (!this.#call.isStream || this.#unreadBytes > 0 || partial.expectedBytes <= this.#share.halfWindowBytes) return;
-    this.#share.session.consume(this.#call.stream, partial.size - this.#lentBytes);
-    this.#lentBytes = partial.size;
+    this.#share.session.consume(this.#call.stream, partial.heldBytes - this.#lentBytes);
+    this.#lentBytes = partial.heldBytes;
   }
 
   #unpack(packed: Uint8Array, charge: number): void {

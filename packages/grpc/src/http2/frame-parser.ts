@@ -1,4 +1,5 @@
 import type { Reader } from "@pipit/codec";
+import { FrameAssembler, type FrameLayout } from "@pipit/connection/unstable";
 import { ErrorCode, Flag, frameHeadBytes, FrameType, Http2Fault, u24, u31 } from "./frames.ts";
 
 /** Receives frames. Bytes are valid only until the method returns. */
@@ -32,16 +33,12 @@ export interface FrameSink {
 /** Longest frame that is no DATA: these are held until they are complete. */
 const maxHeldFrameBytes = 32 * 1024;
 
-/** First size of the buffer for a frame that comes in parts. It grows with the bytes that come, so a false length allocates little. */
-const firstPartBytes = 256;
-
 /** Cuts received bytes into frames. A frame within one read is passed on without a copy; DATA always is. */
-export class FrameParser {
+export class FrameParser implements FrameLayout<FrameSink> {
+  readonly headerBytes: number = frameHeadBytes;
   readonly #maxFrameBytes: number;
   readonly #reader: Reader;
-  /** What has come of a frame that is held until it is complete, and how much that is. */
-  #part: Uint8Array | undefined;
-  #filled = 0;
+  readonly #assembler: FrameAssembler<FrameSink> = new FrameAssembler(this);
   /** The DATA frame whose payload is arriving, and how much of it is missing. */
   #dataId = 0;
   #dataFlags = 0;
@@ -57,28 +54,35 @@ export class FrameParser {
 
   /** Whether a frame has come in part. */
   get partial(): boolean {
-    return this.#part !== undefined || this.#dataLeft + this.#paddingLeft > 0;
+    return this.#assembler.isPartial || this.#dataLeft + this.#paddingLeft > 0;
   }
 
   /** Parses received bytes. @throws Http2Fault for a frame that is too long, or whose padding is */
   push(bytes: Uint8Array, sink: FrameSink): void {
     const end = bytes.length;
-    const view = this.#viewOf(bytes);
-    for (let pos = 0; pos < end && !sink.closed; ) {
+    const start = this.#assembler.isPartial ? this.#assembler.resume(bytes, 0, end, sink) : 0;
+    const pos = this.readFrames(bytes, start, end, sink);
+    if (pos < end) this.#assembler.hold(bytes, pos, end, sink);
+  }
+
+  frameBytes(bytes: Uint8Array, start: number): number {
+    // A DATA payload is never buffered, so only its Pad Length field can be missing.
+    return frameHeadBytes + (bytes[start + 3] === FrameType.data ? 1 : u24(bytes, start));
+  }
+
+  readFrames(bytes: Uint8Array, start: number, end: number, sink: FrameSink): number {
+    // The reader keeps the view, since it decodes the messages in these bytes next.
+    this.#reader.reset(bytes);
+    const { view } = this.#reader;
+    for (let pos = start; pos < end && !sink.closed; ) {
       if (this.#dataLeft + this.#paddingLeft > 0) pos = this.#continueData(bytes, pos, sink);
-      else if (this.#part !== undefined) pos = this.#continuePart(bytes, pos, sink);
       else {
         const next = end - pos >= frameHeadBytes ? this.#read(bytes, view, pos, end, sink) : pos;
-        if (next === pos) return this.#hold(bytes, pos, end);
+        if (next === pos) return pos;
         pos = next;
       }
     }
-  }
-
-  /** A view of the bytes. The reader keeps it, since messages in them are read by it next. */
-  #viewOf(bytes: Uint8Array): DataView {
-    this.#reader.reset(bytes);
-    return this.#reader.view;
+    return end;
   }
 
   /** Reads the frame at `pos`, whose head is complete. Returns where it ends, or `pos` if more of it must come. */
@@ -135,46 +139,6 @@ export class FrameParser {
     const isLast = this.#dataLeft + this.#paddingLeft === 0;
     sink.onData(this.#dataId, this.#dataFlags, bytes, pos, dataEnd, isLast ? this.#padding : 0, isLast);
     return end;
-  }
-
-  /** Adds bytes to the held frame and reads it if it is complete. Returns how far `bytes` are used. */
-  #continuePart(bytes: Uint8Array, pos: number, sink: FrameSink): number {
-    const missing = this.#missing();
-    const count = Math.min(missing, bytes.length - pos);
-    this.#hold(bytes, pos, pos + count);
-    const part = this.#part as Uint8Array;
-    if (count < missing) return pos + count;
-    const filled = this.#filled;
-    this.#part = undefined;
-    this.#filled = 0;
-    // Unless the whole frame is there, only its head was missing until now.
-    if (this.#read(part, this.#viewOf(part), 0, filled, sink) === 0) {
-      this.#part = part;
-      this.#filled = filled;
-    }
-    return pos + count;
-  }
-
-  /** How many bytes the held frame needs to go on: the rest of its head, or the rest of all of it. */
-  #missing(): number {
-    const part = this.#part as Uint8Array;
-    if (this.#filled < frameHeadBytes) return frameHeadBytes - this.#filled;
-    // Of DATA only the length of the padding can be missing. The payload is not held.
-    const length = part[3] === FrameType.data ? 1 : u24(part, 0);
-    return frameHeadBytes + length - this.#filled;
-  }
-
-  #hold(bytes: Uint8Array, start: number, end: number): void {
-    const filled = this.#filled + end - start;
-    let part = this.#part ?? new Uint8Array(Math.max(firstPartBytes, filled));
-    if (filled > part.length) {
-      const larger = new Uint8Array(Math.max(filled, part.length * 2));
-      larger.set(part.subarray(0, this.#filled));
-      part = larger;
-    }
-    part.set(bytes.subarray(start, end), this.#filled);
-    this.#part = part;
-    this.#filled = filled;
   }
 }
 

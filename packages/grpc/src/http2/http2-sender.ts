@@ -1,14 +1,22 @@
+import type { Writer } from "@pipit/codec";
 import type { ByteStream } from "@pipit/core";
-import type { SlabPool } from "@pipit/connection/unstable";
+import { type MessageEncoder, slabBytes, type SlabPool, WriteBuffer } from "@pipit/connection/unstable";
 import { DataQueue } from "./data-queue.ts";
 import { defaultMaxFrameBytes, Flag, frameHeadBytes, FrameType, putFrameHead, writeNumberFrame } from "./frames.ts";
 import type { HeaderFields } from "./hpack-decoder.ts";
 import { type HeaderBlock, HpackEncoder, writeLiterals } from "./hpack-encoder.ts";
 import type { BodyEnd, Http2Stream } from "./http2-stream.ts";
-import { type MessageEncoder, maxSocketBytes, Output } from "./output.ts";
 
 /** DATA up to this size is written to the slab; longer data waits in the queue, where streams take turns. */
 const mostSlabDataBytes = 32 * 1024;
+
+const firstBatchBytes = { client: 32 * 1024, server: 4 * 1024 } as const;
+
+/** Queued DATA is written only while the socket has fewer unsent bytes, so that small frames never wait long. */
+const maxSocketBytes = 128 * 1024;
+
+/** Bytes of queued DATA per write to the socket. */
+const maxWriteBytes = 256 * 1024;
 
 const noFields: HeaderFields = [];
 
@@ -26,7 +34,7 @@ export interface SenderHost {
 export class Http2Sender {
   readonly queue: DataQueue;
   readonly encoder: HpackEncoder = new HpackEncoder();
-  readonly #output: Output;
+  readonly #output: WriteBuffer;
   readonly #host: SenderHost;
   /** Streams whose producers wait for room. Made when there is one: an idle connection needs no set. */
   #blocked: Set<Http2Stream> | undefined = undefined;
@@ -36,7 +44,12 @@ export class Http2Sender {
   constructor(slabs: SlabPool, end: "client" | "server", host: SenderHost) {
     this.#host = host;
     this.queue = new DataQueue((stream, bodyEnd) => this.#onSent(stream, bodyEnd));
-    this.#output = new Output(slabs, this.queue, end, () => host.scheduleFlush());
+    this.#output = new WriteBuffer(() => host.scheduleFlush(), {
+      firstBatchBytes: firstBatchBytes[end],
+      // A stream may write for ever in one turn. Only a full socket applies backpressure to it.
+      maxBatchBytes: slabBytes,
+      pool: slabs,
+    });
   }
 
   /** DATA frames sent so far. */
@@ -46,16 +59,22 @@ export class Http2Sender {
 
   /** Whether a message is being encoded, so that the connection must not be closed now. */
   get encoding(): boolean {
-    return this.#output.encoding;
+    return this.#output.isEncoding;
   }
 
   /** The byte stream is open: output can be sent. */
   attach(stream: ByteStream): void {
     this.#output.attach(stream);
+    this.#output.schedule();
   }
 
   flush(): void {
-    this.#output.flush();
+    const output = this.#output;
+    // If a getter of the message being encoded has closed the connection, the incomplete frame must not be sent.
+    if (!output.isEncoding) {
+      if (output.stream !== undefined) this.#writeAll(output.stream);
+      output.endTurn();
+    }
     if (this.#blocked !== undefined) this.#wakeAll(this.#blocked);
   }
 
@@ -81,17 +100,12 @@ export class Http2Sender {
    * @param skippedBytes left free at the beginning, to be filled in later
    */
   beginData(skippedBytes = 0): number {
-    this.#output.flushEarly();
-    const headBytes = frameHeadBytes + skippedBytes;
-    const writer = this.#output.reserve(headBytes);
-    const start = writer.pos;
-    writer.pos = start + headBytes;
-    return start;
+    return this.#output.beginFrame(frameHeadBytes + skippedBytes);
   }
 
   /** The same as {@link sendHeaders} and {@link beginData} in one step, for a stream that is open and on which nothing was sent. */
   beginWhole(stream: Http2Stream, head: HeaderBlock, skippedBytes: number): number {
-    this.#output.flushEarly();
+    this.#output.flushFullBatch();
     const encoded = this.encoder.encode(head);
     const { length } = encoded;
     if (length > defaultMaxFrameBytes) {
@@ -109,13 +123,13 @@ export class Http2Sender {
   }
 
   /** Where the payload is written between `beginData` and `endData`. */
-  get writer(): Output["writer"] {
+  get writer(): Writer {
     return this.#output.writer;
   }
 
   /** Appends an encoded message to the payload. @throws what the codec throws; then call {@link dropData} */
   encode(codec: MessageEncoder, message: unknown): void {
-    this.#output.encode(codec, message);
+    this.#output.encode(codec, message, this.#output.writer);
   }
 
   /** Sends what was written since `start = beginData()`, as far as the peer's windows allow; the rest follows. */
@@ -137,13 +151,13 @@ export class Http2Sender {
       if (data.length > 0) this.queue.add(stream, data);
       if (isLast) this.endBody(stream);
     }
-    this.#output.appendInner();
+    this.#output.appendNested();
   }
 
   /** Removes what was written since `start = beginData()`. */
   dropData(start: number): void {
     this.#output.writer.pos = start;
-    this.#output.appendInner();
+    this.#output.appendNested();
   }
 
   /** Sends a header block; `isEnd`: nothing follows. `literals` are fields that differ in each call. */
@@ -164,13 +178,13 @@ export class Http2Sender {
 
   /** Whether more data should be written now. If not, `onWritable` follows. */
   isWritable(stream: Http2Stream): boolean {
-    if (stream.unsent === undefined && this.#output.socketBytes < maxSocketBytes) return true;
+    if (stream.unsent === undefined && this.#socketBytes < maxSocketBytes) return true;
     if (!stream.closed) (this.#blocked ??= new Set()).add(stream);
     return false;
   }
 
   /** Makes room for a frame, and returns where it is written. */
-  reserve(bytes: number): Output["writer"] {
+  reserve(bytes: number): Writer {
     return this.#output.reserve(bytes);
   }
 
@@ -232,6 +246,32 @@ export class Http2Sender {
     writer.pos += frameHeadBytes + payload.length;
   }
 
+  get #socketBytes(): number {
+    return this.#output.stream?.unsentBytes ?? 0;
+  }
+
+  /** Writes the buffered frames, and queued DATA for as long as the socket accepts it. */
+  #writeAll(stream: ByteStream): void {
+    do {
+      const parts: Uint8Array[] = [];
+      this.#takeFrames(parts);
+      let left = stream.unsentBytes < maxSocketBytes ? maxWriteBytes : 0;
+      while (left > 0 && this.queue.isReady) {
+        left -= this.queue.take(parts);
+        this.#takeFrames(parts); // trailers, which must follow the last DATA of their stream
+      }
+      const slab = this.#output.claimViewedSlab();
+      if (parts.length > 1) stream.writeAll(parts);
+      else if (parts[0] !== undefined) stream.write(parts[0]);
+      if (slab !== undefined) this.#output.recycle(slab, stream);
+    } while (this.queue.isReady && stream.unsentBytes < maxSocketBytes);
+  }
+
+  #takeFrames(parts: Uint8Array[]): void {
+    const frames = this.#output.take();
+    if (frames !== undefined) parts.push(frames);
+  }
+
   #fits(stream: Http2Stream, length: number): boolean {
     const { connectionWindow, maxFrameBytes } = this.queue;
     return (
@@ -272,7 +312,7 @@ export class Http2Sender {
   }
 
   #wakeAll(blocked: Set<Http2Stream>): void {
-    if (this.#output.socketBytes >= maxSocketBytes) return;
+    if (this.#socketBytes >= maxSocketBytes) return;
     for (const stream of Array.from(blocked)) {
       if (stream.unsent !== undefined) continue;
       blocked.delete(stream);

@@ -1,6 +1,7 @@
 import { fail, toCodecError } from "@pipit/codec/internal";
+import { ReassemblyBuffer } from "@pipit/connection/unstable";
 import { HeadReader } from "./message-head.ts";
-import { type MessageSink, type MessageSplitter, PartBuffer } from "./message-splitter.ts";
+import type { MessageSink, MessageSplitter } from "./message-splitter.ts";
 import type { Protocol } from "./protocol.ts";
 import { StructScanner } from "./struct-scanner.ts";
 
@@ -10,7 +11,7 @@ export class BufferedSplitter implements MessageSplitter {
   readonly #sink: MessageSink;
   readonly #head = new HeadReader();
   /** What has come of a message, up to where the scanner is. */
-  readonly #part = new PartBuffer();
+  readonly #part = new ReassemblyBuffer();
   /** Set when the head of the current message is complete. */
   #scanner: StructScanner | undefined;
   /** Where the scanner goes on, from the beginning of the message. */
@@ -32,9 +33,9 @@ export class BufferedSplitter implements MessageSplitter {
   push(chunk: Uint8Array): void {
     const part = this.#part;
     if (part.size === 0) return this.#read(chunk, chunk.length);
-    part.append(chunk, 0, chunk.length, 0);
+    part.append(chunk, 0, chunk.length, Number.POSITIVE_INFINITY);
     const { bytes, size } = part;
-    part.clear();
+    part.reset();
     this.#read(bytes, size);
   }
 
@@ -54,8 +55,8 @@ export class BufferedSplitter implements MessageSplitter {
           return sink.onFault(`a message of more than ${sink.maxMessageBytes} bytes (limits.maxMessageBytes)`);
         }
         // The buffer of a long message is kept, so that it is not copied for each chunk.
-        if (start === 0 && bytes.length > end) this.#part.keep(bytes, end);
-        else this.#part.append(bytes, start, end, 0);
+        if (start === 0 && bytes.length > end) this.#part.reset(bytes, end);
+        else this.#part.append(bytes, start, end, Number.POSITIVE_INFINITY);
         return;
       }
       this.#scanner = undefined;

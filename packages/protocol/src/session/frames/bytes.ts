@@ -184,13 +184,6 @@ export function metadataBytes(metadata: Metadata): Uint8Array {
   return writer.take();
 }
 
-const NodeBuffer = globalThis.Buffer as typeof Buffer | undefined;
-
-/** Allocates memory that will be overwritten completely: it is not zeroed where that can be avoided. */
-export function allocate(size: number): Uint8Array {
-  return NodeBuffer === undefined ? new Uint8Array(size) : NodeBuffer.allocUnsafeSlow(size);
-}
-
 export function concat(a: Uint8Array, b: Uint8Array): Uint8Array {
   const joined = new Uint8Array(a.length + b.length);
   joined.set(a);

@@ -1,5 +1,5 @@
-import { ProtocolFault } from "@pipit/connection/unstable";
-import { allocate } from "./bytes.ts";
+import { allocate } from "@pipit/codec/internal";
+import { FrameAssembler, type FrameLayout, ProtocolFault } from "@pipit/connection/unstable";
 import { countedHeadBytes, FrameType, frameHeadBytes, maxFrameBytes } from "./wire.ts";
 
 /** Receives whole frames. The payload is `bytes[start … end)`, which may be kept. */
@@ -9,32 +9,33 @@ export interface FrameSink {
   readonly closed: boolean;
 }
 
-/** First size of the buffer for a frame that comes in parts. It grows with the bytes that come, so a false length allocates nothing. */
-const firstPartBytes = 1024;
-
 /** Borrowed frames of at least this size are copied one by one, so that the decoded value can refer to the copy. */
 const leastOwnBytes = 4096;
 
-/** When this share of a frame has come, its length is believed, and the rest of the buffer is allocated at once. */
-const trustedShare = 1 / 16;
+/** Reads one reassembled frame. Frames within one read take the loop in {@link FrameParser.push}. */
+const layout: FrameLayout<FrameSink> = {
+  headerBytes: frameHeadBytes,
+  frameBytes: (bytes, start) => 4 + frameLength(bytes, start),
+  readFrames(bytes, start, end, sink) {
+    if (start + 4 + frameLength(bytes, start) > end) return start;
+    sink.onFrame(bytes[start + 4] ?? 0, readU32(bytes, start + 5), bytes, start + frameHeadBytes, end);
+    return end;
+  },
+};
 
 /**
  * Cuts received bytes into frames. A frame that lies within one read is passed on without a copy; one that spans several reads is
  * assembled in a buffer. Chunk frames, parts of a long message anyway, are passed on in the pieces in which they come.
  */
 export class FrameParser {
-  /** The frame that has come in part, and how many of its bytes have. */
-  #part: Uint8Array | undefined;
-  #filled = 0;
-  /** Bytes needed to go on: those of the frame's head, then those of the whole frame. */
-  #need = 0;
+  readonly #assembler = new FrameAssembler(layout, allocate);
   /** Stream id of the chunk frame that has come in part, and how many of its bytes are missing. */
   #chunkId = 0;
   #chunkLeft = 0;
 
   /** Whether a part of a frame has come and the rest has not. */
   get partial(): boolean {
-    return this.#part !== undefined || this.#chunkLeft > 0;
+    return this.#assembler.isPartial || this.#chunkLeft > 0;
   }
 
   /**
@@ -47,7 +48,7 @@ export class FrameParser {
     const end = bytes.length;
     let pos = 0;
     if (this.#chunkLeft > 0) pos = this.#continueChunk(bytes, sink);
-    else if (this.#part !== undefined) pos = this.#finishPart(bytes, sink);
+    else if (this.#assembler.isPartial) pos = this.#assembler.resume(bytes, 0, end, sink);
     while (end - pos >= frameHeadBytes && !sink.closed) {
       const next = pos + 4 + frameLength(bytes, pos);
       const type = bytes[pos + 4] ?? 0;
@@ -61,7 +62,7 @@ export class FrameParser {
         pos = next;
       }
     }
-    if (pos < end && !sink.closed) this.#keep(bytes, pos);
+    if (pos < end && !sink.closed) this.#assembler.hold(bytes, pos, end, sink);
   }
 
   #beginChunk(bytes: Uint8Array, pos: number, next: number, sink: FrameSink): void {
@@ -76,48 +77,6 @@ export class FrameParser {
     this.#chunkLeft -= count;
     if (count > 0) sink.onFrame(FrameType.chunk, this.#chunkId, bytes, 0, count);
     return count;
-  }
-
-  #finishPart(bytes: Uint8Array, sink: FrameSink): number {
-    let pos = 0;
-    while (this.#part !== undefined && pos < bytes.length) {
-      const count = Math.min(this.#need - this.#filled, bytes.length - pos);
-      this.#append(bytes, pos, count);
-      pos += count;
-      if (this.#filled < this.#need) break;
-      const part = this.#part;
-      if (this.#need === frameHeadBytes) {
-        this.#need = 4 + frameLength(part, 0);
-        if (this.#need > frameHeadBytes) continue;
-      }
-      this.#part = undefined;
-      const whole = part.length === this.#need ? part : part.subarray(0, this.#need);
-      sink.onFrame(whole[4] ?? 0, readU32(whole, 5), whole, frameHeadBytes, this.#need);
-    }
-    return pos;
-  }
-
-  #keep(bytes: Uint8Array, pos: number): void {
-    const count = bytes.length - pos;
-    this.#need = count < frameHeadBytes ? frameHeadBytes : 4 + frameLength(bytes, pos);
-    const trusted = count >= this.#need * trustedShare;
-    this.#part = allocate(trusted ? this.#need : Math.max(firstPartBytes, count * 2));
-    this.#filled = 0;
-    this.#append(bytes, pos, count);
-  }
-
-  #append(bytes: Uint8Array, pos: number, count: number): void {
-    let part = this.#part ?? allocate(firstPartBytes);
-    const filled = this.#filled + count;
-    if (filled > part.length) {
-      const trusted = filled >= this.#need * trustedShare;
-      const larger = allocate(trusted ? this.#need : Math.max(filled, part.length * 2));
-      larger.set(part.subarray(0, this.#filled));
-      part = larger;
-    }
-    part.set(bytes.subarray(pos, pos + count), this.#filled);
-    this.#filled = filled;
-    this.#part = part;
   }
 }
 

@@ -1,130 +1,86 @@
-import { Writer } from "@pipit/codec";
-import { copyBytes } from "@pipit/codec/internal";
+import type { Writer } from "@pipit/codec";
+import { maxCopiedBytes, type MessageEncoder, slabBytes, type SlabPool, WriteBuffer } from "@pipit/connection/unstable";
 import type { ByteStream } from "@pipit/core";
-import { slabBytes, type SlabPool } from "@pipit/connection/unstable";
 import { type BulkSend, nextParts } from "./bulk-send.ts";
-import { LentSlabs } from "./lent-slabs.ts";
 import { mostAtOnceAlone, Pace } from "../flow/pace.ts";
 import { markFrame, noMark } from "../flow/pace-mark.ts";
 import { chunkBytes, frameHeadBytes } from "../frames/wire.ts";
 
-/**
- * Bytes of items after which a part of a turn's output is written before the turn ends, so that the peer can begin to work on them. If the
- * connection carries nothing but bulk, later parts of the turn are larger, since a large write costs little more than a small one.
- */
-const firstItemPartBytes = slabBytes;
+const firstBatchBytes = { client: 16 * 1024, server: 2 * 1024 } as const;
 
-/**
- * Bytes of requests (client) or replies (server) after which the first part of a turn's output is written before the turn ends. Both ends
- * can then work at the same time; with one write per turn each would wait for the other's whole turn. The client's parts are larger: the
- * server answers each part in a turn of its own, and each answer starts a turn at the client, so small parts would make all turns small.
- */
-const firstCallPartBytes = { client: 16 * 1024, server: 2 * 1024 } as const;
-
-/** Each further part of a turn is this many times as long, so that even a long turn needs few writes. The peer has work meanwhile. */
-const partGrowth = 4;
-
-/** Chunks of long messages are written only while the socket holds fewer unsent bytes, so that a small frame never waits for many. */
+/** Chunks are written only while the socket has fewer unsent bytes, so that small frames never wait long. */
 const maxUnsentBytes = 128 * 1024;
 
-/** Encodes a message. Every codec does. */
-export interface MessageEncoder {
-  encodeTo(writer: Writer, message: unknown): void;
-}
+/** Most slabs that await a drain for reuse. More means that the peer reads slowly; those are garbage collected. */
+const maxDrainingSlabs = 4;
 
 const settled = Promise.resolve();
 
-/** The value of `writer` while there is no slab. Nothing is ever written to it. */
-const nowhere = new Writer(0);
-
-/** What the output asks of its session. */
+/** The session's callbacks for its {@link Output}. */
 export interface OutputHost {
-  /** There is output: call {@link Output.flush} at the end of this turn. */
+  /** Must arrange a call of {@link Output.flush} at the end of this turn. */
   scheduleFlush(): void;
-  /**
-   * `bytes`, all frames since the last flush, will be written next. Returns whether the session keeps them, so that their memory
-   * is not reused.
-   */
+  /** Called with all frames since the last flush, before the write. Return true to keep their memory from reuse. */
   onFlush(bytes: Uint8Array): boolean;
-  /** The bytes of {@link onFlush} are written. Users' code may run only from here, since it might close the connection. */
+  /** Called after that write. User code may run only from here, since it might close the connection. */
   onFlushed(): void;
-  /** There is room for items again, after {@link Output.behind} or {@link Output.full} was true. */
+  /** Called when backpressure ends, after {@link Output.behind} or {@link Output.full} was true. */
   onRoom(): void;
-  /** The time. Read only once for many chunks. */
+  /** The current time. Read only once for many chunks. */
   nowMs(): number;
 }
 
 /**
- * Everything that a connection sends. Frames are encoded straight into a slab, a large buffer that is flushed once per turn of the event
- * loop. Chunks of long messages ("bulk") follow, taking turns, and only while the socket is nearly empty and few of them are on their way
- * to the peer ({@link Pace}).
- *
- * Encoding a message may run users' code (getters), which may make a call on this very connection. So each level of nested encoding has
- * its own writer, and what an inner level wrote is appended after the frame of the outer one.
+ * Writes the frames of a native connection. Chunks of long messages ("bulk") follow the buffered frames in round
+ * robin, and only while the socket is nearly empty and few chunks are in flight ({@link Pace}).
  */
 export class Output {
-  /**
-   * Where frames are written after {@link begin}. Read it again after each message: encoding may replace it. A plain field that is always
-   * set, since each frame reads it half a dozen times.
-   */
-  writer: Writer = nowhere;
-  /** How often chunks of long messages were written. */
+  /** Number of writes that contained chunks. */
   chunkWrites = 0;
+  readonly #buffer: WriteBuffer;
   readonly #pool: SlabPool;
   readonly #host: OutputHost;
-  /** Writers for calls that are made while a message is being encoded, by depth. */
-  readonly #inner: Writer[] = [];
-  /** Long messages whose chunks are still to be sent. */
+  /** Long messages with unsent chunks. */
   readonly #bulk: BulkSend[] = [];
-  #stream: ByteStream | undefined;
-  /** Made with the first item or long message: most connections have none. */
-  #pace: Pace | undefined;
-  /** The slab of this turn: {@link writer}, except while a message is being encoded. */
-  #slab: Writer = nowhere;
-  /** How many messages are being encoded, one inside the other. */
-  #depth = 0;
-  /** Whose turn it is in `#bulk`. */
+  /** Index in `#bulk` of the message that sends next. */
   #nextBulk = 0;
-  readonly #firstCallPartBytes: number;
-  /** Size of the slab at which the next part of this turn is written, after a call ({@link flushCallsEarly}). */
-  #callPartBytes: number;
-  /** The same after an item ({@link flushItemsEarly}). */
-  #itemPartBytes = firstItemPartBytes;
-  /** Slabs that the socket still reads. Made with the first one. */
-  #lent: LentSlabs | undefined;
-  /** Whether a flush is scheduled. */
-  #scheduled = false;
-  /** Whether {@link OutputHost.onRoom} was promised. */
+  /** Created with the first stream item or long message: most connections have none. */
+  #pace: Pace | undefined;
+  /** Slabs that the socket has not sent yet. Created with the first. */
+  #draining: Writer[] | undefined;
+  /** Whether a call of {@link OutputHost.onRoom} is owed. */
   #waitsForRoom = false;
 
   constructor(pool: SlabPool, host: OutputHost, end: "client" | "server") {
+    this.#buffer = new WriteBuffer(() => host.scheduleFlush(), { firstBatchBytes: firstBatchBytes[end], pool });
     this.#pool = pool;
     this.#host = host;
-    this.#firstCallPartBytes = firstCallPartBytes[end];
-    this.#callPartBytes = this.#firstCallPartBytes;
   }
 
-  /** Whether frames are written to the slab now, and not to the writer of an inner level. */
+  /** The target of the frame after {@link begin}. Read it again after each message: encoding may replace it. */
+  get writer(): Writer {
+    return this.#buffer.writer;
+  }
+
+  /** Whether frames go straight to the slab, because no message is being encoded. */
   get direct(): boolean {
-    return this.#depth === 0;
+    return !this.#buffer.isEncoding;
   }
 
-  /** Whether a long message has not been sent completely. */
+  /** Whether a long message has unsent chunks. */
   get hasBulk(): boolean {
     return this.#bulk.length > 0;
   }
 
-  /** Whether the socket holds too many unsent bytes. If so, {@link OutputHost.onRoom} will be called. */
+  /** Whether the socket has too many unsent bytes. If so, {@link OutputHost.onRoom} will be called. */
   get behind(): boolean {
-    if (this.#stream === undefined || this.#stream.unsentBytes <= maxUnsentBytes) return false;
+    const { stream } = this.#buffer;
+    if (stream === undefined || stream.unsentBytes <= maxUnsentBytes) return false;
     this.#waitsForRoom = true;
     return true;
   }
 
-  /**
-   * Whether producers of items should wait: {@link behind}, or enough is on the way to the peer. If so, {@link OutputHost.onRoom}
-   * will be called.
-   */
+  /** Whether streams must wait: {@link behind}, or too much is in flight. If so, {@link OutputHost.onRoom} follows. */
   get full(): boolean {
     if (this.behind) return true;
     if (this.#pace === undefined || this.#pace.roomBytes > 0) return false;
@@ -137,7 +93,7 @@ export class Output {
     return this.#pace === undefined ? noMark : this.#pace.lastMark;
   }
 
-  /** A request or reply of one frame was written. */
+  /** Records a single-frame request or reply for pacing. */
   countSmall(): void {
     if (this.#pace !== undefined) this.#countSmall(this.#pace);
   }
@@ -147,33 +103,32 @@ export class Output {
     this.#markIfDue(pace);
   }
 
-  /** An item of so many bytes was written. */
+  /** Records a stream item for pacing. */
   countItem(bytes: number): void {
     const pace = (this.#pace ??= new Pace());
     pace.sent(bytes, this.#host);
     this.#markIfDue(pace);
   }
 
-  /** A pace mark came back: the peer has read everything that was sent before it. */
+  /** Handles an acknowledged pace mark: the peer has read everything that was sent before the mark. */
   onMark(number: number, nowMs: number): void {
     const pace = this.#pace;
     if (pace === undefined) return;
     pace.returned(number, nowMs);
     this.#markIfDue(pace);
-    if (this.#bulk.length > 0 && !this.#scheduled) this.#schedule();
+    if (this.#bulk.length > 0) this.#buffer.schedule();
     this.#offerRoom();
   }
 
-  /** The byte stream is ready. Frames written before are flushed first. */
+  /** Sets the socket. Frames that were written before are flushed first. */
   attach(stream: ByteStream): void {
-    this.#stream = stream;
-    if (!this.#scheduled && (this.#slab !== nowhere || this.#bulk.length > 0)) this.#schedule();
+    this.#buffer.attach(stream);
+    if (this.#bulk.length > 0) this.#buffer.schedule();
   }
 
-  /** Begins a frame and returns its position, for {@link end} or {@link undo}. Reserves `room` bytes for what follows its head. */
-  begin(type: number, streamId: number, room = 32): number {
-    const writer = this.writer === nowhere ? this.#open() : this.writer;
-    writer.reserve(frameHeadBytes + room);
+  /** Begins a frame, reserving `payloadBytes`. Returns its position, for {@link end} or {@link undo}. */
+  begin(type: number, streamId: number, payloadBytes = 32): number {
+    const writer = this.#buffer.open(frameHeadBytes + payloadBytes);
     const { pos } = writer;
     writer.bytes[pos + 4] = type;
     writer.view.setUint32(pos + 5, streamId, true);
@@ -181,167 +136,131 @@ export class Output {
     return pos;
   }
 
-  /** Completes the frame begun at `start`. */
+  /** Completes the frame at `start`. */
   end(start: number): void {
     this.#complete(start);
-    if (!this.#scheduled) this.#schedule();
+    this.#buffer.schedule();
   }
 
   /**
-   * Completes a frame that answers something just read, and schedules the flush one microtask later. By then those who waited for the read
-   * data have run, and what they send is flushed with it. Alone it would wake the peer for nothing else.
+   * Completes a frame that answers a frame just read, and schedules the flush one microtask later. By then the code
+   * that awaited the read has run, and its frames share the write. Otherwise the peer would wake for this frame alone.
    */
   endLate(start: number): void {
     this.#complete(start);
-    if (this.#scheduled) return;
-    void settled.then(() => {
-      if (!this.#scheduled) this.#schedule();
-    });
+    if (!this.#buffer.isScheduled) void settled.then(() => this.#buffer.schedule());
   }
 
   #complete(start: number): void {
-    const { view, pos } = this.writer;
+    const { view, pos } = this.#buffer.writer;
     view.setUint32(start, pos - start - 4, true);
-    if (this.#inner.length > 0) this.#appendInner();
+    this.#buffer.appendNested();
   }
 
-  /** Takes back the frame begun at `start`. The flush at the end of the turn still comes, to free the slab. */
+  /** Discards the frame at `start`. A flush is still scheduled, to free the slab. */
   undo(start: number): void {
-    this.writer.pos = start;
-    if (this.#inner.length > 0) this.#appendInner();
-    if (!this.#scheduled) this.#schedule();
+    this.#buffer.writer.pos = start;
+    this.#buffer.appendNested();
+    this.#buffer.schedule();
   }
 
-  /** Appends bytes that are whole frames, or the preface. */
+  /** Appends complete frames, or the preface. */
   append(bytes: Uint8Array): void {
-    const writer = this.writer === nowhere ? this.#open() : this.writer;
-    writer.reserve(bytes.length);
-    writer.bytes.set(bytes, writer.pos);
-    writer.pos += bytes.length;
-    if (!this.#scheduled) this.#schedule();
+    this.#buffer.append(bytes);
   }
 
-  /** Encodes a message into `to`. @throws what the codec throws */
-  encode(codec: MessageEncoder, message: unknown, to: Writer = this.writer): void {
-    const { writer } = this;
-    this.writer = nowhere;
-    this.#depth++;
-    try {
-      codec.encodeTo(to, message);
-    } finally {
-      this.#depth--;
-      this.writer = writer;
-    }
+  /** Appends an encoded message to the current frame. @throws the codec's error */
+  encode(codec: MessageEncoder, message: unknown): void {
+    this.#buffer.encode(codec, message, this.#buffer.writer);
   }
 
-  /** Encodes a message that is expected to be long into a buffer of its own. @throws what the codec throws */
+  /** Encodes a message that is expected to be long into a separate buffer. @throws the codec's error */
   encodeApart(codec: MessageEncoder, message: unknown, expectedBytes: number): Writer {
     const apart = this.#pool.takeLong(expectedBytes);
-    this.encode(codec, message, apart);
+    this.#buffer.encode(codec, message, apart);
     return apart;
   }
 
-  /** The buffer of {@link encodeApart} was not needed. */
+  /** Releases an unused buffer of {@link encodeApart}. */
   dropApart(apart: Writer): void {
     this.#pool.giveLong(apart);
   }
 
-  /** Removes what was written from `bodyStart` on, a message too long for its frame, and returns it; without a copy if it can. */
+  /** Removes and returns the bytes from `bodyStart` on: a message that is too long for its frame. */
   takeBody(bodyStart: number): Uint8Array {
-    const { writer } = this;
-    if (!this.direct) {
-      const copy = copyBytes(writer.bytes, bodyStart, writer.pos - bodyStart);
-      writer.pos = bodyStart;
-      return copy;
-    }
-    const body = writer.bytes.subarray(bodyStart, writer.pos);
-    const fresh = this.#pool.take();
-    fresh.reserve(bodyStart);
-    fresh.bytes.set(writer.bytes.subarray(0, bodyStart));
-    fresh.pos = bodyStart;
-    this.#use(fresh);
-    return body;
+    return this.#buffer.takeFrom(bodyStart);
   }
 
-  /** Sends a long message in chunk frames, taking turns with others. */
+  /** Queues a long message, to be sent in chunk frames. */
   sendBulk(bulk: BulkSend): void {
     this.#bulk.push(bulk);
-    if (!this.#scheduled) this.#schedule();
+    this.#buffer.schedule();
   }
 
-  /** Sends no more of a long message: its stream has ended. */
+  /** Stops sending a long message whose stream has ended. */
   dropBulk(bulk: BulkSend): void {
     const index = this.#bulk.indexOf(bulk);
     if (index >= 0) this.#bulk.splice(index, 1);
   }
 
-  /** A long message is not needed any more: its buffer can be reused if the socket has written it. */
+  /** Releases the buffer of a long message that is no longer needed, if the socket has sent it. */
   recycle(bulk: BulkSend): void {
-    const stream = this.#stream;
+    const { stream } = this.#buffer;
     if (bulk.writer === undefined || bulk.sent < bulk.body.length || stream === undefined) return;
-    this.#giveWritten(bulk.writer, stream, false);
+    this.#buffer.recycle(bulk.writer, stream);
   }
 
-  /** Called after each item: flushes if there is enough for a part, since the turn may go on to write many more. */
+  /**
+   * Call after each stream item: flushes a full slab before the turn ends, so that the peer can begin to work. If the
+   * connection carries only bulk data, later batches are larger, since a large write costs little more than a small.
+   */
   flushItemsEarly(): void {
-    const stream = this.#stream;
-    const { writer } = this;
-    if (writer.pos < firstItemPartBytes || this.#depth > 0 || stream === undefined) return;
+    const buffer = this.#buffer;
+    const { stream, writer } = buffer;
+    if (writer.pos < slabBytes || buffer.isEncoding || stream === undefined) return;
     const isAlone = this.#pace?.isAlone === true;
-    if (isAlone && writer.pos < this.#itemPartBytes) return;
+    if (isAlone && buffer.usesLargeSlabs && writer.pos < mostAtOnceAlone) return;
     this.#flushSlab(stream);
-    // If the byte stream keeps what is written to it, large slabs could not be reused.
-    this.#itemPartBytes = isAlone && stream.copiesWrites === true ? mostAtOnceAlone : firstItemPartBytes;
+    // If the socket retains written bytes, large slabs could not be reused.
+    buffer.usesLargeSlabs = isAlone && stream.copiesWrites === true;
   }
 
-  /** Called before each request or reply: flushes if there is enough for a part and the socket has written everything. */
+  /** Call before each request or reply: flushes a full batch before the turn ends. */
   flushCallsEarly(): void {
-    if (this.writer.pos >= this.#callPartBytes) this.#flushPart();
+    if (this.#buffer.endBatch()) this.#flushSlab(this.#buffer.stream as ByteStream);
   }
 
-  #flushPart(): void {
-    const stream = this.#stream;
-    if (this.#depth > 0 || stream === undefined || stream.unsentBytes > 0) return;
-    this.#callPartBytes *= partGrowth;
-    this.#flushSlab(stream);
-  }
-
-  /** Writes everything to the socket. Called at the end of the turn. */
+  /** Writes everything to the socket. Call at the end of the turn. */
   flush(): void {
-    // A getter of the message that is being encoded has closed the connection. Half a frame must not be sent.
-    if (this.#depth > 0) return;
-    this.#scheduled = false;
-    this.#callPartBytes = this.#firstCallPartBytes;
-    this.#itemPartBytes = firstItemPartBytes;
-    const stream = this.#stream;
+    const buffer = this.#buffer;
+    // If a getter of the message being encoded has closed the connection, the incomplete frame must not be sent.
+    if (buffer.isEncoding) return;
+    buffer.endTurn();
+    buffer.usesLargeSlabs = false;
+    const { stream } = buffer;
     if (stream === undefined) return;
     if (this.#bulk.length === 0) return this.#flushSlab(stream);
-    // The frames before the first chunk, such as the head of its message, are written in one system call with it.
-    const lead = this.#takesBulk(stream) ? this.#takeCopy() : undefined;
+    // The frames before the first chunk, such as the header of its message, share one system call with the chunk.
+    const lead = this.#takesBulk(stream) && buffer.writer.pos <= maxCopiedBytes ? buffer.take() : undefined;
     if (lead === undefined) this.#flushSlab(stream);
+    else this.#host.onFlush(lead);
     this.#sendChunks(stream, lead);
     if (lead !== undefined) this.#host.onFlushed();
   }
 
-  /** The socket is empty again. */
+  /** Call when the socket has drained. */
   onDrain(): void {
-    this.#lent?.giveTo(this.#pool);
-    if (this.#stream !== undefined && this.#bulk.length > 0) this.#sendChunks(this.#stream);
+    while (this.#draining?.[0] !== undefined) this.#pool.give(this.#draining.pop() as Writer);
+    const { stream } = this.#buffer;
+    if (stream !== undefined && this.#bulk.length > 0) this.#sendChunks(stream);
     this.#offerRoom();
   }
 
-  /** Ends all output. Returns what was written and not flushed: requests in it may be sent again elsewhere. */
+  /** Ends all output. Returns the bytes that were not flushed: requests among them may be retried elsewhere. */
   close(): Uint8Array {
-    const slab = this.#slab;
-    const unsent = slab.take();
-    // A message that is being encoded still writes into it.
-    if (slab !== nowhere && this.direct) this.#pool.give(slab);
-    this.#use(nowhere);
     this.#bulk.length = 0;
-    this.#lent = undefined;
-    this.#scheduled = true;
-    this.#stream = undefined;
-    return unsent;
+    this.#draining = undefined;
+    return this.#buffer.close();
   }
 
   #markIfDue(pace: Pace): void {
@@ -358,55 +277,24 @@ export class Output {
     return stream.unsentBytes < maxUnsentBytes && (this.#pace === undefined || this.#pace.roomBytes > 0);
   }
 
-  /** Writes the frames in the slab to the socket. */
+  /** Writes the buffered frames to the socket. */
   #flushSlab(stream: ByteStream): void {
-    const copy = this.#takeCopy();
-    if (copy !== undefined) {
-      stream.write(copy);
-      return this.#host.onFlushed();
-    }
-    const { writer } = this;
-    if (writer === nowhere) return;
-    this.#use(nowhere);
-    if (writer.pos === 0) return this.#pool.give(writer);
-    // A slab that is more than half full is written without a copy. It can be reused only when the socket has written it.
-    const bytes = writer.bytes.subarray(0, writer.pos);
-    const kept = this.#host.onFlush(bytes);
+    const bytes = this.#buffer.take();
+    if (bytes === undefined) return;
+    const slab = this.#buffer.claimViewedSlab();
+    const isKept = this.#host.onFlush(bytes);
     const drains = !stream.write(bytes);
-    if (!kept) this.#giveWritten(writer, stream, drains);
+    if (slab !== undefined && !isKept) this.#recycleWritten(slab, stream, drains);
     this.#host.onFlushed();
   }
 
-  /** Returns a written slab to the pool: now, or when the stream drains (`drains`). Otherwise it is left to the garbage collector. */
-  #giveWritten(slab: Writer, stream: ByteStream, drains: boolean): void {
-    if (stream.copiesWrites !== true) return;
-    if (stream.unsentBytes === 0) this.#pool.give(slab);
-    else if (drains) (this.#lent ??= new LentSlabs()).add(slab);
+  /** Returns a written slab to the pool, now or when the socket `drains`. Otherwise it is garbage collected. */
+  #recycleWritten(slab: Writer, stream: ByteStream, drains: boolean): void {
+    if (this.#buffer.recycle(slab, stream) || !drains || stream.copiesWrites !== true) return;
+    if ((this.#draining ??= []).length < maxDrainingSlabs) this.#draining.push(slab);
   }
 
-  /** Sets `writer` for a frame that begins: a new slab, or the writer of this level while a message is being encoded. */
-  #open(): Writer {
-    if (this.#depth > 0) return (this.writer = this.#inner[this.#depth - 1] ??= new Writer());
-    return this.#use(this.#itemPartBytes === firstItemPartBytes ? this.#pool.take() : this.#pool.takeLarge());
-  }
-
-  #use(slab: Writer): Writer {
-    this.#slab = slab;
-    return (this.writer = slab);
-  }
-
-  /** Takes the slab's content if it is at most half full: as a right-sized copy, which is cheap and frees the slab at once. */
-  #takeCopy(): Uint8Array | undefined {
-    const { writer } = this;
-    if (writer.pos === 0 || writer.pos > slabBytes / 2) return undefined;
-    this.#use(nowhere);
-    const bytes = writer.take();
-    this.#pool.give(writer);
-    this.#host.onFlush(bytes);
-    return bytes;
-  }
-
-  /** Writes chunks of long messages, `lead` first, while the socket is nearly empty and few of them are on the way. */
+  /** Writes `lead`, then chunks for as long as the socket is nearly empty and few chunks are in flight. */
   #sendChunks(stream: ByteStream, lead?: Uint8Array): void {
     const pace = (this.#pace ??= new Pace());
     let first = lead;
@@ -414,14 +302,14 @@ export class Output {
       this.#nextBulk = this.#nextBulk >= this.#bulk.length ? 0 : this.#nextBulk;
       const bulk = this.#bulk[this.#nextBulk];
       if (bulk === undefined) return;
-      // A message that is alone may send many chunks in one system call; beside others it sends one at a time. Its first chunk is written
-      // by itself: that wakes the peer, which then reads the others while they are being written.
-      const most =
+      // A sole message may send many chunks per system call; competing messages send one each. The first chunk is
+      // written by itself: it wakes the peer, which then reads the other chunks while they are being written.
+      const maxChunks =
         this.#bulk.length === 1 && bulk.sent > 0
           ? Math.ceil(Math.min(pace.mostAtOnceBytes, pace.roomBytes) / chunkBytes)
           : 1;
       const before = bulk.sent;
-      const parts = nextParts(bulk, most);
+      const parts = nextParts(bulk, maxChunks);
       this.chunkWrites++;
       pace.sent(bulk.sent - before, this.#host);
       if (pace.isMarkDue) parts.push(markFrame(pace.mark(this.#host.nowMs())));
@@ -431,29 +319,13 @@ export class Output {
       if (bulk.sent < bulk.body.length) this.#nextBulk++;
       else {
         this.#bulk.splice(this.#nextBulk, 1);
-        if (!bulk.kept && bulk.writer !== undefined) this.#giveWritten(bulk.writer, stream, drains);
+        if (!bulk.kept && bulk.writer !== undefined) this.#recycleWritten(bulk.writer, stream, drains);
         bulk.done();
-        // Frames written by `done` come after this message and before the chunks of others.
+        // Frames written by `done` follow this message and precede the chunks of other messages.
         this.#flushSlab(stream);
       }
     }
     // `lead` is still unwritten if the only long message was dropped meanwhile.
     if (first !== undefined) stream.write(first);
-  }
-
-  /** Appends what the next inner level has written. */
-  #appendInner(): void {
-    const inner = this.#inner[this.#depth];
-    if (inner === undefined || inner.pos === 0) return;
-    const { writer } = this;
-    writer.reserve(inner.pos);
-    writer.bytes.set(inner.bytes.subarray(0, inner.pos), writer.pos);
-    writer.pos += inner.pos;
-    inner.pos = 0;
-  }
-
-  #schedule(): void {
-    this.#scheduled = true;
-    this.#host.scheduleFlush();
   }
 }
