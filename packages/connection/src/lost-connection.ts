@@ -1,9 +1,9 @@
 import { isRpcError, RpcError } from "@pipit/core";
 
 /**
- * The error of the calls on a connection that was lost. That of the byte stream, if it is an `RpcError`, already names the peer and the reason.
+ * The error for the calls of a lost connection. An `RpcError` from the byte stream already names peer and reason.
  *
- * @param advice what the user can check, if the server has not said anything yet
+ * @param advice text to append, such as a likely cause
  */
 export function lostConnection(address: string, error: Error | undefined, advice = ""): RpcError {
   if (isRpcError(error)) return advice === "" ? error : RpcError.with(error, `${error.message}${advice}`, {});

@@ -5,10 +5,10 @@ import { isPrintableError, messageOf } from "@pipit/core/internal";
 const abortGraceMs = 1000;
 
 /**
- * Opens a stream to a server within the time that a client gives it.
+ * Connects to a server within `connectTimeoutMs`.
  *
- * @param connecting ends the attempt when it is aborted
- * @throws RpcError why there is no stream
+ * @param connecting cancels the attempt when aborted
+ * @throws RpcError if connecting fails or times out
  */
 export async function openStream(
   streams: ByteTransport,

@@ -19,21 +19,21 @@ import { openPort } from "@pipit/connection";
 
 /** Options of {@link createTransport}. */
 export interface TransportOptions {
-  /** Compresses the messages of methods that ask for it. Default: none. `tcp` uses `systemCompression`. */
+  /** Compresses messages of methods that set `compress`. Default: none. `tcp` uses `systemCompression`. */
   readonly compression?: Compression | undefined;
-  /** Bounds of its connections. They replace those of the client or server. */
+  /** Limits for this transport's connections. They override the limits of the client or server. */
   readonly limits?: Partial<SessionLimits> | undefined;
 }
 
-/** Shared by all transports, since each client may have a transport of its own with one connection that is rarely busy. */
+/** Shared by all transports, since each client may have its own transport with one mostly idle connection. */
 const slabs = new SlabPool();
 
-/** Shared by all transports, since they count towards limits of the whole process. */
+/** Shared by all transports, since the limits on these pools apply to the whole process. */
 const reassembly = new BytePool();
 const unread = new BytePool();
 const schemas = new SchemaPool();
 
-/** Makes a transport with Pipit's own wire protocol over any byte streams: TCP, TLS, Unix sockets, memory, the simulated network. */
+/** Creates a transport for the native protocol over any byte streams: TCP, TLS, Unix sockets or memory. */
 export function createTransport(streams: ByteTransport, { compression, limits }: TransportOptions = {}): Transport {
   const shared: SessionShare = { slabs, reassembly, unread, schemas, compression };
   const confirmed = new ConfirmedMethods();
@@ -54,7 +54,7 @@ export function createTransport(streams: ByteTransport, { compression, limits }:
   };
 }
 
-/** Returns a function that puts these limits in place of those of the client or server. @throws TypeError or RangeError for a wrong one */
+/** Returns a function that overrides an endpoint's limits. @throws TypeError or RangeError for an invalid limit */
 function boundedBy(limits: Partial<SessionLimits> | undefined): <O extends EndOptions>(options: O) => O {
   if (limits === undefined) return (options) => options;
   resolveLimits("createTransport({ limits })", limits);

@@ -147,10 +147,14 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "the same stream id twice",
     [bindAny(0, "any.Any", "items", 1), frame(0x01, 3, [0, 1, 0x60]), frame(0x01, 3, [0, 1, 0x60])],
-    /slot that is taken/,
+    /slot that is in use/,
   ],
   ["a slot past the limit", [bindAny(0, "any.Any", "echo"), frame(0x01, 0xfffff, [0, 1, 0x60])], /Stream slot 1048575/],
-  ["a binding made twice", [bindAny(0, "any.Any", "echo"), bindAny(0, "any.Any", "echo")], /Binding 0 made twice/],
+  [
+    "a binding made twice",
+    [bindAny(0, "any.Any", "echo"), bindAny(0, "any.Any", "echo")],
+    /Duplicate binding number 0/,
+  ],
   ["a method of unknown kind", [bindAny(0, "any.Any", "echo", 9)], /unknown kind/],
   ["a unary call without its message", [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 0])], /without its message/],
   [
@@ -171,7 +175,7 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "an end of input to a call of one request",
     [bindAny(0, "any.Any", "items", 1), frame(0x01, 0, [0, 1, 0x60]), frame(0x03, 0)],
-    /Input end on a server_stream call/,
+    /End of the request stream on a server_stream call/,
   ],
   ["an item with an unknown flag for a stream that is gone", [frame(0x02, 9, [0x80, 0x60])], /Flags 0x80/],
   [
@@ -187,11 +191,15 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "a long message with a part in its head",
     [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 3, 4, 0, 0, 0, 9])],
-    /carries a part/,
+    /has data in its header frame/,
   ],
   ["a ping of the wrong size", [frame(0x0d, 0, [1, 2, 3])], /Ping of 3 bytes/],
-  ["credit beyond all bounds", [frame(0x0c, 0, [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f])], /Credit beyond/],
-  ["an over-long integer", [frame(0x0c, 0, [0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 1])], /Over-long/],
+  [
+    "credit beyond all bounds",
+    [frame(0x0c, 0, [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f])],
+    /Flow-control credit exceeds/,
+  ],
+  ["an over-long integer", [frame(0x0c, 0, [0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 1])], /Varint is too long/],
   [
     "metadata above the limit",
     [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 5, 6, 0x80, 0x50], Buffer.alloc(10240), [0, 0x60])],
@@ -215,7 +223,7 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "an invalid attempt number",
     [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 5, 2, 2, 1, 1, 0, 0x60])],
-    /Field of 2 bytes is no number/,
+    /Field of 2 bytes is not a valid varint/,
   ],
   [
     "an unknown criticality",
@@ -230,7 +238,7 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "a schema above the limit",
     [frame(0x11, 0, [0], text("any.Any"), text("echo"), [0, 2, 0x81, 0x80, 4], Buffer.alloc(65_537))],
-    /Block of 65537 bytes where at most 65536/,
+    /Block of 65537 bytes exceeds the limit of 65536/,
   ],
   ["text that is not UTF-8", [frame(0x11, 0, [0, 2, 0xff, 0xfe], text("echo"), [0, 0, 0, 0])], /not UTF-8/],
   [
@@ -272,7 +280,7 @@ test("items beyond the window end the connection", async () => {
   await world.clock.advance(50);
   assert.equal(world.stranger.ended(), false, "credit may be overdrawn by one item");
   world.stranger.send(frame(0x02, 0, [0, 0x60]));
-  await assertPunished(world, /Item beyond the window/);
+  await assertPunished(world, /Stream item exceeds the flow-control window/);
 });
 
 test("a client that never gives credit gets no more items than fit into its first window, however many streams it opens", async () => {
@@ -350,7 +358,7 @@ test("if a process has too many unread items, streams end on the connections tha
   for (const error of errors)
     assert.match(
       error.toString("latin1"),
-      /more than 1000000 bytes of items that nobody has read \(limits\.maxProcessUnreadBytes\)/,
+      /more than 1000000 bytes of unread stream items \(limits\.maxProcessUnreadBytes\)/,
     );
   assert.equal(stranger.ended(), false);
 
@@ -434,7 +442,7 @@ test("large schemas that differ from the server's are accepted up to a limit", a
   assert.equal(kinds.length, 21);
   const taken = kinds.filter((kind) => kind === 1).length;
   assert.ok(taken >= 8 && taken <= 13, `${taken} of 20 kB each are taken`);
-  assert.match(String(results[19]?.payload), /bytes of schemas that differ from this side's: at most 262144/);
+  assert.match(String(results[19]?.payload), /Differing peer schemas take \d+ bytes; the limit is 262144/);
   assert.equal(kinds[20], 0, "the server's own is always taken");
 });
 

@@ -78,7 +78,7 @@ holdsEverywhere((it) => {
     const { address, ran } = await echoes(world, crm(newer, 3));
     const errors = await callAll(world, address, crm(older, 3), { limits: { maxForeignSchemaBytes: 1000 } });
     assert.equal(errors.length, 3);
-    for (const error of errors) assert.match(error, /\d+ bytes of schemas of this server .* takes at most 1000/);
+    for (const error of errors) assert.match(error, /Server schemas .* take \d+ bytes; the client's limit is 1000/);
     assert.equal(ran(), 0);
   });
 

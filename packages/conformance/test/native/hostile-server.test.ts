@@ -130,13 +130,13 @@ const scripts: readonly (readonly [
     "an invalid number of used retries",
     "echo",
     [serverPreface, frame(4, 0, [5, 2, 2, 1, 1, 0, 0x60])],
-    /Field of 2 bytes is no number/,
+    /Field of 2 bytes is not a valid varint/,
   ],
   [
     "an invalid time for the next try",
     "echo",
     [serverPreface, frame(5, 0, [14, 7, 9, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f, 0])],
-    /Field of 9 bytes is no number/,
+    /Field of 9 bytes is not a valid varint/,
   ],
   [
     "a schema above the limit",
@@ -149,7 +149,7 @@ const scripts: readonly (readonly [
     "an item to a call that has one reply",
     "echo",
     [serverPreface, frame(2, 0, [0, 0x60])],
-    /Item of the server on a unary call/,
+    /Streamed item from the server on a unary call/,
   ],
   [
     "a reply with a message to a call that has a stream of them",
@@ -200,10 +200,10 @@ const scripts: readonly (readonly [
     "items without credit",
     "items",
     [serverPreface, ...Array.from({ length: 8 }, () => frame(2, 0, [0, 0x59, 0xc3, 0x50], Buffer.alloc(50_000)))],
-    /Item beyond the window/,
+    /Stream item exceeds the flow-control window/,
   ],
-  ["an answer to a binding that was not asked for", "echo", [serverPreface, frame(0x12, 0, [9, 0])], /not asked for/],
-  ["an unknown answer to a binding", "echo", [serverPreface, frame(0x12, 0, [0, 7])], /Answer 7/],
+  ["an answer to a binding that was not asked for", "echo", [serverPreface, frame(0x12, 0, [9, 0])], /was never sent/],
+  ["an unknown answer to a binding", "echo", [serverPreface, frame(0x12, 0, [0, 7])], /Unknown result 7/],
   [
     "a go-away with a fault",
     "echo",
@@ -253,7 +253,7 @@ test("a client resolves schemas from a server only up to its limit", async () =>
   await world.clock.advance(20);
   assert.match(
     world.call.end?.type === "failure" ? world.call.end.failure.error.message : "",
-    /^101 bytes of schemas that differ from this side's: at most 100 are taken on a connection \(limits\.maxForeignSchemaBytes\)/,
+    /^Differing peer schemas take 101 bytes; the limit is 100 per connection \(limits\.maxForeignSchemaBytes\)/,
   );
 });
 
@@ -350,7 +350,7 @@ test("a server that owes terminal frames for too many cancelled calls loses the 
   for (let i = 0; i < 101; i++) world.connection.start(new RecordedCall(Any.methods.echo, i)).cancel();
   await world.clock.advance(20);
   assert.equal(world.connection.state, "closed");
-  await assertFailed(world, /owes the ends of 101 cancelled calls/);
+  await assertFailed(world, /has not acknowledged 101 cancellations/);
 });
 
 test("a late reply to a cancelled call is ignored, also for the next call in the same slot", async () => {

@@ -111,6 +111,6 @@ test("the longest message is the same for both protocols over HTTP/2", async () 
 
 test("two transports of the same protocol over HTTP/2 cannot share a port, and say so", async () => {
   const server = createServer().handle(Numbers, { add: ([a, b]) => a + b });
-  await assert.rejects(server.listen({ transport: [dubbo(), dubbo()] }), /tri and tri begin alike \(h2\)/);
+  await assert.rejects(server.listen({ transport: [dubbo(), dubbo()] }), /tri and tri use the same ALPN name \(h2\)/);
   await server.close();
 });

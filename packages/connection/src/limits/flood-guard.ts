@@ -1,18 +1,18 @@
 import type { SessionLimits } from "@pipit/core";
 import { ProtocolFault } from "./protocol-fault.ts";
 
-/** Control frames that are always allowed. */
+/** The number of control frames that is always allowed. */
 const freeControlFrames = 10_000;
 
 /**
- * Closes connections that send too many control frames (pings, cancels, credit). Each costs time to handle, so their number is bounded by
- * that of the messages. Each second counts as a message: on a quiet stream the keepalive sends pings for as long as the stream lasts.
+ * Closes connections that send too many control frames (pings, cancels, credit). Each costs CPU time, so the allowance
+ * grows with the number of messages. Each second counts as a message, because keepalive pings on quiet streams.
  */
 export class FloodGuard {
   readonly #mostPerWork: number;
   #control = 0;
   #work = 0;
-  /** When the first control frame came. */
+  /** When the first control frame arrived. */
   #sinceMs: number | undefined;
 
   constructor({ maxControlFramesPerCall }: Pick<SessionLimits, "maxControlFramesPerCall">) {
@@ -24,12 +24,12 @@ export class FloodGuard {
     this.#work += frames;
   }
 
-  /** Counts a control frame. @throws ProtocolFault when there are too many */
+  /** Counts a control frame. @throws ProtocolFault if the allowance is exceeded */
   countControl(nowMs: number): void {
     this.#control++;
     this.#sinceMs ??= nowMs;
     const seconds = Math.floor((nowMs - this.#sinceMs) / 1000);
     if (this.#control <= freeControlFrames + (this.#work + seconds) * this.#mostPerWork) return;
-    throw new ProtocolFault(`${this.#control} control frames for ${this.#work} messages`);
+    throw new ProtocolFault(`Control frame flood: ${this.#control} control frames for ${this.#work} messages`);
   }
 }

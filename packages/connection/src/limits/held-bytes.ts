@@ -3,7 +3,7 @@ export class BytePool {
   heldBytes = 0;
 }
 
-/** Counts bytes that one connection holds, also in the pool of the process, so that many connections together can be bounded. */
+/** Counts the bytes that one connection holds, and adds them to a pool that limits all connections together. */
 export class HeldBytes {
   readonly pool: BytePool;
   #heldBytes = 0;
@@ -22,21 +22,21 @@ export class HeldBytes {
     this.pool.heldBytes += bytes;
   }
 
-  /** Does nothing after {@link close}, since work that was under way may end later. */
+  /** Releases bytes. Does nothing after {@link close}, since work in progress may finish later. */
   giveBack(bytes: number): void {
     if (this.#closed) return;
     this.#heldBytes -= bytes;
     this.pool.heldBytes -= bytes;
   }
 
-  /** Holds `bytes` from now on, more or fewer than before. Returns whether that leaves more than `most` in the pool. */
+  /** Sets the held amount to `bytes`. Returns whether that change leaves the pool above `most`. */
   change(bytes: number, most: number): boolean {
     if (bytes === this.#heldBytes || this.#closed) return false;
     this.take(bytes - this.#heldBytes);
     return this.pool.heldBytes > most;
   }
 
-  /** The connection has ended: gives back all that it holds. */
+  /** Releases all bytes of a connection that has ended. */
   close(): void {
     this.giveBack(this.#heldBytes);
     this.#closed = true;

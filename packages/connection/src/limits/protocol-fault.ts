@@ -1,6 +1,6 @@
 /**
- * The peer broke the wire protocol: the peer is told so, and the connection is closed. Callers get an `RpcError`. Mistakes of our own side
- * are `TypeError`s.
+ * A protocol violation by the peer. The peer is notified, the connection is closed, and callers get an `RpcError`.
+ * Local programming errors are `TypeError`s instead.
  */
 export class ProtocolFault extends Error {
   override readonly name = "ProtocolFault";

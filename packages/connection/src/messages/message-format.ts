@@ -2,21 +2,21 @@ import { CodecError, Reader, Writer } from "@pipit/codec";
 import { notDecoded } from "@pipit/core/internal";
 import { type OutgoingCall, RpcError } from "@pipit/core";
 
-/** Encodes and decodes one kind of message. Every codec does. */
+/** Encodes and decodes one type of message. Every codec implements this interface. */
 export interface MessageFormat {
-  /** Appends an encoded message. @throws CodecError that says where in the value the problem is */
+  /** Appends an encoded message. @throws CodecError with the path of the invalid value */
   encodeTo(writer: Writer, value: unknown): void;
   /** Decodes the message that fills `reader.pos..reader.end`. @throws CodecError */
   decodeFrom(reader: Reader): unknown;
 }
 
-/** Largest array that a reader may keep a reference to. An idle connection must not hold the memory of a past burst. */
+/** The largest array that a reader may reference after decoding, so that idle connections hold little memory. */
 const mostKeptBytes = 256 * 1024;
 const noBytes = new Uint8Array(0);
 
 /** Sets a reader to `bytes[start … end)`. */
 export function setReader(reader: Reader, bytes: Uint8Array, start: number, end: number): Reader {
-  // To give the reader other bytes costs as much as a small message.
+  // Resetting the reader to another array costs as much as decoding a small message.
   if (reader.bytes === bytes) {
     reader.pos = start;
     reader.end = end;
@@ -24,7 +24,7 @@ export function setReader(reader: Reader, bytes: Uint8Array, start: number, end:
   return reader;
 }
 
-/** Decodes `bytes[start … end)`. @throws RpcError `code` that says where in the message the problem is */
+/** Decodes `bytes[start … end)`. @throws RpcError with `code`, and the path of the invalid value */
 export function decodeWhole(
   reader: Reader,
   format: MessageFormat,
@@ -44,7 +44,7 @@ export function decodeWhole(
   }
 }
 
-/** Decodes what a server has sent for a call. If the contract validates it, that is done where the call was made. @throws as {@link decodeWhole} */
+/** Decodes a reply. Validators run in the caller's async context. @throws as {@link decodeWhole} */
 export function decodeReply(
   { validatorScope }: OutgoingCall,
   reader: Reader,
@@ -58,7 +58,7 @@ export function decodeReply(
     : validatorScope.runInAsyncScope(decodeWhole, undefined, reader, format, bytes, start, end, "internal");
 }
 
-/** @throws RpcError `code` that says where in the value the problem is */
+/** Encodes a message into a new array. @throws RpcError with `code`, and the path of the invalid value */
 export function encodeWhole(
   format: MessageFormat,
   message: unknown,
@@ -81,7 +81,7 @@ export function roundTrip(format: MessageFormat, message: unknown): unknown {
   return format.decodeFrom(new Reader(writer.take()));
 }
 
-/** Messages that are encoded already. */
+/** The format of messages that are already encoded. */
 export const rawMessages: MessageFormat = {
   encodeTo(writer: Writer, value) {
     const bytes = value as Uint8Array;

@@ -1,23 +1,23 @@
 import { readLatin1, writeUtf8 } from "@pipit/codec/internal";
 
 /*
- * `traceparent` of W3C Trace Context, section 3.2.2: version, trace id, parent id and flags in lower-case hexadecimal digits, none of the ids all zeros.
- * A malformed one from a caller is ignored, and a new trace begins. Each traced call brings one, so it is checked as bytes, at a sixth of the cost of a pattern.
+ * Validates `traceparent` (W3C Trace Context, section 3.2.2): version, trace id, parent id and flags in lower-case hex,
+ * with non-zero ids. A malformed value starts a new trace. Checking bytes is six times as fast as a regular expression.
  */
 
-/** `00-`, trace id, parent id and flags. */
+/** The length of a version 00 `traceparent`: `00-`, trace id, parent id and flags. */
 export const traceparentBytes = 55;
 
-/** What versions after 00 may be: with more at the end. */
+/** Versions after 00 may append more fields. */
 const longer = /^(?!00|ff)[0-9a-f]{2}-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}-.*$/u;
 
 const [hyphen, letterF] = [0x2d, 0x66];
 
-/** By character: 0 for the digit 0, 1 for other digits, more for what is none. */
+/** By character code: 0 for the digit 0, 1 for other hex digits, 2 for anything else. */
 const digits: Uint8Array = new Uint8Array(256).fill(2);
 for (let value = 0; value < 16; value++) digits[value.toString(16).charCodeAt(0)] = Math.min(value, 1);
 
-/** Room for a text of the right length, and for one character more, which no valid one has. */
+/** Holds a `traceparent` and one more character, so that longer encodings are detected. */
 const scratch = new Uint8Array(traceparentBytes + 4);
 
 /** Whether a text is a valid `traceparent`. */
@@ -44,7 +44,7 @@ function isPlain(bytes: Uint8Array, start: number): boolean {
   );
 }
 
-/** 0 if all are the digit 0, 1 if all are digits, and else more. */
+/** Returns 0 if all characters are the digit 0, 1 if all are hex digits, and a larger value otherwise. */
 function digitsAt(bytes: Uint8Array, start: number, count: number): number {
   let found = 0;
   for (let index = start; index < start + count; index++) found |= digits[bytes[index] as number] as number;

@@ -15,10 +15,10 @@ const keptSlabs = 4;
 /** A slab that has grown past this is not kept. */
 const maxKeptBytes = 4 * slabBytes;
 
-/** Bytes of buffers kept for long messages. In fresh memory the first access to each page costs more than the copy into it. */
+/** Bytes of buffers pooled for long messages. Page faults in fresh memory cost more than the copy into it. */
 const keptLongBytes = 4 * 1024 * 1024;
 
-/** Hands out slabs and takes them back. */
+/** A pool of write buffers. */
 export class SlabPool {
   readonly #slabs: Writer[] = [];
   readonly #large: Writer[] = [];
@@ -29,12 +29,12 @@ export class SlabPool {
     return this.#slabs.pop() ?? new Writer(slabBytes);
   }
 
-  /** A slab for many items. */
+  /** A slab for a connection that carries only bulk data. */
   takeLarge(): Writer {
     return this.#large.pop() ?? new Writer(largeSlabBytes);
   }
 
-  /** Takes back a slab, or a buffer of {@link takeLong}. */
+  /** Returns a slab, or a buffer from {@link takeLong}, to the pool. */
   give(slab: Writer): void {
     const isLarge = slab.bytes.length === largeSlabBytes;
     if (slab.bytes.length > maxKeptBytes && !isLarge) return this.giveLong(slab);
@@ -55,7 +55,7 @@ export class SlabPool {
     return kept;
   }
 
-  /** Takes back a buffer of {@link takeLong}. */
+  /** Returns a buffer from {@link takeLong} to the pool. */
   giveLong(writer: Writer): void {
     if (this.#longBytes + writer.bytes.length > keptLongBytes) return;
     writer.pos = 0;

@@ -1,20 +1,18 @@
-/*
- * What a port answers to a peer that speaks another protocol, so that the peer can read it.
- */
+// Responses to clients of protocols that the port does not serve, in a form that such a client can report.
 
 const ascii = new TextDecoder("latin1");
 
 /** Request methods whose first bytes mean HTTP. */
 const httpMethods = /^(GET|HEAD|POST|PUT|DELETE|OPTIONS|PATCH|TRACE|CONNECT|PRI) /;
 
-/** Longest HTTP head that is waited for. */
+/** The maximum size of an HTTP request header to wait for. */
 const maxHttpHeadBytes = 8192;
 
-/** The protocol of a peer that does not speak ours. `http_partial` may become HTTP when more has come. */
-export type Stranger = "http" | "http_partial" | "tls" | "unknown";
+/** A protocol that the port does not serve. `http_partial` may become `http` when more bytes arrive. */
+export type ForeignProtocol = "http" | "http_partial" | "tls" | "unknown";
 
-/** Recognises a protocol by its first bytes. */
-export function detectForeignProtocol(bytes: Uint8Array): Stranger {
+/** Detects HTTP/1 or TLS from the first bytes of a connection. */
+export function detectForeignProtocol(bytes: Uint8Array): ForeignProtocol {
   if (bytes[0] === 0x16 && (bytes.length < 2 || bytes[1] === 0x03)) return "tls";
   const text = ascii.decode(bytes.subarray(0, maxHttpHeadBytes));
   if (httpMethods.test(text)) {
@@ -27,7 +25,7 @@ export function detectForeignProtocol(bytes: Uint8Array): Stranger {
 /** A TLS alert (fatal, protocol_version), which a TLS client can report when it connects to a port without TLS. */
 export const tlsAlert: Uint8Array = new Uint8Array([0x15, 0x03, 0x01, 0x00, 0x02, 0x02, 0x46]);
 
-/** The HTTP answer of a Pipit port: 200 or 503 for health probes, an explanation for everything else. */
+/** The HTTP response of a Pipit port: 200 or 503 for health probes, and an explanation for other requests. */
 export function httpAnswer(request: Uint8Array, ready: boolean): Uint8Array {
   const [, method = "", path = ""] = /^(\S+) (\S+)/.exec(ascii.decode(request.subarray(0, maxHttpHeadBytes))) ?? [];
   const [status, body] = answerTo(path, ready);
@@ -42,7 +40,7 @@ export function httpAnswer(request: Uint8Array, ready: boolean): Uint8Array {
   return new TextEncoder().encode(method === "HEAD" ? head : head + body);
 }
 
-/** The status with which every port answers a health probe, over any version of HTTP; undefined if the path is not one of a probe. */
+/** The HTTP status for a health probe, in any HTTP version; undefined if the path is not a probe's. */
 export function probeStatus(path: string, ready: boolean): 200 | 503 | undefined {
   const [name] = path.split("?");
   if (name === "/livez") return 200;

@@ -1,15 +1,15 @@
 import { copyBytes } from "@pipit/codec/internal";
 import type { ByteStream, ByteStreamHandler, StreamPeer } from "@pipit/core";
 
-/** Who decides whose stream it is. */
+/** Inspects the first bytes of a stream, to choose its owner. */
 export interface Peek {
-  /** All that has come so far. */
+  /** Receives all bytes that have arrived so far. */
   onFirst(bytes: Uint8Array): void;
   /** The stream was closed before it had an owner. */
-  onLeft(): void;
+  onEarlyClose(): void;
 }
 
-/** A stream whose first bytes are looked at before it gets its owner, which then receives them as if nobody had. */
+/** A stream whose first bytes are inspected before it has an owner. The owner then receives those bytes too. */
 export class PeekedStream implements ByteStream, ByteStreamHandler {
   readonly #stream: ByteStream;
   readonly #peek: Peek;
@@ -26,7 +26,7 @@ export class PeekedStream implements ByteStream, ByteStreamHandler {
     this.#stream.start(this);
   }
 
-  /** Gives the owner what came before. Must be called from an event of the stream, or from the event loop. */
+  /** Passes the inspected bytes to the owner. Call it from a stream event, or from the event loop. */
   replay(): void {
     const first = this.#first;
     this.#first = new Uint8Array(0);
@@ -83,7 +83,7 @@ export class PeekedStream implements ByteStream, ByteStreamHandler {
     this.#stream.unref?.();
   }
 
-  // Events of the stream below.
+  // Events of the underlying stream.
 
   onData(chunk: Uint8Array): void {
     if (this.#owner !== undefined) return this.#owner.onData(chunk);
@@ -109,7 +109,7 @@ export class PeekedStream implements ByteStream, ByteStreamHandler {
   }
 
   onClose(error: Error | undefined): void {
-    if (this.#owner === undefined) this.#peek.onLeft();
+    if (this.#owner === undefined) this.#peek.onEarlyClose();
     else this.#owner.onClose(error);
   }
 }

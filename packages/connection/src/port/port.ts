@@ -13,13 +13,13 @@ import {
 } from "@pipit/core";
 import { SharedConnection } from "./shared-connection.ts";
 
-/** How many connections beyond `maxConnections` are told why they are refused, at a time. The others are closed without a word. */
-const maxTurnedAway = 64;
+/** How many connections above `maxConnections` get an error message at a time. Further ones are just closed. */
+const maxRejected = 64;
 
 /**
  * Opens one port for several transports.
  *
- * @throws TypeError when one of them cannot share a port, or not with the others, or more than one has TLS options
+ * @throws TypeError if the transports cannot share a port, or more than one has TLS options
  */
 export async function listenTogether(
   transports: readonly Transport[],
@@ -30,9 +30,9 @@ export async function listenTogether(
   if (only !== undefined && transports.length === 1) return only.listen(where, options);
   const wires = transports.map(({ name, wire }) => {
     if (wire !== undefined) return wire;
-    throw new TypeError(`Cannot listen: transport ${name} cannot share a port with others; let it listen on its own`);
+    throw new TypeError(`Cannot listen: transport ${name} cannot share a port with others; give it a separate port`);
   });
-  const served = joinAlike(wires);
+  const served = joinByAlpn(wires);
   const streams = transports.flatMap((transport) => transport.streams ?? []);
   const secured = streams.filter(({ isSecured }) => isSecured === true);
   if (secured.length > 1)
@@ -42,22 +42,22 @@ export async function listenTogether(
   return openPort(chosen, served, where, options);
 }
 
-/** Connections that begin alike can only be served by one wire, which then tells their requests apart. */
-function joinAlike(wires: readonly Wire[]): readonly Wire[] {
+/** Joins protocols with the same ALPN name into one, which distinguishes them by request. */
+function joinByAlpn(wires: readonly Wire[]): readonly Wire[] {
   const names = wires.flatMap(({ alpn = [] }) => alpn);
   const twice = names.find((name, i) => names.indexOf(name) < i);
   if (twice === undefined) return wires;
   const [first, ...others] = wires.filter(({ alpn }) => alpn?.includes(twice));
   const joined = first?.join?.(others);
-  if (joined !== undefined) return joinAlike([...wires.filter(({ alpn }) => !alpn?.includes(twice)), joined]);
+  if (joined !== undefined) return joinByAlpn([...wires.filter(({ alpn }) => !alpn?.includes(twice)), joined]);
   const all = [first, ...others].map((wire) => wire?.protocol).join(" and ");
-  throw new TypeError(`Cannot listen: ${all} begin alike (${twice}), so each needs a port of its own`);
+  throw new TypeError(`Cannot listen: ${all} use the same ALPN name (${twice}), so they need separate ports`);
 }
 
 /**
- * Opens a port that speaks all of these protocols. Peers are authenticated before that, whatever they speak.
+ * Opens a port that serves the given protocols. `authenticate` runs before the protocol is detected.
  *
- * @throws RpcError that names the address when it cannot listen
+ * @throws RpcError that names the address if listening fails
  */
 export async function openPort(
   streams: ByteTransport,
@@ -69,7 +69,7 @@ export async function openPort(
   const port = new Port(wires, options);
   const { maxConnections = Number.POSITIVE_INFINITY } = options;
   port.bytes = await streams.listen(where, (stream) => void port.accept(stream), {
-    maxStreams: maxConnections + maxTurnedAway,
+    maxStreams: maxConnections + maxRejected,
     alpn: wires.flatMap(({ alpn = [] }) => alpn),
   });
   return port;
@@ -81,9 +81,9 @@ class Port implements Listener {
   readonly #options: ListenOptions;
   readonly #connections = new Set<WireConnection>();
   /** Streams whose peers are being authenticated. */
-  readonly #strangers = new Set<ByteStream>();
-  /** How many of the connections are there only to be told that there are too many. */
-  #turnedAway = 0;
+  readonly #authenticating = new Set<ByteStream>();
+  /** The number of connections that are being rejected because of `maxConnections`. */
+  #rejected = 0;
   #draining = false;
   #onEmpty: (() => void)[] = [];
 
@@ -111,8 +111,8 @@ class Port implements Listener {
   /** A peer connected: authenticates it, then serves it. */
   async accept(stream: ByteStream): Promise<void> {
     const { acceptor, maxConnections = Number.POSITIVE_INFINITY } = this.#options;
-    if (this.#connections.size - this.#turnedAway + this.#strangers.size >= maxConnections) {
-      return this.#turnAway(stream, maxConnections);
+    if (this.#connections.size - this.#rejected + this.#authenticating.size >= maxConnections) {
+      return this.#reject(stream, maxConnections);
     }
     let identity: unknown;
     if (acceptor.authenticate !== undefined) {
@@ -145,13 +145,13 @@ class Port implements Listener {
   }
 
   /**
-   * Refuses a connection that is one too many, with a go-away that says why: calls sent on it are refused, and can go elsewhere at no cost.
-   * Health probes of this port are still answered. The peer is not authenticated.
+   * Rejects a connection above `maxConnections` with a go-away that gives the reason, so that its calls can be retried
+   * elsewhere at no cost. Health probes are still answered. The peer is not authenticated.
    */
-  #turnAway(stream: ByteStream, maxConnections: number): void {
-    if (this.#turnedAway >= maxTurnedAway) return stream.destroy();
-    this.#turnedAway++;
-    const connection = this.#connect(stream, undefined, () => void this.#turnedAway--);
+  #reject(stream: ByteStream, maxConnections: number): void {
+    if (this.#rejected >= maxRejected) return stream.destroy();
+    this.#rejected++;
+    const connection = this.#connect(stream, undefined, () => void this.#rejected--);
     const text = `The server is at its limit of connections, ${maxConnections} (maxConnections)`;
     connection.drain(new RpcError("unavailable", text, { handled: "no" }));
   }
@@ -159,7 +159,7 @@ class Port implements Listener {
   /** Runs `authenticate` with a timeout, so that a promise that never settles does not keep the stream open. */
   async #authenticate(stream: ByteStream, ask: () => Promise<unknown>): Promise<unknown> {
     const { clock, limits } = this.#options;
-    this.#strangers.add(stream);
+    this.#authenticating.add(stream);
     let stopTimer: (() => void) | undefined;
     try {
       const late = new Promise((_resolve, reject) => {
@@ -169,7 +169,7 @@ class Port implements Listener {
       return await Promise.race([ask(), late]);
     } finally {
       stopTimer?.();
-      this.#strangers.delete(stream);
+      this.#authenticating.delete(stream);
     }
   }
 
@@ -185,6 +185,6 @@ class Port implements Listener {
     this.#draining = true;
     void this.bytes?.close();
     for (const connection of Array.from(this.#connections)) connection.destroy();
-    for (const stream of this.#strangers) stream.destroy();
+    for (const stream of this.#authenticating) stream.destroy();
   }
 }

@@ -3,28 +3,28 @@ import { type Peek, PeekedStream } from "./peeked-stream.ts";
 import { CloseTimer } from "../liveness/close-timer.ts";
 import { detectForeignProtocol, httpAnswer, tlsAlert } from "./foreign-protocols.ts";
 
-/** How long a stranger may take to read its answer, in milliseconds. */
+/** How long a client of an unknown protocol may take to read the response, in milliseconds. */
 const lingerMs = 1_000;
 
-/** A connection to a port that speaks several protocols: looks at its first bytes, and lets the wire that they belong to serve it. */
+/** A connection to a shared port: detects the protocol from the first bytes, and hands the stream over to it. */
 export class SharedConnection implements WireConnection, Peek {
   readonly #stream: PeekedStream;
   readonly #wires: readonly Wire[];
   readonly #options: ServeOptions;
   #served: WireConnection | undefined;
-  /** Set if it drains before its protocol is known. */
+  /** Set if draining starts before the protocol is known. */
   #drained: { readonly why: RpcError | undefined } | undefined;
   #isAnswered = false;
-  #hasSpoken = false;
+  #hasReceived = false;
   readonly #timer: CloseTimer;
 
   constructor(stream: ByteStream, wires: readonly Wire[], options: ServeOptions) {
     this.#stream = new PeekedStream(stream, this);
     this.#wires = wires;
     this.#options = options;
-    const patience = wires.map(({ silenceMs = 0 }) => silenceMs);
+    const silenceTimeouts = wires.map(({ silenceMs = 0 }) => silenceMs);
     this.#timer = new CloseTimer(this.#stream, options.clock);
-    this.#timer.destroyAfter(Math.max(options.limits.handshakeTimeoutMs, ...patience));
+    this.#timer.destroyAfter(Math.max(options.limits.handshakeTimeoutMs, ...silenceTimeouts));
     const { alpn } = stream.peer;
     const agreed = alpn === undefined ? undefined : wires.find((wire) => wire.alpn?.includes(alpn));
     if (agreed !== undefined) this.#serve(agreed);
@@ -34,7 +34,7 @@ export class SharedConnection implements WireConnection, Peek {
   drain(why?: RpcError): void {
     if (this.#served !== undefined) return this.#served.drain(why);
     this.#drained = { why };
-    // One that has said nothing has nothing to lose.
+    // A client that has not sent a request loses nothing by the close.
     this.#timer.destroyAfter(lingerMs);
   }
 
@@ -45,26 +45,26 @@ export class SharedConnection implements WireConnection, Peek {
 
   onFirst(bytes: Uint8Array): void {
     if (this.#isAnswered) return;
-    let isOpen = false;
+    let isUndecided = false;
     for (const wire of this.#wires) {
-      const isIts = wire.recognises(bytes);
-      if (isIts === true) return this.#serve(wire);
-      isOpen ||= isIts === undefined;
+      const isMatch = wire.recognises(bytes);
+      if (isMatch === true) return this.#serve(wire);
+      isUndecided ||= isMatch === undefined;
     }
-    if (isOpen) return this.#awaitMore();
+    if (isUndecided) return this.#awaitMore();
     const host = this.#wires.find((wire) => wire.answersStrangers === true);
     if (host === undefined) this.#answer(bytes);
     else this.#serve(host);
   }
 
-  /** Who has begun to speak must go on. */
+  /** Once a client has sent a byte, it must send enough for detection within `handshakeTimeoutMs`. */
   #awaitMore(): void {
-    if (this.#hasSpoken || this.#drained !== undefined) return;
-    this.#hasSpoken = true;
+    if (this.#hasReceived || this.#drained !== undefined) return;
+    this.#hasReceived = true;
     this.#timer.destroyAfter(this.#options.limits.handshakeTimeoutMs);
   }
 
-  onLeft(): void {
+  onEarlyClose(): void {
     this.#timer.stop();
     this.#options.onGone();
   }
@@ -77,13 +77,13 @@ export class SharedConnection implements WireConnection, Peek {
   }
 
   #answer(bytes: Uint8Array): void {
-    const stranger = detectForeignProtocol(bytes);
-    if (stranger === "http_partial") return;
+    const protocol = detectForeignProtocol(bytes);
+    if (protocol === "http_partial") return;
     this.#isAnswered = true;
-    if (stranger === "http") this.#stream.write(httpAnswer(bytes, this.#options.acceptor.ready()));
-    if (stranger === "tls") this.#stream.write(tlsAlert);
+    if (protocol === "http") this.#stream.write(httpAnswer(bytes, this.#options.acceptor.ready()));
+    if (protocol === "tls") this.#stream.write(tlsAlert);
     const greeting = this.#wires.find((wire) => wire.greeting !== undefined)?.greeting;
-    if (stranger === "unknown" && greeting !== undefined) this.#stream.write(greeting);
+    if (protocol === "unknown" && greeting !== undefined) this.#stream.write(greeting);
     this.#timer.end(lingerMs);
   }
 }

@@ -8,10 +8,10 @@ import { beginsAsDubbo } from "./frames.ts";
 import { ClassicServerConnection } from "./server-connection.ts";
 import { writeArguments } from "./write-request.ts";
 
-/** As Java's servers. Consumers in Java connect when they start, and say nothing for a minute unless they call. */
+/** The idle timeout of Java servers. Java consumers connect at startup, and may then be silent for a minute. */
 const silenceMs = 180_000;
 
-/** A transport that speaks `dubbo://` over any byte streams. */
+/** Creates a `dubbo://` transport over any byte streams. */
 export function createClassicTransport(streams: ByteTransport, share: DubboShare): Transport {
   const wire: Wire = {
     protocol: "dubbo",

@@ -1,11 +1,11 @@
 /*
- * Frames of `dubbo://`: 16 bytes of head, and a body in Hessian2.
+ * Frames of `dubbo://`: a 16-byte header, and a body in Hessian2.
  *
  * offset  size
  *      0     2  da bb
  *      2     1  flags, and in the lower 5 bits the serialization
  *      3     1  status of a response
- *      4     8  number of the call
+ *      4     8  request id
  *     12     4  length of the body
  *
  * All numbers are big-endian.
@@ -13,14 +13,14 @@
 
 export const headBytes = 16;
 
-/** Bits of the flags. */
+/** The bits of a frame's flags byte. */
 export const Flag = { request: 0x80, twoWay: 0x40, event: 0x20 } as const;
 
-/** The serialization that we speak, of those that the flags can name. */
+/** The serialization id of Hessian2, the only supported serialization. */
 export const hessian2 = 2;
 export const serializationMask = 0x1f;
 
-/** What a response says before its body. Other values are errors, too. */
+/** Status codes in a response header. Unlisted values are errors too. */
 export const Status = {
   ok: 20,
   serializationError: 25,
@@ -34,7 +34,7 @@ export const Status = {
   poolExhausted: 100,
 } as const;
 
-/** A frame that has come. Its body is `bytes[start … end)`, which belong to the receiver. */
+/** A received frame. Its body is `bytes[start … end)`, which the receiver may keep. */
 export interface Frame {
   readonly flags: number;
   readonly status: number;
@@ -44,7 +44,7 @@ export interface Frame {
   readonly end: number;
 }
 
-/** Whether a connection speaks this protocol; undefined if there are too few bytes to tell. */
+/** Whether these first bytes start a `dubbo://` frame; undefined if more bytes are needed to decide. */
 export function beginsAsDubbo(first: Uint8Array): boolean | undefined {
   if (first.length === 0) return undefined;
   if (first[0] !== 0xda) return false;

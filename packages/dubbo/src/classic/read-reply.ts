@@ -6,17 +6,17 @@ import type { MethodTypes } from "../calls/method-types.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
 import { type Frame, Status } from "./frames.ts";
 
-/** How the body of a response begins. With attachments it is 3 more. */
+/** The first value of a response body. It is 3 higher if attachments follow. */
 export const Result = { exception: 0, value: 1, null: 2 } as const;
 export const withAttachments = 3;
 
-/** A reply, or why there is none. */
+/** A decoded response: either a reply or an error. */
 export type ReadReply = Pick<ReplyFacts, "metadata" | "trailers" | "retriesUsed" | "isRefused"> &
   ({ readonly reply: unknown; readonly error?: undefined } | { readonly error: RpcError });
 
 const noFacts = { metadata: undefined, trailers: undefined, retriesUsed: 0, isRefused: false };
 
-/** Reads a response. What cannot be read is an error, too. */
+/** Decodes a response. A malformed response is returned as an error. */
 export function readReply(frame: Frame, types: MethodTypes): ReadReply {
   const { bytes, start, end, status } = frame;
   const from = new HessianReader(bytes, start, end);
@@ -39,7 +39,7 @@ function readResult(from: HessianReader, types: MethodTypes, messageBytes: numbe
   return { ...facts, error: undefined, reply: types.toReply(value, messageBytes) };
 }
 
-/** Codes for responses without a result, and whether the call has run. Only the framework sets these statuses. */
+/** By error status: the error code, and whether the call ran. Only the Dubbo framework sets these statuses. */
 const codes: Readonly<Record<number, readonly [code: Code, handled: Handled]>> = {
   [Status.serializationError]: ["resource_exhausted", "yes"], // only sent for a reply that is too long
   [Status.clientTimeout]: ["deadline_exceeded", "maybe"],
@@ -52,8 +52,8 @@ const codes: Readonly<Record<number, readonly [code: Code, handled: Handled]>> =
 };
 
 /**
- * What Java throws, and sends as `serviceError`, if it does not have the service, which may be because it is shutting
- * down. Any other `RemotingException` may come from a nested call of a filter or a gateway.
+ * The exception that Java sends as `serviceError` for an unknown service, for example during shutdown. Any other
+ * `RemotingException` may come from a nested call of a filter or a gateway.
  */
 const noService = /^(?:org\.apache|com\.alibaba)\.dubbo\.remoting\.RemotingException: Not found exported service: /;
 
@@ -62,8 +62,8 @@ function failure(status: number, text: string): ReadReply {
   const [code, handled] = codes[isMissing ? Status.serviceNotFound : status] ?? ["unknown", "maybe"];
   // Java sends the whole stack trace.
   const [first = ""] = text.split("\n", 1);
-  // For all of these, Java says only that it cannot decode the request.
-  const advice = "; does this provider have the interface, in this version, with a method that takes this?";
+  // For each of these causes, Java reports only that it cannot decode the request.
+  const advice = "; check that the provider has this interface and version, and a method with these parameters";
   const message = status === Status.badRequest ? first + advice : first;
   const error = new RpcError(code, message, { handled });
   return { ...noFacts, error, isRefused: handled === "no" };

@@ -6,7 +6,7 @@ import { typesOfDescriptor } from "../calls/signatures.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
 import type { Frame } from "./frames.ts";
 
-/** A request as it has come. Its arguments are not converted yet. */
+/** A parsed request, whose arguments are not yet converted to the contract's types. */
 export interface ReadRequest {
   readonly invocation: Invocation;
   /** Whether the invocation came wrapped in `$invoke`. */
@@ -19,10 +19,10 @@ export interface ReadRequest {
   readonly argumentBytes: Uint8Array;
 }
 
-/** Clients before this version of the protocol take no attachments of replies, and some others count on from 2.5. */
+/** Protocol versions that read reply attachments. Older clients do not; some report release numbers from 2.5 on. */
 const withReplyAttachments = /^2\.0\.(?:[2-9]|\d\d)$/;
 
-/** @throws RpcError `invalid_argument` when it is malformed */
+/** Parses a request frame. @throws RpcError `invalid_argument` if the frame is malformed */
 export function readRequest({ bytes, start, end }: Frame): ReadRequest {
   const from = new HessianReader(bytes, start, end);
   try {

@@ -9,9 +9,9 @@ import { HessianWriter } from "../hessian/hessian-writer.ts";
 const protocolVersion = "2.0.2";
 
 /**
- * Writes the arguments. They refer to nothing before them in the message, so they can be written earlier.
+ * Writes a call's arguments. They have no back-references to earlier bytes, so they can be encoded in advance.
  *
- * @throws RpcError `invalid_argument` when the request does not fit
+ * @throws RpcError `invalid_argument` if the request does not match the contract
  */
 export function writeArguments(out: Writer, share: DubboShare, method: Method, request: unknown): void {
   const to = new HessianWriter(out);
@@ -26,10 +26,10 @@ export function writeArguments(out: Writer, share: DubboShare, method: Method, r
 }
 
 /**
- * Writes the body of a request. If the types of the parameters are known, it is as one of Java's own consumers, else a generic call, for which the
- * provider finds the method by its name and makes the objects.
+ * Writes a request body. If the Java parameter types are known, it is a normal call. Otherwise it is a generic call
+ * (`$invoke`), for which the provider finds the method by name and builds the objects.
  *
- * @throws RpcError `invalid_argument` when its message or metadata cannot be sent
+ * @throws RpcError `invalid_argument` if the message or the metadata cannot be sent
  */
 export function writeRequest(out: Writer, share: DubboShare, call: OutgoingCall): void {
   const { method, request, requestBytes } = call;

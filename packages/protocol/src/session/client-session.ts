@@ -21,36 +21,36 @@ import type { Waiting } from "./messages/stream-state.ts";
 import { StreamIds } from "./stream-table.ts";
 import { Flag, FrameType, initialLimits } from "./frames/wire.ts";
 
-/** Events of a client session that are about the connection, for its shell. */
+/** Connection-level events of a client session. */
 export interface ClientSessionEvents {
   /** The server's preface was read. */
   onPreface(preface: Preface): void;
   onLoad(load: LoadReport): void;
-  /** The session takes calls again: a cancelled or one-way call has freed its slot, or the server's preface allows more. */
+  /** The session can accept calls again: a stream slot was freed, or the server's preface raised `maxStreams`. */
   onRoom(): void;
-  /** The server takes no more calls here. */
+  /** The server sent a go-away, and accepts no more calls on this connection. */
   onGoAway(): void;
-  /** No call is open and all terminal frames have come: a draining connection may close. */
+  /** No call is open and all terminal frames have arrived, so a draining connection may close. */
   onIdle(): void;
-  /** No call is open, but the server still owes terminal frames, of one-way or cancelled calls. */
+  /** No call is open, but terminal frames of one-way or cancelled calls are still outstanding. */
   onUnused(): void;
   /** The server's address, for error messages. */
   readonly address: string;
 }
 
-/** The client's side of the protocol: opens calls, and brings each to exactly one end. */
+/** The client side of the native protocol: starts calls, and ends each call exactly once. */
 export class ClientSession extends Session<StreamAtClient> implements StreamAtClientOwner {
   readonly #events: ClientSessionEvents;
   readonly #bindings: ClientBindings;
   readonly #ids = new StreamIds();
   readonly #requests: RequestWriter;
   #openCalls = 0;
-  /** How many calls the server took on this connection, as its go-away says. */
+  /** The number of calls that the server accepted on this connection, from its go-away frame. */
   #acceptedCount = Number.POSITIVE_INFINITY;
   #goneAway = false;
-  /** One-way calls in the bytes that are being written to the socket: they settle when that is done. */
+  /** One-way calls in the current socket write. They succeed when the write is done. */
   #leaving: StreamAtClient[] | undefined;
-  /** Calls that may be open at once; none once the server has gone away. */
+  /** The maximum number of concurrent calls; 0 after a go-away. */
   #maxStreams: number;
 
   constructor(options: SessionOptions, events: ClientSessionEvents, confirmed: ConfirmedMethods) {
@@ -61,7 +61,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     this.#maxStreams = Math.min(this.limits.maxStreams, initialLimits.maxStreams);
   }
 
-  /** Calls that have not ended. */
+  /** The number of calls that have not ended. */
   get openCalls(): number {
     return this.#openCalls;
   }
@@ -71,7 +71,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     return this.#ids.count < this.#maxStreams && !this.closed;
   }
 
-  /** Whether no call is open and all terminal frames have come. */
+  /** Whether no call is open and all terminal frames have arrived. */
   get idle(): boolean {
     return this.#ids.count === 0;
   }
@@ -104,7 +104,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     return error;
   }
 
-  /** The connection was closed while the request was being encoded (by a getter of the request). Nothing of the call was sent. */
+  /** The error for a call whose request has a getter that closed the connection. Nothing was sent. */
   #closedMeanwhile(cause: unknown): RpcError {
     const text = `The connection to ${this.peerName} was closed while the request was encoded`;
     return new RpcError("unavailable", text, { cause, handled: "no" });
@@ -132,10 +132,10 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   override onFlush(bytes: Uint8Array): boolean {
     const batch = this.#requests.takeBatch(bytes);
     if (batch === undefined) return false;
-    // The end of a long message may start further calls, which leave before the one-way calls of this batch are settled.
+    // Finishing a long message may start more calls, which are flushed before this batch's one-way calls settle.
     const { oneways } = batch;
     if (oneways !== undefined) this.#leaving = this.#leaving?.concat(oneways) ?? oneways;
-    // A long-lived stream may keep the batch in memory, but not these.
+    // A long-lived stream may keep the batch in memory, but must not keep its one-way calls.
     batch.oneways = undefined;
     return true;
   }
@@ -147,7 +147,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     for (const stream of oneways) this.#settleOneway(stream);
   }
 
-  /** A long request has left: of a one-way call that is the end, unless it was only packed and waits for the flush. */
+  /** A long request was sent. That completes a one-way call, unless it was only compressed and awaits the flush. */
   override onSent(stream: StreamAtClient): void {
     if (stream.binding.method.kind === "oneway" && stream.batch?.isSent === true) this.#settleOneway(stream);
     else super.onSent(stream);
@@ -233,7 +233,8 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     this.forget(stream);
     this.output.end(this.output.begin(FrameType.cancel, stream.id));
     const owedEnds = this.#ids.count - this.#openCalls;
-    if (owedEnds > this.limits.maxOwedEnds) this.fault(`The peer owes the ends of ${owedEnds} cancelled calls`);
+    if (owedEnds > this.limits.maxOwedEnds)
+      this.fault(`The peer has not acknowledged ${owedEnds} cancellations (limits.maxOwedEnds)`);
     else this.#checkIdle();
   }
 
@@ -248,7 +249,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   }
 
   #onReply(stream: StreamAtClient | undefined, reader: Reader): void {
-    if (stream === undefined) throw new ProtocolFault("End of a stream that is not open");
+    if (stream === undefined) throw new ProtocolFault("Terminal frame for a stream that is not open");
     const arriving = stream.state?.arriving;
     if (arriving !== undefined) return this.#onReplyLater(arriving, stream);
     this.flood.countWork(1);
@@ -285,7 +286,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     this.#giveUp(stream, error);
   }
 
-  /** A message that was refused has passed by completely. It was the reply, so the call's slot is free. */
+  /** A rejected reply has been skipped completely, so the call's stream slot is free. */
   override onPassed(stream: StreamAtClient): void {
     if (this.isOpen(stream)) this.#retire(stream);
   }
@@ -306,7 +307,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   #onItem(stream: StreamAtClient | undefined): void {
     if (stream === undefined) return this.dropItem();
     const { method } = stream.binding;
-    if (!streamsOutput(method)) throw misplaced("Item of the server", method);
+    if (!streamsOutput(method)) throw misplaced("Streamed item from the server", method);
     if (stream.call === undefined) return this.dropItem();
     this.readItem(stream);
   }
@@ -324,7 +325,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     call.onItem(item, charge);
   }
 
-  /** Fails and cancels a call before its terminal frame: its reply or item cannot be read, or its packed request cannot be sent. */
+  /** Fails and cancels a call whose reply or item cannot be decoded, or whose compressed request cannot be sent. */
   #giveUp(stream: StreamAtClient, error: RpcError): void {
     const { call } = stream;
     if (call === undefined) return;
@@ -335,7 +336,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   }
 
   #onFailure(stream: StreamAtClient | undefined, reader: Reader, refused: boolean): void {
-    if (stream === undefined) throw new ProtocolFault("End of a stream that is not open");
+    if (stream === undefined) throw new ProtocolFault("Terminal frame for a stream that is not open");
     const arriving = stream.state?.arriving;
     if (arriving !== undefined) return this.readLater(arriving, (later) => this.#onFailure(stream, later, refused));
     this.flood.countWork(1);
@@ -397,7 +398,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     call?.onFailure(failure);
   }
 
-  /** A one-way call was written to the socket, which settles it for the caller. Its slot stays taken until the terminal frame comes. */
+  /** Completes a one-way call after its socket write. Its stream slot stays in use until the terminal frame. */
   #settleOneway(stream: StreamAtClient): void {
     const { call } = stream;
     if (call === undefined || bulkOf(stream) !== undefined) return;
@@ -408,7 +409,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     call.onReply(undefined, undefined, call.retriesLent);
   }
 
-  /** The terminal frame came: the slot may be used again, under a new generation. */
+  /** The terminal frame has arrived: the stream slot may be reused, with a new generation. */
   #retire(stream: StreamAtClient): void {
     if (stream.call === undefined) return this.#retireOwed(stream);
     stream.call = undefined;
@@ -417,7 +418,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     this.#vacate(stream);
   }
 
-  /** The same for a call that had ended for its caller before. Nobody else would tell that there is room for a call again. */
+  /** Frees the slot of a call that had already ended for its caller, and reports the new capacity. */
   #retireOwed(stream: StreamAtClient): void {
     if (this.closed) return;
     const wasFull = !this.available;
@@ -439,16 +440,18 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   }
 }
 
-/** How many of the retries lent to the server it has not used: all, unless the terminal frame says otherwise. */
+/** The part of the call's retry budget that the server did not use: all, unless the terminal frame reports use. */
 function retriesReturned({ retriesLent }: StreamAtClient, end: { readonly retriesUsed: number } | undefined): number {
   return end === undefined ? retriesLent : Math.max(0, retriesLent - end.retriesUsed);
 }
 
 function noRoom(openCalls: number): RpcError {
-  return new RpcError("unavailable", `No room for a call: ${openCalls} are open`, { handled: "no" });
+  return new RpcError("unavailable", `The connection is at max concurrent streams (${openCalls} open calls)`, {
+    handled: "no",
+  });
 }
 
-/** Decodes a reply, or an item of several. If the contract validates it, that is done where the call was made. */
+/** Decodes a reply or a streamed item. Validators run in the caller's async context. */
 function decodeReply({ validatorScope }: OutgoingCall, { response, types }: ClientBinding, reader: Reader): unknown {
   return validatorScope === undefined
     ? decodeMessage(response, types.response, reader, "internal", "Reply")

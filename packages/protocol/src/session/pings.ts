@@ -4,17 +4,17 @@ import type { Output } from "./output/output.ts";
 import { pingFrame } from "./flow/pace-mark.ts";
 import { FrameType, pingBytes } from "./frames/wire.ts";
 
-/** Sends pings and answers those of the peer. */
+/** Sends pings, and answers the peer's pings. */
 export class Pings {
   readonly #output: Output;
-  /** The last ping that came while the peer was not reading. It is answered when the peer reads again. */
+  /** The last ping received while the peer was not reading. It is answered when the peer reads again. */
   #owed: Uint8Array | undefined;
 
   constructor(output: Output) {
     this.#output = output;
   }
 
-  /** Sends a ping. Its payload begins with `kind`, and comes back in the pong. */
+  /** Sends a ping whose payload starts with `kind`. The pong echoes the payload. */
   send(kind: number): void {
     this.#output.append(pingFrame(kind, this.#output.lastMark));
   }
@@ -23,7 +23,7 @@ export class Pings {
   answer(bytes: Uint8Array, from: number, end: number): void {
     if (end - from !== pingBytes) throw new ProtocolFault(`Ping of ${end - from} bytes, expected ${pingBytes}`);
     const output = this.#output;
-    // Answers must not pile up for a peer that sends pings and does not read: only the last ping is answered later.
+    // Pongs must not pile up for a peer that pings but does not read: only the last ping is answered, later.
     if (output.behind) {
       this.#owed = copyBytes(bytes, from, end - from);
       return;
@@ -35,7 +35,7 @@ export class Pings {
     output.endLate(start);
   }
 
-  /** The peer reads again. */
+  /** The peer has resumed reading. */
   onRoom(): void {
     const owed = this.#owed;
     if (owed === undefined) return;

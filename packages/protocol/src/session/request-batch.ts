@@ -1,15 +1,15 @@
 import type { StreamAtClient } from "./stream-at-client.ts";
 
 /**
- * The calls whose requests are flushed together. They share this object, so that a flush need not touch each of them. It keeps the flushed
- * bytes in memory, so a long-lived call copies its request and moves to {@link lasting}.
+ * Calls whose requests are flushed together. They share this object, so that a flush need not touch each call. A batch
+ * keeps the flushed bytes in memory, so a long-lived call copies its request and moves to {@link lasting}.
  */
 export class RequestBatch {
   /** The flushed bytes that contain the requests; undefined while they are still in the output's slab. */
   bytes: Uint8Array | undefined = undefined;
   /** Whether the requests were written to the socket. */
   isSent = false;
-  /** The one-way calls among them, which settle when they are written. */
+  /** The one-way calls of the batch, which succeed when it is written. */
   oneways: StreamAtClient[] | undefined = undefined;
 }
 

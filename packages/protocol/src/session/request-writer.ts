@@ -9,15 +9,15 @@ import { lasting, RequestBatch } from "./request-batch.ts";
 import { hasRequestFields, writeRequestFields } from "./frames/request-head.ts";
 import { Flag, FrameType } from "./frames/wire.ts";
 
-/** Writes the requests of a connection's calls, and remembers where their bytes are, so that a retry can send the same ones. */
+/** Writes the requests of a connection, and remembers their position so that a retry can send the same bytes. */
 export class RequestWriter {
   readonly #output: Output;
   readonly #outgoing: OutgoingMessages<StreamAtClient>;
   /** The requests that are written and not yet flushed. */
   #batch: RequestBatch | undefined = undefined;
-  /** Calls opened on this connection, as the server will count them. */
+  /** The number of calls opened on this connection, as the server will count them. */
   #openedCount = 0;
-  /** Position of the flags of the request that was begun last. */
+  /** The position of the flags of the most recently started request. */
   #flagsAt = 0;
   #closed = false;
 
@@ -27,15 +27,15 @@ export class RequestWriter {
   }
 
   /**
-   * Ordinal of the next call on the connection, to be compared with the count in the server's go-away. A call made while another's request
-   * is being encoded (by a getter) gets a number that is one too low, since its frame follows the other's. After a go-away such a call may
-   * be reported as `maybe` handled though it was not; the other way round it could be sent twice.
+   * The ordinal of the next call, for comparison with the count in the server's go-away. A call started by a getter
+   * while another request is being encoded gets an ordinal that is one too low, since its frame comes second. After a
+   * go-away it may be reported as `maybe` handled although it was not. The opposite mistake could send it twice.
    */
   get nextOrdinal(): number {
     return this.#openedCount + 1;
   }
 
-  /** Writes a call's request. @throws RpcError when it does not encode or is too long, and nothing is sent */
+  /** Writes a call's request. @throws RpcError if it cannot be encoded or is too long; nothing is sent then */
   write(stream: StreamAtClient, call: OutgoingCall): void {
     const output = this.#output;
     const start = this.#begin(stream, call);
@@ -59,7 +59,7 @@ export class RequestWriter {
     this.#remember(stream, bodyStart, bodyStart + size);
   }
 
-  /** Everything written so far is being flushed, as `bytes`. Returns the batch of the requests in it. */
+  /** Called when the buffered output is flushed as `bytes`. Returns the batch of the requests in it. */
   takeBatch(bytes: Uint8Array): RequestBatch | undefined {
     const batch = this.#batch;
     if (batch === undefined) return undefined;
@@ -69,14 +69,14 @@ export class RequestWriter {
     return batch;
   }
 
-  /** The connection has ended. `unsent` is what was written and not flushed. */
+  /** The connection has ended. `unsent` is the buffered output that was never flushed. */
   close(unsent: Uint8Array): void {
     this.#closed = true;
     if (this.#batch !== undefined) this.#batch.bytes = unsent;
     this.#batch = undefined;
   }
 
-  /** The call may last long: copies its request, so that it does not keep the whole flushed slab in memory. */
+  /** Copies the request of a long-lived call, so that the call does not keep the whole flushed slab in memory. */
   keepCopy(stream: StreamAtClient): void {
     const { batch } = stream;
     if (batch?.isSent !== true) return;
@@ -98,7 +98,7 @@ export class RequestWriter {
     return bytes && copyBytes(bytes, stream.bodyStart, stream.bodyEnd - stream.bodyStart);
   }
 
-  /** Writes a request's frame up to its message, and sets `#flagsAt`. @throws RpcError when the head does not fit */
+  /** Writes a request frame up to its message, and sets `#flagsAt`. @throws RpcError if the header is too long */
   #begin(stream: StreamAtClient, call: OutgoingCall): number {
     const output = this.#output;
     const start = output.begin(FrameType.request, stream.id);
@@ -134,7 +134,7 @@ export class RequestWriter {
     return () => this.#beginPacked(stream, call);
   }
 
-  /** The request has been compressed. Only now is its frame written, so only now does the call get its ordinal. */
+  /** Starts the frame of a compressed request. The call gets its ordinal only now, when its frame is written. */
   #beginPacked(stream: StreamAtClient, call: OutgoingCall): FrameStart {
     const start = this.#begin(stream, call);
     stream.ordinal = ++this.#openedCount;
@@ -150,7 +150,7 @@ export class RequestWriter {
     this.#addToBatch(stream);
   }
 
-  /** Remembers a request that is not in one frame: it is being sent in chunks, or being compressed. */
+  /** Remembers a request that is being compressed or sent in chunks. */
   #rememberSending(stream: StreamAtClient): void {
     const bulk = bulkOf(stream);
     if (bulk === undefined) {
@@ -172,8 +172,8 @@ export class RequestWriter {
 }
 
 /**
- * Whether a call may have been handled when its connection was lost. It was not if its request was never flushed, if the server's go-away
- * says that it took fewer calls (`acceptedCount`), or if a part of its request was not sent. One-way calls are taken after the go-away, too.
+ * Whether a call may have been handled before its connection was lost. It was not if its request was not completely
+ * sent, or if the go-away's `acceptedCount` excludes it. One-way calls are accepted after the go-away too.
  */
 export function handledWhenLost(stream: StreamAtClient, acceptedCount: number): "no" | "maybe" {
   if (stream.batch?.isSent !== true) return "no";

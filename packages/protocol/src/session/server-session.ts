@@ -16,23 +16,23 @@ import { StreamAtServer, type StreamAtServerOwner } from "./stream-at-server.ts"
 import { Session, type SessionOptions } from "./session.ts";
 import { Flag, FrameType, frameHeadBytes, slotMask } from "./frames/wire.ts";
 
-/** Events of a server session that are about the connection, for its shell. */
+/** Connection-level events of a server session. */
 export interface ServerSessionEvents {
-  /** The first bytes belong to another protocol: answer in it, then close. */
+  /** The first bytes belong to another protocol: respond in that protocol, then close. */
   onForeign(bytes: Uint8Array): void;
   onPreface(preface: Preface): void;
   /** No call is open. */
   onIdle(): void;
 }
 
-/** Time between two load reports on a connection. */
+/** The interval between load reports on a connection, in milliseconds. */
 const loadIntervalMs = 100;
 
-/** The server's side of the protocol: passes calls to the acceptor, and ends each with exactly one terminal frame. */
+/** The server side of the native protocol: passes calls to the acceptor, and ends each with one terminal frame. */
 export class ServerSession extends Session<StreamAtServer> implements StreamAtServerOwner {
   readonly peer: StreamPeer;
   readonly source: CallSource = { running: 0 };
-  /** What `authenticate` returned. */
+  /** The result of `authenticate`. */
   identity: unknown;
   readonly #acceptor: CallAcceptor;
   readonly #events: ServerSessionEvents;
@@ -53,7 +53,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     return this.streams.count;
   }
 
-  /** Whether a message is being encoded now: then the caller is one of its getters. */
+  /** Whether a message is being encoded, which means that the running code is one of its getters. */
   get encoding(): boolean {
     return !this.output.direct;
   }
@@ -64,10 +64,10 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   }
 
   /**
-   * Takes no more calls: later ones are refused. Tells the client how many were taken.
+   * Refuses later calls, and sends the client the number of accepted calls.
    *
-   * @param why the reason, if the client may have nothing here. By default the server is draining: then it still runs one-way calls, which the client
-   *   takes for done when it has written them, until it knows of the go-away
+   * @param why the error, if the whole connection is rejected. By default the server is draining, and still runs
+   * one-way calls until the client has seen the go-away, because the client treats them as done once they are written
    */
   goAway(why?: RpcError): void {
     if (this.closed || this.#bindings.leaving !== undefined) return;
@@ -189,7 +189,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     });
   }
 
-  /** Ends a call with its one reply. @throws RpcError when it does not encode; the call is still open */
+  /** Ends a call with its single reply. @throws RpcError if the reply cannot be encoded; the call stays open */
   reply(stream: StreamAtServer, message: unknown, trailers: Metadata | undefined, retriesReturned: number): void {
     this.output.flushCallsEarly();
     const { method, types } = stream.binding;
@@ -200,7 +200,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     } catch (error) {
       throw ownFault(error);
     }
-    // The call was ended while the message was being encoded, by one of its getters.
+    // A getter of the message ended the call during encoding.
     if (stream.ended) return this.forget(stream);
     if (!isSending(stream)) this.output.countSmall();
     this.#finish(stream);
@@ -208,7 +208,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
 
   /** Ends a stream of items, or a one-way call. */
   endOk(stream: StreamAtServer, trailers: Metadata | undefined, retriesReturned: number): void {
-    // Encoded now, so that trailers that are too long are the handler's error; sent after a long item that is under way.
+    // Encoded now, so that oversized trailers fail the handler; sent after any long item that is in progress.
     const block = blockOf(trailers);
     this.outgoing.inOrder(stream, () => {
       this.output.end(this.#beginReply(stream, 0, block, retriesReturned));
@@ -262,7 +262,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     this.#handOn(stream, message);
   }
 
-  /** The one request has come: passes the call on. It is decoded later, after the call is admitted. */
+  /** Passes a call to the acceptor once its request has arrived. The request is decoded after admission. */
   #handOn(stream: StreamAtServer, { bytes, pos, end }: Reader): void {
     stream.setRequest(bytes, pos, end);
     this.#acceptor.onCall(stream);
@@ -281,7 +281,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
 
   #onInputEnd(stream: StreamAtServer | undefined): void {
     if (stream === undefined) return void this.lateFrames++;
-    if (!stream.streamsInput) throw misplaced("Input end", stream.method);
+    if (!stream.streamsInput) throw misplaced("End of the request stream", stream.method);
     const arriving = stream.state?.arriving;
     if (arriving !== undefined) this.readLater(arriving, () => stream.handler?.onInputEnd());
     else stream.handler?.onInputEnd();
@@ -306,7 +306,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     stream.handler?.onItem(item, charge);
   }
 
-  /** Ends a call whose item cannot be read: cancels the handler, and tells the caller why. */
+  /** Ends a call whose request item cannot be read: cancels the handler, and sends the error to the caller. */
   #reject(stream: StreamAtServer, error: RpcError): void {
     const { handler } = stream;
     this.fail(stream, RpcError.with(error, error.message, { handled: "yes" }), undefined, 0);
@@ -320,13 +320,13 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     if (!ended) handler?.onCancel(cancelled);
   }
 
-  /** The client closes the connection. */
+  /** The client is closing the connection. */
   #onGoAway(reader: Reader): void {
     readVarint(reader);
     this.shut(new RpcError("unavailable", `${this.peerName} closed the connection`));
   }
 
-  /** Makes the function that begins the frame of a packed reply. */
+  /** Returns a function that starts the frame of a compressed reply. */
   #replyLater(stream: StreamAtServer, trailers: Metadata | undefined, retriesReturned: number): () => FrameStart {
     return () => {
       const start = this.#beginReply(stream, Flag.message, blockOf(trailers), retriesReturned);
@@ -334,7 +334,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     };
   }
 
-  /** Begins a reply's frame. Its flags follow the frame's head. */
+  /** Starts a reply frame. The flags follow the frame header. */
   #beginReply(
     stream: StreamAtServer,
     flags: number,
@@ -366,7 +366,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     this.output.end(start);
   }
 
-  /** The terminal frame is written, or waits for a long message: frees the slot once it is. */
+  /** Frees the stream slot once the terminal frame is written, which may wait for a long message. */
   #finish(stream: StreamAtServer): void {
     stream.ended = true;
     if (stream.state === undefined) this.#vacate(stream);
@@ -405,14 +405,14 @@ function badSlot(streamId: number, maxStreams: number): ProtocolFault {
   const slot = streamId & slotMask;
   return new ProtocolFault(
     slot >= maxStreams
-      ? `Stream slot ${slot}: at most ${maxStreams} are allowed`
-      : `Stream ${streamId} opened in a slot that is taken`,
+      ? `Stream slot ${slot} exceeds the limit of ${maxStreams} concurrent streams`
+      : `Stream ${streamId} was opened in a slot that is in use`,
   );
 }
 
 const cancelled = new RpcError("cancelled", "The caller cancelled the call", { handled: "maybe" });
 
-/** The codec's `invalid_argument` would blame the caller; a reply that does not encode is the server's fault. */
+/** Turns the codec's `invalid_argument` into `internal`: a reply that cannot be encoded is the server's fault. */
 function ownFault(error: unknown): unknown {
   if (!(error instanceof RpcError)) return error;
   const code = error.code === "invalid_argument" ? "internal" : error.code;

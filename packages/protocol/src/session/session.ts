@@ -26,26 +26,26 @@ import { StreamTable } from "./stream-table.ts";
 import { firstSkippableType, FrameType, frameHeadBytes, keepalivePing, magic, measuringPing } from "./frames/wire.ts";
 
 /*
- * The part of the protocol that client and server share, without I/O. Received bytes come in through `receive`, with the time; the parser
- * cuts them into frames, and each goes to the part that handles it: incoming messages, flow control, pings, or the subclass for the client
- * or server. Frames to send go to the output, and the shell calls `flush` at the end of the turn.
+ * The part of the native protocol that client and server share, without I/O. `receive` takes bytes and the time. The
+ * parser splits the bytes into frames for incoming messages, flow control, pings, or the client or server subclass.
+ * Outgoing frames are buffered in the output, and the connection calls `flush` at the end of the event loop turn.
  */
 
-/** Largest chunk that the reader may keep a reference to after a read. An idle connection must not hold the memory of a past burst. */
+/** The largest chunk that the reader may reference after a read, so that idle connections hold little memory. */
 const mostKeptBytes = 4096;
 const nothing = new Uint8Array(0);
 
-/** What a session asks of its shell, the connection. */
+/** The connection that runs a session. */
 export interface SessionHost {
   /** The time, on the same clock as in {@link Session.receive}. Not read for every call. */
   nowMs(): number;
   /** Call {@link Session.flush} at the end of this turn. */
   scheduleFlush(): void;
-  /** The session has ended: send what is written, then close the connection. `error` says why; undefined if it was closed on purpose. */
+  /** Flush and close the connection. `error` is the reason, or undefined for an intentional close. */
   terminate(error: RpcError | undefined): void;
 }
 
-/** What all sessions of one transport share. */
+/** State that all sessions of one transport share. */
 export interface SessionShare {
   readonly slabs: SlabPool;
   readonly reassembly: BytePool;
@@ -56,27 +56,27 @@ export interface SessionShare {
   readonly compression: Compression | undefined;
 }
 
-/** What a session is made with. */
+/** Constructor options of a {@link Session}. */
 export interface SessionOptions extends SessionShare {
   readonly host: SessionHost;
   readonly limits: SessionLimits;
   readonly preface: Preface;
 }
 
-/** One end of a connection. */
+/** One side of a native protocol connection. */
 export abstract class Session<S extends SessionStream = SessionStream>
   implements FrameSink, MessageSink<S>, MessageOwner<S>, OutputHost
 {
   readonly limits: SessionLimits;
   /** The peer's preface, once read. */
   peerPreface: Preface | undefined;
-  /** Nothing more is read or sent. */
+  /** True once the session has stopped reading and writing. */
   closed = false;
-  /** Time of the last received bytes, on the clock of the shell. */
+  /** When bytes were last received, on the connection's clock. */
   receivedAtMs = 0;
   /** Frames read so far. */
   frames = 0;
-  /** Frames for streams that had ended. They cross with the end on the wire, and are no fault of the peer. */
+  /** The number of frames for streams that had ended. Such frames were already in flight, and are not an error. */
   lateFrames = 0;
   protected readonly host: SessionHost;
   protected readonly output: Output;
@@ -88,11 +88,11 @@ export abstract class Session<S extends SessionStream = SessionStream>
   readonly #incoming: IncomingMessages<S>;
   readonly #flow: FlowControl;
   readonly #pings: Pings;
-  /** Streams whose producers wait for room: see {@link writable}. */
+  /** Streams whose producers are blocked by backpressure: see {@link writable}. */
   readonly #blocked = new Set<S>();
   /** Chunks read so far. */
   #chunkReads = 0;
-  /** How many bytes of the magic number have come. */
+  /** The number of bytes of the magic number received so far. */
   #magicRead = 0;
 
   constructor(options: SessionOptions, end: "client" | "server") {
@@ -108,22 +108,22 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.output.append(encodePreface(options.preface));
   }
 
-  /** Whether a frame has come in part, or the preface has not come. {@link StallDetector} bounds the time for that. */
+  /** Whether a frame is partly received, or the preface is outstanding. Stall detection limits this time. */
   get partial(): boolean {
     return this.#parser.partial || this.peerPreface === undefined;
   }
 
-  /** Whether a long message has come or gone in part. */
+  /** Whether a long message is partly received or partly sent. */
   get unfinished(): boolean {
     return this.#incoming.unfinished || this.output.hasBulk;
   }
 
-  /** Grows with each part of a long message that comes or goes. */
+  /** Increases with each chunk of a long message that is sent or received. */
   get chunks(): number {
     return this.#chunkReads + this.output.chunkWrites;
   }
 
-  /** Takes received bytes. If they are `borrowed`, nothing refers to them after this returns. */
+  /** Parses received bytes. If they are `borrowed`, no reference to them is kept after this method returns. */
   receive(chunk: Uint8Array, nowMs: number, borrowed = false): void {
     if (this.closed) return;
     this.receivedAtMs = nowMs;
@@ -151,11 +151,11 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.output.onDrain();
   }
 
-  /** The session's one reader, set to `bytes[start … end)`. It is reused for the next frame. */
+  /** The session's only reader, set to `bytes[start … end)`. It is reused for the next frame. */
   readerAt(bytes: Uint8Array, start: number, end: number): Reader {
     const { reader } = this;
     if (reader.bytes === bytes) {
-      // Another frame of the same read. `reset` would ask V8 for the array's buffer, which costs as much as the rest of the frame.
+      // Another frame of the same read. `reset` would fetch the array's buffer, which in V8 costs as much as a frame.
       reader.pos = start;
       reader.end = end;
     } else reader.reset(bytes, start, end);
@@ -174,7 +174,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.handle(type, streamId, this.readerAt(bytes, start, end));
   }
 
-  /** Handles frames that client and server have in common. @throws ProtocolFault for an unknown type that may not be skipped */
+  /** Handles frame types common to both sides. @throws ProtocolFault for an unknown type that is not skippable */
   protected handleCommon(type: number, streamId: number, reader: Reader): void {
     const { bytes, pos } = reader;
     switch (type) {
@@ -183,7 +183,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
         return this.#onWindow(streamId, readVarint(reader));
       case FrameType.connectionWindow:
         this.flood.countControl(this.receivedAtMs);
-        // Otherwise no stream has waited for it, and the peer could have thousands of them asked with each of these small frames.
+        // Only if credit was exhausted: otherwise each of these small frames could make us poll thousands of streams.
         if (this.#flow.onConnectionCredit(readVarint(reader))) this.onRoom();
         return;
       case FrameType.ping:
@@ -197,28 +197,28 @@ export abstract class Session<S extends SessionStream = SessionStream>
     }
   }
 
-  /** There may be room again: wakes the producers that wait for it. */
+  /** Wakes the producers that are blocked by backpressure, if there is capacity again. */
   onRoom(): void {
     this.#pings.onRoom();
     if (this.#blocked.size === 0 || !this.#flow.hasCredit) return;
     for (const stream of Array.from(this.#blocked)) this.#wake(stream);
   }
 
-  /** Handles a frame. Types that this end does not know go to {@link handleCommon}. */
+  /** Handles a frame. Types that the subclass does not know go to {@link handleCommon}. */
   protected abstract handle(type: number, streamId: number, reader: Reader): void;
-  /** The peer's preface was read and its version fits. */
+  /** The peer's preface was read, and its version is supported. */
   protected abstract onPreface(preface: Preface): void;
-  /** The first bytes are those of another protocol. */
+  /** The first bytes belong to another protocol. */
   protected abstract onForeign(bytes: Uint8Array): void;
   abstract deliver(stream: S, message: Reader, charge: number): void;
   abstract refuseMessage(stream: S, error: RpcError): void;
   abstract rejectMessage(stream: S, error: RpcError): void;
   abstract onPassed(stream: S): void;
-  /** The stream has room for items again. */
+  /** The stream can send items again. */
   protected abstract onWritable(stream: S): void;
   /** The peer's address, for error messages. */
   protected abstract get peerName(): string;
-  /** How many calls of the peer were taken, for the go-away frame. */
+  /** The number of the peer's calls that were accepted, for the go-away frame. */
   protected abstract get takenCount(): number;
   abstract onFlush(bytes: Uint8Array): boolean;
   abstract onFlushed(): void;
@@ -251,8 +251,8 @@ export abstract class Session<S extends SessionStream = SessionStream>
   }
 
   /**
-   * A stream has ended: releases what it holds. Items that were delivered and not consumed no longer count against the flow-control
-   * windows, since a reader that has left would never report them as consumed.
+   * Releases the resources of a stream that has ended. Delivered but unconsumed items stop counting against the
+   * flow-control windows, since a reader that has left would never consume them.
    */
   protected forget(stream: S): void {
     if (stream.state !== undefined) this.#drop(stream, stream.state);
@@ -265,7 +265,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     if (isSending(stream) && this.#flow.takeBack(this.outgoing.drop(state))) this.onRoom();
   }
 
-  /** Gives back the connection's credit as {@link forget} does, while the stream itself still has a message to send. */
+  /** Returns a stream's connection credit as {@link forget} does, while the stream still has a message to send. */
   protected releaseRest(stream: S): void {
     if (stream.state !== undefined) this.#giveConnectionCredit(this.#flow.consume(stream.state));
   }
@@ -280,7 +280,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.#writeWindow(FrameType.window, stream.id, flow.renew(state));
   }
 
-  /** Sends an item. @throws RpcError when it does not encode or is too long; the stream is as before */
+  /** Sends an item. @throws RpcError if it cannot be encoded or is too long; the stream is unchanged then */
   protected writeItem(stream: S, type: MessageType, item: unknown, compress: boolean): void {
     const start = this.#beginItem(stream);
     const again = compress ? this.#itemLater(stream) : undefined;
@@ -295,7 +295,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.output.flushItemsEarly();
   }
 
-  /** Makes the function that begins the frame of a packed item. */
+  /** Returns a function that starts the frame of a compressed item. */
   #itemLater(stream: S): () => FrameStart {
     return () => {
       const start = this.#beginItem(stream);
@@ -311,9 +311,9 @@ export abstract class Session<S extends SessionStream = SessionStream>
   }
 
   /**
-   * Reads the message of the current frame and passes it to {@link deliver}: now, or when its last chunk has come and it is unpacked.
+   * Passes the current frame's message to {@link deliver}: now, or once it is reassembled and decompressed.
    *
-   * @param charge the credit that the message has used; 0 for requests and replies, which need none
+   * @param charge the flow-control credit that the message used; 0 for single requests and replies, which need none
    */
   protected readMessage(stream: S, flags: number, charge: number): void {
     const { reader } = this;
@@ -322,7 +322,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     else this.#incoming.arrive(stream, reader, charge);
   }
 
-  /** Reads the current frame later, when the messages before it on its stream are complete and unpacked. */
+  /** Defers the current frame until the earlier messages of its stream are complete and decompressed. */
   protected readLater(arriving: Waiting[], read: (reader: Reader) => void): void {
     const { bytes, pos, end } = this.reader;
     arriving.push({ heldBytes: 0, read: () => read(this.readerAt(bytes, pos, end)) });
@@ -336,14 +336,14 @@ export abstract class Session<S extends SessionStream = SessionStream>
     const charge = wholeBytes(reader, flags) + frameHeadBytes;
     this.#flow.take(this.stateOf(stream), charge);
     if (this.#flow.holdsTooMuch) {
-      const held = `more than ${this.limits.maxProcessUnreadBytes} bytes of items that nobody has read`;
+      const held = `more than ${this.limits.maxProcessUnreadBytes} bytes of unread stream items`;
       const text = `Item of ${charge} bytes: the process holds ${held} (limits.maxProcessUnreadBytes)`;
       return this.rejectMessage(stream, new RpcError("resource_exhausted", text));
     }
     this.readMessage(stream, flags, charge);
   }
 
-  /** An item for a stream that has ended: its credit goes back at once. */
+  /** Discards an item for a stream that has ended, and returns its credit at once. */
   protected dropItem(): void {
     this.lateFrames++;
     const { reader } = this;
@@ -358,14 +358,14 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.#flow.close();
   }
 
-  /** The peer broke the protocol, or has no common version: tells it why and closes the connection. */
+  /** Reports a protocol error or version mismatch to the peer, and closes the connection. */
   fault(message: string): void {
     if (this.closed) return;
     this.writeGoAway(new RpcError("internal", message));
     this.shut(new RpcError("unavailable", `${this.peerName} broke the protocol: ${message}`));
   }
 
-  /** Tells the peer that no more of its calls are taken, and why. */
+  /** Sends a go-away frame: no more of the peer's calls are accepted, for the given reason. */
   protected writeGoAway(error: RpcError): void {
     const start = this.output.begin(FrameType.goAway, 0);
     writeGoAway(this.output.writer, this.takenCount, error);
@@ -380,7 +380,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.host.terminate(error);
   }
 
-  /** Checks the magic number at the start of a connection. Returns the bytes after it; none if it is another protocol. */
+  /** Checks the magic number that starts a connection. Returns the bytes after it; none for another protocol. */
   #readMagic(chunk: Uint8Array): Uint8Array {
     const count = matchMagic(chunk, this.#magicRead);
     if (count === undefined) {
@@ -409,7 +409,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.#wake(stream);
   }
 
-  /** If the stream's producer waits for room, and there is some, tells it. */
+  /** Notifies the stream's producer if it is blocked and can now write. */
   #wake(stream: S): void {
     if (!this.#blocked.has(stream) || !this.writable(stream)) return;
     this.#blocked.delete(stream);

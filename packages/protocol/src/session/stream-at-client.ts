@@ -4,7 +4,7 @@ import type { ClientBinding } from "./bindings/client-bindings.ts";
 import type { RequestBatch } from "./request-batch.ts";
 import type { SessionStream, StreamState } from "./messages/stream-state.ts";
 
-/** What a {@link StreamAtClient} asks of its session. */
+/** The session methods that a {@link StreamAtClient} uses. */
 export interface StreamAtClientOwner {
   canSend(stream: StreamAtClient): boolean;
   sendItem(stream: StreamAtClient, item: unknown): void;
@@ -17,16 +17,16 @@ export interface StreamAtClientOwner {
 /** Ordinal of a call whose request has not been written. */
 export const unwritten: number = Number.POSITIVE_INFINITY;
 
-/** One call on a connection, at the client. */
+/** A call on a connection, on the client side. */
 export class StreamAtClient implements SessionStream, OutgoingStream {
   readonly id: number;
   state: StreamState | undefined = undefined;
   /** Undefined once the call has ended for its caller. */
   call: OutgoingCall | undefined;
   readonly binding: ClientBinding;
-  /** The how many-th call of the connection this is; {@link unwritten} while its request is being packed. */
+  /** The call's position among the calls of its connection; {@link unwritten} while its request is compressed. */
   ordinal: number;
-  /** The requests that are flushed together with this one; undefined while it is being packed. */
+  /** The batch in which this request is flushed; undefined while the request is being compressed. */
   batch: RequestBatch | undefined = undefined;
   /** Position of the request in the bytes of the batch. */
   bodyStart = 0;
@@ -43,7 +43,7 @@ export class StreamAtClient implements SessionStream, OutgoingStream {
     this.ordinal = ordinal;
   }
 
-  /** Retries that the call lent to the server for nested calls. */
+  /** The retry budget that the call passed to the server for nested calls. */
   get retriesLent(): number {
     return this.call === undefined ? 0 : this.call.retriesLent;
   }

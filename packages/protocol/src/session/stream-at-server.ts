@@ -5,7 +5,7 @@ import { plainHead, type RequestHead } from "./frames/request-head.ts";
 import type { ServerBinding } from "./bindings/server-bindings.ts";
 import type { SessionStream, StreamState } from "./messages/stream-state.ts";
 
-/** What a {@link StreamAtServer} asks of its session, only while the call has not ended. */
+/** The session methods that a {@link StreamAtServer} uses while its call is open. */
 export interface StreamAtServerOwner {
   readonly peer: StreamPeer;
   readonly source: CallSource;
@@ -24,7 +24,7 @@ export interface StreamAtServerOwner {
 
 const noBytes = new Uint8Array(0);
 
-/** One call on a connection, at the server. */
+/** A call on a connection, on the server side. */
 export class StreamAtServer implements SessionStream, IncomingCall {
   readonly id: number;
   state: StreamState | undefined = undefined;

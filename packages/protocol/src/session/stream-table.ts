@@ -1,12 +1,12 @@
 import type { SessionStream } from "./messages/stream-state.ts";
 import { generationMask, slotBits, slotMask } from "./frames/wire.ts";
 
-/** The open streams of a connection, found by the slot in the low bits of their ids (wire protocol, section "Streams"). */
+/** The open streams of a connection, indexed by the slot in the low bits of their ids (specification, "Streams"). */
 export class StreamTable<S extends SessionStream> {
   readonly #slots: (S | undefined)[] = [];
   #count = 0;
 
-  /** How many are open. */
+  /** The number of open streams. */
   get count(): number {
     return this.#count;
   }
@@ -17,7 +17,7 @@ export class StreamTable<S extends SessionStream> {
     return stream !== undefined && stream.id === id ? stream : undefined;
   }
 
-  /** Whether a stream is open in the slot of this id, of whatever generation. */
+  /** Whether a stream of any generation is open in the slot of this id. */
   isTaken(id: number): boolean {
     return this.#slots[id & slotMask] !== undefined;
   }
@@ -49,7 +49,7 @@ export class StreamTable<S extends SessionStream> {
   }
 }
 
-/** Gives ids to the streams that a client opens. A slot is used again, with its next generation, when the terminal frame has come. */
+/** Allocates a client's stream ids. After the terminal frame, a slot is reused with its next generation. */
 export class StreamIds {
   /** The next id of each slot that is free again. */
   readonly #free: number[] = [];
@@ -64,12 +64,12 @@ export class StreamIds {
     return this.#free.length > 0 ? (this.#free.pop() as number) : this.#slotCount++;
   }
 
-  /** Returns an id that was never sent. */
+  /** Frees an id that was never sent. */
   giveBack(id: number): void {
     this.#free.push(id);
   }
 
-  /** The terminal frame has come: frees the slot. */
+  /** Frees the slot of a stream whose terminal frame has arrived. */
   retire(id: number): void {
     const generation = ((id >>> slotBits) + 1) & generationMask;
     this.#free.push((generation << slotBits) | (id & slotMask));

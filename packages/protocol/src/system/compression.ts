@@ -1,18 +1,18 @@
-/** How a message may be compressed on the wire. */
+/** A compression algorithm for messages. */
 export type CompressionAlgorithm = "deflate" | "zstd";
 
 /**
- * Compresses ("packs") and decompresses messages without blocking the event loop. Passed in as an argument, like the clock, since it is
- * asynchronous and tests must control when it answers. Each message is packed by itself, without a dictionary from others.
+ * Compresses and decompresses messages without blocking the event loop. It is injected like the clock, so that tests
+ * control when it completes. Each message is compressed on its own, without a shared dictionary.
  */
 export interface Compression {
-  /** What it can pack and unpack, best first. */
+  /** The supported algorithms, best first. */
   readonly algorithms: readonly CompressionAlgorithm[];
-  /** Calls `done` once, later, with the packed bytes, or with undefined if that failed. `bytes` must not change until then. */
+  /** Compresses `bytes`, which must not change meanwhile. Calls `done` once, later; with undefined on failure. */
   pack(algorithm: CompressionAlgorithm, bytes: Uint8Array, done: (packed: Uint8Array | undefined) => void): void;
   /**
-   * Calls `done` once, later, with exactly `sizeBytes` bytes, or with undefined if `packed` is damaged or has another size. Never allocates
-   * more than `sizeBytes`, even if `packed` would expand to more.
+   * Decompresses `packed`. Calls `done` once, later, with exactly `sizeBytes` bytes, or with undefined if the data are
+   * corrupt or have another size. Never allocates more than `sizeBytes`.
    */
   unpack(
     algorithm: CompressionAlgorithm,

@@ -1,7 +1,7 @@
 import { loadBuiltin, runtimeVersions } from "@pipit/core/internal";
 import type { Compression, CompressionAlgorithm } from "./compression.ts";
 
-/** A one-shot function of `node:zlib`. They work in the thread pool. */
+/** A one-shot function of `node:zlib`, which runs in the thread pool. */
 type Coder = (
   bytes: Uint8Array,
   options: CoderOptions,
@@ -37,7 +37,7 @@ function load(): Promise<Zlib> {
   return (loading ??= Promise.resolve(loadBuiltin("node:zlib") as Zlib));
 }
 
-/** The compression of `node:zlib`, in the thread pool: zstd (RFC 8878) if this Node has it, and deflate (RFC 1950). */
+/** Compression by `node:zlib` in the thread pool: zstd (RFC 8878) if Node has it, and deflate (RFC 1950). */
 export const systemCompression: Compression = {
   algorithms: "zstd" in runtimeVersions ? ["zstd", "deflate"] : ["deflate"],
   pack(algorithm, bytes, done) {

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import type { ByteStream, ByteStreamHandler } from "@pipit/core";
 
 /**
- * The handler of one end of a stream under test. It records events, and can wait for them. It checks that they come in the right order, and
- * never during a call of the stream's methods.
+ * The handler of one side of a stream under test. It records events, can wait for them, and asserts that they arrive in
+ * the right order and never synchronously from a method of the stream.
  */
 export class ByteStreamProbe implements ByteStreamHandler {
   readonly stream: ByteStream;

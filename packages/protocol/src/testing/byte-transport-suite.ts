@@ -10,18 +10,18 @@ import {
 } from "@pipit/core";
 import { ByteStreamProbe } from "./byte-stream-probe.ts";
 
-/** More than fits into the buffers of both kernels, so that a writer must wait if the reader stops. */
+/** More than both kernels can buffer, so that the writer gets backpressure when the reader pauses. */
 const floodBytes = 24 * 1_048_576;
-/** Most time for one test, enough for a slow machine. */
+/** The timeout of one test, long enough for a slow machine. */
 const lawTimeoutMs = 30_000;
-/** If nothing arrives on a stream during so many round trips on another one, its writer is assumed to wait. */
+/** A writer counts as blocked if its stream receives nothing during this many round trips on another stream. */
 const patienceTrips = 20;
 
 /** A new transport for one test, and what the tests must know about it. */
 export interface ByteTransportUnderTest {
-  /** Listens. */
+  /** The transport that listens. */
   readonly server: ByteTransport;
-  /** Connects. */
+  /** The transport that connects. */
   readonly client: ByteTransport;
   readonly clock: Clock;
   /** A free address to listen on. */
@@ -30,11 +30,11 @@ export interface ByteTransportUnderTest {
   readonly deadAddress: string;
   /** Runs a test to its end, if time is virtual. Default: awaits it. */
   readonly drive?: ((law: Promise<void>) => Promise<void>) | undefined;
-  /** Closes what the transport needs besides listeners and streams. */
+  /** Releases the transport's resources other than listeners and streams. */
   readonly close?: (() => Promise<void>) | undefined;
 }
 
-/** What each test gets: a listening transport, and functions to open connections. */
+/** The fixture of each test: a listening transport, and functions that open connections. */
 interface Bench extends ByteTransportUnderTest {
   readonly listener: ByteListener;
   /** Opens a connection, and by default starts both ends. */
@@ -47,7 +47,7 @@ interface PairOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Tests that a transport keeps the contract of `ByteTransport`. */
+/** Registers tests that check an implementation of `ByteTransport` against the interface's guarantees. */
 export function byteTransportSuite(name: string, open: () => Promise<ByteTransportUnderTest>): void {
   const law = (title: string, body: (bench: Bench) => Promise<void>): void => {
     test(title, { timeout: lawTimeoutMs }, async () => {
@@ -120,7 +120,7 @@ export function byteTransportSuite(name: string, open: () => Promise<ByteTranspo
           accepted = near.write(new Uint8Array(sent)) && accepted;
         assert.equal(accepted, false);
         await roundTrips(bench, patienceTrips);
-        assert.ok(near.stream.unsentBytes > 0, "the flood was swallowed though nobody read");
+        assert.ok(near.stream.unsentBytes > 0, "writes were accepted without backpressure while the reader was paused");
         assert.equal(near.drainCount, 0);
         far.resume();
         await Promise.all([far.received(floodBytes), near.until(() => near.drainCount > 0)]);
@@ -184,7 +184,7 @@ export function byteTransportSuite(name: string, open: () => Promise<ByteTranspo
       for (let count = 0; count < floodBytes; count += 65_536) near.write(pattern(65_536));
       far.destroy();
       await Promise.all([near.closed(), far.closed()]);
-      assert.ok(isRpcError(near.closeError), `onClose told ${String(near.closeError)}`);
+      assert.ok(isRpcError(near.closeError), `onClose reported ${String(near.closeError)}`);
       assert.equal(near.closeError.code, "unavailable");
       assert.match(near.closeError.message, new RegExp(escaped(near.stream.peer.address), "u"));
     });

@@ -8,12 +8,12 @@ import { WireType } from "../protocol/wire-type.ts";
 import { namesAnotherFunction } from "./unknown-method.ts";
 
 /*
- * How calls fail that end in no declared error: by a `TApplicationException`, with a message and a type. Ours has more fields, which other
- * peers skip: the code, whether the handler ran, and when to try again. The same struct follows a declared error in its result. So our own
- * clients learn as much of a failure as over Pipit's own protocol.
+ * Undeclared errors are sent as a `TApplicationException`, with a message and a type. Pipit adds fields that other
+ * peers skip: the code, whether the handler ran, and when to retry. The same struct follows a declared error in its
+ * result. So Pipit clients learn as much about a failure as over the native protocol.
  */
 
-/** The field of a result that tells more of a declared error. */
+/** The id of the result field with Pipit's details about a declared error. */
 const detailsId = 1001;
 
 interface ApplicationError {
@@ -44,7 +44,7 @@ const plan: StructPlan = {
   ],
 };
 
-/** A result in which only the details are read. */
+/** Decodes only the details field of a result. */
 const detailsPlan: StructPlan = {
   kind: "struct",
   name: "result",
@@ -67,7 +67,7 @@ export function applicationErrorFormat({ name }: Protocol): MessageFormat {
   return formats[name];
 }
 
-/** The codes for the types that others send: unknown, unknown method, invalid message type, wrong method name, and so on. */
+/** Error codes by `TApplicationException` type: unknown, unknown method, invalid message type, and so on. */
 const codes: readonly Code[] = [
   "unknown",
   "unimplemented",
@@ -85,7 +85,7 @@ const codes: readonly Code[] = [
 /** The type UNKNOWN_METHOD. */
 const unknownMethod = 1;
 
-/** The struct for the error of a call. */
+/** Converts an error to the fields of a `TApplicationException`. */
 export function toApplicationError(error: RpcError, isRefused: boolean): object {
   const { code, message, retryAfterMs } = error;
   const type = code === "unimplemented" ? unknownMethod : code === "invalid_argument" ? 7 : 6;
@@ -110,13 +110,13 @@ export function declaredErrorFormat(protocol: Protocol, format: MessageFormat, e
   };
 }
 
-/** Reads what a result tells of its declared error; undefined if the server is not one of ours. */
+/** Reads the details of a declared error from a result; undefined if the server is not Pipit. */
 export function readDetails({ name }: Protocol, reader: Reader): ServerFailure | undefined {
   const fields = details[name].decodeFrom(reader) as ApplicationError | undefined;
   return fields === undefined ? undefined : toFailure(fields);
 }
 
-/** How a call failed, as the server tells it. */
+/** The failure of a call, as the server reported it. */
 export interface ServerFailure {
   readonly error: RpcError;
   readonly handled: Handled;
@@ -130,10 +130,10 @@ export function readApplicationError(protocol: Protocol, reader: Reader, calledA
     fields = applicationErrorFormat(protocol).decodeFrom(reader) as ApplicationError;
   } catch (error) {
     if (!(error instanceof CodecError)) throw error;
-    const text = `The server's error cannot be read: ${error.message}`;
+    const text = `Cannot decode the server's TApplicationException: ${error.message}`;
     return { error: new RpcError("internal", text, { cause: error }), handled: "maybe", isRefused: false };
   }
-  // Handlers throw every type too, or pass on that of a nested call. Only the name in the message tells them apart.
+  // Handlers can throw any type, or pass on a nested call's. Only the name in the message distinguishes the cases.
   const isUnknown = fields.type === unknownMethod && fields.handled === undefined;
   const isRefused = isUnknown && !namesAnotherFunction(fields.message ?? "", new TextDecoder().decode(calledAs));
   return toFailure(isRefused ? { ...fields, handled: "refused" } : fields);
@@ -142,8 +142,8 @@ export function readApplicationError(protocol: Protocol, reader: Reader, calledA
 function toFailure(fields: ApplicationError): ServerFailure {
   const { type = 0, retryAfterMs } = fields;
   const code = isCode(fields.code) ? fields.code : (codes[type] ?? "unknown");
-  // Others leave out the message of an unknown method, or of an exception without text.
-  const message = fields.message || `The server answered with an error of the type ${type}`;
+  // Other servers omit the message for an unknown method, or for an exception without text.
+  const message = fields.message || `The server threw a TApplicationException of type ${type}`;
   const error = new RpcError(code, message, { retryAfterMs });
   const { handled } = fields;
   if (handled === "refused") return { error, handled: "no", isRefused: true };

@@ -7,18 +7,18 @@ import type { Formats } from "./formats.ts";
 import { ThriftServerConnection } from "./server-connection.ts";
 import { ThriftShare } from "./thrift-share.ts";
 
-/** Pools of clients connect long before they call, and Thrift has no sign of life. */
+/** Client pools connect long before their first call, and Thrift has no ping. */
 const silenceMs = 600_000;
 
 /** Options of {@link createThriftTransport}. */
 export interface ThriftTransportOptions {
-  /** How clients write. Servers take both. Default `binary`. */
+  /** The Thrift protocol that clients use. Servers accept both. Default `binary`. */
   readonly protocol?: "binary" | "compact" | undefined;
-  /** Whether clients send the length of each message before it. Servers take both. Default true. */
+  /** Whether clients prefix each message with its length. Servers accept both. Default true. */
   readonly framed?: boolean | undefined;
 }
 
-/** A transport that speaks Thrift over any byte streams. */
+/** Creates a Thrift transport over any byte streams. */
 export function createThriftTransport(
   streams: ByteTransport,
   formats: Formats,

@@ -2,11 +2,11 @@ import type { CallAcceptor, Method } from "@pipit/core";
 import type { MessageFormat } from "@pipit/connection/unstable";
 import type { Protocol } from "../protocol/protocol.ts";
 
-/** How the calls of a method travel. */
+/** The wire format of a method's calls. */
 export interface MethodFormat {
   /** Name of the function, in UTF-8. */
   readonly name: Uint8Array;
-  /** The name that a client writes: behind that of the service and a colon if several services share a connection. */
+  /** The name that a client sends: `Service:function` for a multiplexed service, otherwise the function name. */
   readonly calledAs: Uint8Array;
   /** Whether there is no reply at all, not even an empty one. */
   readonly isOneway: boolean;
@@ -18,12 +18,12 @@ export interface MethodFormat {
   readonly errors: ReadonlyMap<string, { readonly id: number; readonly format: MessageFormat }>;
 }
 
-/** Finds the formats of methods. */
+/** Looks up the wire formats of methods. */
 export interface Formats {
-  /** @throws RpcError `failed_precondition` that says what of the contract does not fit */
+  /** @throws RpcError `failed_precondition` that lists where the contract is incompatible with the IDL */
   of(method: Method, protocol: Protocol): MethodFormat;
-  /** The method of a server for a name on the wire; undefined if there is none. @throws RpcError if there are several, and as {@link of} */
+  /** The server's method for a function name, if any. @throws RpcError if ambiguous, and as {@link of} */
   find(name: string, acceptor: CallAcceptor): Method | undefined;
-  /** Called before a server listens. @throws RpcError `failed_precondition` that says what of its services does not fit */
+  /** Checks the services before listening. @throws RpcError `failed_precondition` that lists the mismatches */
   check?(acceptor: CallAcceptor): void;
 }

@@ -9,12 +9,12 @@ import type { MemberPlan, StructPlan } from "../match/plan.ts";
 import type { Protocol } from "../protocol/protocol.ts";
 import type { Formats, MethodFormat } from "./formats.ts";
 
-/** The methods of a service by the names of their functions, or why there are none. */
+/** The methods of a service, by Thrift function name. */
 type Functions = ReadonlyMap<string, Method>;
 
 const utf8 = /* @__PURE__ */ new TextEncoder();
 
-/** The formats of `.thrift` files: contracts meet them by name. */
+/** Wire formats from `.thrift` files, which are matched with contracts by name. */
 export class IdlFormats implements Formats {
   readonly #files: readonly Thrift[];
   readonly #isMultiplexed: boolean;
@@ -52,7 +52,7 @@ export class IdlFormats implements Formats {
     refuse(services.flatMap((service) => this.#match(service)?.misfits ?? []));
   }
 
-  /** Undefined for services that no file has. Those are served by other protocols of the port. */
+  /** Undefined for a service that is in none of the files. Other protocols on the port may serve it. */
   #match(service: Pick<Service, "name" | "methods">): ReturnType<typeof matchService> | undefined {
     const name = lastPart(service.name);
     const file = this.#files.find(({ files }) =>
@@ -108,6 +108,6 @@ function resultWith(field: MemberPlan | undefined): StructPlan {
 
 function refuse(misfits: readonly string[]): void {
   if (misfits.length === 0) return;
-  const text = `The contract does not fit the .thrift: ${misfits.join("; ")}`;
+  const text = `The contract is incompatible with the .thrift file: ${misfits.join("; ")}`;
   throw new RpcError("failed_precondition", text, { handled: "no" });
 }

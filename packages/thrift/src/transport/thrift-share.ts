@@ -6,13 +6,13 @@ import type { Formats } from "./formats.ts";
 // Shared by all transports, since they count towards limits of the whole process.
 const slabs = new SlabPool();
 
-/** What all connections of one transport share. */
+/** State that all connections of one Thrift transport share. */
 export class ThriftShare {
   readonly slabs: SlabPool = slabs;
   readonly formats: Formats;
-  /** How clients of this transport speak. Servers take every style. */
+  /** The protocol and framing of this transport's clients. Servers accept every combination. */
   readonly style: Style;
-  /** Set to each struct in turn: they are decoded one after the other. */
+  /** Reused for every struct, since structs are decoded one at a time. */
   readonly reader: Reader = new Reader();
 
   constructor(formats: Formats, style: Style) {

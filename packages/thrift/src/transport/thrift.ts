@@ -8,32 +8,31 @@ import { readThrift } from "../idl/read-thrift.ts";
 import { createThriftTransport } from "./create-thrift-transport.ts";
 import { IdlFormats } from "./idl-formats.ts";
 
-/** A `.thrift`: the path or URL of a file, or what `parseThrift` has made of one. */
+/** A `.thrift` file: its path or URL, or the result of `parseThrift`. */
 export type ThriftSource = string | URL | Thrift;
 
 /** Options of {@link thrift}. */
 export interface ThriftOptions {
-  /** The `.thrift` files of the services. What they include is found beside them or in a folder above. */
+  /** The `.thrift` files of the services. Includes are searched in the same folder and its parents. */
   readonly idl: ThriftSource | readonly ThriftSource[];
-  /** Client: how values are written. Servers take both. Default `binary`. */
+  /** Client: the Thrift protocol. Servers accept both. Default `binary`. */
   readonly protocol?: "binary" | "compact" | undefined;
-  /** Client: sends the length of each message before it, as `TFramedTransport` does. Servers take both. Default true. */
+  /** Client: prefixes each message with its length, like `TFramedTransport`. Servers accept both. Default true. */
   readonly framed?: boolean | undefined;
-  /** Client: names the service in each call, for servers with `TMultiplexedProcessor`. Pipit's servers take both. Default false. */
+  /** Client: names the service in each call, for `TMultiplexedProcessor`. Pipit servers accept both. Default false. */
   readonly multiplexed?: boolean | undefined;
-  /** Uses TLS with these options. `true` is TLS with all defaults, for clients of servers whose certificate Node trusts. Default: no TLS. */
+  /** TLS options. `true` uses the defaults, for servers whose certificate Node trusts. Default: no TLS. */
   readonly tls?: Omit<TlsOptions, "alpn"> | true | undefined;
 }
 
 const optionNames: OptionNames<ThriftOptions> = { idl: 1, protocol: 1, framed: 1, multiplexed: 1, tls: 1 };
 
 /**
- * A transport that speaks Apache Thrift, with structs as the `.thrift` files describe them. Contracts stay as they are: their names and types
- * are matched with those of the `.thrift`.
+ * Creates an Apache Thrift transport that encodes structs as the `.thrift` files describe them. Contracts need no
+ * changes: their names and types are matched with the files.
  *
- * @example
- * const client = createClient({ target: "127.0.0.1:9090", transport: thrift({ idl: "shop.thrift" }) });
- * @throws Error if a file does not exist, SyntaxError with line and column for one that is no `.thrift`
+ * @example const client = createClient({ target: "127.0.0.1:9090", transport: thrift({ idl: "shop.thrift" }) });
+ * @throws Error if a file does not exist; SyntaxError with line and column if a file cannot be parsed
  */
 export function thrift(options: ThriftOptions): Transport {
   checkOptions("thrift", options, optionNames);

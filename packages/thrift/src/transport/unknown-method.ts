@@ -7,7 +7,7 @@ const named = /\b(?:function|method)(?: name)?\b[:= ]{1,3}(["'`]?)(\w+(?:[.:/]\w
 /** Words that continue a sentence such as "Method not found", where they are not in quotes. */
 const prose = /^(?:not|is|was|does|has|name|unknown|unimplemented|found|called|here|in|on|for|of|with)$/i;
 
-/** The name stands at the start of the message. The rest may be a long stack trace. */
+/** The function name is near the start of the message. The rest may be a long stack trace. */
 const maxScannedChars = 1024;
 
 /**

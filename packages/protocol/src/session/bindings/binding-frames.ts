@@ -15,19 +15,17 @@ import {
 import { type KnownSchema, knownSchema, maxSchemaBytes } from "./known-schema.ts";
 import { TypeForm } from "../frames/wire.ts";
 
-/*
- * Bind frames and their answers, which tell the peer the types of a method's messages (wire protocol, section "Binding").
- */
+// Bind frames and their responses, which describe a method's message types to the peer (specification, "Binding").
 
 const kinds: readonly MethodKind[] = ["unary", "server_stream", "client_stream", "bidi", "oneway"];
 
-/** The type of one message as the peer is told it. */
+/** The description of a message type that is sent to the peer. */
 export type TypeDescription =
   | { readonly form: "any" }
   | { readonly form: "fingerprint"; readonly fingerprint: string }
   | { readonly form: "schema"; readonly schema: KnownSchema };
 
-/** The types of what a server sends: the reply or the items, and the data of declared errors. */
+/** The types that a server sends: the reply or the items, and the data of declared errors. */
 export interface ReplyDescriptions {
   readonly response: TypeDescription;
   readonly errors: ReadonlyMap<string, TypeDescription>;
@@ -42,7 +40,7 @@ export interface BindFrame extends ReplyDescriptions {
   readonly request: TypeDescription;
 }
 
-/** Describes a type by its schema, or, if the peer is known to have the same one, by its fingerprint. */
+/** Describes a type by its schema, or by its fingerprint if the peer is known to have the same schema. */
 export function describeType(schema: KnownSchema | undefined, known: boolean): TypeDescription {
   if (schema === undefined) return { form: "any" };
   return known ? { form: "fingerprint", fingerprint: schema.fingerprint } : { form: "schema", schema };
@@ -81,7 +79,7 @@ export function readReplyDescriptions(reader: Reader): ReplyDescriptions {
   const response = readType(reader);
   const count = readVarint(reader);
   if (count > maxDeclaredErrors) {
-    throw new ProtocolFault(`${count} declared errors: at most ${maxDeclaredErrors} are accepted`);
+    throw new ProtocolFault(`Bind frame has ${count} declared errors; the limit is ${maxDeclaredErrors}`);
   }
   const errors = new Map<string, TypeDescription>();
   for (let i = 0; i < count; i++) errors.set(readText(reader, 1024), readType(reader));
@@ -113,7 +111,7 @@ function readType(reader: Reader): TypeDescription {
     case TypeForm.schema:
       return { form: "schema", schema: knownSchema(readBlock(reader, maxSchemaBytes)) };
     default:
-      throw new ProtocolFault(`Message type of unknown form ${form}`);
+      throw new ProtocolFault(`Unknown type description ${form} in a bind frame`);
   }
 }
 

@@ -26,52 +26,52 @@ export interface ClientBinding {
   readonly types: MethodTypes;
   /** Whether requests are sent as a stream. */
   readonly streamsInput: boolean;
-  /** Whether the terminal frame carries the one reply. */
+  /** Whether the terminal frame carries the call's single reply. */
   readonly hasOneReply: boolean;
   response: Decoder<unknown>;
   errors: ReadonlyMap<string, Decoder<unknown>>;
-  /** Set when the server's answer cannot be used. */
+  /** Set if the server's response to the bind frame is unusable. */
   refusal: RpcError | undefined;
-  /** The server did not know a fingerprint, and refuses the calls of this binding. The method is bound again with its next call. */
+  /** True if the server did not know a fingerprint and refuses this binding. The next call binds the method again. */
   outdated: boolean;
 }
 
-/** What was sent under one number. The methods of equal contracts share it. */
+/** A bind frame that was sent. Methods of equal contracts share it. */
 interface SentBinding {
   readonly number: number;
   readonly wire: WireMethod;
   readonly byFingerprints: boolean;
-  /** Bindings made before the server's answer, which changes them. */
+  /** Bindings created before the server's response, which updates them. */
   readonly early: ClientBinding[];
   answered: boolean;
-  /** The server's types, if they differ. */
+  /** The server's types, if they differ from the client's. */
   theirs: ReplyDescriptions | undefined;
-  /** Why these are not taken. */
+  /** Why the server's types were rejected. */
   refusal: RpcError | undefined;
 }
 
 const noErrors: ReadonlyMap<string, Decoder<unknown>> = new Map();
 
 /**
- * Schemas of replies that are bound before the server is told how many bytes of its own are taken. Most connections never reach it, so
- * they need no further frame.
+ * Bytes of reply schemas that can be bound before the client announces its schema limit to the server. Most connections
+ * stay below this size, and need no extra frame.
  */
 const quietReplyBytes = 4096;
 
-/** Binds methods on a connection: each once, with its first call (wire protocol, section "Binding"). */
+/** Binds each method once per connection, with its first call (specification, "Binding"). */
 export class ClientBindings {
   readonly #output: Output;
   readonly #limits: SessionLimits;
   readonly #foreignSchemas: ForeignSchemas;
   readonly #confirmed: ConfirmedMethods;
-  /** Holds no method: a program may make its contract anew for each request. */
+  /** Weak, because a program may create its contract anew for each request. */
   readonly #byMethod = new WeakMap<Method, ClientBinding>();
   readonly #byWire = new Map<WireMethod, SentBinding>();
-  /** Replaced by a longer copy for each new one: an array that grows by `push` reserves room for sixteen, and most connections bind few. */
+  /** Copied on each addition: an array grown by `push` reserves 16 elements, and most connections bind fewer. */
   #byNumber: readonly SentBinding[] = [];
-  /** The binding used last. Calls of one method often follow each other, and this saves them the map. */
+  /** The most recently used binding. Consecutive calls often use the same method, and then skip the map. */
   #last: ClientBinding | undefined;
-  /** What is known of the server; undefined until its preface has told its id and generation. */
+  /** Cached knowledge about the server; undefined until its preface gives its id and generation. */
   #server: ServerMemory | undefined;
   #replyBytes = 0;
   #hasToldLimit = false;
@@ -83,12 +83,12 @@ export class ClientBindings {
     this.#confirmed = confirmed;
   }
 
-  /** The server's preface has told its identity. */
+  /** The server's preface has arrived with its identity. */
   onIdentity({ id, generation }: ServerIdentity): void {
     if (id !== "") this.#server = this.#confirmed.of(`${id} ${generation}`);
   }
 
-  /** The binding of a method. Writes a bind frame if this is its first use. @throws RpcError when there are too many */
+  /** The binding of a method. Writes a bind frame on first use. @throws RpcError above `maxBindings` */
   of(method: Method): ClientBinding {
     const last = this.#last;
     if (last?.method === method) return last;
@@ -100,15 +100,16 @@ export class ClientBindings {
     this.#foreignSchemas.close();
   }
 
-  /** Reads the server's answer to a binding. @throws ProtocolFault */
+  /** Reads the server's response to a bind frame. @throws ProtocolFault */
   onBound(reader: Reader): void {
     const sent = this.#byNumber[readVarint(reader)];
-    if (sent === undefined) throw new ProtocolFault("Answer to a binding that was not asked for");
+    if (sent === undefined) throw new ProtocolFault("Response to a bind frame that was never sent");
     const result = readByte(reader);
     if (result === BindResult.schemas) this.#onSchemas(sent, readReplyDescriptions(reader));
     else if (result === BindResult.same) this.#server?.methods.add(sent.wire);
     else if (result === BindResult.unknownFingerprint) this.#forget(sent);
-    else if (result !== BindResult.refused) throw new ProtocolFault(`Answer ${result} to a binding is unknown`);
+    else if (result !== BindResult.refused)
+      throw new ProtocolFault(`Unknown result ${result} in the response to a bind frame`);
     sent.answered = true;
   }
 
@@ -176,7 +177,7 @@ export class ClientBindings {
     return sent;
   }
 
-  /** Tells the server how many bytes of its schemas are taken, before that can matter. It refuses methods that would need more. */
+  /** Announces the client's schema limit before it can be reached. The server refuses methods that exceed it. */
   #tellLimit({ response, errors }: WireMethod): void {
     if (this.#hasToldLimit) return;
     for (const schema of [response, ...errors.values()]) this.#replyBytes += schema?.bytes.length ?? 0;
@@ -188,7 +189,7 @@ export class ClientBindings {
     this.#output.end(start);
   }
 
-  /** The server has other schemas for the method: from now on its replies are decoded by these. */
+  /** The server has different schemas for the method: they are used to decode its replies from now on. */
   #onSchemas(sent: SentBinding, theirs: ReplyDescriptions): void {
     sent.theirs = theirs;
     try {
@@ -199,7 +200,7 @@ export class ClientBindings {
     for (const binding of sent.early) resolve(binding, sent);
   }
 
-  /** The server did not know a fingerprint, and refuses the calls of this binding. The next one sends whole schemas. */
+  /** The server did not know a fingerprint, and refuses this binding. The next binding sends full schemas. */
   #forget({ wire, byFingerprints, early }: SentBinding): void {
     const server = this.#server;
     if (server !== undefined) {
@@ -209,14 +210,14 @@ export class ClientBindings {
     this.#byWire.delete(wire);
     for (const binding of early) {
       this.#byMethod.delete(binding.method);
-      // A server that does not know whole schemas either must not be asked for ever.
+      // If the server rejects full schemas too, binding must not be repeated forever.
       binding.outdated = byFingerprints;
     }
     this.#last = undefined;
   }
 }
 
-/** Decodes the replies of `binding` by the server's schemas, if these differ. */
+/** Makes `binding` decode replies with the server's schemas, if those differ from the client's. */
 function resolve(binding: ClientBinding, { theirs, refusal }: SentBinding): void {
   binding.refusal = refusal;
   if (theirs === undefined || refusal !== undefined) return;

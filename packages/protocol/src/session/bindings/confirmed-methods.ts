@@ -1,15 +1,15 @@
 import type { WireMethod } from "./wire-method.ts";
 
-/** Most servers that are remembered; the oldest is forgotten first. */
+/** The maximum number of servers to remember. The oldest is evicted first. */
 const mostServers = 1024;
 
-/** What a client remembers of a server across connections, so that fingerprints are enough to bind methods again. */
+/** A client's knowledge of a server across connections, which lets it bind methods again by fingerprint alone. */
 export interface ServerMemory {
   /** Methods for which the server has the same schemas. */
   readonly methods: WeakSet<WireMethod>;
   /**
-   * The server did not know a fingerprint. It may confirm methods although their requests differ, as the protocol allows, so the schemas of
-   * requests are sent whole.
+   * True if the server did not know a fingerprint. The protocol lets a server confirm a method whose request schema
+   * differs, so request schemas are then sent in full.
    */
   needsRequests: boolean;
 }

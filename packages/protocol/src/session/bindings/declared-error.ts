@@ -6,14 +6,14 @@ import type { ClientBinding } from "./client-bindings.ts";
 import { maxErrorDataBytes, type ReadFailure } from "../frames/failure-frame.ts";
 
 /*
- * Errors that a method declares have data of a declared type. If the data are too long or cannot be decoded, the error arrives with its name, and
- * without them.
+ * A method's declared errors carry typed data. If the data are too long or cannot be decoded, the error arrives with
+ * its name but without data.
  */
 
 /**
  * The encoded data of a declared error; undefined if the method does not declare it, or if they are too long.
  *
- * @throws RpcError `internal` when they do not encode
+ * @throws RpcError `internal` if the data cannot be encoded
  */
 export function encodeErrorData(error: RpcError, types: MethodTypes): Uint8Array | undefined {
   const type = error.error === undefined ? undefined : types.errors.get(error.error);
@@ -28,7 +28,7 @@ export function encodeErrorData(error: RpcError, types: MethodTypes): Uint8Array
   return writer.pos <= maxErrorDataBytes ? writer.take() : undefined;
 }
 
-/** Makes the caller's error from an error frame, with its data if the method declares them. @throws ProtocolFault */
+/** Creates the caller's error from an error frame, with its data if declared. @throws ProtocolFault */
 export function errorOf(failure: ReadFailure, binding: ClientBinding, handled: RpcError["handled"]): RpcError {
   const { code, message, errorName, errorData, trailers, retryAfterMs } = failure;
   const metadata = trailers === undefined ? undefined : readMetadata(new Reader(trailers));

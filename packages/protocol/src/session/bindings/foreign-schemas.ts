@@ -1,26 +1,26 @@
 import { RpcError, type SessionLimits } from "@pipit/core";
 import type { KnownSchema } from "./known-schema.ts";
 
-/** What bindings are made with. */
+/** Constructor options of the client's and the server's bindings. */
 export interface BindingOptions {
   readonly limits: SessionLimits;
   readonly schemas: SchemaPool;
 }
 
-/** Most bytes of {@link SchemaPool}: what sixteen connections with contracts of their own may have by default. */
+/** The capacity of a {@link SchemaPool} in bytes: 16 times the default limit of a connection. */
 const mostProcessBytes = 16 * 1024 * 1024;
 
-/** The different schemas that all connections of a process hold for their peers. */
+/** The distinct peer schemas that all connections of a process hold. */
 export class SchemaPool {
-  /** How many connections hold each. */
+  /** The number of connections that hold each schema. */
   readonly #holders = new Map<KnownSchema, number>();
   #bytes = 0;
 
-  /** @throws RpcError when there are too many bytes of them; then none is added */
+  /** @throws RpcError if the schemas exceed the pool's capacity; none is added then */
   add(schemas: Iterable<KnownSchema>): void {
     const total = this.#bytes + totalBytes([...schemas].filter((schema) => !this.#holders.has(schema)));
     if (total > mostProcessBytes) {
-      const text = `${total} bytes of schemas that differ from this side's, on all connections: at most ${mostProcessBytes} are taken`;
+      const text = `Differing peer schemas of all connections take ${total} bytes; the limit is ${mostProcessBytes}`;
       throw new RpcError("resource_exhausted", text, { handled: "no" });
     }
     this.#bytes = total;
@@ -37,8 +37,8 @@ export class SchemaPool {
 }
 
 /**
- * Bounds the schemas of a peer that differ from ours, per connection: they cost time to compare and memory to keep. Equal ones count once,
- * as they are kept once.
+ * Limits, per connection, the peer's schemas that differ from the local ones, since they cost time to compare and
+ * memory to keep. Equal schemas are stored once, and count once.
  */
 export class ForeignSchemas {
   readonly #mostBytes: number;
@@ -51,13 +51,13 @@ export class ForeignSchemas {
     this.#pool = pool;
   }
 
-  /** Counts the schemas of a method that is being bound. @throws RpcError when there are too many bytes of them; then none is counted */
+  /** Counts the schemas of a method being bound. @throws RpcError above the limit; none is counted then */
   take(schemas: Iterable<KnownSchema>): void {
     const fresh = new Set([...schemas].filter((schema) => !this.#counted.has(schema)));
     const total = this.#bytes + totalBytes(fresh);
     if (total > this.#mostBytes) {
-      const bound = `at most ${this.#mostBytes} are taken on a connection (limits.maxForeignSchemaBytes)`;
-      const text = `${total} bytes of schemas that differ from this side's: ${bound}`;
+      const bound = `the limit is ${this.#mostBytes} per connection (limits.maxForeignSchemaBytes)`;
+      const text = `Differing peer schemas take ${total} bytes; ${bound}`;
       throw new RpcError("resource_exhausted", text, { handled: "no" });
     }
     this.#pool.add(fresh);
@@ -72,33 +72,33 @@ export class ForeignSchemas {
   }
 }
 
-/** What a client accepts that has not said otherwise. It counts the schemas of each method, also equal ones. */
+/** The limit of a client that has announced none. Such a client counts equal schemas once per method. */
 const unsaidLimitBytes = 256 * 1024;
 
 /**
- * Counts the schemas that a server has told its client, as the client does: what the client would not take, it could not read the replies
- * of, so such a method must be refused before a handler runs (wire protocol, section "Binding").
+ * Counts the schemas that a server has sent to its client, as the client counts them. A client cannot decode replies
+ * whose schema it rejected, so such a method is refused before its handler runs (specification, "Binding").
  */
 export class ToldSchemas {
   readonly #told = new Set<KnownSchema>();
   #bytes = 0;
-  /** The same with equal schemas counted each time. */
+  /** The total in bytes if equal schemas are counted each time. */
   #repeatedBytes = 0;
   #mostBytes: number | undefined;
 
-  /** The client has said how many bytes it takes, and that equal schemas count once. */
+  /** The client has announced its limit in bytes, and that it counts equal schemas once. */
   onLimit(mostBytes: number): void {
     this.#mostBytes = mostBytes;
   }
 
-  /** @throws RpcError when the client would not take these schemas too; then none is counted */
+  /** @throws RpcError if these schemas would exceed the client's limit; none is counted then */
   take(schemas: readonly KnownSchema[]): void {
     const bytes = this.#bytes + totalBytes(new Set(schemas.filter((schema) => !this.#told.has(schema))));
     const repeatedBytes = this.#repeatedBytes + totalBytes(schemas);
     const [total, most] = this.#mostBytes === undefined ? [repeatedBytes, unsaidLimitBytes] : [bytes, this.#mostBytes];
     if (total > most) {
-      const bound = `at most ${most} on a connection (limits.maxForeignSchemaBytes)`;
-      const text = `${total} bytes of schemas of this server that differ from the caller's, which takes ${bound}`;
+      const bound = `${most} per connection (limits.maxForeignSchemaBytes)`;
+      const text = `Server schemas that differ from the client's take ${total} bytes; the client's limit is ${bound}`;
       throw new RpcError("resource_exhausted", text, { handled: "no" });
     }
     this.#bytes = bytes;

@@ -4,27 +4,27 @@ import type { MessageType } from "@pipit/core/internal";
 import { RpcError } from "@pipit/core";
 import { WeakTable } from "./weak-table.ts";
 
-/** Longest encoded schema of one message. Schemas come from peers that need not be trusted. */
+/** The maximum size of one encoded schema. Schemas may come from untrusted peers. */
 export const maxSchemaBytes: number = 64 * 1024;
 
-/** How many bytes become text in one step: the arguments of a function are on the stack. */
+/** Bytes converted to text per step, since function arguments are passed on the stack. */
 const stepBytes = 4096;
 
 type OwnCodec = MessageType["codec"];
 
 /**
- * A schema as it is sent. Equal ones, ours and those of peers, are one object in the whole process: each is compared and kept once,
- * however many methods and connections use it.
+ * A schema in its encoded form. Equal schemas, local or from peers, are interned for the whole process, so each is
+ * compared and stored once, however many methods and connections use it.
  */
 export class KnownSchema {
-  /** A number of its own. */
+  /** A unique number. */
   readonly id: number;
-  /** CBOR. */
+  /** The schema, encoded as CBOR. */
   readonly bytes: Uint8Array;
   #fingerprint: string | undefined;
-  /** For our codecs: the decoder of what a peer writes with this schema, or why there is none. */
+  /** By local codec: the decoder for messages that a peer wrote with this schema, or the reason why there is none. */
   readonly #decoders = new WeakMap<OwnCodec, Decoder<unknown> | Error>();
-  /** For other schemas: why a peer that reads with this one cannot read what they write; undefined if it can. */
+  /** By writer's schema: why a reader with this schema cannot decode its messages; undefined if it can. */
   readonly #obstacles = new WeakMap<KnownSchema, Error | undefined>();
 
   constructor(id: number, bytes: Uint8Array) {
@@ -36,7 +36,7 @@ export class KnownSchema {
     return (this.#fingerprint ??= fingerprintOf({ schema: this.#parse() }));
   }
 
-  /** Decodes for `codec` what a peer writes with this schema. @throws CodecError that says what `codec` could not read */
+  /** A decoder from this schema to the type of `codec`. @throws CodecError that names the incompatibility */
   decoderFor(codec: OwnCodec): Decoder<unknown> {
     let decoder = this.#decoders.get(codec);
     if (decoder === undefined) {
@@ -47,7 +47,7 @@ export class KnownSchema {
     return decoder;
   }
 
-  /** @throws CodecError that says what a peer with this schema could not read of what is written with `writer` */
+  /** @throws CodecError if a peer with this schema cannot decode messages written with `writer` */
   assertReads(writer: KnownSchema): void {
     if (!this.#obstacles.has(writer)) {
       const reader = resultOf(() => readerOf(codecFromSchema(this.#parse()), writer.#parse()));
@@ -84,9 +84,9 @@ export function knownSchema(bytes: Uint8Array): KnownSchema {
 const ownSchemas = new WeakMap<OwnCodec, KnownSchema>();
 
 /**
- * The schema of a type of ours; undefined if the message may be any value.
+ * The schema of a local type; undefined if the message may be any value.
  *
- * @throws RpcError if it is so long that the peer would close the connection
+ * @throws RpcError if the schema is so long that the peer would close the connection
  */
 export function ownSchema({ codec, schema }: MessageType): KnownSchema | undefined {
   if (schema === undefined) return undefined;

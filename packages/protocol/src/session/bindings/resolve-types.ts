@@ -6,21 +6,21 @@ import type { KnownSchema } from "./known-schema.ts";
 import { type WireMethod, wireMethodOf } from "./wire-method.ts";
 
 /*
- * Client and server may have different versions of a contract. Each reads what the other writes, matching names; if a message could not be
- * read, the method is refused before a handler runs (wire protocol, section "Binding").
+ * Client and server may have different versions of a contract. Each decodes the other's messages by field name. If that
+ * is impossible, the method is refused before a handler runs (specification, "Binding").
  */
 
-/** What a server needs for one binding. */
+/** The types that a server uses for one binding. */
 export interface ServerBindingTypes {
   readonly requestDecoder: Decoder<unknown>;
-  /** The server's types of replies, which the client must be told because some of its own differ; undefined if all are the same. */
+  /** The server's reply types, to be sent because some of the client's differ; undefined if all are equal. */
   readonly tell: ReplyDescriptions | undefined;
 }
 
-/** The client sent a fingerprint that is not that of our schema. */
+/** The client sent a fingerprint that does not match the server's schema. */
 export class UnknownFingerprint extends Error {}
 
-/** The schemas in what a peer has told of a method that differ from ours. */
+/** The peer's schemas for a method that differ from the local ones. */
 export function foreignSchemas(own: WireMethod, theirs: Partial<BindFrame> & ReplyDescriptions): KnownSchema[] {
   const foreign: KnownSchema[] = [];
   const add = (schema: KnownSchema | undefined, described: TypeDescription | undefined): void => {
@@ -32,7 +32,7 @@ export function foreignSchemas(own: WireMethod, theirs: Partial<BindFrame> & Rep
   return foreign;
 }
 
-/** The schemas that a peer is told whole, as its own differ. */
+/** The schemas that are sent to the peer in full, because the peer's differ. */
 export function toldSchemas({ response, errors }: ReplyDescriptions): KnownSchema[] {
   return [response, ...errors.values()].flatMap((type) => (type.form === "schema" ? [type.schema] : []));
 }
@@ -40,8 +40,8 @@ export function toldSchemas({ response, errors }: ReplyDescriptions): KnownSchem
 /**
  * Compares the client's types of a method with the server's, for requests and replies.
  *
- * @throws RpcError `failed_precondition` with the differences in words
- * @throws UnknownFingerprint when the client must send its schemas whole
+ * @throws RpcError `failed_precondition` that describes the differences
+ * @throws UnknownFingerprint if the client must send full schemas
  */
 export function resolveAtServer(method: Method, frame: BindFrame): ServerBindingTypes {
   if (method.kind !== frame.kind) {
@@ -67,9 +67,9 @@ export function resolveAtServer(method: Method, frame: BindFrame): ServerBinding
 }
 
 /**
- * Makes the client's decoders for the types that the server has told.
+ * Creates the client's decoders for the types that the server has sent.
  *
- * @throws RpcError `failed_precondition` with the differences in words
+ * @throws RpcError `failed_precondition` that describes the differences
  */
 export function resolveAtClient(
   method: Method,
@@ -87,7 +87,7 @@ export function resolveAtClient(
   return { response: decoderOf(types.response, otherSchema(own.response, theirs.response, "reply"), "reply"), errors };
 }
 
-/** Decodes what the peer writes with its own schema, if it has one. @throws RpcError when this side cannot read it */
+/** A decoder for the peer's schema, if that differs. @throws RpcError if the schemas are incompatible */
 function decoderOf(
   { codec }: MethodTypes["request"],
   foreign: KnownSchema | undefined,
@@ -100,7 +100,7 @@ function decoderOf(
   }
 }
 
-/** The schema that the peer reads with, if it is not the one that this side writes with. @throws RpcError when the peer could not read it */
+/** The peer's reader schema, if it differs from the local one. @throws RpcError if they are incompatible */
 function checkWritten(own: KnownSchema | undefined, theirs: TypeDescription, what: string): KnownSchema | undefined {
   const foreign = otherSchema(own, theirs, what);
   try {
@@ -111,7 +111,7 @@ function checkWritten(own: KnownSchema | undefined, theirs: TypeDescription, wha
   return foreign;
 }
 
-/** The peer's schema, if it differs from ours. @throws RpcError when only one side has a schema @throws UnknownFingerprint */
+/** The peer's schema, if it differs. @throws RpcError if only one side has a schema @throws UnknownFingerprint */
 function otherSchema(own: KnownSchema | undefined, theirs: TypeDescription, what: string): KnownSchema | undefined {
   if (own === undefined || theirs.form === "any") {
     if (own === undefined && theirs.form === "any") return undefined;

@@ -17,20 +17,20 @@ export interface ServerBinding {
   readonly method: Method;
   readonly types: MethodTypes;
   readonly requestDecoder: Decoder<unknown>;
-  /** Whether requests come as a stream. */
+  /** Whether requests arrive as a stream. */
   readonly streamsInput: boolean;
 }
 
-/** A binding that the server has refused: why calls of it are refused. */
+/** A binding that the server has refused, with the error for its calls. */
 export interface RefusedBinding {
   readonly refusal: RpcError;
 }
 
-/** Answers bind frames, and finds the bindings of a connection by number (wire protocol, section "Binding"). */
+/** Responds to bind frames, and looks up a connection's bindings by number (specification, "Binding"). */
 export class ServerBindings {
-  /** Set when no more calls are taken on this connection: why those that still come are refused, and their methods not bound. */
+  /** The error for new calls and bindings. Set once the connection accepts no more calls. */
   leaving: RpcError | undefined = undefined;
-  /** Whether one-way calls are taken all the same: their callers may have been told that they are done. */
+  /** Whether one-way calls are still accepted, since their callers may already treat them as done. */
   takesOneway = false;
   readonly #output: Output;
   readonly #acceptor: CallAcceptor;
@@ -38,7 +38,7 @@ export class ServerBindings {
   readonly #foreignSchemas: ForeignSchemas;
   readonly #told = new ToldSchemas();
   readonly #byNumber = new Map<number, ServerBinding | RefusedBinding>();
-  /** The binding used last, and its number. Calls of one method often follow each other, and this saves them the map. */
+  /** The most recently used binding. Consecutive calls often use the same method, and then skip the map. */
   #last: ServerBinding | RefusedBinding | undefined;
   #lastNumber = -1;
 
@@ -62,18 +62,18 @@ export class ServerBindings {
     return binding;
   }
 
-  /** Why a call of this method is not taken; undefined if it is. */
+  /** The error for a call of this method; undefined if the call is accepted. */
   refusalOf(method: Method | undefined): RpcError | undefined {
     return this.takesOneway && method?.kind === "oneway" ? undefined : this.leaving;
   }
 
-  /** The client binds a method: checks both directions and answers. @throws ProtocolFault */
+  /** Handles a bind frame: checks compatibility in both directions, and responds. @throws ProtocolFault */
   onBind(reader: Reader): void {
     const frame = readBind(reader);
     const { number } = frame;
     if (this.#byNumber.size >= this.#maxBindings)
       throw new ProtocolFault(`More than ${this.#maxBindings} methods bound`);
-    if (this.#byNumber.has(number)) throw new ProtocolFault(`Binding ${number} made twice`);
+    if (this.#byNumber.has(number)) throw new ProtocolFault(`Duplicate binding number ${number}`);
     const start = this.#output.begin(FrameType.bound, 0);
     const { writer } = this.#output;
     writeVarint(writer, number);
@@ -100,7 +100,7 @@ export class ServerBindings {
     this.#foreignSchemas.close();
   }
 
-  /** The client says how many bytes of schemas it takes. */
+  /** The client announces its limit for schemas, in bytes. */
   onSchemaLimit(reader: Reader): void {
     this.#told.onLimit(readVarint(reader));
   }

@@ -1,6 +1,4 @@
-/**
- * Makes equal things identical: `get` returns one object per text, for as long as anybody holds it. The table itself keeps none alive.
- */
+/** Interns objects by a text key. `get` returns the same object for as long as something else references it. */
 export class WeakTable<T extends object> {
   readonly #refs = new Map<string, WeakRef<T>>();
   readonly #collected = new FinalizationRegistry<string>((text) => {
@@ -8,7 +6,7 @@ export class WeakTable<T extends object> {
     if (this.#refs.get(text)?.deref() === undefined) this.#refs.delete(text);
   });
 
-  /** The object for `text`; `make` makes it if there is none. */
+  /** The object for `text`, created by `make` if there is none. */
   get(text: string, make: () => T): T {
     const known = this.#refs.get(text)?.deref();
     if (known !== undefined) return known;
@@ -18,7 +16,7 @@ export class WeakTable<T extends object> {
     return made;
   }
 
-  /** How many objects are held, including those that are not collected yet. */
+  /** The number of entries, including unreferenced ones that are not yet garbage collected. */
   get size(): number {
     return this.#refs.size;
   }

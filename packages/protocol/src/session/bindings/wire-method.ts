@@ -4,8 +4,8 @@ import { type KnownSchema, ownSchema } from "./known-schema.ts";
 import { WeakTable } from "./weak-table.ts";
 
 /**
- * A method as peers are told it. Methods of equal contracts have the same one, also if a program makes its contract anew for each request.
- * Schemas are undefined where a message may be any value.
+ * A method as it is described to peers. Methods of equal contracts share one instance, even if a program creates its
+ * contract anew for each request. A schema is undefined where the message may be any value.
  */
 export interface WireMethod {
   readonly service: string;

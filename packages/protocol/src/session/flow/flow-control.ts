@@ -4,20 +4,20 @@ import { type RenewedWindow, WindowGrowth } from "./window-growth.ts";
 import { initialLimits } from "../frames/wire.ts";
 
 /*
- * Flow control for items (wire protocol, section "Flow control"). Each item takes its size from the credit of its stream and from that of
- * the connection; credit is given back as items are consumed. This file only computes: the session sends the frames.
+ * Flow control for streamed items (specification, "Flow control"). Each item uses credit of its stream and of the
+ * connection, and consuming the item returns the credit. This file only computes: the session sends the frames.
  */
 
-/** Largest credit that a peer may give. More would be a mistake, or an attempt to break our arithmetic. */
+/** The maximum credit that a peer may grant. More is a bug, or an attempt to overflow the arithmetic. */
 const maxCredit = 2 ** 40;
 
 /** Credit of one stream, in both directions. */
 export interface StreamCredit extends RenewedWindow {
-  /** Credit that the peer has given minus what was spent, without the initial window that every stream has. May be negative. */
+  /** Credit granted by the peer minus credit spent, not counting the initial window. May be negative. */
   sendBalance: number;
   /** Bytes of items that the peer may still send. */
   receiveCredit: number;
-  /** Size of the receive window: what `receiveCredit` is renewed to as items are consumed. */
+  /** The size of the receive window, to which `receiveCredit` is restored as items are consumed. */
   windowBytes: number;
   /** Consumed bytes for which the peer has not been given new credit yet. */
   unreleased: number;
@@ -40,12 +40,12 @@ export class FlowControl {
   /** Bytes of items that were delivered and not yet consumed. */
   readonly #unread: HeldBytes;
   readonly #mostUnreadBytes: number;
-  /** Initial send window of each stream. Kept here and not per stream, since streams may be open before the peer's preface tells it. */
+  /** The initial send window of each stream. Not stored per stream, since streams may open before the preface. */
   #firstSendCredit: number = initialLimits.streamWindowBytes;
   #sendCredit: number = initialLimits.connectionWindowBytes;
   #receiveCredit: number;
   #unreleased = 0;
-  /** Made when half a window is first used up, since most connections carry few items or none. */
+  /** Created when half a window is first used, since most connections carry few items or none. */
   #growth: WindowGrowth | undefined;
 
   constructor(limits: FlowLimits, pool: BytePool) {
@@ -59,7 +59,7 @@ export class FlowControl {
 
   // Sending.
 
-  /** The peer's preface tells its initial windows. */
+  /** Applies the initial windows from the peer's preface. */
   onPeerWindows(streamWindowBytes: number, connectionWindowBytes: number): void {
     this.#firstSendCredit = Math.max(initialLimits.streamWindowBytes, streamWindowBytes);
     this.#sendCredit += Math.max(0, connectionWindowBytes - initialLimits.connectionWindowBytes);
@@ -70,7 +70,7 @@ export class FlowControl {
     return this.#sendCredit > 0;
   }
 
-  /** Whether an item may be sent on the stream now. Any credit is enough: the item may be larger, and credit then becomes negative. */
+  /** Whether the stream may send an item now. Any positive credit is enough; a larger item makes it negative. */
   maySend(stream: StreamCredit): boolean {
     return this.#firstSendCredit + stream.sendBalance > 0 && this.#sendCredit > 0;
   }
@@ -81,20 +81,20 @@ export class FlowControl {
     this.#sendCredit -= bytes;
   }
 
-  /** Takes back the credit of an item that was never sent, as its stream has ended. Returns whether the connection has credit again. */
+  /** Refunds the credit of an item that was never sent. Returns whether that unblocks the connection. */
   takeBack(bytes: number): boolean {
     const had = this.hasCredit;
     this.#sendCredit += bytes;
     return !had && this.hasCredit;
   }
 
-  /** The peer gave credit to a stream. @throws ProtocolFault when it is too much */
+  /** The peer granted credit to a stream. @throws ProtocolFault if the credit overflows */
   onCredit(stream: StreamCredit, bytes: number): void {
     checkCredit(this.#firstSendCredit + stream.sendBalance, bytes);
     stream.sendBalance += bytes;
   }
 
-  /** The peer gave credit to the connection. Returns whether it has credit again. @throws ProtocolFault when it is too much */
+  /** The peer granted connection credit. Returns whether that unblocks it. @throws ProtocolFault on overflow */
   onConnectionCredit(bytes: number): boolean {
     checkCredit(this.#sendCredit, bytes);
     return this.takeBack(bytes);
@@ -102,16 +102,17 @@ export class FlowControl {
 
   // Receiving.
 
-  /** An item came. @throws ProtocolFault when the peer had no credit */
+  /** Charges a received item. @throws ProtocolFault if the peer had no credit */
   take(stream: StreamCredit, bytes: number): void {
-    if (stream.receiveCredit <= 0 || this.#receiveCredit <= 0) throw new ProtocolFault("Item beyond the window");
+    if (stream.receiveCredit <= 0 || this.#receiveCredit <= 0)
+      throw new ProtocolFault("Stream item exceeds the flow-control window");
     stream.receiveCredit -= bytes;
     this.#receiveCredit -= bytes;
     stream.unconsumed += bytes;
     this.#unread.take(bytes);
   }
 
-  /** Whether the last item must be refused: the process holds too many unread bytes, and this connection more than one stream's window. */
+  /** Whether the process is above `maxProcessUnreadBytes` and this connection holds more than one stream window. */
   get holdsTooMuch(): boolean {
     return this.#unread.pool.heldBytes > this.#mostUnreadBytes && this.#unread.heldBytes > this.streamWindowBytes;
   }
@@ -121,13 +122,13 @@ export class FlowControl {
     this.#unread.close();
   }
 
-  /** An item came for a stream that has ended. Returns credit to send for the connection; mostly 0. */
+  /** Charges an item for a stream that has ended. Returns the connection credit to grant; usually 0. */
   takeLate(bytes: number): number {
     this.#receiveCredit -= bytes;
     return this.#giveBack(bytes);
   }
 
-  /** Items were consumed; by default all of the stream, since it has ended. Returns credit to send for the connection; mostly 0. */
+  /** Counts consumed items; by default all of the stream's. Returns the connection credit to grant; usually 0. */
   consume(stream: StreamCredit, bytes: number = stream.unconsumed): number {
     const consumed = Math.min(bytes, stream.unconsumed);
     stream.unconsumed -= consumed;
@@ -141,14 +142,14 @@ export class FlowControl {
     return stream.unreleased * 2 >= stream.windowBytes;
   }
 
-  /** Called before {@link renew}: decides whether windows grow. Returns whether to send a ping that measures the round trip. */
+  /** Auto-tunes the windows before {@link renew}. Returns whether to send a ping that measures the round trip. */
   measure(stream: StreamCredit, nowMs: number): boolean {
     if (!this.#mayGrow()) return false;
     this.#growth ??= new WindowGrowth(this.streamWindowBytes, this.#mostStreamWindowBytes);
     return this.#growth.renew(stream, nowMs);
   }
 
-  /** A measuring ping came back. */
+  /** A ping that measures the round trip was answered. */
   onMeasured(nowMs: number): void {
     this.#growth?.onPong(nowMs);
   }
@@ -164,7 +165,7 @@ export class FlowControl {
     return credit;
   }
 
-  /** Whether windows may grow: while the process holds at most half of the unread bytes that it may. */
+  /** Whether windows may grow: only while the process holds at most half of `maxProcessUnreadBytes`. */
   #mayGrow(): boolean {
     return this.#unread.pool.heldBytes * 2 <= this.#mostUnreadBytes;
   }
@@ -181,5 +182,6 @@ export class FlowControl {
 }
 
 function checkCredit(credit: number, more: number): void {
-  if (more > maxCredit || credit + more > maxCredit) throw new ProtocolFault(`Credit beyond ${maxCredit} bytes`);
+  if (more > maxCredit || credit + more > maxCredit)
+    throw new ProtocolFault(`Flow-control credit exceeds ${maxCredit} bytes`);
 }

@@ -1,8 +1,8 @@
 import { FrameType, frameHeadBytes, paceMark, pingBytes } from "../frames/wire.ts";
 
 /*
- * The marks of {@link Pace} as frames: pings with a number. Every other ping has the number of the last mark before it, since a peer that has
- * put off its answers may answer only the last ping. That answers the marks before it too.
+ * The marks of {@link Pace} are sent as numbered pings. All other pings carry the number of the last mark, since a peer
+ * that defers its pongs may answer only the last ping. That pong acknowledges the earlier marks too.
  */
 
 /** The number in pings that were sent before any mark. */
@@ -13,7 +13,7 @@ export function markFrame(number: number): Uint8Array {
   return pingFrame(paceMark, number);
 }
 
-/** A ping frame. Its payload begins with `kind`, and comes back in the pong. */
+/** A ping frame whose payload starts with `kind`. The pong echoes the payload. */
 export function pingFrame(kind: number, lastMark: number): Uint8Array {
   const frame = new Uint8Array(frameHeadBytes + pingBytes);
   const view = new DataView(frame.buffer);
@@ -24,7 +24,7 @@ export function pingFrame(kind: number, lastMark: number): Uint8Array {
   return frame;
 }
 
-/** The number of the last mark that was sent when the ping was whose pong begins at `bytes[start]`. */
+/** The mark number in the pong payload at `bytes[start]`: the last mark sent before the matching ping. */
 export function readMark(bytes: Uint8Array, start: number): number {
   const at = (offset: number): number => bytes[start + offset] ?? 0;
   return (at(1) | (at(2) << 8) | (at(3) << 16) | (at(4) << 24)) >>> 0;

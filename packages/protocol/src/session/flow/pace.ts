@@ -1,96 +1,97 @@
 /*
- * Bounds how much bulk (long messages and items) is in flight: written to the socket and not yet read by the peer. The kernel's buffers
- * take megabytes on a fast path, and every small frame that is written later must wait behind them. The socket does not tell how much they
- * hold, but the peer can: a ping that is written after some bulk, a "mark", comes back when the peer has read that bulk.
+ * Limits the bulk data (long messages and items) in flight: written to the socket but not yet read by the peer. Kernel
+ * buffers hold megabytes on a fast path, and later small frames must wait behind them. The socket does not report how
+ * much is buffered, so a ping (a "mark") follows the bulk data, and its pong shows that the peer has read the data.
  *
- * While a connection carries no small messages, bulk delays nobody, and the bound is large, so that a peer on a busy machine always finds
- * enough to read. Beside small messages the bound is twice the product of bandwidth and round trip, as in BBR (Cardwell et al., "BBR:
- * Congestion-Based Congestion Control", ACM Queue 14, 2016). Both are measured with the marks; bandwidth as BBR's delivery rate: the bytes
- * that have arrived since the arrival that was last known when the mark was made, over the time since then. The bound starts small, can
- * double in each round trip, and falls when the measured bandwidth does.
+ * Without small messages, bulk data delays nobody, so the limit is large and a busy peer always has enough to read.
+ * With small messages, the limit is twice the bandwidth-delay product, as in BBR (Cardwell et al., "BBR:
+ * Congestion-Based Congestion Control", ACM Queue 14, 2016). Marks measure both factors. Bandwidth is BBR's delivery
+ * rate: the bytes acknowledged since the last acknowledgement before the mark, divided by the time since then. The
+ * limit starts small, can double in each round trip, and falls with the measured bandwidth.
  *
- * A mark behind a queue of bulk measures that queue, too. So when the shortest round trip is old, no bulk is sent until none is in flight, and the
- * next round trip is measured behind the first chunk alone. Otherwise the bound would follow its own queue, and double every ten seconds.
+ * A mark behind queued data also measures the queue. So when the minimum round trip is stale, sending pauses until
+ * nothing is in flight, and the next round trip is measured behind one chunk. Otherwise the limit would follow its own
+ * queue, and double every ten seconds.
  */
 
-/** The bound is never smaller than this: a few chunks. */
+/** The minimum limit for bulk data in flight: a few chunks. */
 const leastBytes = 256 * 1024;
 
-/** The bound while there are no small messages: about what the kernel's buffers hold. */
+/** The limit while there are no small messages: about the size of the kernel's buffers. */
 const aloneBytes = 4 * 1024 * 1024;
 
-/** Most bytes written at once: while there are no small messages, and beside some. */
+/** The maximum size of one write, without and with concurrent small messages. */
 export const mostAtOnceAlone: number = 1024 * 1024;
 const mostAtOnceBeside = 256 * 1024;
 
-/** After so many bytes of bulk without a small message, no more are expected. Some tens of milliseconds on a fast path. */
+/** After this much bulk data without a small message, none is expected. Tens of milliseconds on a fast path. */
 const recentBytes = 64 * 1024 * 1024;
 
-/** The bound is never larger than this: 2 · 100 MB/s · 80 ms. */
+/** The maximum limit for bulk data in flight: 2 · 100 MB/s · 80 ms. */
 const mostBytes = 16 * 1024 * 1024;
 
-/** Least bytes between two marks. */
+/** The minimum number of bytes between two marks. */
 const leastMarkBytes = 128 * 1024;
 
-/** Most marks in flight while the bound is used up. */
+/** The maximum number of marks in flight when the limit is reached. */
 const marksPerWindow = 4;
 
-/** The bound, in products of bandwidth and round trip. */
+/** The limit as a multiple of the bandwidth-delay product. */
 const gain = 2;
 
-/** The best bandwidth seen is multiplied by this with each further sample. */
+/** The highest bandwidth estimate decays by this factor with each sample. */
 const rateMemory = 0.9;
 
 /** How long the shortest round trip stays valid, in milliseconds, as in BBR. */
 const roundTripMemoryMs = 10_000;
 
-/** Lower bound of measured round trips, in milliseconds, since a coarse clock may show 0. Within one machine they take 0.02. */
+/** The minimum round trip in milliseconds, since a coarse clock may measure 0. Loopback takes about 0.02. */
 const leastRoundTripMs = 0.01;
 
-/** A ping that was written after some bulk. */
+/** A ping that was written after bulk data. */
 interface Mark {
   readonly number: number;
-  /** Bytes of bulk written before it. */
+  /** Bytes of bulk data written before the mark. */
   readonly sentBytes: number;
-  /** Bytes known to have arrived when it was made. */
+  /** Bytes acknowledged when the mark was created. */
   readonly arrivedBytes: number;
   readonly madeAtMs: number;
-  /** When those were known to have arrived; if nothing was in flight then, when the next bytes were written. */
+  /** When `arrivedBytes` were acknowledged; or, if nothing was in flight, when the next bytes were written. */
   readonly arrivedAtMs: number;
-  /** Whether nothing was in flight before the first bytes that it follows: then its round trip is that of the path. */
+  /** Whether nothing was in flight before this mark's data, so that its round trip includes no queueing. */
   readonly isClean: boolean;
 }
 
-/** Bounds the bulk that one connection has in flight. Requests and replies of one frame do not count. */
+/** Limits the bulk data that one connection has in flight. Single-frame requests and replies do not count. */
 export class Pace {
   #sentBytes = 0;
   #arrivedBytes = 0;
   /** `#sentBytes` when the last mark was made. */
   #markedBytes = 0;
-  /** When the last mark came back, or when sending began after a rest. */
+  /** When the last mark was acknowledged, or when sending resumed after a pause. */
   #arrivedAtMs = 0;
-  /** Whether nothing is in flight: no mark is, and nothing was sent since the last one came back. */
+  /** Whether nothing is in flight: no mark is outstanding, and nothing was sent since the last acknowledgement. */
   #rests = true;
-  /** The bound beside small messages. */
+  /** The limit while small messages share the connection. */
   #productBytes = leastBytes;
   /** `#sentBytes` when a small message was last sent. */
   #smallAtBytes = Number.NEGATIVE_INFINITY;
   #bytesPerMs = 0;
   #roundTripMs = Number.POSITIVE_INFINITY;
   #roundTripAtMs = 0;
-  /** Whether the next mark will be a clean one, and is due at once. */
+  /** Whether the next mark measures the round trip without queueing, and is due at once. */
   #measures = false;
-  /** Whether no bulk is sent until none is in flight. */
+  /** Whether sending is paused until nothing is in flight. */
   #empties = false;
   #marks: Mark[] = [];
   #nextNumber = 0;
 
-  /** Bytes that may be sent before the next mark comes back. Any are enough to send one more chunk or item, which may exceed the bound. */
+  /** Bytes that may be sent before the next acknowledgement. Any positive value allows one more chunk or item. */
   get roomBytes(): number {
     return this.#empties ? 0 : this.#windowBytes() - (this.#sentBytes - this.#arrivedBytes);
   }
 
-  /** Bytes that may be written at once. A small message would have to wait for them. */
+  /** The maximum size of one write, behind which a small message would have to wait. */
   get mostAtOnceBytes(): number {
     return this.isAlone ? mostAtOnceAlone : mostAtOnceBeside;
   }
@@ -105,8 +106,8 @@ export class Pace {
   }
 
   /**
-   * Whether to send a mark now. Must be asked whenever bytes were sent or the bound has changed: then, if there is no room, a mark is
-   * always in flight that will make some.
+   * Whether to send a mark now. Check it after each send and each change of the limit, so that a connection at its
+   * limit always has a mark in flight whose acknowledgement unblocks it.
    */
   get isMarkDue(): boolean {
     const unmarkedBytes = this.#sentBytes - this.#markedBytes;
@@ -119,12 +120,12 @@ export class Pace {
     return (this.#nextNumber - 1) >>> 0;
   }
 
-  /** A request or reply of one frame was sent. */
+  /** Records that a single-frame request or reply was sent. */
   small(): void {
     this.#smallAtBytes = this.#sentBytes;
   }
 
-  /** Bytes of bulk were sent. Reads the clock only if nothing was in flight. */
+  /** Records sent bulk data. Reads the clock only if nothing was in flight. */
   sent(bytes: number, clock: { nowMs(): number }): void {
     this.#sentBytes += bytes;
     if (!this.#rests) return;
@@ -150,7 +151,7 @@ export class Pace {
     return number;
   }
 
-  /** A mark came back, and so did those before it. Unknown numbers are ignored. */
+  /** Acknowledges a mark and all earlier marks. Unknown numbers are ignored. */
   returned(number: number, nowMs: number): void {
     const index = this.#marks.findIndex((mark) => mark.number === number);
     const mark = this.#marks[index];
@@ -165,8 +166,8 @@ export class Pace {
     }
     this.#empties = this.#isOld(nowMs) && this.#arrivedBytes < this.#sentBytes;
     this.#rests = this.#marks.length === 0 && !this.#empties;
-    // The time since the previous arrival, and not since the mark was made. In a long turn these bytes were written, and read by the peer,
-    // long before the mark, whose own round trip would make the bandwidth several times too large.
+    // Uses the time since the previous acknowledgement. In a long turn, the peer read these bytes long before the mark
+    // was sent, so the mark's own round trip would overestimate the bandwidth several times.
     const sample = (mark.sentBytes - mark.arrivedBytes) / Math.max(leastRoundTripMs, nowMs - mark.arrivedAtMs);
     this.#bytesPerMs = Math.max(sample, this.#bytesPerMs * rateMemory);
     const product = gain * this.#bytesPerMs * this.#roundTripMs;

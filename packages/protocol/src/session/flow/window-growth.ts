@@ -1,14 +1,14 @@
 /*
- * Auto-tunes the flow-control windows of a connection's streams. If half a window is used up within one round trip, the window and not the
- * reader limits the stream, and it is doubled. So it ends at two to four times the product of bandwidth and round trip. QUIC's receivers do
- * the same with windows twice as large (Chromium's `quic_flow_controller.cc`); but the bytes of a larger window would stand in the kernel's
- * buffers, ahead of small calls.
+ * Auto-tunes the stream windows of a connection. If half a window is used within one round trip, the window limits the
+ * stream, and is doubled. It settles at two to four times the bandwidth-delay product. QUIC receivers do the same with
+ * windows twice as large (Chromium's `quic_flow_controller.cc`), but here the extra bytes would sit in the kernel's
+ * buffers ahead of small calls.
  */
 
-/** A window of which half is used up within this many round trips is doubled. */
+/** A window is doubled if half of it is used within this many round trips. */
 const growthRoundTrips = 1;
 
-/** Round trips measured before a window grows. A single one may be too long by chance, and windows do not shrink again. */
+/** Round trips to measure before a window grows. One sample may be an outlier, and windows never shrink. */
 const leastMeasurements = 4;
 
 /** Window renewals between two measurements of the round trip. */
@@ -17,11 +17,11 @@ const renewalsPerPing = 16;
 /** The part of a stream's state that window growth uses. */
 export interface RenewedWindow {
   readonly windowBytes: number;
-  /** When it was last renewed. */
+  /** When the window was last renewed. */
   renewedAtMs: number;
 }
 
-/** Decides when windows grow, from round trips that pings measure. The session sends the pings and passes the time. */
+/** Decides when windows grow, from measured round trips. The session sends the pings and supplies the time. */
 export class WindowGrowth {
   /** The size that each stream's window gets when it is next renewed. */
   windowBytes: number;
@@ -29,7 +29,7 @@ export class WindowGrowth {
   /** Shortest round trip measured, so that time in queues does not count; 0 before the first one. */
   #roundTripMs = 0;
   #measurements = 0;
-  /** When the ping was sent that is not answered yet. */
+  /** When the outstanding ping was sent. */
   #pingedAtMs: number | undefined;
   #renewals = 0;
 
@@ -38,7 +38,7 @@ export class WindowGrowth {
     this.#mostBytes = mostBytes;
   }
 
-  /** A stream has used up half of its window, which is about to be renewed. Returns whether to send a ping that measures the round trip. */
+  /** Called before a half-used window is renewed. Returns whether to send a ping that measures the round trip. */
   renew(stream: RenewedWindow, nowMs: number): boolean {
     if (this.windowBytes >= this.#mostBytes) return false;
     const sinceMs = nowMs - stream.renewedAtMs;

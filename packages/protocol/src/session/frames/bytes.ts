@@ -4,7 +4,8 @@ import { maxMetadataBytes, Metadata, RpcError } from "@pipit/core";
 import { ProtocolFault } from "@pipit/connection/unstable";
 
 /*
- * Primitive values in frames. `write…` functions reserve the room they need; `read…` functions check bounds and throw `ProtocolFault`.
+ * Primitive values in frames. `write…` functions reserve their space; `read…` functions throw `ProtocolFault` if a
+ * value exceeds the frame.
  */
 
 const utf8Encoder = new TextEncoder();
@@ -14,8 +15,8 @@ const utf8Decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const maxVarintBytes = 8;
 
 /**
- * A whole number from 0 to 2^53 − 1; larger ones, such as Infinity, become 2^53 − 1. Seven bits per byte, lowest first; the high bit says that
- * another byte follows.
+ * Writes an integer from 0 to 2^53 − 1; larger values, such as Infinity, are clamped. Seven bits per byte, least
+ * significant first; the high bit means that another byte follows.
  */
 export function writeVarint(writer: Writer, value: number): void {
   writer.reserve(maxVarintBytes);
@@ -55,12 +56,12 @@ function readLongVarint(reader: Reader): number {
     const byte = readByte(reader);
     value += (byte & 0x7f) * scale;
     if (byte < 0x80) {
-      if (byte === 0 || value > Number.MAX_SAFE_INTEGER) throw new ProtocolFault("Over-long integer");
+      if (byte === 0 || value > Number.MAX_SAFE_INTEGER) throw new ProtocolFault("Varint is too long");
       return value;
     }
     scale *= 128;
   }
-  throw new ProtocolFault("Over-long integer");
+  throw new ProtocolFault("Varint is too long");
 }
 
 export function writeByte(writer: Writer, value: number): void {
@@ -90,13 +91,13 @@ export function readU32(reader: Reader): number {
   return value;
 }
 
-/** Length as a varint, then the bytes. */
+/** Writes the length as a varint, then the bytes. */
 export function writeBlock(writer: Writer, block: Uint8Array): void {
   writeVarint(writer, block.length);
   writeRaw(writer, block);
 }
 
-/** The bytes as they are. */
+/** Writes bytes without a length prefix. */
 export function writeRaw(writer: Writer, bytes: Uint8Array): void {
   writer.reserve(bytes.length);
   writer.bytes.set(bytes, writer.pos);
@@ -106,7 +107,7 @@ export function writeRaw(writer: Writer, bytes: Uint8Array): void {
 /** Reads a block. Returns a view: copy it if it must outlive the frame. */
 export function readBlock(reader: Reader, mostBytes: number): Uint8Array {
   const length = readVarint(reader);
-  if (length > mostBytes) throw new ProtocolFault(`Block of ${length} bytes where at most ${mostBytes} are allowed`);
+  if (length > mostBytes) throw new ProtocolFault(`Block of ${length} bytes exceeds the limit of ${mostBytes}`);
   if (length > reader.end - reader.pos) throw new ProtocolFault("Frame ends inside a block");
   const block = reader.bytes.subarray(reader.pos, reader.pos + length);
   reader.pos += length;
@@ -133,7 +134,7 @@ export function decodeText(block: Uint8Array): string {
   }
 }
 
-/** Cuts text to at most `mostBytes` of UTF-8, so that an over-long message still arrives. */
+/** Truncates text to `mostBytes` of UTF-8, so that an oversized error message can still be sent. */
 export function cutText(text: string, mostBytes: number): Uint8Array {
   const block = utf8Encoder.encode(text);
   if (block.length <= mostBytes) return block;
@@ -142,7 +143,7 @@ export function cutText(text: string, mostBytes: number): Uint8Array {
   return block.subarray(0, end);
 }
 
-/** Pairs as: text name, u8 kind (0 text, 1 bytes), block value. @throws RpcError past {@link maxMetadataBytes} */
+/** Writes each entry as name, u8 kind (0 text, 1 bytes), value. @throws RpcError above {@link maxMetadataBytes} */
 function writeMetadata(writer: Writer, metadata: Metadata): void {
   if (metadata.byteLength > maxMetadataBytes) {
     throw new RpcError(
@@ -158,7 +159,7 @@ function writeMetadata(writer: Writer, metadata: Metadata): void {
   }
 }
 
-/** Reads pairs up to the reader's end. */
+/** Reads metadata entries up to the reader's end. */
 export function readMetadata(reader: Reader): Metadata {
   if (reader.end - reader.pos > maxMetadataBytes) {
     throw new ProtocolFault(`Metadata of ${reader.end - reader.pos} bytes: at most ${maxMetadataBytes} are accepted`);
@@ -177,7 +178,7 @@ export function readMetadata(reader: Reader): Metadata {
   return metadata;
 }
 
-/** Metadata as a block of its own. @throws RpcError when there is too much of it */
+/** Encodes metadata as a separate block. @throws RpcError above {@link maxMetadataBytes} */
 export function metadataBytes(metadata: Metadata): Uint8Array {
   const writer = new Writer(256);
   writeMetadata(writer, metadata);

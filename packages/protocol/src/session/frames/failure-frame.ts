@@ -4,10 +4,10 @@ import { cutText, decodeText, encodeText, readByte, writeByte, writeVarint } fro
 import { endFields, fieldNumber, readFields, writeField, writeNumberField } from "./fields.ts";
 import { ReplyField } from "./wire.ts";
 
-/** Longest error message on the wire; longer ones are cut. */
+/** The maximum size of an error message on the wire. Longer messages are truncated. */
 const maxMessageBytes = 4096;
 
-/** Longest data of a declared error. */
+/** The maximum size of a declared error's data. */
 export const maxErrorDataBytes: number = 64 * 1024;
 
 const handledOrder: readonly Handled[] = ["no", "maybe", "yes"];
@@ -19,7 +19,10 @@ export interface FailureFrame {
   readonly data: Uint8Array | undefined;
   readonly trailers: Uint8Array | undefined;
   readonly retriesUsed: number;
-  /** The call did not run, and would not run at another server either. Older clients skip this, and would ask all servers if told that it did not run. */
+  /**
+   * The call did not run, and no other server would run it. Older clients ignore this flag, and would try every server
+   * if the call were reported as not handled.
+   */
   readonly denied: boolean;
 }
 
@@ -42,7 +45,7 @@ export function writeFailure(writer: Writer, failure: FailureFrame): void {
   endFields(writer);
 }
 
-/** What {@link writeFailure} wrote. */
+/** The decoded payload of an error or refused frame. */
 export interface ReadFailure {
   readonly code: ReturnType<typeof codeFromNumber>;
   readonly message: string;
@@ -79,7 +82,7 @@ export function readFailure(reader: Reader): ReadFailure {
   };
 }
 
-/** The payload of a go-away frame: calls accepted so far, and why. */
+/** Writes the payload of a go-away frame: the number of accepted calls, and the reason. */
 export function writeGoAway(writer: Writer, acceptedCount: number, error: RpcError): void {
   writeVarint(writer, acceptedCount);
   writeFailure(writer, { error, data: undefined, trailers: undefined, retriesUsed: 0, denied: false });

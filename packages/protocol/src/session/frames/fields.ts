@@ -3,11 +3,11 @@ import { ProtocolFault } from "@pipit/connection/unstable";
 import { readBlock, readByte, readVarint, writeBlock, writeByte, writeVarint } from "./bytes.ts";
 
 /*
- * A block of optional fields in a frame's head: u8 id (not 0), length, value; closed by a 0. A receiver skips ids it
- * does not know, so that fields can be added without a new version.
+ * Optional fields in a frame header: u8 id (not 0), length, value; terminated by a 0. Receivers skip unknown ids, so
+ * fields can be added without a new protocol version.
  */
 
-/** Longest value of a field: metadata with room to spare. */
+/** The maximum size of a field's value: enough for metadata, with a margin. */
 export const maxFieldBytes: number = 16 * 1024;
 
 export function writeField(writer: Writer, id: number, value: Uint8Array): void {
@@ -38,7 +38,7 @@ export function writeNumberField(writer: Writer, id: number, value: number): voi
   writer.bytes[start - 1] = writer.pos - start;
 }
 
-/** Reads what {@link writeNumberField} wrote. @throws ProtocolFault for anything else */
+/** Reads a field written by {@link writeNumberField}. @throws ProtocolFault for any other value */
 export function fieldNumber(value: Uint8Array): number {
   const reader = new Reader(value);
   try {
@@ -47,5 +47,5 @@ export function fieldNumber(value: Uint8Array): number {
   } catch {
     // `readVarint` would report that the frame ends early, which would mislead.
   }
-  throw new ProtocolFault(`Field of ${value.length} bytes is no number`);
+  throw new ProtocolFault(`Field of ${value.length} bytes is not a valid varint`);
 }

@@ -3,7 +3,7 @@ import { ProtocolFault } from "@pipit/connection/unstable";
 import { readByte } from "./bytes.ts";
 import { Flag, knownFlags } from "./wire.ts";
 
-/** Reads the flags of a frame. @throws ProtocolFault for an unknown one, since what it announces cannot be skipped */
+/** Reads a frame's flags. @throws ProtocolFault for an unknown flag, since the data it announces cannot be skipped */
 export function readFlags(reader: Reader, frame: keyof typeof knownFlags): number {
   const flags = readByte(reader);
   if ((flags & ~knownFlags[frame]) !== 0) throw unknownFlags(flags, frame);
@@ -15,7 +15,7 @@ function unknownFlags(flags: number, frame: keyof typeof knownFlags): ProtocolFa
   return new ProtocolFault(`Flags 0x${flags.toString(16)} of a frame (${frame}): expected none but 0x${known}`);
 }
 
-/** Whether the message of a frame with these flags is in the frame, whole and not compressed. */
+/** Whether a frame with these flags contains its complete, uncompressed message. */
 export function isPlain(flags: number): boolean {
   return (flags & (Flag.chunked | Flag.compressed)) === 0;
 }

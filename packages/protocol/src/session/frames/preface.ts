@@ -4,13 +4,13 @@ import { ProtocolFault } from "@pipit/connection/unstable";
 import { readByte, readText, readVarint, writeByte, writeText, writeVarint } from "./bytes.ts";
 import { countedHeadBytes, FrameType, frameHeadBytes, highestVersion, lowestVersion, magic } from "./wire.ts";
 
-/** What each side tells about itself at the start of a connection (wire protocol, section "Preface"). */
+/** The settings that each side sends at the start of a connection (specification, "Preface"). */
 export interface Preface {
   readonly lowest: number;
   readonly highest: number;
-  /** Bits for optional features. A receiver ignores those it does not know. */
+  /** Bits for optional features. Receivers ignore unknown bits. */
   readonly features: number;
-  /** Empty from clients. */
+  /** The server's identity. Empty in a client's preface. */
   readonly identity: ServerIdentity;
   readonly maxStreams: number;
   readonly streamWindowBytes: number;
@@ -36,7 +36,7 @@ export function ownPreface(limits: SessionLimits, identity: ServerIdentity, feat
   };
 }
 
-/** Whether a connection that begins with these bytes speaks our protocol; undefined if it takes more of them to tell. */
+/** Whether these first bytes start the native protocol; undefined if more bytes are needed to decide. */
 export function beginsWithMagic(bytes: Uint8Array): boolean | undefined {
   if (!magic.every((byte, index) => index >= bytes.length || bytes[index] === byte)) return false;
   return bytes.length < magic.length ? undefined : true;
@@ -77,7 +77,7 @@ export function decodePreface(bytes: Uint8Array, start: number, end: number): Pr
   };
 }
 
-/** @throws ProtocolFault when the two sides have no version in common */
+/** @throws ProtocolFault if the two sides have no protocol version in common */
 export function assertSpoken({ lowest, highest }: Preface): void {
   if (lowest <= highestVersion && highest >= lowestVersion) return;
   throw new ProtocolFault(
@@ -85,7 +85,7 @@ export function assertSpoken({ lowest, highest }: Preface): void {
   );
 }
 
-/** How many bytes of `chunk` belong to the magic number, of which `seen` bytes came before; undefined if it is another protocol. */
+/** The number of magic bytes in `chunk`, after `seen` earlier ones; undefined for another protocol. */
 export function matchMagic(chunk: Uint8Array, seen: number): number | undefined {
   const count = Math.min(magic.length - seen, chunk.length);
   for (let at = 0; at < count; at++) if (chunk[at] !== magic[seen + at]) return undefined;

@@ -4,21 +4,21 @@ import { readMetadata } from "./bytes.ts";
 import { endFields, fieldNumber, readFields, writeField, writeNumberField } from "./fields.ts";
 import { ReplyField } from "./wire.ts";
 
-/** The fields in the head of a reply. */
+/** The optional fields in a reply's header. */
 export interface ReplyHead {
   readonly trailers: Metadata | undefined;
-  /** How many of the retries lent to the server it has used. */
+  /** The part of the call's retry budget that the server has used. */
   readonly retriesUsed: number;
 }
 
-/** Writes the fields of a reply's head. */
+/** Writes the optional fields of a reply's header. */
 export function writeReplyFields(writer: Writer, trailers: Uint8Array | undefined, retriesUsed: number): void {
   if (trailers !== undefined) writeField(writer, ReplyField.trailers, trailers);
   if (retriesUsed > 0) writeNumberField(writer, ReplyField.retriesUsed, retriesUsed);
   endFields(writer);
 }
 
-/** Reads what {@link writeReplyFields} wrote. @throws ProtocolFault */
+/** Reads the fields written by {@link writeReplyFields}. @throws ProtocolFault */
 export function readReplyFields(reader: Reader): ReplyHead {
   let trailers: Metadata | undefined;
   let retriesUsed = 0;

@@ -6,13 +6,13 @@ import { decodeText, encodeText, metadataBytes, readBlock, readByte, readMetadat
 import { endFields, fieldNumber, maxFieldBytes, writeField, writeNumberField } from "./fields.ts";
 import { defaultRetriesLent, RequestField } from "./wire.ts";
 
-/** Longest idempotency key and trace context. */
+/** The maximum size of an idempotency key or a trace context. */
 const maxTextBytes = 256;
 
-/** Largest number of an attempt. A call with `waitForReady` may reach it, and then stays at it. */
+/** The maximum attempt number. A call with `waitForReady` may reach it, and then stays there. */
 const mostAttempts = 0xffff;
 
-/** The fields in the head of a request. The initial values are those of absent fields. */
+/** The optional fields in a request's header. The initial values are the defaults for absent fields. */
 export class RequestHead {
   metadata: Metadata | undefined = undefined;
   idempotencyKey: string | undefined = undefined;
@@ -40,7 +40,7 @@ export function hasRequestFields(call: DescribedCall): boolean {
   );
 }
 
-/** Writes those fields that are not absent or default. @throws RpcError when one is too long */
+/** Writes the fields that differ from their defaults. @throws RpcError if a field is too long */
 export function writeRequestFields(writer: Writer, call: DescribedCall): void {
   const { metadata, idempotencyKey, attempt, retriesLent, criticality, traceparent } = call;
   if (idempotencyKey !== undefined) writeText(writer, RequestField.idempotencyKey, idempotencyKey, "Idempotency key");
@@ -52,7 +52,7 @@ export function writeRequestFields(writer: Writer, call: DescribedCall): void {
   endFields(writer);
 }
 
-/** Reads what {@link writeRequestFields} wrote. @throws ProtocolFault */
+/** Reads the fields written by {@link writeRequestFields}. @throws ProtocolFault */
 export function readRequestFields(reader: Reader): RequestHead {
   const head = new RequestHead();
   for (let id = readByte(reader); id !== 0; id = readByte(reader)) {
@@ -63,7 +63,7 @@ export function readRequestFields(reader: Reader): RequestHead {
   return head;
 }
 
-/** Reads the usual trace context, which is in most requests that have fields. Undefined for any other, and then nothing is read. */
+/** Fast path for a standard `traceparent`, the most common field. Otherwise reads nothing, and returns undefined. */
 function readTraceparent(reader: Reader): string | undefined {
   const { bytes, pos, end } = reader;
   if (bytes[pos] !== traceparentBytes || end - pos <= traceparentBytes) return undefined;
@@ -99,7 +99,7 @@ function readRequestField(head: RequestHead, id: number, value: Uint8Array): voi
   }
 }
 
-/** Writes a short text without a buffer for it alone. */
+/** Writes a short text field without allocating a buffer. */
 function writeText(writer: Writer, id: number, text: string, what: string): void {
   if (text.length < 0x80) {
     // A character takes three bytes at the most. A length below 128 is one byte.
@@ -116,7 +116,7 @@ function writeText(writer: Writer, id: number, text: string, what: string): void
   writeField(writer, id, shortText(text, what));
 }
 
-/** What is longer would end the connection, and with it the calls of others. */
+/** Checks the length first: a longer value would close the connection, and fail unrelated calls. */
 function shortText(value: string, what: string): Uint8Array {
   const bytes = encodeText(value);
   if (bytes.length <= maxTextBytes) return bytes;

@@ -1,5 +1,5 @@
 /*
- * Constants of the wire protocol, version 1. `docs/wire-protocol.md` is normative; its sections are named here.
+ * Constants of the native protocol, version 1. Comments cite sections of the specification, `docs/wire-protocol.md`.
  */
 
 /** First bytes of each direction (section "Preface"): "PIPIT", CR, LF, NUL. No other protocol begins so. */
@@ -9,25 +9,25 @@ export const magic: Uint8Array = new Uint8Array([0x50, 0x49, 0x50, 0x49, 0x54, 0
 export const lowestVersion = 1;
 export const highestVersion = 1;
 
-/** Bytes ahead of each payload: u32 length of what follows, u8 type, u32 stream id; little-endian. */
+/** The size of a frame header: u32 length of the rest, u8 type, u32 stream id; little-endian. */
 export const frameHeadBytes = 9;
 
-/** The part of a frame's head that its length includes: type and stream id. */
+/** The part of the frame header that the length field includes: type and stream id. */
 export const countedHeadBytes = 5;
 
 /**
- * Longest message in one frame: 64 KiB, and room for its length. Longer ones are sent in chunks of this size, so that a small frame never
- * waits for a large one.
+ * The maximum size of a single-frame message: 64 KiB plus its length prefix. Longer messages are sent in chunks of this
+ * size, so that a small frame never waits for a large one.
  */
 export const chunkBytes: number = 64 * 1024 + 256;
 
 /**
- * Largest value of a frame's length: enough for a chunk with all fields, or for a binding with its schemas. Checked before
+ * The maximum frame length: enough for a chunk with all fields, or for a bind frame with its schemas. Checked before
  * memory is allocated.
  */
 export const maxFrameBytes: number = 512 * 1024;
 
-/** Streams on a connection: ids are a slot in the low bits and the slot's generation above. */
+/** A stream id has its slot in this many low bits, and the slot's generation above them. */
 export const slotBits = 20;
 export const slotMask: number = (1 << slotBits) - 1;
 
@@ -59,10 +59,10 @@ export const FrameType = {
   schemaLimit: 0x80,
 } as const;
 
-/** Payload of a ping, which comes back in its pong. */
+/** The size of a ping's payload, which the pong echoes. */
 export const pingBytes = 8;
 
-/** First byte of a ping's payload, which tells us what its pong is for: keepalive, window growth, or pacing. The peer ignores it. */
+/** The first payload byte gives a ping's purpose: keepalive, window growth or pacing. The peer ignores it. */
 export const keepalivePing = 0x4b;
 export const measuringPing = 0x4d;
 export const paceMark = 0x50;
@@ -72,26 +72,26 @@ export const firstSkippableType = 0x80;
 
 /** Flags of request, reply and item frames. */
 export const Flag = {
-  /** A message follows the head. */
+  /** A message follows the header. */
   message: 0x01,
-  /** The message is longer than a frame: u32 size stands here, the bytes in chunk frames. */
+  /** The message is longer than a frame: this frame has its u32 size, and chunk frames carry its bytes. */
   chunked: 0x02,
-  /** A field block stands in the head. */
+  /** The header contains optional fields. */
   fields: 0x04,
-  /** The time left stands in the head (requests). */
+  /** The header contains the time until the deadline (requests only). */
   deadline: 0x08,
-  /** The message is compressed: u8 algorithm and u32 uncompressed size come before it, or before its size if it is chunked. */
+  /** The message is compressed: u8 algorithm and u32 uncompressed size precede it, or its size if it is chunked. */
   compressed: 0x10,
 } as const;
 
-/** Flags that each frame may have. Any other one is a fault of the peer. */
+/** The flags allowed for each frame type. Any other flag is a protocol error. */
 export const knownFlags: Readonly<Record<"request" | "item" | "reply", number>> = {
   request: Flag.message | Flag.chunked | Flag.fields | Flag.deadline | Flag.compressed,
   item: Flag.message | Flag.chunked | Flag.compressed,
   reply: Flag.message | Flag.chunked | Flag.fields | Flag.compressed,
 };
 
-/** Fields of a request's head. */
+/** Ids of the optional fields in a request's header. */
 export const RequestField = {
   idempotencyKey: 1,
   attempt: 2,
@@ -101,7 +101,7 @@ export const RequestField = {
   metadata: 6,
 } as const;
 
-/** Fields of a reply's, an error's or a refusal's head. */
+/** Ids of the optional fields in the header of a reply, an error or a refusal. */
 export const ReplyField = {
   trailers: 1,
   retriesUsed: 2,
@@ -113,16 +113,16 @@ export const ReplyField = {
   denied: 8,
 } as const;
 
-/** Retries lent with the first attempt of a call without a parent. This value is the default, and not sent. */
+/** The retry budget passed with the first attempt of a root call. This default is not sent. */
 export const defaultRetriesLent = 1;
 
-/** The server's answer to a binding. */
+/** The server's possible responses to a bind frame. */
 export const BindResult = { same: 0, schemas: 1, refused: 2, unknownFingerprint: 3 } as const;
 
 /** Forms in which a bind frame describes the type of a message. */
 export const TypeForm = { any: 0, fingerprint: 1, schema: 2 } as const;
 
-/** Limits that apply until the peer's preface has come (section "Preface"). */
+/** Limits that apply until the peer's preface has arrived (section "Preface"). */
 export const initialLimits = {
   maxStreams: 1024,
   streamWindowBytes: 262_144,

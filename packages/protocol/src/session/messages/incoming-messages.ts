@@ -12,28 +12,28 @@ import type { Assembly, SessionStream, StreamState, Waiting } from "./stream-sta
 import { Flag } from "../frames/wire.ts";
 
 /*
- * Receives messages that are not complete with their frame: long ones, which follow in chunks, and packed (compressed) ones, which are
- * unpacked asynchronously (wire protocol, sections "Messages and chunks" and "Compression"). The messages of a stream are delivered in the
- * order in which they began.
+ * Receives messages that their first frame does not complete: long messages, which follow in chunks, and compressed
+ * messages, which are decompressed asynchronously (specification, "Messages and chunks" and "Compression"). A stream's
+ * messages are delivered in order.
  */
 
-/** What {@link IncomingMessages} calls: its session. */
+/** The session methods that {@link IncomingMessages} uses. */
 export interface MessageSink<S extends SessionStream> {
-  /** A message is complete: an item if `charge`, the credit that it used, is more than 0, or else the one request or reply of the call. */
+  /** Delivers a complete message: an item if its flow-control `charge` is positive, else the request or reply. */
   deliver(stream: S, message: Reader, charge: number): void;
-  /** The one message of the call is too long, or there is no room for it beside other unfinished ones. */
+  /** The call's single message is too long, or exceeds the memory limit for partly received messages. */
   refuseMessage(stream: S, error: RpcError): void;
-  /** A message cannot be unpacked, or there is no room for an item: fails the call, which may be running by now. */
+  /** Fails a call, which may be running: a message cannot be decompressed, or an item exceeds a memory limit. */
   rejectMessage(stream: S, error: RpcError): void;
-  /** Whether the stream still takes messages. */
+  /** Whether the stream still accepts messages. */
   isOpen(stream: S): boolean;
-  /** All of the call's one message has come, but it was not delivered: it was refused or damaged, or the call was cancelled. */
+  /** The call's single message has arrived completely, but was rejected, corrupt, or for a cancelled call. */
   onPassed(stream: S): void;
-  /** The peer broke the protocol, in a frame that was read later than it came. */
+  /** Reports a protocol error in a frame whose processing was deferred. */
   fault(message: string): void;
 }
 
-/** Size that the message of the current frame has when it is complete and unpacked. Does not move the reader. */
+/** The size of the current frame's message after reassembly and decompression. Does not move the reader. */
 export function wholeBytes(reader: Reader, flags: number): number {
   if (isPlain(flags)) return reader.end - reader.pos;
   const { pos } = reader;
@@ -43,14 +43,14 @@ export function wholeBytes(reader: Reader, flags: number): number {
   return size;
 }
 
-/** Assembles and unpacks the messages of one connection, within its memory limits. */
+/** Reassembles and decompresses the messages of one connection, within its memory limits. */
 export class IncomingMessages<S extends SessionStream> {
   readonly #sink: MessageSink<S>;
-  /** Memory of unfinished messages: buffers for their chunks, and messages that are being unpacked. */
+  /** Memory held for partly received messages, and for messages that are being decompressed. */
   readonly #held: HeldBytes;
   readonly #limits: SessionLimits;
   readonly #compression: Compression | undefined;
-  /** Of which parts are still to come. */
+  /** The number of partly received messages. */
   #unfinishedCount = 0;
 
   constructor(sink: MessageSink<S>, pool: BytePool, limits: SessionLimits, compression: Compression | undefined) {
@@ -60,25 +60,27 @@ export class IncomingMessages<S extends SessionStream> {
     this.#compression = compression;
   }
 
-  /** Whether parts of a message are still to come. Messages that are complete and being decompressed do not count. */
+  /** Whether a message is partly received. Complete messages that are being decompressed do not count. */
   get unfinished(): boolean {
     return this.#unfinishedCount > 0;
   }
 
   /**
-   * Reads the head of a message that is long or packed. Refuses it at once if it is too long or there is no room.
+   * Reads the header of a long or compressed message, and rejects it at once if it exceeds a limit.
    *
-   * @param charge the credit that it used; 0 for requests and replies
+   * @param charge the flow-control credit that the message used; 0 for single requests and replies
    * @throws ProtocolFault
    */
   begin(stream: S, state: StreamState, reader: Reader, flags: number, charge: number): void {
     const packed = (flags & Flag.compressed) === 0 ? undefined : this.#readPackedHead(reader);
     const isChunked = (flags & Flag.chunked) !== 0;
     const size = isChunked ? readU32(reader) : reader.end - reader.pos;
-    if (isChunked && reader.pos !== reader.end) throw new ProtocolFault("Head of a long message carries a part of it");
-    if (state.assembly !== undefined) throw new ProtocolFault("Long message inside another on one stream");
-    if (size === 0) throw new ProtocolFault("Long message without bytes");
-    if (packed !== undefined && size >= packed.bytes) throw new ProtocolFault("Packed message that is no smaller");
+    if (isChunked && reader.pos !== reader.end) throw new ProtocolFault("Chunked message has data in its header frame");
+    if (state.assembly !== undefined)
+      throw new ProtocolFault("A chunked message started before the previous one on its stream was complete");
+    if (size === 0) throw new ProtocolFault("Chunked message has a length of 0");
+    if (packed !== undefined && size >= packed.bytes)
+      throw new ProtocolFault("Compressed message is no smaller than its content");
     const held = (isChunked ? size : 0) + (packed?.bytes ?? 0);
     const excess = reassemblyExcess(this.#held, this.#limits, packed?.bytes ?? size, held);
     if (excess !== undefined) {
@@ -98,11 +100,12 @@ export class IncomingMessages<S extends SessionStream> {
     }
   }
 
-  /** A chunk of a long message came. @throws ProtocolFault when it is longer than what is missing */
+  /** Adds a chunk to a long message. @throws ProtocolFault if the chunk exceeds the announced size */
   addPart(stream: S, state: StreamState, assembly: Assembly, part: Uint8Array): void {
     const { bytes, packed, charge } = assembly;
     const filled = assembly.filled + part.length;
-    if (part.length === 0 || filled > bytes.length) throw new ProtocolFault("Chunk does not fit its message");
+    if (part.length === 0 || filled > bytes.length)
+      throw new ProtocolFault("Chunk does not fit the announced message size");
     bytes.set(part, assembly.filled);
     assembly.filled = filled;
     if (filled < bytes.length) return;
@@ -116,15 +119,15 @@ export class IncomingMessages<S extends SessionStream> {
     }
   }
 
-  /** A chunk came of a message that was refused or dropped. @throws ProtocolFault when it is longer than what is missing */
+  /** Skips a chunk of a rejected or dropped message. @throws ProtocolFault if it exceeds the announced size */
   passPart(stream: S, state: StreamState, bytes: number): void {
     if (state.unwantedBytes === 0) return; // an item's: only the one message of a call is followed to its end
-    if (bytes > state.unwantedBytes) throw new ProtocolFault("Chunk does not fit its message");
+    if (bytes > state.unwantedBytes) throw new ProtocolFault("Chunk does not fit the announced message size");
     state.unwantedBytes -= bytes;
     if (state.unwantedBytes === 0) this.#sink.onPassed(stream);
   }
 
-  /** A message is complete: delivers it, or keeps it until those before it on its stream are unpacked. */
+  /** Delivers a complete message, or queues it until the earlier messages of its stream are decompressed. */
   arrive(stream: S, message: Reader, charge: number): void {
     const arriving = stream.state?.arriving;
     if (arriving === undefined) return this.#sink.deliver(stream, message, charge);
@@ -152,7 +155,7 @@ export class IncomingMessages<S extends SessionStream> {
     return { algorithm, bytes: readU32(reader) };
   }
 
-  /** Unpacks a message, one at a time per stream, to at most the size that its head has announced. */
+  /** Decompresses one message at a time per stream, to at most the size announced in its header. */
   #unpack(
     stream: S,
     state: StreamState,
@@ -180,7 +183,7 @@ export class IncomingMessages<S extends SessionStream> {
     });
   }
 
-  /** Reads what came on a stream while a message was being unpacked, up to the next packed one. Drops it if the stream has ended. */
+  /** Processes the frames queued during decompression, up to the next compressed one, unless the stream has ended. */
   #catchUp(stream: S, waiting: readonly Waiting[]): void {
     try {
       for (const [at, next] of waiting.entries()) {

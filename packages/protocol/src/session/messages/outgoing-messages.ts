@@ -12,37 +12,37 @@ import type { SessionStream, StreamState } from "./stream-state.ts";
 import { chunkBytes, Flag } from "../frames/wire.ts";
 
 /*
- * Sends messages. A short one is encoded straight into its frame; a long one ("bulk") follows its frame in chunks. "Packed" means
- * compressed, where the method asks for it (wire protocol, sections "Messages and chunks" and "Compression"). While a long or packed
- * message is under way, later frames of its stream wait for it.
+ * Sends messages. A short message is encoded directly into its frame; a long one ("bulk") follows in chunks. Methods
+ * can request compression (specification, "Messages and chunks" and "Compression"). While a long or compressed message
+ * is in progress, later frames of its stream wait.
  */
 
-/** Most bytes that a codec writes before the content of a `Uint8Array`. */
+/** The maximum number of bytes that a codec writes before the content of a `Uint8Array`. */
 const headRoomBytes = 16;
 
-/** Positions of a frame that has begun. */
+/** Positions within a frame that is being written. */
 export interface FrameStart {
   readonly start: number;
-  /** Position of its flags. */
+  /** The position of the frame's flags. */
   readonly flagsAt: number;
 }
 
-/** What {@link OutgoingMessages} asks of its session. */
+/** The session methods that {@link OutgoingMessages} uses. */
 export interface MessageOwner<S extends SessionStream> {
   readonly closed: boolean;
   stateOf(stream: S): StreamState;
-  /** The message was packed, but its frame cannot be written now. */
+  /** The message was compressed, but its frame can no longer be written. */
   rejectMessage(stream: S, error: RpcError): void;
-  /** The long or packed message of the stream is written, and so are the frames that waited for it. */
+  /** The stream's long or compressed message is written, and so are the frames that waited for it. */
   onSent(stream: S): void;
 }
 
-/** Whether a message is under way on the stream: being packed, or sent in chunks. */
+/** Whether the stream has a message that is being compressed or sent in chunks. */
 export function isSending({ state }: SessionStream): boolean {
   return state?.sending !== undefined;
 }
 
-/** The message of the stream that is being packed, if there is one. */
+/** The stream's message that is being compressed, if any. */
 export function packingOf({ state }: SessionStream): Packing | undefined {
   const sending = state?.sending;
   return sending instanceof BulkSend ? undefined : sending;
@@ -60,11 +60,11 @@ export class OutgoingMessages<S extends SessionStream> {
   readonly #source: MessageOwner<S>;
   readonly #output: Output;
   readonly #compression: Compression | undefined;
-  /** The compression that both ends have; undefined until the peer's preface has come, or if there is none. */
+  /** The algorithm that both sides support; undefined before the peer's preface, or if there is none. */
   #algorithm: CompressionAlgorithm | undefined;
   #maxMessageBytes: number;
 
-  /** @param maxMessageBytes the limit until the peer's preface tells its own */
+  /** @param maxMessageBytes the limit until the peer's preface announces the peer's limit */
   constructor(source: MessageOwner<S>, output: Output, maxMessageBytes: number, compression: Compression | undefined) {
     this.#source = source;
     this.#output = output;
@@ -72,20 +72,20 @@ export class OutgoingMessages<S extends SessionStream> {
     this.#compression = compression;
   }
 
-  /** The peer's preface tells its limit for messages and its compression. */
+  /** Applies the message size limit and compression algorithms from the peer's preface. */
   onPreface({ features, maxMessageBytes }: Preface): void {
     this.#algorithm = sharedAlgorithm(this.#compression, features);
     this.#maxMessageBytes = maxMessageBytes;
   }
 
   /**
-   * Encodes a message at the end of the frame begun at `start` and completes the frame. A long message is taken out of the frame and sent
-   * after it in chunks. Returns the message's size.
+   * Encodes a message at the end of the frame at `start`, and completes the frame. A long message is moved out of the
+   * frame and sent in chunks. Returns the message's size.
    *
-   * @param flagsAt position of the frame's flags
-   * @param again begins the same frame anew. If it is given the message may be packed: then the frame is taken back, and written by this
-   *   function when packing is done
-   * @throws RpcError `invalid_argument` when the message does not encode, `resource_exhausted` when it is too long for the peer
+   * @param flagsAt the position of the frame's flags
+   * @param again restarts the frame. If given, the message may be compressed: the frame is then discarded, and
+   * restarted with this function after compression
+   * @throws RpcError `invalid_argument` if encoding fails, `resource_exhausted` if the message exceeds the peer's limit
    */
   write(
     stream: S,
@@ -115,7 +115,7 @@ export class OutgoingMessages<S extends SessionStream> {
     return size;
   }
 
-  /** As {@link write}, for a message that is expected to be long: encodes it into a buffer of its own instead of the frame. */
+  /** Like {@link write}, for a message that is expected to be long: encodes it into a separate buffer. */
   #writeApart(
     stream: S,
     start: number,
@@ -134,14 +134,14 @@ export class OutgoingMessages<S extends SessionStream> {
     return (type.longBytes = this.finish(stream, start, flagsAt, this.#output.writer.pos, again, apart));
   }
 
-  /** The message does not encode: takes back the frame begun at `start`. Returns the error to throw. */
+  /** Discards the frame at `start` after an encoding failure. Returns the error to throw. */
   #takeBack(start: number, error: unknown): unknown {
     this.#output.undo(start);
     if (!(error instanceof CodecError)) return error;
     return new RpcError("invalid_argument", error.message, { cause: error, handled: "no" });
   }
 
-  /** The second half of {@link write}, for a message that is already encoded: in the frame from `bodyStart` on, or in `apart`. */
+  /** The second half of {@link write}, for a message already encoded at `bodyStart` in the frame, or in `apart`. */
   finish(
     stream: S,
     start: number,
@@ -177,13 +177,13 @@ export class OutgoingMessages<S extends SessionStream> {
     return size;
   }
 
-  /** Runs `write` now, or when the message that is under way on the stream is written. */
+  /** Runs `write` now, or after the stream's message in progress has been written. */
   inOrder(stream: S, write: () => void): void {
     if (!isSending(stream)) write();
     else (this.#source.stateOf(stream).afterSending ??= []).push(write);
   }
 
-  /** The stream has ended: drops the message that is under way. Returns the credit spent for it if nothing of it was sent. */
+  /** Drops the message in progress on an ended stream. Returns its credit if no part of it was sent. */
   drop(state: StreamState): number {
     const { sending } = state;
     state.sending = undefined;
@@ -193,7 +193,7 @@ export class OutgoingMessages<S extends SessionStream> {
     return 0;
   }
 
-  /** Packs a message, then sends it; as it was if packing makes it no smaller. */
+  /** Compresses a message and sends it; uncompressed if compression does not make it smaller. */
   #pack(stream: S, body: Uint8Array, again: () => FrameStart): void {
     const algorithm = this.#algorithm;
     if (algorithm === undefined) return;
@@ -207,7 +207,7 @@ export class OutgoingMessages<S extends SessionStream> {
       try {
         begun = again();
       } catch (error) {
-        // The frame has metadata, which the user may have changed so that they no longer fit.
+        // The user may have changed the frame's metadata since, so that they exceed the size limit.
         return this.#source.rejectMessage(stream, RpcError.from(error));
       }
       const { start, flagsAt } = begun;
@@ -225,7 +225,7 @@ export class OutgoingMessages<S extends SessionStream> {
     });
   }
 
-  /** Completes the frame as the head of a long message, and sends `body` after it in chunks. */
+  /** Completes the frame as the header of a long message, and sends `body` after it in chunks. */
   #startBulk(stream: S, start: number, flagsAt: number, body: Uint8Array, apart: Writer | undefined): void {
     const output = this.#output;
     const { writer } = output;
@@ -237,7 +237,7 @@ export class OutgoingMessages<S extends SessionStream> {
     output.sendBulk(bulk);
   }
 
-  /** The message that was under way is written: writes the frames that waited for it. */
+  /** Writes the frames that waited for the stream's message in progress. */
   #done(stream: S): void {
     const state = this.#source.stateOf(stream);
     const waiting = state.afterSending;

@@ -1,36 +1,34 @@
 import { ProtocolFault } from "@pipit/connection/unstable";
 import type { Compression, CompressionAlgorithm } from "../../system/compression.ts";
 
-/*
- * Which compression two peers have in common (wire protocol, section "Compression"). To pack is to compress.
- */
+// Negotiates the compression algorithm (specification, "Compression").
 
-/** Messages shorter than this are never packed. */
+/** Messages shorter than this are never compressed. */
 export const leastPackedBytes = 1024;
 
 /** Algorithms by their number on the wire. The feature bit of number n is 2^(n − 1). */
 const numbers: readonly (CompressionAlgorithm | undefined)[] = [undefined, "deflate", "zstd"];
 
-/** A message being packed. */
+/** A message that is being compressed. */
 export interface Packing {
   readonly body: Uint8Array;
   /** Credit that was spent for an item. It is returned if the item's frame is never written. */
   charge: number;
 }
 
-/** The head of a packed message. */
+/** The header of a compressed message. */
 export interface PackedHead {
   readonly algorithm: CompressionAlgorithm;
-  /** Size of the message when unpacked. */
+  /** The size of the decompressed message. */
   readonly bytes: number;
 }
 
-/** The feature bits of the preface that tell what this side can unpack. */
+/** The preface's feature bits for the algorithms that this side can decompress. */
 export function featuresOf(compression: Compression | undefined): number {
   return (compression?.algorithms ?? []).reduce((bits, name) => bits | (1 << (numberOf(name) - 1)), 0);
 }
 
-/** The first of our algorithms that the peer can unpack. */
+/** The first local algorithm that the peer can decompress. */
 export function sharedAlgorithm(
   compression: Compression | undefined,
   features: number,
@@ -42,7 +40,7 @@ export function numberOf(algorithm: CompressionAlgorithm): number {
   return numbers.indexOf(algorithm);
 }
 
-/** @throws ProtocolFault when we did not offer to unpack it */
+/** @throws ProtocolFault if this side did not offer the algorithm */
 export function algorithmOf(number: number, compression: Compression | undefined): CompressionAlgorithm {
   const name = numbers[number];
   if (name === undefined || compression?.algorithms.includes(name) !== true) {

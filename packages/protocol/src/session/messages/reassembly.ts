@@ -2,11 +2,11 @@ import type { SessionLimits } from "@pipit/core";
 import type { HeldBytes } from "@pipit/connection/unstable";
 
 /**
- * Why a long or packed message must be refused, or undefined if there is room for it.
+ * Why a long or compressed message must be rejected; undefined if it is within the limits.
  *
- * @param held memory of the connection's other unfinished messages
- * @param totalBytes size of the message, complete and unpacked
- * @param bytes memory that it needs until then
+ * @param held memory held for the connection's other partly received messages
+ * @param totalBytes the size of the message after reassembly and decompression
+ * @param bytes memory that the message needs until then
  */
 export function reassemblyExcess(
   held: HeldBytes,
@@ -20,11 +20,11 @@ export function reassemblyExcess(
     return `Message of ${totalBytes} bytes: at most ${maxMessageBytes} are accepted (limits.maxMessageBytes of the receiver)`;
   if (heldBytes + bytes > maxReassemblyBytes) {
     const bound = `at most ${maxReassemblyBytes} are held (limits.maxReassemblyBytes of the receiver)`;
-    return `Message of ${totalBytes} bytes beside ${heldBytes} bytes of unfinished ones: ${bound}`;
+    return `Message of ${totalBytes} bytes plus ${heldBytes} partly received bytes: ${bound}`;
   }
   if (pool.heldBytes + bytes > maxProcessReassemblyBytes) {
     const bound = `at most ${maxProcessReassemblyBytes} are held (limits.maxProcessReassemblyBytes of the receiver)`;
-    return `Message of ${totalBytes} bytes beside ${pool.heldBytes} bytes of unfinished ones of all connections: ${bound}`;
+    return `Message of ${totalBytes} bytes plus ${pool.heldBytes} partly received bytes of all connections: ${bound}`;
   }
   return undefined;
 }

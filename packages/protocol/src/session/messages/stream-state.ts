@@ -3,31 +3,33 @@ import type { StreamCredit } from "../flow/flow-control.ts";
 import type { PackedHead, Packing } from "./packing.ts";
 import type { ReplyHead } from "../frames/reply-head.ts";
 
-/** A long message of which not all chunks have come. */
+/** A long message that is partly received. */
 export interface Assembly {
   readonly bytes: Uint8Array;
   filled: number;
-  /** Credit that it used; 0 for the one request or reply of a call. */
+  /** The flow-control credit that the message used; 0 for a single request or reply. */
   readonly charge: number;
-  /** Set when `bytes` are packed. */
+  /** Set if `bytes` are compressed. */
   readonly packed: PackedHead | undefined;
 }
 
-/** A frame that came on a stream while a message before it was being unpacked. */
+/** A frame that arrived while an earlier message of its stream was being decompressed. */
 export interface Waiting {
-  /** Memory of unfinished messages that it holds. */
+  /** Bytes that the frame counts against the reassembly limits. */
   readonly heldBytes: number;
   readonly read: () => void;
 }
 
-/** An open stream, at either end. */
+/** An open stream, on either side. */
 export interface SessionStream {
   readonly id: number;
-  /** Made when the stream first has an item, or a long or packed message. Most calls are one small frame each way and need none. */
+  /**
+   * Created for the first item, or long or compressed message. Most calls are one small frame each way, and need none.
+   */
   state: StreamState | undefined;
 }
 
-/** State of a stream with items or large messages: its credit, and the messages that are under way. */
+/** The state of a stream with items or large messages: its flow-control credit, and the messages in progress. */
 export class StreamState implements StreamCredit {
   sendBalance = 0;
   receiveCredit: number;
@@ -36,11 +38,11 @@ export class StreamState implements StreamCredit {
   unreleased = 0;
   unconsumed = 0;
   assembly: Assembly | undefined;
-  /** Bytes still to come of the call's one message after it was refused or dropped. The stream ends with the last of them. */
+  /** Bytes still to be skipped of the call's rejected or dropped message. The stream ends after them. */
   unwantedBytes = 0;
-  /** The outgoing message that is under way: being packed, with its frame not yet written, or being sent in chunks. */
+  /** The outgoing message in progress: being compressed, with its frame not yet written, or being sent in chunks. */
   sending: Packing | BulkSend | undefined;
-  /** Set while an incoming message is being unpacked: the frames that came after it, in order. */
+  /** Set while an incoming message is being decompressed: the frames that arrived after it, in order. */
   arriving: Waiting[] | undefined;
   /** The fields of the reply, if it has any. */
   replyHead: ReplyHead | undefined;

@@ -21,7 +21,7 @@ export class BulkSend {
   }
 }
 
-/** The next chunk frames of a long message, at most `most`. Returns their heads and views of the body, by turns. */
+/** Returns up to `most` chunk frames of a long message, as alternating headers and views of the body. */
 export function nextParts(bulk: BulkSend, most: number): Uint8Array[] {
   const parts: Uint8Array[] = [];
   const { body, streamId } = bulk;
