@@ -1,6 +1,6 @@
 /** Shared by the Protobuf and Thrift packages and the command line. Not a public API: any release may change it. */
 export { type Contract, type ContractMethod, matchMethods } from "./match/contract.ts";
-export { type Language, type MatchResult, Mismatches } from "./match/mismatches.ts";
+export { isConflict, type Language, type MatchResult, Mismatches } from "./match/mismatches.ts";
 export {
   choicesOf,
   enumerationOf,

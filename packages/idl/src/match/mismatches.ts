@@ -22,6 +22,7 @@ export interface MatchResult<Plan> {
 export class Mismatches {
   readonly language: Language;
   readonly #messages: string[] = [];
+  readonly #conflicts = new Set<string>();
   /** A type can be used in many places, but each of its mismatches is reported only at the first. */
   readonly #reported = new Set<string>();
   /** The field that is being matched: its path in the contract, and its name in the IDL. */
@@ -42,7 +43,9 @@ export class Mismatches {
   /** Reports that the contract declares one thing and the IDL file another. */
   addConflict(path: string, inContract: string, inFile: string, hint = ""): void {
     const text = `the contract has ${inContract}, the ${this.language.extension} has ${inFile}`;
-    this.add(path, hint === "" ? text : `${text}. ${hint}`);
+    const hinted = hint === "" ? text : `${text}. ${hint}`;
+    this.#conflicts.add(`${path}: ${hinted}`);
+    this.add(path, hinted);
   }
 
   /** Runs `match` with the IDL field `name` as the current field. */
@@ -56,9 +59,14 @@ export class Mismatches {
 
   /** Pairs `plan` with the mismatches. `mismatches` is not enumerable, so results deep-equal `{ plan, misfits }`. */
   result<Plan>(plan: Plan): MatchResult<Plan> {
-    const value = this.#messages;
-    return Object.defineProperty({ plan, misfits: value }, "mismatches", { value }) as unknown as MatchResult<Plan>;
+    const hidden = { mismatches: { value: this.#messages }, conflicts: { value: this.#conflicts } };
+    return Object.defineProperties({ plan, misfits: this.#messages }, hidden) as unknown as MatchResult<Plan>;
   }
+}
+
+/** Whether a mismatch of `result` is a conflict: both sides declare the element, but with different types. */
+export function isConflict(result: MatchResult<unknown>, mismatch: string): boolean {
+  return (result as unknown as { readonly conflicts: ReadonlySet<string> }).conflicts.has(mismatch);
 }
 
 /** Formats a contract type as it is declared: `array(string)`, `Order`. Nested types are shown three levels deep. */
