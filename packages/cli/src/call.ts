@@ -6,10 +6,10 @@ import { parseMessage } from "./message-json.ts";
 import { schemaOf } from "./schemas.ts";
 import type { Terminal } from "./terminal.ts";
 
-/** The argument that stands for messages on standard input. */
+/** The argument that makes the command read messages from standard input. */
 const standardInput = "-";
 
-/** Makes a call of any kind, and prints each reply when it arrives. */
+/** Calls a method of any kind, and prints each response message as it arrives. */
 export async function makeCall(
   client: PipitClient,
   method: Method,
@@ -36,21 +36,21 @@ export async function makeCall(
   if (value !== undefined) await terminal.print(toJson(value));
 }
 
-/** The only request. Default: `{}`. */
+/** The request of a method without client streaming. Default: `{}`. */
 async function requestOf(
   method: Method,
   [message = "{}", ...more]: readonly string[],
   inputText: () => Promise<string>,
 ): Promise<unknown> {
   if (more.length > 0) {
-    // A shell that does not know single quotes cuts a message at its spaces.
+    // A shell without single quotes splits a message at its spaces. Report that cause first.
     if (message !== standardInput) parseMessage(message);
     throw new UsageError(`${method.name} takes one message, got ${more.length + 1}`);
   }
   return parse(method, message === standardInput ? await inputText() : message);
 }
 
-/** The requests of a stream. Standard input has one per line. */
+/** The request messages of a client stream. Standard input provides one message per line. */
 async function* requestsOf(method: Method, messages: readonly string[], terminal: Terminal): AsyncIterable<unknown> {
   for (const message of messages) {
     if (message !== standardInput) yield parse(method, message);

@@ -1,16 +1,17 @@
 import { type GossipRegistry, gossipRegistry, type GossipRegistryEvent, type InstanceView } from "@pipit/registry";
-import { type CommandOptions, ofArguments } from "./command-line.ts";
+import { type CommandOptions, withUsageErrors } from "./command-line.ts";
+import { matchesName } from "./contracts.ts";
 import { toJson } from "./json-values.ts";
 import type { Terminal } from "./terminal.ts";
 
-/** Prints the members of a gossip cluster, as the member at `seed` knows them. */
+/** Prints the members of the gossip cluster that the member at `seed` belongs to. */
 export async function printMembers(seed: string, options: CommandOptions, terminal: Terminal): Promise<void> {
   await withRegistry(seed, options, terminal, async (registry) => {
     for (const member of registry.members()) if (member.id !== registry.id) await terminal.print(toJson(member));
   });
 }
 
-/** Prints the instances of a service, or of all services. The last part of the service's name is enough. */
+/** Prints the instances of a service, or of all services. The service name may omit its package. */
 export async function printInstances(
   seed: string,
   service: string | undefined,
@@ -24,7 +25,7 @@ export async function printInstances(
   });
 }
 
-/** The addresses of a service's instances. The last part of its name is enough. @throws Error if there are none */
+/** The addresses of a service's instances. The name may omit its package. @throws Error if there are none */
 export async function findServers(
   seed: string,
   service: string,
@@ -41,30 +42,28 @@ export async function findServers(
 }
 
 async function instancesOf(registry: GossipRegistry, service: string | undefined): Promise<readonly InstanceView[]> {
-  await registry.list(service ?? "any"); // resolves when the records of the cluster have arrived, whatever the name
-  const names = registry
-    .services()
-    .filter((name) => service === undefined || name === service || name.endsWith(`.${service}`));
+  await registry.list(service ?? "any"); // waits for the initial sync, whatever the name
+  const names = registry.services().filter((name) => matchesName(name, service));
   const snapshots = await Promise.all(names.map((name) => registry.list(name)));
   return snapshots.flatMap(({ instances }) => instances);
 }
 
 function describeAbsence(registry: GossipRegistry, service: string | undefined): string {
   const known = registry.services();
-  if (service === undefined) return "Nobody serves anything";
-  return `Nobody serves "${service}"; ${known.length === 0 ? "nor any other service" : `there are ${known.join(", ")}`}`;
+  if (service === undefined) return "No services are registered";
+  return `No instances of "${service}" found. Registered services: ${known.join(", ") || "none"}`;
 }
 
-/** Opens a registry that sees the cluster without becoming a member, and closes it after `use`. */
+/** Opens a registry that observes the cluster without becoming a member, and closes it after `use`. */
 async function withRegistry(
   seed: string,
   { cluster, host }: CommandOptions,
   { environment }: Terminal,
   use: (registry: GossipRegistry) => Promise<void>,
 ): Promise<void> {
-  const key = environment["GOSSIP_KEY"] || undefined; // an empty variable is none
+  const key = environment["GOSSIP_KEY"] || undefined; // an empty variable counts as unset
   let onEvent: (event: GossipRegistryEvent) => void = () => {};
-  const registry = ofArguments(() =>
+  const registry = withUsageErrors(() =>
     gossipRegistry({
       seeds: [seed],
       member: false,
@@ -89,17 +88,17 @@ async function withRegistry(
   }
 }
 
-/** Why the cluster cannot be joined, if this event means that. */
+/** The reason why joining the cluster failed, or undefined if the event is not a join failure. */
 function joinFailureOf(event: GossipRegistryEvent): string | undefined {
   switch (event.type) {
     case "keyMismatch":
-      return "its key is another; GOSSIP_KEY has to hold the cluster's, in base64";
+      return "key mismatch; set GOSSIP_KEY to the cluster's key, in base64";
     case "clusterMismatch":
-      return "its cluster has another name; give it with --cluster";
+      return "cluster name mismatch; pass the name with --cluster";
     case "seedFailed":
       return (event.error as Error).message;
     case "notJoined":
-      return "nobody answered";
+      return "no response from the seed";
     default:
       return undefined;
   }

@@ -1,53 +1,52 @@
 import { parseArgs } from "node:util";
 
-/** What `pipit help` prints. */
+/** The output of `pipit help`. */
 export const usage = `Usage: pipit COMMAND [options]
 
-  call ADDRESS METHOD [JSON …]   makes a call and prints each reply as a line of JSON. METHOD is
-                                 SERVICE/NAME; "-" takes messages from standard input
-  template ADDRESS METHOD        prints a request of the method as JSON, to fill in
-  describe ADDRESS [SERVICE]     prints what a server serves, as a contract in TypeScript
-  health ADDRESS [SERVICE]       prints whether a server takes calls; fails when it drains
-  stats ADDRESS                  prints a server's connections, running calls and counts of calls
-  members SEED                   prints the members of a gossip cluster; SEED is one's gossip address
-  instances SEED [SERVICE]       prints the instances of a service, or of all services
-  import FILE                    prints the services of a .proto or .thrift as contracts in TypeScript
-  import ADDRESS [SERVICE]       the same for a server that speaks gRPC, if it has reflection
-  export CONTRACT FILE           writes contracts into such a file, or makes one; numbers never change
-  check CONTRACT FILE            fails if contracts do not fit such a file
+  call ADDRESS METHOD [JSON …]   call METHOD (SERVICE/NAME) and print each response as a line of JSON;
+                                 "-" reads the messages from standard input
+  template ADDRESS METHOD        print a JSON request template for the method
+  describe ADDRESS [SERVICE]     print the server's services as TypeScript contracts
+  health ADDRESS [SERVICE]       print the server's health status; fails unless it is serving
+  stats ADDRESS                  print the server's connections, active calls and call counts
+  members SEED                   list the members of a gossip cluster; SEED is a member's gossip address
+  instances SEED [SERVICE]       list the instances of a service, or of all services
+  import FILE                    print the services of a .proto or .thrift file as TypeScript contracts
+  import ADDRESS [SERVICE]       print the services of a gRPC server as contracts, using server reflection
+  export CONTRACT FILE           create or update a .proto or .thrift file; field numbers never change
+  check CONTRACT FILE            fail if the contracts are incompatible with a .proto or .thrift file
 
-ADDRESS is HOST:PORT or unix:PATH. gossip:SEED finds the servers of the service or method that is named.
+ADDRESS is HOST:PORT, unix:PATH, or gossip:SEED to discover the servers of the named service or method.
 
 Options
-  --contract FILE       the contract, for servers without \`reflection: true\`; also in place of ADDRESS for
+  --contract FILE       contract module, for servers without \`reflection: true\`; replaces ADDRESS for
                         describe and template
-  --idl FILE            the .proto of a server that speaks gRPC, or the .thrift of one that speaks Thrift, in
-                        the same places
-  --thrift STYLE        how the latter speaks, if not framed and binary: compact, buffered, multiplexed, or
-                        several with commas
-  --metadata NAME=VALUE sent with the call; may be repeated
-  --timeout-ms N        longest time of a call (default 10000, for streams none)
-  --watch               for health: goes on, and prints each change
-  --verbose             prints metadata, trailers and the record of the call, as JSON on standard error
-  --tls                 TLS with the authorities that Node trusts
-  --ca FILE             the authorities to trust instead; this and the next three mean TLS, too
-  --cert FILE, --key FILE   this client's certificate, where the server asks for one
-  --server-name NAME    the name that the server's certificate must be for
-  --optional            for import: fields may be left out when they are sent, as in Protobuf
-  --against REF         for check: also fails if the file breaks clients of its version in git at REF
-  --cluster NAME        the gossip cluster's name (default pipit). Its key is taken from GOSSIP_KEY, in base64
-  --host IP             address to bind for gossip (default 127.0.0.1: only members on this machine)
-  --version             prints the version of this command
+  --idl FILE            .proto file of a gRPC server, or .thrift file of a Thrift server; used like --contract
+  --thrift STYLE        comma-separated Thrift options: compact, buffered, multiplexed (default binary, framed)
+  --metadata NAME=VALUE request metadata; may be repeated
+  --timeout-ms N        call timeout (default 10000; none for streams)
+  --watch               for health: keep polling, and print each change
+  --verbose             print response metadata, trailers and the call record as JSON on standard error
+  --tls                 use TLS with Node's default CA certificates; implied by --ca, --cert, --key, --server-name
+  --ca FILE             CA certificates to trust instead of the defaults
+  --cert FILE           client certificate, for mutual TLS
+  --key FILE            private key of the client certificate
+  --server-name NAME    host name to verify the server's certificate against
+  --optional            for import: let senders omit fields, as in Protobuf
+  --against REF         for check: also fail on breaking changes since the git revision REF
+  --cluster NAME        gossip cluster name (default pipit); the key is read from GOSSIP_KEY, in base64
+  --host IP             address to bind for gossip (default 127.0.0.1, which reaches only local members)
+  --version             print the version
 
-Fails with 1 when a call does, and with 2 for a wrong command line.`;
+Exit code: 0 on success, 1 if a call or check fails, 2 for an invalid command line.`;
 
-/** Thrown for a command line that is wrong or does not fit what the server offers. The message says why. */
+/** An invalid command line, or a request for something that the server does not offer. The exit code is 2. */
 export class UsageError extends Error {}
 
-/** Makes something of arguments. @throws UsageError if they are malformed, such as an address without a port */
-export function ofArguments<T>(make: () => T): T {
+/** Runs `create`, and rethrows its errors as `UsageError`: for example, an address without a port. */
+export function withUsageErrors<T>(create: () => T): T {
   try {
-    return make();
+    return create();
   } catch (error) {
     throw new UsageError((error as Error).message, { cause: error });
   }
@@ -56,26 +55,26 @@ export function ofArguments<T>(make: () => T): T {
 /** Options that several commands share. */
 export interface CommandOptions {
   readonly contract: string | undefined;
-  /** The `.proto` of a server that speaks gRPC, or the `.thrift` of one that speaks Thrift. */
+  /** The `.proto` file of a gRPC server, or the `.thrift` file of a Thrift server. */
   readonly idl: string | undefined;
-  /** How a server speaks Thrift. */
+  /** Comma-separated options for the Thrift protocol and transport, such as `compact,buffered`. */
   readonly thrift: string | undefined;
   readonly metadata: Readonly<Record<string, string>>;
   readonly timeoutMs: number | undefined;
   readonly verbose: boolean;
-  /** Whether to go on checking the health. */
+  /** Whether `health` keeps polling. */
   readonly watch: boolean;
-  /** The files for TLS; undefined without it. */
+  /** The TLS settings; undefined for a plaintext connection. */
   readonly tls: TlsFiles | undefined;
   readonly cluster: string | undefined;
   readonly host: string | undefined;
-  /** Whether imported fields may be left out when they are sent. */
+  /** Whether `import` lets senders omit fields. */
   readonly optional: boolean;
-  /** The version in git whose clients must go on working. */
+  /** The git revision against which `check` looks for breaking changes. */
   readonly against: string | undefined;
 }
 
-/** File names of a client's certificates, and the server's name. */
+/** The paths of the client's PEM files, and the name to verify the server's certificate against. */
 export interface TlsFiles {
   readonly ca: string | undefined;
   readonly cert: string | undefined;
@@ -94,11 +93,11 @@ export type Command =
   | { readonly type: "health"; readonly address: string; readonly service: string | undefined }
   | { readonly type: "members"; readonly seed: string }
   | { readonly type: "instances"; readonly seed: string; readonly service: string | undefined }
-  /** `file` may be the address of a server. */
+  /** `file` may also be the address of a gRPC server. */
   | { readonly type: "import"; readonly file: string; readonly service: string | undefined }
   | { readonly type: "export" | "check"; readonly contract: string; readonly file: string };
 
-/** @throws UsageError for an unknown command, argument or option, or a missing one */
+/** Parses the arguments. @throws UsageError for an unknown or missing command, argument or option */
 export function readCommandLine(args: readonly string[]): { command: Command; options: CommandOptions } {
   const { values, positionals } = parse(args);
   const tls = { ca: values.ca, cert: values.cert, key: values.key, serverName: values["server-name"] };
@@ -121,7 +120,7 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
   return { command: readCommand(positionals, options), options };
 }
 
-/** Whether this is no file: `HOST:PORT` or `unix:PATH`. */
+/** Whether an argument is an address (`HOST:PORT` or `unix:PATH`) rather than a file. */
 export function isAddress(text: string): boolean {
   return /:\d+$|^unix:/.test(text);
 }
@@ -157,7 +156,7 @@ function parse(args: readonly string[]) {
       },
     });
   } catch (error) {
-    // The first sentence names the option; the rest is about arguments that begin with a dash.
+    // The first sentence names the option. The rest is irrelevant advice on arguments that start with a dash.
     throw new UsageError((error as Error).message.split(". ")[0]);
   }
 }
@@ -170,10 +169,10 @@ function readCommand([name, ...rest]: Parsed["positionals"], { contract, idl }: 
     return value;
   };
   const noMoreArguments = <C extends Command>(command: C): C => {
-    if (rest.length > 0) throw new UsageError(`${name} takes no argument "${rest[0]}"`);
+    if (rest.length > 0) throw new UsageError(`Unexpected argument "${rest[0]}" for ${name}`);
     return command;
   };
-  // With a file there is no server to ask; an address beside it, as `call` takes one, does no harm.
+  // A contract file replaces the server. An address is still accepted, for symmetry with `call`, and ignored.
   const addressUnlessFile = (): string | undefined => {
     if (!hasFile) return nextArgument("an address, or --contract FILE");
     if (isAddress(rest[0] ?? "")) rest.shift();
@@ -226,11 +225,11 @@ function readCommand([name, ...rest]: Parsed["positionals"], { contract, idl }: 
     case "check":
       return noMoreArguments({
         type: name,
-        contract: nextArgument("a file with contracts, and a .proto or .thrift file"),
-        file: nextArgument("a .proto or .thrift file after the one with contracts"),
+        contract: nextArgument("a contract file and a .proto or .thrift file"),
+        file: nextArgument("a .proto or .thrift file after the contract file"),
       });
     default:
-      throw new UsageError(`There is no command "${name}"`);
+      throw new UsageError(`Unknown command "${name}"`);
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Writes contracts as TypeScript source, to read or to save as a `contract.ts`. Names come from the server, which may be hostile: they
- * enter the text only as identifiers or as JSON strings.
+ * Formats contracts as TypeScript source, for `pipit describe`. Names come from an untrusted server, so they are
+ * emitted only as identifiers or JSON strings.
  */
 import type { Schema } from "@pipit/codec";
 import { childrenOf } from "@pipit/codec/internal";
@@ -8,7 +8,7 @@ import type { Method, MethodKind, Service } from "@pipit/core";
 import { schemaOf } from "./schemas.ts";
 import { bracket, format, type SourceText, surround } from "./text/source-text.ts";
 
-/** The source of a module that exports these contracts. */
+/** Returns the source of a TypeScript module that exports the contracts. */
 export function contractSource(contracts: readonly Service[]): string {
   const writer = new ContractWriter();
   const services = contracts.map((contract) => writer.service(contract));
@@ -23,41 +23,41 @@ const functionNames: Readonly<Record<MethodKind, string>> = {
   oneway: "oneway",
 };
 
-/** Declared for messages without a schema, if the method's other message has one. */
+/** The placeholder for a message without a schema, in a method whose other message has a schema. */
 const unchecked = `/** The server gives no schema for this message. You can use your own Standard Schema instead. */
 const unchecked = { "~standard": { version: 1, vendor: "none", validate: (value: unknown) => ({ value }) } } as const;`;
 
 type Composite = Exclude<Schema, string>;
 
-/** A type that gets its own constant, because it has a name or is referred to. */
+/** A type that is declared as a constant, because it has a name or is the target of a `ref`. */
 interface NamedType {
   readonly name: string;
-  /** The types inside it that a `ref` may refer to, in the order of their ids. */
+  /** The nested types that a `ref` may refer to, in the order of their ids. */
   nestedTypes: readonly NamedType[];
-  /** Number of members being written when this type was begun; undefined once the type is complete. */
+  /** The depth of the member stack when the type was started; undefined once the type is complete. */
   openMembers: number | undefined;
-  /** Counts the types in the order in which they are begun. */
+  /** The position of the type in the order in which types were started. */
   readonly order: number;
-  /** The outermost type that it refers to and that contains it. Such types refer to themselves. */
+  /** The outermost enclosing type that this type refers to. Set only for recursive types. */
   reached: NamedType | undefined;
   /** A type annotation, which TypeScript needs if the type refers to itself without a getter. */
   annotation: string;
 }
 
 class ContractWriter {
-  /** Declarations of named types, each after those that it uses. */
+  /** The declarations of named types, each after its dependencies. */
   readonly types: string[] = [];
   readonly #imports = new Set<string>();
   readonly #constants = new Set(["Codec", "CodecFor", "Infer"]);
-  /** Named types by their schema, as several methods may use the same. */
+  /** Named types by their schema, because several methods may share a type. */
   readonly #namedTypes = new Map<string, NamedType>();
   /** The type of each `ref` id in the current message. */
   #byId = new Map<number, NamedType>();
-  /** The struct and union members being written, outermost first. One that refers to an incomplete type becomes a getter. */
+  /** The members being written, outermost first. A member that refers to an incomplete type becomes a getter. */
   readonly #members: { isGetter: boolean }[] = [];
 
   #begunTypes = 0;
-  /** The outermost incomplete type that the current one refers to, also through others. */
+  /** The outermost incomplete type that the current type refers to, directly or indirectly. */
   #reached: NamedType | undefined;
 
   imports(): string {
@@ -123,7 +123,7 @@ class ContractWriter {
 
   #named(schema: Composite, wanted: string): string {
     const ids = idsIn(schema);
-    // Ids are numbered per message, so the same type may have other ids in another one.
+    // Ids are numbered per message, so the same type may have different ids in different messages.
     const key = JSON.stringify(schema, (member, value: unknown) =>
       member === "id" ? ids.indexOf(value as number) : value,
     );
@@ -160,7 +160,7 @@ class ContractWriter {
     return type.name;
   }
 
-  /** A struct with a named type, without which all that contain it would repeat it in the declarations that TypeScript writes. */
+  /** Declares a struct with an interface. Otherwise every enclosing struct would repeat its fields in the `.d.ts`. */
   #struct(name: string, text: SourceText): string {
     this.#import("type CodecFor");
     this.#import("type Infer");
@@ -231,7 +231,7 @@ export const ${name}: CodecFor<${name}> = ${constant};`;
     return name;
   }
 
-  /** An unused name for a constant. It begins with a capital letter, so that it differs from all imports. */
+  /** Reserves a name for a constant. The name is capitalized, so that it cannot collide with an imported function. */
   #constant(wanted: string): string {
     const cleaned = wanted.replace(/^[^A-Za-z]+|\W+/g, "") || "Type";
     const name = cleaned.charAt(0).toUpperCase() + cleaned.slice(1);
@@ -250,7 +250,7 @@ function keyOf(name: string): string {
   return /^[A-Za-z_$][\w$]*$/.test(name) ? name : JSON.stringify(name);
 }
 
-/** The ids of a schema and of those inside it, from the outside in. */
+/** The ids of a schema and of its nested schemas, outermost first. */
 function idsIn(schema: Schema): readonly number[] {
   if (typeof schema === "string" || schema.type === "ref") return [];
   return [...(schema.id === undefined ? [] : [schema.id]), ...childrenOf(schema).flatMap(idsIn)];

@@ -1,4 +1,4 @@
-/** Gets contracts from the server itself, or from a file. */
+/** Loads contracts through server reflection, or from a module. */
 import type { PipitClient } from "@pipit/client";
 import { codecFromSchema } from "@pipit/codec";
 import {
@@ -18,14 +18,10 @@ import { Reflection, type ServiceDescription } from "@pipit/server";
 import type { Schema } from "@pipit/codec";
 import { findByName } from "@pipit/idl/internal";
 import { type CommandOptions, UsageError } from "./command-line.ts";
-import type { ContractModule } from "./idl/format.ts";
+import type { ContractModule } from "./idl/export.ts";
 import { importModule } from "./import-module.ts";
 
-/**
- * The contracts of the server that `client` calls.
- *
- * @throws UsageError if the server has no reflection
- */
+/** Loads a server's contracts through reflection. @throws UsageError if reflection is disabled */
 export async function contractsOfServer(
   client: PipitClient,
   { metadata }: CommandOptions,
@@ -34,24 +30,19 @@ export async function contractsOfServer(
   return services.map(contractOf);
 }
 
-/** The reply of a method of `Reflection`. @throws UsageError if the server does not have it */
+/** Awaits the response of a `Reflection` method. @throws UsageError if reflection is disabled */
 export async function requireReflection<T>(reply: Promise<T>): Promise<T> {
   try {
     return await reply;
   } catch (error) {
     if (!isRpcError(error) || error.code !== "unimplemented") throw error;
     throw new UsageError(
-      "This server does not describe itself: start it with createServer({ reflection: true }), or give its contract with --contract FILE",
+      "Server reflection is disabled. Use createServer({ reflection: true }), or pass --contract FILE",
     );
   }
 }
 
-/** The contracts that a module exports. @throws UsageError if it cannot be loaded, or exports none */
-export async function contractsOfFile(path: string): Promise<readonly Service[]> {
-  return (await moduleOfFile(path)).contracts;
-}
-
-/** The contracts that a module exports, and the names of its codecs. @throws UsageError as {@link contractsOfFile} */
+/** Loads a module's contracts and codec names. @throws UsageError if it fails to load, or exports no contract */
 export async function moduleOfFile(path: string): Promise<ContractModule> {
   let exported: object;
   try {
@@ -60,7 +51,7 @@ export async function moduleOfFile(path: string): Promise<ContractModule> {
     throw new UsageError(`Cannot load ${path}: ${(error as Error).message}`, { cause: error });
   }
   const contracts = Object.values(exported).filter(isContract);
-  if (contracts.length === 0) throw new UsageError(`${path} exports no contract, which is what service(…) returns`);
+  if (contracts.length === 0) throw new UsageError(`${path} exports no contract. Export the result of service(…)`);
   const names = new Map<unknown, string>();
   for (const [name, value] of Object.entries(exported)) {
     const def = (value as { readonly "~def"?: unknown } | undefined)?.["~def"];
@@ -71,24 +62,31 @@ export async function moduleOfFile(path: string): Promise<ContractModule> {
 }
 
 /**
- * Finds a method by `SERVICE/NAME`, where SERVICE may be only the last part of the service's name, and NAME as a `.proto` writes it: `SayHello` for
- * `sayHello`.
+ * Finds a method by `SERVICE/NAME`. SERVICE may omit its package, and NAME may be spelled as in a `.proto` file:
+ * `SayHello` for `sayHello`.
  *
- * @throws UsageError with the names of all methods
+ * @throws UsageError that lists the available methods
  */
 export function findMethod(contracts: readonly Service[], name: string): Method {
   const [serviceName = "", methodName = ""] = name.split("/");
   const methods = findServices(contracts, serviceName).flatMap((contract) => Object.values(contract.methods));
   const [method, ...others] = findByName(methods, methodName);
   if (method !== undefined && others.length === 0) return method;
-  throw new UsageError(`There is no method "${name}"; there are ${methods.map(fullName).join(", ")}`);
+  throw new UsageError(`Unknown method "${name}". Available methods: ${methods.map(fullName).join(", ")}`);
 }
 
-/** The services with this name, or whose name ends with `.` and this. All of them without a name. @throws UsageError if there is none */
+/** The services that match `name`, which may omit the package; by default all. @throws UsageError if none matches */
 export function findServices(contracts: readonly Service[], name: string | undefined): readonly Service[] {
-  const found = contracts.filter((one) => name === undefined || one.name === name || one.name.endsWith(`.${name}`));
+  const found = contracts.filter((contract) => matchesName(contract.name, name));
   if (found.length > 0 || name === undefined) return found;
-  throw new UsageError(`There is no service "${name}"; there are ${contracts.map((one) => one.name).join(", ")}`);
+  throw new UsageError(
+    `Unknown service "${name}". Available services: ${contracts.map((known) => known.name).join(", ")}`,
+  );
+}
+
+/** Whether `wanted` is a service's full name, or that name without leading package parts. Undefined matches all. */
+export function matchesName(name: string, wanted: string | undefined): boolean {
+  return wanted === undefined || `.${name}`.endsWith(`.${wanted}`);
 }
 
 function fullName(method: Method): string {
@@ -100,9 +98,9 @@ function isContract(value: unknown): value is Service {
   return typeof name === "string" && typeof methods === "object";
 }
 
-/** The type of a message for which the server gives no schema. */
-const unchecked = {
-  "~standard": { version: 1, vendor: "pipit", validate: (value: unknown) => ({ value }) },
+/** A Standard Schema that accepts any value, for messages whose schema is unknown. */
+export const unchecked = {
+  "~standard": { version: 1, vendor: "pipit", validate: (value: unknown): { value: unknown } => ({ value }) },
 } as const;
 
 type MethodFactory = (request: unknown, response: unknown, options: object) => Method;
@@ -116,7 +114,7 @@ const methodFactories = {
     oneway(request, { idempotency }),
 } as unknown as Readonly<Record<MethodKind, MethodFactory>>;
 
-/** Builds the contract from a description. */
+/** Builds a contract from a service description in the format of server reflection. */
 export function contractOf({ name, methods }: ServiceDescription): Service {
   const messageTypeOf = (schema: unknown): unknown =>
     schema === undefined ? unchecked : codecFromSchema(schema as Schema);

@@ -1,15 +1,16 @@
-/** Asks a server of gRPC which services it has, by `grpc.reflection`. */
+/** A client of gRPC server reflection: https://github.com/grpc/grpc/blob/master/doc/server-reflection.md */
 import { parseProto, type Proto, protobuf, readProto } from "@pipit/protobuf";
 import type { PipitClient } from "@pipit/client";
 import { array, bytes, i32, string, struct, union } from "@pipit/codec";
 import { bidi, isRpcError, service } from "@pipit/core";
 import { UsageError } from "./command-line.ts";
+import { matchesName, unchecked } from "./contracts.ts";
 import { type FileDescriptor, textOfDescriptor } from "./idl/proto/descriptor-text.ts";
 
-/** Servers have one of these, or both. They differ only in name. */
+/** A server implements one or both versions of the reflection service. They differ only in their package name. */
 const versions = ["v1", "v1alpha"] as const;
 
-/** What is asked and answered, of `reflection.proto`. */
+/** The subset of `reflection.proto` that this client uses, for each version. */
 export const reflectionProtos: readonly Proto[] = versions.map((version) =>
   parseProto(`
     syntax = "proto3";
@@ -18,7 +19,9 @@ export const reflectionProtos: readonly Proto[] = versions.map((version) =>
       rpc ServerReflectionInfo (stream ServerReflectionRequest) returns (stream ServerReflectionResponse);
     }
     message ServerReflectionRequest {
-      oneof message_request { string file_by_filename = 3; string file_containing_symbol = 4; string list_services = 7; }
+      oneof message_request {
+        string file_by_filename = 3; string file_containing_symbol = 4; string list_services = 7;
+      }
     }
     message ServerReflectionResponse {
       oneof message_response {
@@ -33,8 +36,8 @@ export const reflectionProtos: readonly Proto[] = versions.map((version) =>
     message ErrorResponse { int32 error_code = 1; string error_message = 2; }`),
 );
 
-const Question = union({ fileByFilename: string, fileContainingSymbol: string, listServices: string });
-const Answer = union({
+const Request = union({ fileByFilename: string, fileContainingSymbol: string, listServices: string });
+const Response = union({
   fileDescriptorResponse: struct({ fileDescriptorProto: array(bytes) }),
   listServicesResponse: struct({ service: array(struct({ name: string })) }),
   errorResponse: struct({ errorCode: i32, errorMessage: string }),
@@ -42,113 +45,112 @@ const Answer = union({
 
 function contractOf(version: (typeof versions)[number]) {
   return service(`grpc.reflection.${version}.ServerReflection`, {
-    serverReflectionInfo: bidi(struct({ messageRequest: Question }), struct({ messageResponse: Answer })),
+    serverReflectionInfo: bidi(struct({ messageRequest: Request }), struct({ messageResponse: Response })),
   });
 }
 
-/** Services that belong to gRPC itself. */
+/** Matches gRPC's own services, which are not imported. */
 const builtIn = /^grpc\.(?:reflection|health|channelz)\./;
 
-/** Most files that are asked for, so that no server can go on for ever. */
+/** The maximum number of files to request, so that a server cannot keep the command running forever. */
 const maxFiles = 1000;
 
 const descriptorProto = parseProto('syntax = "proto3"; import "google/protobuf/descriptor.proto";');
-const plain = { "~standard": { version: 1, vendor: "pipit", validate: (value: unknown) => ({ value }) } } as const;
 
 /**
- * The file with the services of a server, and what it imports.
+ * Downloads the `.proto` file that declares a server's services, with its imports.
  *
- * @param wanted a service, or the last part of its name. Needed if the services are in several files
- * @throws UsageError if the server has no reflection, or not this service
+ * @param wanted a service name, which may omit the package. Required if the services are declared in several files
+ * @throws UsageError if the server does not support reflection, or lacks the service
  */
 export async function protoOfServer(client: PipitClient, wanted: string | undefined): Promise<Proto> {
   const server = await ServerFiles.of(client);
-  const services = server.services.filter((name) => wanted === undefined || `.${name}`.endsWith(`.${wanted}`));
+  const services = server.services.filter((name) => matchesName(name, wanted));
   const all = server.services.join(", ");
-  if (services.length === 0) throw new UsageError(`There is no service "${wanted}"; there are ${all}`);
+  if (services.length === 0) throw new UsageError(`Unknown service "${wanted}". Available services: ${all}`);
   const mains = new Set<string>();
   for (const name of services) mains.add(await server.fileWith(name));
   const [name = "", ...more] = mains;
-  if (more.length > 0) throw new UsageError(`The services are in several files. Name one after the address: ${all}`);
+  if (more.length > 0) throw new UsageError(`The services span several files. Add a service name: ${all}`);
   return server.read(name);
 }
 
 class ServerFiles {
   readonly services: readonly string[];
-  readonly #ask: Ask;
+  readonly #query: Query;
   readonly #files = new Map<string, FileDescriptor>();
-  readonly #codec = protobuf(plain, descriptorProto, "google.protobuf.FileDescriptorProto");
+  readonly #codec = protobuf(unchecked, descriptorProto, "google.protobuf.FileDescriptorProto");
 
-  constructor(services: readonly string[], ask: Ask) {
+  constructor(services: readonly string[], query: Query) {
     this.services = services;
-    this.#ask = ask;
+    this.#query = query;
   }
 
   static async of(client: PipitClient): Promise<ServerFiles> {
     for (const version of versions) {
-      const ask = askBy(client, version);
+      const query = queryOf(client, version);
       try {
-        const answer = await ask({ type: "listServices", value: "" });
-        const listed = answer.type === "listServicesResponse" ? answer.value.service.map(({ name }) => name) : [];
+        const response = await query({ type: "listServices", value: "" });
+        const listed = response.type === "listServicesResponse" ? response.value.service.map(({ name }) => name) : [];
         return new ServerFiles(
           listed.filter((name) => !builtIn.test(name)),
-          ask,
+          query,
         );
       } catch (error) {
         if (!isRpcError(error) || error.code !== "unimplemented") throw error;
       }
     }
-    throw new UsageError("This server does not describe itself by reflection. Import its .proto");
+    throw new UsageError("The server does not support gRPC reflection. Import its .proto file instead");
   }
 
-  /** The name of the file that has a service. */
+  /** The name of the file that declares a service. */
   async fileWith(name: string): Promise<string> {
     const files = await this.#get({ type: "fileContainingSymbol", value: name });
     const names = (file: FileDescriptor): readonly string[] =>
       file.service.map((one) => (file.package === undefined ? one.name : `${file.package}.${one.name}`));
     const main = files.find((file) => names(file).includes(name));
-    if (main?.name === undefined) throw new Error(`The server did not send the file of ${name}`);
+    if (main?.name === undefined) throw new Error(`The server returned no file descriptor for the service ${name}`);
     return main.name;
   }
 
-  /** A file with all that it imports. */
+  /** Downloads and parses a file with its transitive imports. */
   async read(name: string): Promise<Proto> {
     const texts = new Map<string, Uint8Array>();
     const missing = [name];
     for (let path = missing.pop(); path !== undefined; path = missing.pop()) {
-      // Those of Protobuf itself are known.
+      // The parser has the well-known types built in.
       if (texts.has(path) || path.startsWith("google/protobuf/")) continue;
       if (texts.size === maxFiles) throw new Error(`${name} imports more than ${maxFiles} files`);
       if (!this.#files.has(path)) await this.#get({ type: "fileByFilename", value: path });
       const file = this.#files.get(path);
-      if (file === undefined) throw new Error(`The server did not send ${path}`);
+      if (file === undefined) throw new Error(`The server returned no file descriptor for ${path}`);
       texts.set(path, new TextEncoder().encode(textOfDescriptor(file)));
       missing.push(...file.dependency);
     }
     return readProto(name, (path) => texts.get(path));
   }
 
-  /** Servers send the file that was asked for, and some also those that it imports. */
-  async #get(question: QuestionValue): Promise<readonly FileDescriptor[]> {
-    const answer = await this.#ask(question);
-    const encoded = answer.type === "fileDescriptorResponse" ? answer.value.fileDescriptorProto : [];
+  /** Requests a file descriptor. Some servers also return the descriptors of its imports. */
+  async #get(request: RequestValue): Promise<readonly FileDescriptor[]> {
+    const response = await this.#query(request);
+    const encoded = response.type === "fileDescriptorResponse" ? response.value.fileDescriptorProto : [];
     const files = encoded.map((one) => this.#codec.decode(one) as FileDescriptor);
     for (const file of files) this.#files.set(file.name ?? "", file);
     return files;
   }
 }
 
-type QuestionValue = Parameters<typeof Question.encode>[0];
-type AnswerValue = ReturnType<typeof Answer.decode>;
-type Ask = (question: QuestionValue) => Promise<AnswerValue>;
+type RequestValue = Parameters<typeof Request.encode>[0];
+type ResponseValue = ReturnType<typeof Response.decode>;
+type Query = (request: RequestValue) => Promise<ResponseValue>;
 
-function askBy(client: PipitClient, version: (typeof versions)[number]): Ask {
+function queryOf(client: PipitClient, version: (typeof versions)[number]): Query {
   const { serverReflectionInfo } = client.service(contractOf(version));
-  return async (question) => {
-    for await (const { messageResponse } of serverReflectionInfo([{ messageRequest: question }])) {
+  return async (request) => {
+    for await (const { messageResponse } of serverReflectionInfo([{ messageRequest: request }])) {
       if (messageResponse.type === "errorResponse") throw new Error(messageResponse.value.errorMessage);
       return messageResponse;
     }
-    throw new Error("The server gave no answer about its services");
+    throw new Error("The server closed the reflection stream without a response");
   };
 }

@@ -1,23 +1,22 @@
-/** `pipit import`, `export` and `check`: contracts beside the files in which others write down their services. */
+/** The commands that work on `.proto` and `.thrift` files: `pipit import`, `export` and `check`. */
 import { writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { UsageError } from "./command-line.ts";
 import { moduleOfFile } from "./contracts.ts";
 import type { Terminal } from "./terminal.ts";
-import type { IdlFormat, ImportOptions } from "./idl/format.ts";
+import type { ImportOptions } from "./idl/contract-writer.ts";
+import type { IdlFormat } from "./idl/format.ts";
 import { readFromGit, readIfThere } from "./node-files.ts";
 import { protoFormat } from "./idl/proto/proto-format.ts";
 import { thriftFormat } from "./idl/thrift/thrift-format.ts";
 
-/** The formats, by the ending of their files. */
+/** The formats by file extension. */
 const formats: Readonly<Record<string, IdlFormat>> = { ".proto": protoFormat, ".thrift": thriftFormat };
 
 function formatOf(path: string): IdlFormat {
-  const format = Object.entries(formats).find(([ending]) => path.toLowerCase().endsWith(ending))?.[1];
+  const format = Object.entries(formats).find(([extension]) => path.toLowerCase().endsWith(extension))?.[1];
   if (format !== undefined) return format;
-  throw new UsageError(
-    `${path} is no file that this command reads: expected one with ${Object.keys(formats).join(" or ")}`,
-  );
+  throw new UsageError(`Unsupported file type: ${path}. Expected ${Object.keys(formats).join(" or ")}`);
 }
 
 /** Prints the services of a file as contracts. */
@@ -25,13 +24,13 @@ export async function importFile(path: string, options: ImportOptions, terminal:
   await terminal.print(formatOf(path).importFile(path, readIfThere, options));
 }
 
-/** Writes the contracts of a module into a file. Returns false, and leaves the file as it is, if they cannot be written. */
+/** Exports a module's contracts to an IDL file. On errors, returns false and leaves the file unchanged. */
 export async function exportFile(contract: string, path: string, terminal: Terminal): Promise<boolean> {
   const format = formatOf(path);
   const { text, notes, problems } = format.exportFile(await moduleOfFile(contract), path, readIfThere);
   if (problems.length > 0) {
     for (const problem of problems) terminal.printError(problem);
-    terminal.printError(`${path} is left as it was`);
+    terminal.printError(`${path} was not changed`);
     return false;
   }
   const old = readIfThere(path);
@@ -43,10 +42,9 @@ export async function exportFile(contract: string, path: string, terminal: Termi
 }
 
 /**
- * Prints what of the contracts does not fit a file, and what in the file breaks clients of an older version. Returns false if there is
- * anything.
+ * Prints the mismatches between contracts and an IDL file, and any breaking changes. Returns true if there are none.
  *
- * @param against the older version in git, if it matters
+ * @param against the git revision to compare the file with; undefined skips the check for breaking changes
  */
 export async function checkFile(
   contract: string,
@@ -56,7 +54,7 @@ export async function checkFile(
 ): Promise<boolean> {
   const format = formatOf(path);
   const module = await moduleOfFile(contract);
-  const found = [...format.misfits(module, path, readIfThere)];
+  const found = [...format.mismatches(module, path, readIfThere)];
   if (against !== undefined) {
     const readOld = readFromGit(against, path);
     if (readOld(path) === undefined) await terminal.print(`${path} is new since ${against}`);

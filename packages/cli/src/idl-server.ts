@@ -1,7 +1,7 @@
-/** What it takes to call a server that speaks gRPC or Thrift: the contracts of its `.proto` or `.thrift`, and a transport. */
+/** Support for `--idl`: the contracts and the transport for calling a gRPC or Thrift server. */
 import type { GrpcOptions } from "@pipit/grpc";
 import { readProto } from "@pipit/protobuf";
-import { readThrift } from "@pipit/thrift";
+import { readThrift, thrift } from "@pipit/thrift";
 import type { Service, Transport } from "@pipit/core";
 import { UsageError } from "./command-line.ts";
 import { contractOf } from "./contracts.ts";
@@ -9,7 +9,7 @@ import { describeProto } from "./idl/proto/describe-proto.ts";
 import { describeThrift } from "./idl/thrift/describe-thrift.ts";
 import { readIfThere } from "./node-files.ts";
 
-/** The contracts of a `.proto` or `.thrift`. @throws UsageError for another file */
+/** The contracts of a `.proto` or `.thrift` file. @throws UsageError for any other file type */
 export function contractsOfIdl(path: string): readonly Service[] {
   const services = isThrift(path)
     ? describeThrift(readThrift(path, readIfThere))
@@ -18,10 +18,10 @@ export function contractsOfIdl(path: string): readonly Service[] {
 }
 
 /**
- * The transport for a server with this file.
+ * The transport for the server that an IDL file describes.
  *
- * @param style how it speaks Thrift, as the user has typed it: `compact,buffered`
- * @throws UsageError if the package for gRPC is not installed, or for an unknown style
+ * @param style the value of `--thrift`, such as `compact,buffered`
+ * @throws UsageError for an unknown style
  */
 export async function idlTransport(
   path: string,
@@ -32,7 +32,6 @@ export async function idlTransport(
   const words = style?.split(",").map((word) => word.trim()) ?? [];
   const wrong = words.find((word) => !styles.has(word));
   if (wrong !== undefined) throw new UsageError(`--thrift takes ${[...styles].join(", ")}, got "${wrong}"`);
-  const { thrift } = await import("@pipit/thrift");
   return thrift({
     idl: path,
     protocol: words.includes("compact") ? "compact" : "binary",
@@ -45,18 +44,13 @@ export async function idlTransport(
 const styles: ReadonlySet<string> = new Set(["compact", "buffered", "multiplexed"]);
 
 function isThrift(path: string): boolean {
-  const [, ending] = /\.(proto|thrift)$/i.exec(path) ?? [];
-  if (ending === undefined) throw new UsageError(`--idl takes a .proto or .thrift, got ${path}`);
-  return ending.toLowerCase() === "thrift";
+  const [, extension] = /\.(proto|thrift)$/i.exec(path) ?? [];
+  if (extension === undefined) throw new UsageError(`--idl takes a .proto or .thrift, got ${path}`);
+  return extension.toLowerCase() === "thrift";
 }
 
-/** @throws UsageError if the package for gRPC is not installed */
+/** A gRPC transport. The package is loaded on demand, because most commands do not need it. */
 export async function grpcTransport(proto: GrpcOptions["proto"], tls: GrpcOptions["tls"]): Promise<Transport> {
-  try {
-    const { grpc } = await import("@pipit/grpc"); // not every user of the command needs it
-    return grpc({ proto, tls });
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw error;
-    throw new UsageError("This needs a package for gRPC: npm install @pipit/grpc", { cause: error });
-  }
+  const { grpc } = await import("@pipit/grpc");
+  return grpc({ proto, tls });
 }

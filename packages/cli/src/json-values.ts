@@ -1,6 +1,6 @@
 /**
- * Converts values to JSON and back, in the form that `toJsonSchema` describes: 64-bit integers as strings of digits, bytes and typed arrays
- * in base64, dates in RFC 3339, maps as arrays of pairs, sets as arrays.
+ * Converts values to and from the JSON form that `toJsonSchema` describes: 64-bit integers as decimal strings, bytes
+ * and typed arrays in base64, dates in RFC 3339, maps as arrays of pairs, and sets as arrays.
  */
 import type { FieldSchema, Schema } from "@pipit/codec";
 import { UsageError } from "./command-line.ts";
@@ -8,8 +8,7 @@ import { schemasById } from "./schemas.ts";
 
 /** The value as one line of JSON. `NaN` and infinities become strings. */
 export function toJson(value: unknown): string {
-  // `JSON.stringify` calls the `toJSON` of dates and Buffers before this function, so it reads the original value from the object that has
-  // it.
+  // `JSON.stringify` applies the `toJSON` of dates and Buffers before the replacer, so read the original from `this`.
   return JSON.stringify(value, function (this: Readonly<Record<string, unknown>>, key: string, converted: unknown) {
     const original = this[key];
     if (typeof original === "bigint") return String(original);
@@ -21,10 +20,10 @@ export function toJson(value: unknown): string {
 }
 
 /**
- * Converts parsed JSON to a value of the schema. A part that does not fit is left unchanged: the codec's error then says where it is and
- * what was expected.
+ * Converts parsed JSON to a value of the schema. Invalid parts are left unchanged, so that the codec reports their path
+ * and the expected type.
  *
- * @throws UsageError for a field that the schema does not have, which the codec would ignore
+ * @throws UsageError for an unknown field, which the codec would silently ignore
  */
 export function fromJson(schema: Schema | undefined, json: unknown): unknown {
   if (schema === undefined) return json;
@@ -49,7 +48,7 @@ function convertLeaf(type: string, json: unknown): unknown {
       return typeof json === "string" ? Buffer.from(json, "base64") : json;
     case "date": {
       if (typeof json !== "string" || !/^\d{4}-/.test(json)) return json;
-      // oxlint-disable-next-line no-restricted-globals -- a value from its text, not the time
+      // oxlint-disable-next-line no-restricted-globals -- parses a date, and does not read the clock
       const date = new Date(json);
       return Number.isNaN(date.getTime()) ? json : date;
     }
@@ -104,7 +103,7 @@ function pairOf(
   return [convert(key, pair[0], `${path}[0]`, byId), convert(of, pair[1], `${path}[1]`, byId)];
 }
 
-/** The same object with converted values. Anything but an object is returned unchanged. */
+/** Maps the property values of an object. Other values are returned unchanged. */
 function mapFields(json: unknown, change: (name: string, value: unknown, segment: string) => unknown): unknown {
   if (typeof json !== "object" || json === null || Array.isArray(json)) return json;
   return Object.fromEntries(Object.entries(json).map(([name, value]) => [name, change(name, value, `.${name}`)]));
@@ -114,7 +113,7 @@ function fieldOf(fields: readonly FieldSchema[], name: string, path: string): Sc
   const field = fields.find((one) => one.name === name);
   if (field !== undefined) return field.of;
   const names = fields.map((one) => one.name).join(", ");
-  throw new UsageError(`${path} has no field "${name}"${names === "" ? "" : `; there are ${names}`}`);
+  throw new UsageError(`${path} has no field "${name}"${names === "" ? "" : `. Available fields: ${names}`}`);
 }
 
 function base64Of({ buffer, byteOffset, byteLength }: ArrayBufferView): string {
@@ -126,7 +125,7 @@ interface TypedArrayConstructor {
   new (buffer: ArrayBufferLike): ArrayBufferView;
 }
 
-/** Bytes that are not a whole number of elements stay bytes, and the codec refuses them. */
+/** Converts bytes to a typed array. If the length is invalid, returns the bytes, which the codec then rejects. */
 function typedArrayOf(name: string, bytes: Uint8Array): ArrayBufferView {
   const create = (globalThis as unknown as Readonly<Record<string, TypedArrayConstructor>>)[
     name

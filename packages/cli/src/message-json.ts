@@ -1,20 +1,22 @@
 import { UsageError } from "./command-line.ts";
 
-/** What a message should be like, in each shell. */
-const quoting = `In sh, zsh and PowerShell 7 type '{"name":"Ada"}', in cmd.exe and older PowerShells "{\\"name\\":\\"Ada\\"}", or read it from a file: - < message.json`;
+/** Advice on quoting JSON in each shell. */
+const quoting =
+  `In sh, zsh and PowerShell 7 type '{"name":"Ada"}', in cmd.exe and older PowerShells ` +
+  `"{\\"name\\":\\"Ada\\"}", or read it from a file: - < message.json`;
 
-/** Parses a message that somebody typed in a shell, or saved in a file. @throws UsageError that names the cause, where there is a usual one */
+/** Parses a JSON message from an argument or a file. @throws UsageError that explains common quoting mistakes */
 export function parseMessage(original: string): unknown {
   const text = original.replace(/^\uFEFF/, "");
-  if (text.includes("\uFFFD")) throw new UsageError("A message has text that is not UTF-8. Save its file as UTF-8");
+  if (text.includes("\uFFFD")) throw new UsageError("The message is not valid UTF-8. Save the file as UTF-8");
   try {
     return parseExactly(text);
   } catch (error) {
-    throw new UsageError(`A message is not JSON: ${causeIn(text) ?? (error as Error).message}`);
+    throw new UsageError(`The message is not valid JSON: ${causeIn(text) ?? (error as Error).message}`);
   }
 }
 
-/** `JSON.parse`, but whole numbers that a `number` would change become a `bigint`. */
+/** Like `JSON.parse`, but integers outside the safe range become a `bigint`. */
 function parseExactly(text: string): unknown {
   const value = JSON.parse(text) as unknown;
   let isChanged = false;
@@ -30,7 +32,7 @@ function parseExactly(text: string): unknown {
   );
 }
 
-/** A character of Unicode's private area that the text does not have. */
+/** A character from Unicode's Private Use Area that does not occur in `text`. */
 function unusedCharacter(text: string): string {
   let code = 0xe000;
   while (text.includes(String.fromCharCode(code))) code++;
@@ -39,7 +41,7 @@ function unusedCharacter(text: string): string {
 
 function causeIn(text: string): string | undefined {
   if (text.trim() === "") return "it is empty";
-  if (text.startsWith("'")) return `the shell has passed on its single quotes. ${quoting}`;
+  if (text.startsWith("'")) return `the shell did not remove the single quotes. ${quoting}`;
   const typographic = /[“”„‟«»]/.exec(text)?.[0];
   if (typographic !== undefined && !text.includes('"')) return `it has ${typographic} in place of "`;
   if (/^\s*[[{].*\p{L}/su.test(text) && !text.includes('"'))

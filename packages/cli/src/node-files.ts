@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { UsageError } from "./command-line.ts";
 
-/** Reads a file, or returns undefined if there is none. */
+/** Reads a file, or returns undefined if it does not exist. */
 export function readIfThere(path: string): Uint8Array | undefined {
   try {
     return readFileSync(path);
@@ -13,15 +13,15 @@ export function readIfThere(path: string): Uint8Array | undefined {
   }
 }
 
-/** The largest file that is read from git. */
+/** The maximum size of a file read from git. */
 const maxGitBytes = 64 * 2 ** 20;
 
 /**
- * Returns a function that reads files as they were in a version in git.
+ * Returns a function that reads files at a git revision.
  *
  * @param version a branch, tag or commit
- * @param beside any file of the repository
- * @throws UsageError if there is no such version
+ * @param beside any file in the repository
+ * @throws UsageError if git is not installed, or the revision does not exist
  */
 export function readFromGit(version: string, beside: string): (path: string) => Uint8Array | undefined {
   const isKnown = ["rev-parse", "--verify", "--quiet", "--end-of-options", `${version}^{commit}`];
@@ -30,7 +30,7 @@ export function readFromGit(version: string, beside: string): (path: string) => 
     commit = execFileSync("git", isKnown, { cwd: dirname(beside), encoding: "utf8" }).trim();
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT";
-    throw new UsageError(isMissing ? "--against needs git" : `git has no version "${version}" of ${beside}`, {
+    throw new UsageError(isMissing ? "--against needs git" : `Unknown git revision "${version}" for ${beside}`, {
       cause: error,
     });
   }

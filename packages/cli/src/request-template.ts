@@ -1,17 +1,17 @@
 import type { Schema } from "@pipit/codec";
 import { schemasById } from "./schemas.ts";
 
-/** After so many values, what may be left out is left out. Types that share types would otherwise fill the terminal. */
+/** After this many values, optional parts are omitted. Shared types could otherwise make a template huge. */
 const enoughValues = 500;
 
-/** A message of this schema to fill in, as parsed JSON that fits it. Lists have one item, optional fields are there. `{}` without a schema. */
+/** A valid JSON message to fill in, with one item per list and all optional fields. `{}` if there is no schema. */
 export function templateOf(schema: Schema | undefined): unknown {
   return schema === undefined ? {} : new Template(schema).value(schema);
 }
 
 class Template {
   readonly #schemasById: ReadonlyMap<number, Schema>;
-  /** Types around the current value. */
+  /** The types that enclose the current value. */
   readonly #open = new Set<Schema>();
   #count = 0;
 
@@ -19,7 +19,7 @@ class Template {
     this.#schemasById = schemasById(schema);
   }
 
-  /** `undefined` if every such value contains another one of the same type. */
+  /** A sample value, or undefined if every value of the type would contain the type recursively. */
   value(schema: Schema): unknown {
     this.#count++;
     if (typeof schema === "string") return leafValues[schema] ?? 0;
@@ -35,20 +35,20 @@ class Template {
       case "ref":
         return this.value(this.#schemasById.get(schema.id) ?? "any");
       case "nullable":
-        return this.#spare(schema.of) ?? null;
+        return this.#optional(schema.of) ?? null;
       case "enumeration":
         return schema.of[0];
       case "typedArray":
         return "";
       case "array":
       case "set":
-        return listOf(this.#spare(schema.of));
+        return listOf(this.#optional(schema.of));
       case "record": {
-        const value = this.#spare(schema.of);
+        const value = this.#optional(schema.of);
         return value === undefined ? {} : { key: value };
       }
       case "map": {
-        const [key, value] = [this.#spare(schema.key), this.#spare(schema.of)];
+        const [key, value] = [this.#optional(schema.key), this.#optional(schema.of)];
         return key === undefined || value === undefined ? [] : [[key, value]];
       }
       case "tuple":
@@ -62,7 +62,7 @@ class Template {
       case "struct": {
         const members: [string, unknown][] = [];
         for (const { name, of, optional } of schema.fields) {
-          const value = optional === true ? this.#spare(of) : this.value(of);
+          const value = optional === true ? this.#optional(of) : this.value(of);
           if (value !== undefined) members.push([name, value]);
           else if (optional !== true) return undefined;
         }
@@ -71,13 +71,13 @@ class Template {
     }
   }
 
-  /** The value of a part that may be absent. */
-  #spare(schema: Schema): unknown {
+  /** A sample value for an optional part, or undefined once the template is large enough. */
+  #optional(schema: Schema): unknown {
     return this.#count < enoughValues ? this.value(schema) : undefined;
   }
 }
 
-/** Values of types without children; those of numbers are 0. */
+/** Sample values of primitive types. Other numeric types use 0. */
 const leafValues: Readonly<Record<string, unknown>> = {
   bool: false,
   string: "",

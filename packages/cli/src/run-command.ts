@@ -6,7 +6,7 @@ import { makeCall } from "./call.ts";
 import {
   type Command,
   type CommandOptions,
-  ofArguments,
+  withUsageErrors,
   readCommandLine,
   type TlsFiles,
   usage,
@@ -14,7 +14,7 @@ import {
   isAddress,
 } from "./command-line.ts";
 import { contractSource } from "./contract-source.ts";
-import { contractsOfFile, contractsOfServer, findMethod, findServices } from "./contracts.ts";
+import { contractsOfServer, findMethod, findServices, moduleOfFile } from "./contracts.ts";
 import { findServers, printInstances, printMembers } from "./cluster.ts";
 import { importProto } from "./idl/proto/import-proto.ts";
 import { checkFile, exportFile, importFile } from "./idl-commands.ts";
@@ -34,14 +34,14 @@ export async function runCommand(args: readonly string[], terminal: Terminal): P
     const { command, options } = readCommandLine(args);
     return (await run(command, options, terminal)) ? exitCodes.ok : exitCodes.failed;
   } catch (thrown) {
-    // An error in a streamed message ends the call and becomes the cause of the call's error.
+    // An invalid message in a request stream fails the call, and arrives here as the `cause` of the RpcError.
     const error = isRpcError(thrown) && thrown.cause instanceof UsageError ? thrown.cause : thrown;
     terminal.printError(describeError(error));
     return error instanceof UsageError ? exitCodes.usage : exitCodes.failed;
   }
 }
 
-/** @returns false if the exit code must say that something is wrong */
+/** Runs a command. Returns false if it completed with a negative result, such as a failed check. */
 async function run(command: Command, options: CommandOptions, terminal: Terminal): Promise<boolean> {
   switch (command.type) {
     case "help":
@@ -94,17 +94,17 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
   }
 }
 
-/** Prints the services of a server that speaks gRPC, as contracts. */
+/** Prints the services of a gRPC server as contracts, using server reflection. */
 async function importServer(
   address: string,
   service: string | undefined,
   options: CommandOptions,
   terminal: Terminal,
 ): Promise<void> {
-  // Loaded here, since it parses what it asks with.
+  // Loaded on demand, because the module parses `reflection.proto` when it is imported.
   const { protoOfServer, reflectionProtos } = await import("./grpc-reflection.ts");
   const transport = await grpcTransport(reflectionProtos, options.tls && (await readTls(options.tls)));
-  const client = ofArguments(() => createClient({ target: address, transport }));
+  const client = withUsageErrors(() => createClient({ target: address, transport }));
   try {
     await terminal.print(importProto(await protoOfServer(client, service), address, options));
   } finally {
@@ -112,17 +112,17 @@ async function importServer(
   }
 }
 
-/** The contracts of the file that was given, or else those of the server. */
+/** The contracts from `--contract` or `--idl`, or else from server reflection. */
 async function contractsOf(client: PipitClient, options: CommandOptions): Promise<readonly Service[]> {
   return (await givenContracts(options)) ?? contractsOfServer(client, options);
 }
 
 async function givenContracts({ contract, idl }: CommandOptions): Promise<readonly Service[] | undefined> {
-  if (contract !== undefined) return contractsOfFile(contract);
+  if (contract !== undefined) return (await moduleOfFile(contract)).contracts;
   return idl === undefined ? undefined : contractsOfIdl(idl);
 }
 
-/** The same, without a client where a file was given in place of the address. */
+/** Like {@link contractsOf}, but connects only if there is an address. */
 async function contractsAt(
   address: string | undefined,
   name: string | undefined,
@@ -133,7 +133,7 @@ async function contractsAt(
   return withClient(address, name, options, terminal, (client) => contractsOf(client, options));
 }
 
-/** Uses a client of the server at `address`, or, with `gossip:SEED`, of those that serve `name`: a service, or SERVICE/METHOD. */
+/** Runs `use` with a client for `address`. With `gossip:SEED`, `name` (SERVICE or SERVICE/METHOD) selects servers. */
 async function withClient<T>(
   address: string,
   name: string | undefined,
@@ -146,10 +146,10 @@ async function withClient<T>(
   const seed = /^gossip:(.*)$/.exec(address)?.[1];
   const service = name?.split("/")[0];
   if (seed !== undefined && service === undefined)
-    throw new UsageError(`${address} needs the name of a service after it`);
+    throw new UsageError(`${address} must be followed by a service name`);
   const target = seed === undefined ? address : await findServers(seed, service as string, options, terminal);
   const transport = idl !== undefined ? await idlTransport(idl, thrift, tls) : tls && tcp({ tls });
-  const client = ofArguments(() => createClient({ target, transport }));
+  const client = withUsageErrors(() => createClient({ target, transport }));
   try {
     return await use(client);
   } finally {

@@ -6,10 +6,10 @@ import { requireReflection } from "./contracts.ts";
 import { toJson } from "./json-values.ts";
 import type { Terminal } from "./terminal.ts";
 
-/** Time between two checks of a watched server, in milliseconds. */
+/** The polling interval of `health --watch`, in milliseconds. */
 const watchEveryMs = 1000;
 
-/** Prints whether a server takes calls. Returns whether it does. */
+/** Prints the health status of a server. Returns true if it is serving. */
 export async function printHealth(
   client: PipitClient,
   service: string | undefined,
@@ -21,7 +21,7 @@ export async function printHealth(
   return reply.status === "serving";
 }
 
-/** Prints whether a server takes calls, and again whenever that changes, for ever. */
+/** Polls the health status of a server until the process ends, and prints each change. */
 export async function watchHealth(
   client: PipitClient,
   service: string | undefined,
@@ -40,7 +40,7 @@ export async function watchHealth(
   }
 }
 
-/** Prints what a server counts. @throws UsageError if it has no reflection */
+/** Prints the statistics of a server. @throws UsageError if reflection is disabled */
 export async function printStats(client: PipitClient, options: CommandOptions, terminal: Terminal): Promise<void> {
   const { metadata, timeoutMs } = options;
   await terminal.print(

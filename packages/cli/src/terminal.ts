@@ -1,6 +1,6 @@
 /** Input and output of a command. */
 export interface Terminal {
-  /** Writes a line to standard output. Resolves when there is room for more. */
+  /** Writes a line to standard output. Resolves once it is flushed, which applies backpressure. */
   readonly print: (line: string) => Promise<void>;
   /** Writes a line to standard error. */
   readonly printError: (line: string) => void;
@@ -8,7 +8,7 @@ export interface Terminal {
   readonly inputText: () => Promise<string>;
   /** The lines of standard input, as they arrive. */
   readonly inputLines: () => AsyncIterable<string>;
-  /** Resolves after this time. */
+  /** Resolves after `ms` milliseconds. */
   readonly pause: (ms: number) => Promise<void>;
   /** The version of this package. */
   readonly version: () => string;

@@ -2,7 +2,8 @@ import { once } from "node:events";
 import type { Readable } from "node:stream";
 
 /**
- * Lets a stream give its text: UTF-8, or UTF-16, which PowerShell's `>` and Notepad may write. Resolves when the first bytes have shown which.
+ * Detects and sets the encoding of a stream: UTF-8, or UTF-16, which PowerShell's `>` and Notepad may write. Resolves
+ * when the first two bytes have arrived.
  */
 export async function textInput(stream: Readable): Promise<Readable> {
   let start = Buffer.alloc(0);
@@ -16,7 +17,7 @@ export async function textInput(stream: Readable): Promise<Readable> {
   return stream.setEncoding(encodingOf(start));
 }
 
-/** How a text is stored, by its first bytes: a byte-order mark, or an ASCII character, as JSON and certificates begin with. */
+/** Detects the encoding from a byte order mark, or from a leading ASCII character, as in JSON and PEM. */
 export function encodingOf(start: Uint8Array): "utf8" | "utf16le" {
   return start[1] === 0 || (start[0] === 0xff && start[1] === 0xfe) ? "utf16le" : "utf8";
 }

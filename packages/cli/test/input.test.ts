@@ -33,19 +33,19 @@ test("a message is read as editors and PowerShell save it, however its bytes arr
 test("no input at all is an empty message", async () => {
   const stream = new PassThrough();
   stream.end();
-  assert.throws(() => parseMessage(""), /^UsageError|Error: A message is not JSON: it is empty$/);
+  assert.throws(() => parseMessage(""), /^UsageError|Error: The message is not valid JSON: it is empty$/);
   assert.equal(await text(await textInput(stream)), "");
   assert.equal(await text(await textInput(stream)), "");
 });
 
 test("what a shell or a word processor did to a message is named", () => {
   const cases: Readonly<Record<string, RegExp>> = {
-    "'{name:Ada}'": /the shell has passed on its single quotes\. In sh/,
-    "'{name:": /the shell has passed on its single quotes/,
+    "'{name:Ada}'": /the shell did not remove the single quotes\. In sh/,
+    "'{name:": /the shell did not remove the single quotes/,
     "{name:Ada}": /it has no double quotes; the shell may have removed them\. In sh/,
     "{“name”:“Ada”}": /it has “ in place of "$/,
     '{"name":}': /Unexpected token/,
-    '{"name":"Zo\uFFFD"}': /not UTF-8\. Save its file as UTF-8$/,
+    '{"name":"Zo\uFFFD"}': /not valid UTF-8\. Save the file as UTF-8$/,
   };
   for (const [message, words] of Object.entries(cases)) assert.throws(() => parseMessage(message), words);
 });

@@ -100,7 +100,7 @@ test("values that do not fit are passed to the codec, which refuses them and say
 test("an unknown field is refused by name, and the error lists the known ones", () => {
   const Order = struct({ lines: array(struct({ sku: string, count: optional(u32) })) });
   assert.throws(() => fromJson(Order.schema, { lines: [{ sku: "a", cuont: 2 }] }), {
-    message: '$.lines[0] has no field "cuont"; there are sku, count',
+    message: '$.lines[0] has no field "cuont". Available fields: sku, count',
   });
   assert.throws(() => fromJson(map(string, u32).schema, [["a"]]), { message: "$[0]: expected [key, value]" });
 });

@@ -116,17 +116,17 @@ test("a failed call prints the reason to standard error, and the exit code is no
     assert.equal(gone.code, 1);
     assert.match(gone.errors, /^failed_precondition: gone \(example\.Shop\/find at .*\n\{"since":1999\}$/);
     for (const [args, wanted] of [
-      [["call", address, "Shop/find", '{"di":1}'], '$ has no field "di"; there are id'],
-      [["call", address, "Shop/find", "{"], "A message is not JSON"],
+      [["call", address, "Shop/find", '{"di":1}'], '$ has no field "di". Available fields: id'],
+      [["call", address, "Shop/find", "{"], "The message is not valid JSON"],
       [["call", address, "Shop/find", "{}", "{}"], "find takes one message, got 2"],
-      [["call", address, "Shop/sum", "1", "x"], "A message is not JSON"],
-      [["call", address, "Shop/buy"], 'There is no method "Shop/buy"; there are example.Shop/find'],
-      [["call", address, "Stop/buy"], 'There is no service "Stop"; there are example.Shop'],
+      [["call", address, "Shop/sum", "1", "x"], "The message is not valid JSON"],
+      [["call", address, "Shop/buy"], 'Unknown method "Shop/buy". Available methods: example.Shop/find'],
+      [["call", address, "Stop/buy"], 'Unknown service "Stop". Available services: example.Shop'],
       [["call", address], "call needs a method, SERVICE/NAME"],
-      [["health", address, "a", "b"], 'health takes no argument "b"'],
+      [["health", address, "a", "b"], 'Unexpected argument "b" for health'],
       [["health", "41819"], 'Client target "41819": expected "host:port"'],
       [["members", "41819"], 'Cannot parse address "41819": expected host:port'],
-      [["sing"], 'There is no command "sing"'],
+      [["sing"], 'Unknown command "sing"'],
       [["health", address, "--loud"], "Unknown option '--loud'"],
       [["health", address, "--metadata", "x"], '--metadata takes NAME=VALUE, got "x"'],
       [["health", address, "--timeout-ms", "soon"], "--timeout-ms takes a number of milliseconds"],
@@ -267,10 +267,13 @@ test("members and instances show a gossip cluster without joining it", async () 
     const found = await pipit(["call", `gossip:${seed}`, "Shop/free", "[1]"], "", environment);
     assert.deepEqual(found, { code: 0, out: "[1]", errors: "" });
     const unknown = await pipit(["describe", `gossip:${seed}`, "Shpo"], "", environment);
-    assert.deepEqual([unknown.code, unknown.errors], [1, 'Nobody serves "Shpo"; there are example.Shop']);
-    assert.match((await pipit(["health", `gossip:${seed}`], "", environment)).errors, /needs the name of a service/);
+    assert.deepEqual(
+      [unknown.code, unknown.errors],
+      [1, 'No instances of "Shpo" found. Registered services: example.Shop'],
+    );
+    assert.match((await pipit(["health", `gossip:${seed}`], "", environment)).errors, /must be followed by a service name/);
     const misspelled = await pipit(["instances", seed, "Shpo"], "", environment);
-    assert.equal(misspelled.errors, 'Nobody serves "Shpo"; there are example.Shop');
+    assert.equal(misspelled.errors, 'No instances of "Shpo" found. Registered services: example.Shop');
     const stranger = await pipit(["members", seed], "", { GOSSIP_KEY: "" });
     assert.equal(stranger.code, 1);
     assert.match(stranger.errors, /GOSSIP_KEY has to hold the cluster's/);
@@ -318,7 +321,10 @@ test("call --idl calls a server that speaks gRPC, by its .proto", async () => {
   const health = await pipit(["health", `127.0.0.1:${port}`, "--idl", proto]);
   assert.deepEqual(health, { code: 0, out: '{"status":"serving","services":[]}', errors: "" });
   assert.match((await pipit(["describe", "--idl", proto])).out, /service\("example\.Trees"/);
-  assert.match((await call("Trees/none")).errors, /There is no method "Trees\/none"; there are example\.Trees\/copy/);
+  assert.match(
+    (await call("Trees/none")).errors,
+    /Unknown method "Trees\/none"\. Available methods: example\.Trees\/copy/,
+  );
   await server.close();
 });
 
@@ -371,7 +377,7 @@ test("import ADDRESS prints the contracts of a server that speaks gRPC, as impor
     assert.equal(imported.out.replace(`127.0.0.1:${port}`, file), (await pipit(["import", proto])).out);
     assert.match(imported.out, /ask: unary\(Text, Text/);
     const { errors } = await pipit(["import", `127.0.0.1:${port}`, "None"]);
-    assert.ok(errors.startsWith(`There is no service "None"; there are ${name}`), errors);
+    assert.ok(errors.startsWith(`Unknown service "None". Available services: ${name}`), errors);
     await server.close();
   }
 });

@@ -8,7 +8,8 @@ import { after, test } from "node:test";
 import { parseProto } from "@pipit/protobuf";
 import * as fc from "fast-check";
 import { service, struct, unary } from "pipit";
-import { exportProto } from "../../src/idl/proto/export-proto.ts";
+import { exportContracts } from "../../src/idl/export.ts";
+import { protoExporter } from "../../src/idl/proto/export-proto.ts";
 import { anyFields, anyType } from "../../test/idl/random-contracts.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "pipit-protoc-"));
@@ -22,7 +23,12 @@ test("protoc accepts what export writes", () => {
     const name = `p${i}.A`;
     const write = (fields: object, old?: string): string => {
       const contract = service(name, { put: unary(request, reply), get: unary(struct(fields), reply) });
-      const { text, problems } = exportProto({ contracts: [contract], names: new Map() }, old, parseProto);
+      const { text, problems } = exportContracts(
+        protoExporter,
+        { contracts: [contract], names: new Map() },
+        old,
+        parseProto,
+      );
       return problems.length > 0 ? (old ?? "") : text;
     };
     const fresh = Object.fromEntries(Object.entries(second).map(([key, codec]) => [`new ${key}`, codec]));

@@ -6,7 +6,8 @@ import { after, test } from "node:test";
 import { parseThrift } from "@pipit/thrift";
 import * as fc from "fast-check";
 import { service, struct, unary } from "pipit";
-import { exportThrift } from "../../src/idl/thrift/export-thrift.ts";
+import { exportContracts } from "../../src/idl/export.ts";
+import { thriftExporter } from "../../src/idl/thrift/export-thrift.ts";
 import { anyThriftFields, anyThriftType } from "../../test/idl/random-contracts.ts";
 import { describeByThrift } from "./compiler.ts";
 
@@ -26,7 +27,7 @@ test("Thrift's compiler accepts what export writes", () => {
         put: unary(request, reply, { errors: { ...errors } }),
         get: unary(order, reply),
       });
-      return exportThrift({ contracts: [contract], names: new Map() }, old, parseThrift).text;
+      return exportContracts(thriftExporter, { contracts: [contract], names: new Map() }, old, parseThrift).text;
     };
     const fresh = Object.fromEntries(Object.entries(second).map(([key, codec]) => [`new ${key}`, codec]));
     const text = write(fresh, { odd: request, late: reply }, write(first, { odd: request }));

@@ -25,7 +25,7 @@ test("what import prints fits its file, and export leaves the file as it is", as
   for (const name of ["base", "services"]) {
     const path = join(folder, `${name}.thrift`);
     const exported = await moduleOfFile(join(folder, `${name}.ts`));
-    assert.deepEqual(thriftFormat.misfits(exported, path, readIfThere), []);
+    assert.deepEqual(thriftFormat.mismatches(exported, path, readIfThere), []);
     const { text, problems } = thriftFormat.exportFile(exported, path, readIfThere);
     assert.deepEqual(problems, []);
     assert.equal(text, readFileSync(path, "utf8"));

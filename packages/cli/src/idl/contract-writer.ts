@@ -1,80 +1,176 @@
-import { propertyName } from "@pipit/idl/internal";
+/** The IDL-independent part of `pipit import`: it writes a TypeScript module with types and contracts. */
+import { choicesOf, fallbackOf, propertyName } from "@pipit/idl/internal";
 import { bracket, commented, format, type SourceText, surround } from "../text/source-text.ts";
+import type { Numbered } from "./names.ts";
+import { reachable } from "./reachable.ts";
 
-/** Names that the module imports, that mean something else to a reader, or that TypeScript keeps for itself. */
-const takenNames = `CodecFor Infer Array Date Error Map Object Promise Record Set String
-  await break case catch class const continue debugger default delete do else enum export extends false finally for function if import in
-  instanceof let new null return static super switch this throw true try typeof var void while with yield`.split(/\s+/);
-
-/** A type that gets a constant. */
-export interface DeclaredType {
-  readonly name: string;
-  readonly comment: string;
-  readonly text: SourceText;
-  /** Structs have an interface, for which editors show its name; others a type alias. */
-  readonly isStruct: boolean;
-  /**
-   * Whether the constant is declared as a `CodecFor` of that interface. Without it, each struct around it repeats all its fields in the
-   * declarations that TypeScript writes. Impossible for types that refer to themselves, or have defaults.
-   */
-  readonly isNamed: boolean;
+/** Options of `pipit import`. */
+export interface ImportOptions {
+  /** Whether senders may omit the fields that default to a zero value. */
+  readonly optional: boolean;
 }
 
-/** Writes the source of a module with contracts: what it imports, and its constants. */
-export class ContractWriter {
+/** Describes the declared types (messages, structs, enums) of an IDL to a {@link ContractWriter}. */
+export interface TypeModel<Type> {
+  /** Candidate names for the type's constant, in order of preference. */
+  readonly constantNames: (type: Type) => readonly string[];
+  /** The codec expression for the type. */
+  readonly define: (writer: ContractWriter<Type>, type: Type) => SourceText;
+  readonly commentOf: (type: Type) => string;
+  /** The declared types that the type's fields use. */
+  readonly partsOf: (type: Type) => readonly Type[];
+  /** Whether a field of the type has a default value. */
+  readonly hasDefaults: (type: Type) => boolean;
+}
+
+interface Enum<Value> {
+  readonly name: string;
+  readonly values: readonly Value[];
+}
+
+/** Names that no constant may have: imported types, well-known globals and reserved words. */
+const takenNames = `CodecFor Infer Array Date Error Map Object Promise Record Set String await break case catch class
+  const continue debugger default delete do else enum export extends false finally for function if import in instanceof
+  let new null return static super switch this throw true try typeof var void while with yield`.split(/\s+/);
+
+/** Builds the source of a contract module, and tracks its imports and constants. */
+export class ContractWriter<Type> {
+  readonly options: ImportOptions;
+  readonly #model: TypeModel<Type>;
+  /** The types that are used by a field of another type. */
+  readonly #nested: ReadonlySet<Type>;
   readonly #imports = new Set<string>();
   readonly #constants = new Set(takenNames);
   readonly #declarations: string[] = [];
+  /** The constant of each type. A type is open while its members are being written. */
+  readonly #types = new Map<Type, { readonly name: string; isOpen: boolean }>();
+  /** Whether the current member refers to an open type, and must therefore be a getter. */
+  #needsGetter = false;
 
-  /** Imports a function or a type of `pipit`. */
+  /** @param types the declared types of the file and of its imports */
+  constructor(model: TypeModel<Type>, types: readonly Type[], options: ImportOptions) {
+    this.options = options;
+    this.#model = model;
+    this.#nested = reachable(types.flatMap(model.partsOf), model.partsOf);
+  }
+
+  /** Imports a function or codec from `pipit`, and returns its name. */
   import(name: string): string {
     this.#imports.add(name);
     return name;
   }
 
-  /** A name for a constant: the first of these that is free, or else the last one with a number. */
-  constant(names: readonly string[]): string {
-    const last = names.at(-1) as string;
-    let name = names.find((one) => !this.#constants.has(one)) ?? last;
+  /** A one-line call of a `pipit` function: `array(string)`. */
+  call(name: string, ...args: readonly string[]): string {
+    return `${this.import(name)}(${args.join(", ")})`;
+  }
+
+  /** A call of a method builder such as `unary`, which may be wrapped. */
+  method(name: string, members: readonly SourceText[]): SourceText {
+    return { open: `${this.import(name)}(`, members, close: ")" };
+  }
+
+  /** A call of `struct` or `union`. */
+  object(name: "struct" | "union", members: readonly SourceText[]): SourceText {
+    return { open: `${this.import(name)}({`, members, close: "})" };
+  }
+
+  /** A call of `enumeration`, with a comment for each value. */
+  enumeration<Value extends Numbered>(type: Enum<Value>, commentOf: (value: Value) => string): SourceText {
+    const [choices, fallback] = [choicesOf(type), fallbackOf(type)];
+    const members = type.values.map((value, i) => commented(commentOf(value), JSON.stringify(choices[i])));
+    const close = fallback === undefined ? "])" : `], { fallback: ${JSON.stringify(fallback)} })`;
+    return { open: `${this.import("enumeration")}([`, members, close };
+  }
+
+  /** Wraps a codec in `optional` if the field is optional or has a default. */
+  optional(codec: SourceText, isOptional: boolean, defaultValue: string | undefined): SourceText {
+    if (!isOptional && defaultValue === undefined) return codec;
+    const close = defaultValue === undefined ? ")" : `, { default: ${defaultValue} })`;
+    return surround(`${this.import("optional")}(`, codec, close);
+  }
+
+  /** A property of an object literal. It becomes a getter if `value` refers to a type recursively. */
+  member(name: string, comment: string, value: () => SourceText): SourceText {
+    const outer = this.#needsGetter;
+    this.#needsGetter = false;
+    const text = value();
+    const [before, after] = this.#needsGetter ? [`get ${name}() { return `, "; }"] : [`${name}: `, ""];
+    this.#needsGetter = outer;
+    return commented(comment, surround(before, text, after));
+  }
+
+  /** Reserves a name for a constant: the first available candidate, or else the last candidate with a number. */
+  constant(candidates: readonly string[]): string {
+    const last = candidates.at(-1) as string;
+    let name = candidates.find((candidate) => !this.#constants.has(candidate)) ?? last;
     for (let count = 2; this.#constants.has(name); count++) name = `${last}${count}`;
     this.#constants.add(name);
     return name;
   }
 
-  /** Declares a type, after those that it uses. */
-  declareType({ name, comment, text, isStruct, isNamed }: DeclaredType): void {
-    const constant = isNamed ? this.constant([`${name}Struct`]) : name;
-    const open = `${isNamed ? "" : "export "}const ${constant} = `;
-    const declaration = format(commented(comment, surround(open, text, ";")));
-    const infer = `${this.import("type Infer")}<typeof ${constant}>`.replace("type ", "");
-    const named = isStruct ? `export interface ${name} extends ${infer} {}` : `export type ${name} = ${infer};`;
-    const annotated = isNamed
-      ? `\nexport const ${name}: ${this.import("type CodecFor").replace("type ", "")}<${name}> = ${constant};`
-      : "";
-    this.#declarations.push(`${declaration}\n${named}${annotated}`);
+  /**
+   * Returns the constant of a type. Its first use declares the type, after the types that it depends on.
+   *
+   * @param isStruct a struct is declared as an interface, whose name editors show; other types as an alias
+   */
+  reference(type: Type, isStruct: boolean): string {
+    const known = this.#types.get(type);
+    if (known?.isOpen === true) this.#needsGetter = true;
+    if (known !== undefined) return known.name;
+    const name = this.constant(this.#model.constantNames(type));
+    const state = { name, isOpen: true };
+    this.#types.set(type, state);
+    const text = this.#model.define(this, type);
+    state.isOpen = false;
+    const isAnnotated = isStruct && this.#needsAnnotation(type);
+    const constant = isAnnotated ? this.constant([`${name}Struct`]) : name;
+    const open = `${isAnnotated ? "" : "export "}const ${constant} = `;
+    const infer = `Infer<typeof ${constant}>`;
+    const lines = [
+      format(commented(this.#model.commentOf(type), surround(open, text, ";"))),
+      isStruct ? `export interface ${name} extends ${infer} {}` : `export type ${name} = ${infer};`,
+      ...(isAnnotated ? [`export const ${name}: CodecFor<${name}> = ${constant};`] : []),
+    ];
+    this.import("type Infer");
+    if (isAnnotated) this.import("type CodecFor");
+    this.#declarations.push(lines.join("\n"));
+    return name;
   }
 
-  /** The contract of a service. `members` are its methods. */
+  /** The declaration of a contract. `members` are its methods. */
   service(constant: string, name: string, comment: string, members: readonly SourceText[]): string {
     const open = `export const ${constant} = ${this.import("service")}(${JSON.stringify(name)}, {`;
     return format(commented(comment, { open, members, close: "});" }));
   }
 
-  /** The module for a file, with these contracts at its end. */
+  /** The complete module: imports, types, and then `contracts`. */
   module(fileName: string, contracts: readonly string[]): string {
     const comment = `// Written by \`pipit import ${fileName}\`, and yours to edit. Leave out what you do not use.`;
-    const imports = format(bracket("import {", [...this.#imports].sort(byName), '} from "pipit";'));
+    const names = [...this.#imports].sort((a, b) => (a.replace("type ", "") < b.replace("type ", "") ? -1 : 1));
+    const imports = format(bracket("import {", names, '} from "pipit";'));
     return [`${comment}\n${imports}`, ...this.#declarations, ...contracts].join("\n\n");
+  }
+
+  /**
+   * Whether to annotate a struct with `CodecFor`. Otherwise every enclosing struct repeats its fields in the `.d.ts`.
+   * Not possible for recursive types, nor with defaults, which make the input type differ from the output type.
+   */
+  #needsAnnotation(type: Type): boolean {
+    if (!this.#nested.has(type) || this.options.optional) return false;
+    const { partsOf, hasDefaults } = this.#model;
+    const parts = reachable(partsOf(type), partsOf);
+    return !parts.has(type) && ![type, ...parts].some(hasDefaults);
   }
 }
 
-/** A method's name in TypeScript. Those that a contract cannot have get an underscore, with which they still match. */
+/** A method's name in TypeScript. Names that contracts reserve get a trailing underscore, and still match the IDL. */
 export function methodName(name: string): string {
   const property = propertyName(name);
   return /^(?:then|catch|finally|constructor|prototype|toJSON)$/.test(property) ? `${property}_` : property;
 }
 
-/** Zero, false or empty, as an expression. `type` is that of a schema without a declaration. */
+/** The `default` expression for the zero value of a primitive or collection type. */
 export function zeroOf(type: string): string {
   const zeros: Readonly<Record<string, string>> = {
     bool: "false",
@@ -90,8 +186,15 @@ export function zeroOf(type: string): string {
   return zeros[type] ?? "0";
 }
 
-/** `type Infer` stands where `Infer` would. */
-function byName(a: string, b: string): number {
-  const [first, second] = [a, b].map((name) => name.replace("type ", "")) as [string, string];
-  return first < second ? -1 : first > second ? 1 : 0;
+/** A scalar as a TypeScript expression. A bigint becomes a number, or undefined if it is not a safe integer. */
+export function literalOf(value: string | number | bigint | boolean | Uint8Array): string | undefined {
+  if (value instanceof Uint8Array) return `Uint8Array.of(${value.join(", ")})`;
+  if (typeof value === "string") return JSON.stringify(value);
+  if (typeof value === "bigint" && !Number.isSafeInteger(Number(value))) return undefined;
+  return Object.is(value, -0) ? "-0" : String(value);
+}
+
+/** The string literal for the enum value with the given number. */
+export function choiceOf(type: Enum<Numbered>, number: unknown): string {
+  return JSON.stringify(choicesOf(type)[type.values.findIndex((value) => value.number === number)]);
 }

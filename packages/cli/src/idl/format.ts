@@ -1,38 +1,45 @@
 import type { Service } from "@pipit/core";
+import { decodeText, type ReadFile } from "@pipit/idl/internal";
+import type { ImportOptions } from "./contract-writer.ts";
+import { type ContractModule, exportContracts, type ExportedFile, type Exporter } from "./export.ts";
 
-/** What a module with contracts exports. */
-export interface ContractModule {
-  readonly contracts: readonly Service[];
-  /** The names of exported codecs, by the codec and by its declaration. */
-  readonly names: ReadonlyMap<unknown, string>;
-}
-
-/** Options of `pipit import`. */
-export interface ImportOptions {
-  /** Whether fields whose absence means zero may be left out when they are sent. */
-  readonly optional: boolean;
-}
-
-/** What a file becomes that has the contracts of a module. */
-export interface ExportedFile {
-  readonly text: string;
-  /** What the changes mean for clients that have the file as it was. */
-  readonly notes: readonly string[];
-  /** What cannot be written. Only if there is nothing may the text be used. */
-  readonly problems: readonly string[];
-}
-
-/** Reads a file. Returns undefined if there is none. */
-export type ReadFile = (path: string) => Uint8Array | undefined;
-
-/** A language in which others write down their services. Its files are known by their ending. */
+/** The file operations of `pipit import`, `export` and `check` for one IDL. */
 export interface IdlFormat {
-  /** The source of a module with the contracts of a file. */
+  /** Returns the TypeScript source of a module with the file's services as contracts. */
   importFile(path: string, read: ReadFile, options: ImportOptions): string;
-  /** What a file becomes, which may not exist yet. */
+  /** Computes the new content of the file, which need not exist yet. */
   exportFile(module: ContractModule, path: string, read: ReadFile): ExportedFile;
-  /** What of the contracts does not fit the file. */
-  misfits(module: ContractModule, path: string, read: ReadFile): readonly string[];
-  /** What breaks clients that have an older version of the file, which `readOld` reads. */
+  /** Lists the mismatches between the contracts and the file. */
+  mismatches(module: ContractModule, path: string, read: ReadFile): readonly string[];
+  /** Lists the breaking changes since the version of the file that `readOld` reads. */
   breaks(module: ContractModule, path: string, read: ReadFile, readOld: ReadFile): readonly string[];
+}
+
+/** The parts of an {@link IdlFormat} that differ between IDLs. `Idl` is a parsed file with its imports. */
+export interface IdlLanguage<Idl> extends Exporter<Idl> {
+  readonly parse: (path: string, read: ReadFile) => Idl;
+  readonly importIdl: (idl: Idl, fileName: string, options: ImportOptions) => string;
+  readonly breaks: (old: Idl, now: Idl, contracts: readonly Service[]) => readonly string[];
+}
+
+/** Builds the file operations for an IDL. */
+export function createFormat<Idl>(language: IdlLanguage<Idl>): IdlFormat {
+  const { parse, importIdl, contractsIn, match, breaks } = language;
+  return {
+    importFile: (path, read, options) => importIdl(parse(path, read), path.replace(/^.*[\\/]/, ""), options),
+    exportFile(module, path, read) {
+      const old = read(path);
+      return exportContracts(language, module, old && decodeText(old), (text) =>
+        parse(path, (name) => (name === path ? new TextEncoder().encode(text) : read(name))),
+      );
+    },
+    mismatches(module, path, read) {
+      const idl = parse(path, read);
+      return contractsIn(idl, module.contracts).contracts.flatMap((contract) => match(contract, idl).mismatches);
+    },
+    breaks(module, path, read, readOld) {
+      const [old, now] = [parse(path, readOld), parse(path, read)];
+      return breaks(old, now, contractsIn(now, module.contracts).contracts);
+    },
+  };
 }

@@ -1,6 +1,6 @@
 import type { Schema } from "@pipit/codec";
 
-/** The same schema as plain data: what occurs again there as the same object is a `ref` here. */
+/** Converts a possibly cyclic schema to a tree, by replacing each repeated object with a `ref`. */
 export function withRefs(root: Schema, isAllOptional = false): Schema {
   const ids = new Map<Schema, number>();
   const copy = (schema: Schema): Schema => {

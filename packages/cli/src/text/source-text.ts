@@ -1,24 +1,24 @@
-/** Source text: a string that stays on one line, or members between brackets, which may be on lines of their own. */
+/** A fragment of source code: a string that is never wrapped, or a bracketed list whose members may be wrapped. */
 export type SourceText =
   | string
   | {
       readonly open: string;
       readonly members: readonly SourceText[];
       readonly close: string;
-      /** Written above it as a `/** … *\/` comment. */
+      /** A doc comment to print above the fragment. */
       readonly comment?: string;
     };
 
-/** Lines that are longer are broken where possible. */
+/** Longer lines are wrapped where possible. */
 const lineWidth = 100;
 
-/** Puts text before and after. */
+/** Adds a prefix and a suffix to a fragment. */
 export function surround(before: string, text: SourceText, after: string): SourceText {
   if (typeof text === "string") return before + text + after;
   return { ...text, open: before + text.open, close: text.close + after };
 }
 
-/** Members between brackets, such as `f(` and `)`. If the only member has members itself, `f(` and its bracket share a line. */
+/** A bracketed list, such as `f(a, b)`. If a call has one argument, their opening brackets share a line: `f({`. */
 export function bracket(open: string, members: readonly SourceText[], close: string): SourceText {
   const [only] = members;
   return members.length === 1 && open.endsWith("(") && only !== undefined
@@ -26,13 +26,13 @@ export function bracket(open: string, members: readonly SourceText[], close: str
     : { open, members, close };
 }
 
-/** Puts a comment above the text, unless it is empty. */
+/** Attaches a doc comment to a fragment, unless the comment is empty. */
 export function commented(comment: string, text: SourceText): SourceText {
   if (comment === "") return text;
   return typeof text === "string" ? { open: text, members: [], close: "", comment } : { ...text, comment };
 }
 
-/** Formats the text: each pair of brackets on one line if that fits, else with one member per line. */
+/** Prints a fragment: each list on one line if it fits, and otherwise with one member per line. */
 export function format(text: SourceText, indent = ""): string {
   if (typeof text === "string") return text;
   const above = commentLines(text.comment, indent);
@@ -45,7 +45,7 @@ export function format(text: SourceText, indent = ""): string {
   return `${above}${text.open}\n${lines.join("")}${indent}${text.close}`;
 }
 
-/** The comment, and the indentation of the line below it. */
+/** Formats a doc comment, followed by the indentation of the next line. */
 function commentLines(comment: string | undefined, indent: string): string {
   if (comment === undefined) return "";
   const lines = comment.replaceAll("*/", "* /").split("\n");

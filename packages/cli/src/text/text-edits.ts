@@ -4,12 +4,12 @@ interface Edit extends ProtoSpan {
   readonly text: string;
 }
 
-/** A comment behind a statement, up to the end of the line. */
-const commentBehind = /[ \t]*(?:\/\/.*|\/\*(?:(?!\*\/).)*\*\/[ \t]*$)/my;
+/** Matches a trailing comment after a statement, up to the end of the line. */
+const trailingComment = /[ \t]*(?:\/\/.*|\/\*(?:(?!\*\/).)*\*\/[ \t]*$)/my;
 
 /**
- * Changes to a text that keep everything else as people wrote it: comments, order and indentation. Lines end with `\n`; added lines are
- * given with two spaces for each level, and get the text's own indentation.
+ * Collects edits to an IDL file, and preserves its comments, order and indentation. Lines must end with `\n`. Pass new
+ * lines indented by two spaces per level; they are converted to the file's indentation.
  */
 export class TextEdits {
   readonly #text: string;
@@ -21,18 +21,19 @@ export class TextEdits {
     this.#indent = /^(?:\t| {2,8})(?=[A-Za-z])/m.exec(text)?.[0] ?? "  ";
   }
 
-  /** Puts text at `offset`. */
+  /** Inserts text at `offset`. */
   insert(offset: number, text: string): void {
     this.#edits.push({ start: offset, end: offset, text });
   }
 
-  /** Puts text before a declaration, and before the comments directly above it. */
+  /** Inserts text before a declaration and its leading comments. */
   insertBefore(declaration: ProtoSpan, text: string): void {
     this.insert(this.#withComments(declaration).start, text);
   }
 
   /** Adds lines at the end of a declaration, before its `}`. */
   addInside({ start, end }: ProtoSpan, lines: readonly string[]): void {
+    if (lines.length === 0) return;
     const brace = end - 1;
     const outer = /^[ \t]*/.exec(this.#text.slice(this.#lineStart(start), start))?.[0] ?? "";
     const added = lines.map((line) => `${outer}${this.indented(`  ${line}`)}\n`).join("");
@@ -42,7 +43,7 @@ export class TextEdits {
     else this.#edits.push({ start: inside, end: brace, text: `\n${added}${outer}` });
   }
 
-  /** Puts another statement in place of one and its comments, or only removes it. */
+  /** Replaces a statement and its comments. An empty `statement` removes them. */
   replace(span: ProtoSpan, statement: string): void {
     const { start, end } = this.#withComments(span);
     const lineStart = this.#lineStart(start);
@@ -51,13 +52,13 @@ export class TextEdits {
     else this.#edits.push({ start, end, text: statement });
   }
 
-  /** The text with all changes. */
+  /** Returns the text with all edits applied. */
   result(): string {
     let result = "";
     let at = 0;
-    // What was added first at one place stands first, as sorting is stable.
+    // The sort is stable, so insertions at the same offset keep their order.
     for (const { start, end, text } of this.#edits.sort((a, b) => a.start - b.start)) {
-      // Changes inside something that was removed are gone with it.
+      // Skip edits inside a range that was replaced.
       if (start < at) continue;
       result += this.#text.slice(at, start) + text;
       at = end;
@@ -65,7 +66,7 @@ export class TextEdits {
     return result + this.#text.slice(at);
   }
 
-  /** A line with the text's indentation in place of two spaces for each level. */
+  /** Converts two-space indentation to the file's indentation. */
   indented(line: string): string {
     return line.replaceAll(/^(?: {2})+/gm, (spaces) => this.#indent.repeat(spaces.length / 2));
   }
@@ -74,7 +75,7 @@ export class TextEdits {
     return offset === 0 ? 0 : this.#text.lastIndexOf("\n", offset - 1) + 1;
   }
 
-  /** A statement with the comments directly above it, and the one behind it on its line. */
+  /** Extends the span of a statement to its leading comments and its trailing comment. */
   #withComments({ start, end }: ProtoSpan): ProtoSpan {
     let from = start;
     for (let lineStart = this.#lineStart(from); lineStart > 0; lineStart = this.#lineStart(from)) {
@@ -86,16 +87,16 @@ export class TextEdits {
       else if (open >= 0 && this.#text.slice(this.#lineStart(open), open).trim() === "") from = open;
       else break;
     }
-    commentBehind.lastIndex = end;
-    return { start: from, end: end + (commentBehind.exec(this.#text)?.[0].length ?? 0) };
+    trailingComment.lastIndex = end;
+    return { start: from, end: end + (trailingComment.exec(this.#text)?.[0].length ?? 0) };
   }
 }
 
-/** A text with `\n` at the ends of lines, and what stands there in the file. */
+/** Converts line endings to LF, and returns the original line ending too. */
 export function normalizeLineEnds(text: string): { readonly text: string; readonly lineEnd: string } {
   for (const lineEnd of ["\r\n", "\r"]) {
     const lines = text.split(lineEnd);
-    // A file with several kinds keeps them.
+    // A file with mixed line endings is left unchanged.
     if (lines.length > 1 && !lines.some((line) => /[\r\n]/.test(line))) return { text: lines.join("\n"), lineEnd };
   }
   return { text, lineEnd: "\n" };

@@ -80,7 +80,7 @@ test("export leaves the file as it was if anything cannot be written", async () 
   const before = read("b.proto");
   const { code, errors } = await pipit("export", contract("struct({ id: string, more: u32 })"), "b.proto");
   assert.equal(code, 1);
-  assert.match(errors, /request\.id: the contract has string, the \.proto has uint32.*\nb\.proto is left as it was$/);
+  assert.match(errors, /request\.id: the contract has string, the \.proto has uint32.*\nb\.proto was not changed$/);
   assert.equal(read("b.proto"), before);
 });
 
@@ -113,15 +113,15 @@ shop.FindResponse.id = 1: its number is now 2. Old clients read and write 1`,
   await pipit("export", name, "e.proto");
   assert.match((await pipit("check", name, "e.proto", "--against", "HEAD")).out, /^e\.proto is new since HEAD\n/);
   const unknown = await pipit("check", name, "d.proto", "--against", "nothing");
-  assert.deepEqual([unknown.code, unknown.errors.split("\n")[0]], [2, 'git has no version "nothing" of d.proto']);
+  assert.deepEqual([unknown.code, unknown.errors.split("\n")[0]], [2, 'Unknown git revision "nothing" for d.proto']);
 });
 
 test("a wrong command line says what is wrong", async () => {
   const wrong: readonly [args: string[], message: string][] = [
     [["import"], "import needs a .proto or .thrift file"],
-    [["import", "a.txt"], "a.txt is no file that this command reads: expected one with .proto or .thrift"],
+    [["import", "a.txt"], "Unsupported file type: a.txt. Expected .proto or .thrift"],
     [["import", "none.proto"], "There is no file none.proto"],
-    [["export", "a.ts"], "export needs a .proto or .thrift file after the one with contracts"],
+    [["export", "a.ts"], "export needs a .proto or .thrift file after the contract file"],
     [["check", "none.ts", "a.proto"], "Cannot load none.ts"],
   ];
   for (const [args, message] of wrong) {

@@ -11,7 +11,7 @@ const advice = "is new, and old clients do not send it. Make it optional in the 
 function breaks(format: IdlFormat, contract: Service, old: string, now: string): readonly string[] {
   const module = { contracts: [contract], names: new Map() };
   const reader = (text: string) => () => new TextEncoder().encode(text);
-  assert.deepEqual(format.misfits(module, "a", reader(now)), []);
+  assert.deepEqual(format.mismatches(module, "a", reader(now)), []);
   return format.breaks(module, "a", reader(now), reader(old));
 }
 

@@ -3,28 +3,21 @@ import { inferredSchema } from "@pipit/protobuf/internal";
 import type { MethodDescription, ServiceDescription } from "@pipit/server";
 import { methodName } from "../contract-writer.ts";
 import { withRefs } from "../with-refs.ts";
+import { kindOf } from "./proto-model.ts";
 
-/** The services of a `.proto`, as servers describe theirs. */
+/** Describes the services of a `.proto` file in the format of Pipit's server reflection. */
 export function describeProto(proto: Proto): readonly ServiceDescription[] {
   return Array.from(proto.services.values(), ({ name, methods }) => ({ name, methods: methods.map(describeMethod) }));
 }
 
-function describeMethod({
-  name,
-  request,
-  response,
-  requestStream,
-  responseStream,
-  idempotency,
-}: ProtoMethod): MethodDescription {
-  const kind = requestStream ? (responseStream ? "bidi" : "client_stream") : responseStream ? "server_stream" : "unary";
+function describeMethod(method: ProtoMethod): MethodDescription {
   return {
-    name: methodName(name),
-    kind,
-    idempotency,
-    // In Protobuf a field may be left out, and then has its zero value. Replies are printed with these.
-    request: withRefs(inferredSchema(request), true),
-    response: withRefs(inferredSchema(response)),
+    name: methodName(method.name),
+    kind: kindOf(method),
+    idempotency: method.idempotency,
+    // Protobuf lets a sender omit any field. Responses are printed with the zero values filled in.
+    request: withRefs(inferredSchema(method.request), true),
+    response: withRefs(inferredSchema(method.response)),
     errors: {},
   };
 }

@@ -1,6 +1,6 @@
 /*
- * The parts of Protobuf's descriptors (`google/protobuf/descriptor.proto`) that a contract needs, as `protobuf` decodes them. Servers send these when
- * they are asked what they have.
+ * Converts file descriptors (`google/protobuf/descriptor.proto`), as gRPC reflection returns them, to `.proto` source.
+ * The types below list only the fields that contracts depend on.
  */
 
 /** A `.proto` file. */
@@ -8,7 +8,7 @@ export interface FileDescriptor {
   readonly name?: string;
   readonly package?: string;
   readonly dependency: readonly string[];
-  /** Which of `dependency` are for the importers of this file, too. */
+  /** The indexes in `dependency` of the `import public` statements. */
   readonly publicDependency: readonly number[];
   readonly messageType: readonly MessageDescriptor[];
   readonly enumType: readonly EnumDescriptor[];
@@ -18,7 +18,7 @@ export interface FileDescriptor {
   readonly options?: Featured;
 }
 
-/** Options with what editions choose, as far as a contract depends on it. */
+/** The features of Protobuf editions that affect a contract. */
 interface Featured {
   readonly features?: { readonly fieldPresence?: string; readonly enumType?: string };
 }
@@ -37,7 +37,7 @@ interface FieldDescriptor {
   readonly number: number;
   readonly label?: "optional" | "required" | "repeated";
   readonly type: string;
-  /** Of a message or an enum: its full name, with a dot before it. */
+  /** The fully qualified name of a message or enum type, with a leading dot. */
   readonly typeName?: string;
   readonly oneofIndex?: number;
   readonly proto3Optional?: boolean;
@@ -63,7 +63,7 @@ interface ServiceDescriptor {
   }[];
 }
 
-/** The text of a file, without what a contract does not need: most options, extensions and reserved numbers. */
+/** The `.proto` source of a file. Omits most options, extensions and reserved numbers, which contracts do not need. */
 export function textOfDescriptor(file: FileDescriptor): string {
   const syntax =
     file.syntax === "editions"
@@ -106,7 +106,7 @@ function messageText(type: MessageDescriptor, syntax: string | undefined): strin
   };
   const isInOneof = ({ oneofIndex, proto3Optional }: FieldDescriptor): boolean =>
     oneofIndex !== undefined && proto3Optional !== true;
-  // The members keep the order of the file: a oneof stands where its first field does.
+  // Keep the order of the fields: a oneof takes the position of its first field.
   const members = type.field.flatMap((field) => {
     if (!isInOneof(field)) return [textOf(field, false)];
     const cases = type.field.filter((one) => isInOneof(one) && one.oneofIndex === field.oneofIndex);
@@ -128,7 +128,7 @@ function typeOf({ type, typeName }: FieldDescriptor): string {
   return typeName ?? type;
 }
 
-/** Descriptors have the default of bytes with its escapes, and that of a text as it is. */
+/** The `default` option of a field. Descriptors store `bytes` defaults escaped, but `string` defaults unescaped. */
 function defaultOf({ type, defaultValue }: FieldDescriptor): string[] {
   if (defaultValue === undefined) return [];
   if (type === "bytes") return [`default = "${defaultValue}"`];
@@ -140,9 +140,8 @@ function enumText(type: EnumDescriptor): string {
   const { name, value, options } = type;
   const alias = options?.allowAlias === true ? ["option allow_alias = true;"] : [];
   const features = featuresOf(type).map((feature) => `option ${feature};`);
-  return [`enum ${name} {`, ...alias, ...features, ...value.map((one) => `${one.name} = ${one.number};`), "}"].join(
-    "\n",
-  );
+  const values = value.map((one) => `${one.name} = ${one.number};`);
+  return [`enum ${name} {`, ...alias, ...features, ...values, "}"].join("\n");
 }
 
 function serviceText({ name, method }: ServiceDescriptor): string {
@@ -150,7 +149,8 @@ function serviceText({ name, method }: ServiceDescriptor): string {
     const request = `${one.clientStreaming === true ? "stream " : ""}${one.inputType}`;
     const reply = `${one.serverStreaming === true ? "stream " : ""}${one.outputType}`;
     const level = one.options?.idempotencyLevel?.toUpperCase();
-    return `rpc ${one.name} (${request}) returns (${reply}) {${level === undefined ? "" : ` option idempotency_level = ${level}; `}}`;
+    const option = level === undefined ? "" : ` option idempotency_level = ${level}; `;
+    return `rpc ${one.name} (${request}) returns (${reply}) {${option}}`;
   });
   return [`service ${name} {`, ...methods, "}"].join("\n");
 }

@@ -1,131 +1,100 @@
 import type { ProtoField, ProtoMessage } from "@pipit/protobuf";
-import { type ExportTarget, Numbers, reserve } from "./export-target.ts";
-import { block } from "../block.ts";
-import type { NeededField, NeededMember, NeededMessage, NeededOneof } from "./exported-types.ts";
+import { block, isNew, rejectImportedChange } from "../export.ts";
 import { snakeCase } from "../names.ts";
+import { type ExportTarget, freeNumbers, reserve } from "./export-target.ts";
+import type { NeededField, NeededMember, NeededMessage } from "./exported-types.ts";
 
-/** Writes a message, or the fields that the file's own lacks. Fields that the contracts have no more are reserved. */
+/** Declares a new message, or updates an existing message: adds the missing fields, and reserves the removed fields. */
 export function exportMessage(target: ExportTarget, message: NeededMessage): void {
   const { name, existing, members, doc } = message;
   if (existing === undefined) {
-    const numbers = new Numbers([], []);
+    const numbers = freeNumbers([], []);
     const lines = members.flatMap((member) => memberLines(target, member, numbers, message));
-    const comment = (doc ?? "").split("\n").map((line) => `// ${line}`.trimEnd());
-    target.blocks.push(`${doc === undefined ? "" : `${comment.join("\n")}\n`}${block(`message ${name}`, lines)}`);
-  } else if (existing.file === target.file.path) changeMessage(target, message, existing);
+    target.blocks.push(block(`message ${name}`, lines, doc));
+  } else if (existing.file === target.file.path) updateMessage(target, message, existing);
   else {
-    const oneofs = members.filter((member) => member.kind === "oneof" && member.existing !== undefined);
-    const missing = [...members, ...oneofs.flatMap((oneof) => (oneof as NeededOneof).cases)].filter(isNew);
-    if (missing.length === 0) return;
-    const names = missing.map((one) => one.name).join(", ");
-    target.problems.push(`${name} is in ${existing.file}, which lacks ${names}. Change that file first`);
+    const cases = members.flatMap((member) => (member.kind === "oneof" && !isNew(member) ? member.cases : []));
+    const added = [...members, ...cases].filter(isNew).map((member) => member.name);
+    rejectImportedChange(target, name, existing.file, added);
   }
 }
 
-function isNew({ existing }: { readonly existing: unknown }): boolean {
-  return existing === undefined;
-}
-
-function changeMessage(target: ExportTarget, message: NeededMessage, existing: ProtoMessage): void {
-  const used = existing.fields.map(({ number }) => number);
-  const numbers = new Numbers(used, [...existing.reserved.numbers, ...existing.extensionRanges]);
+function updateMessage(target: ExportTarget, message: NeededMessage, existing: ProtoMessage): void {
+  const numbers = freeNumbers(existing.fields, [...existing.reserved.numbers, ...existing.extensionRanges]);
   const lines: string[] = [];
   const kept = new Set(message.members.flatMap(existingFields));
-  // Names that are reserved now are so for the new fields, too.
-  const gone = target.usedByOthers.has(existing) ? [] : existing.fields.filter((field) => !kept.has(field));
-  for (const { name } of gone) message.reservedNames.add(name);
+  const removed = target.usedByOthers.has(existing) ? [] : existing.fields.filter((field) => !kept.has(field));
+  // A name that this export reserves is unavailable to its new fields, too.
+  for (const { name } of removed) message.reservedNames.add(name);
   for (const member of message.members) {
     if (member.existing === undefined) {
       lines.push(...memberLines(target, member, numbers, message));
       if (member.kind === "field") noteNewField(target, member, message);
-    } else if (member.kind === "field") {
-      tellNull(target, member, member.existing);
-    } else {
-      const added = member.cases.filter(isNew);
-      const cases = added.map((one) => `${one.type} ${fieldName(target, one.name, message)} = ${numbers.next()};`);
-      if (cases.length > 0) target.edits.addInside(member.existing.span, cases);
+    } else if (member.kind === "field") addPresence(target, member, member.existing);
+    else {
+      const cases = member.cases.filter(isNew).map(({ type, name }) => `${type} ${fieldName(target, name, message)}`);
+      const added = cases.map((field) => `${field} = ${numbers.next().value};`);
+      target.edits.addInside(member.existing.span, added);
     }
   }
-  lines.push(...removeFields(target, message, existing, gone));
-  if (lines.length > 0) target.edits.addInside(existing.span, lines);
+  for (const field of removed) {
+    const statement = reserve(target, message.name, field);
+    // A oneof can neither contain `reserved` nor be empty, so it is removed with its last field.
+    const oneof = existing.oneofs.find(({ name }) => name === field.oneof);
+    const isEmptied = oneof?.fields.every((other) => removed.includes(other)) === true;
+    if (oneof !== undefined) lines.push(statement);
+    target.edits.replace(isEmptied ? oneof.span : field.span, oneof === undefined ? statement : "");
+  }
+  target.edits.addInside(existing.span, lines);
 }
 
-/** The fields of the file that a member has. */
+/** The fields in the file that a member maps to. */
 function existingFields(member: NeededMember): readonly ProtoField[] {
   const members = member.kind === "field" ? [member] : member.cases;
   return members.flatMap(({ existing }) => existing ?? []);
 }
 
-function memberLines(target: ExportTarget, member: NeededMember, numbers: Numbers, message: NeededMessage): string[] {
-  const name = fieldName(target, member.name, message);
+function memberLines(target: ExportTarget, member: NeededMember, numbers: Iterator<number>, owner: NeededMessage) {
+  const name = fieldName(target, member.name, owner);
   if (member.kind === "field") {
     const { label, option } = presenceOf(target, member);
-    return [`${label}${member.type} ${name} = ${numbers.next()}${option};`];
+    return [`${label}${member.type} ${name} = ${numbers.next().value}${option};`];
   }
-  const cases = member.cases.map((one) => {
-    return { type: one.type, name: fieldName(target, one.name, message) };
-  });
-  // A oneof cannot be called like one of its fields.
-  const oneof = cases.some((one) => one.name === name) ? `${name}_` : name;
-  return [`oneof ${oneof} {`, ...cases.map((one) => `  ${one.type} ${one.name} = ${numbers.next()};`), "}"];
+  const names = member.cases.map((field) => fieldName(target, field.name, owner));
+  const cases = member.cases.map(({ type }, i) => `  ${type} ${names[i]} = ${numbers.next().value};`);
+  // A oneof cannot share its name with one of its fields.
+  return [`oneof ${names.includes(name) ? `${name}_` : name} {`, ...cases, "}"];
 }
 
 function fieldName({ problems }: ExportTarget, name: string, { name: owner, reservedNames }: NeededMessage): string {
   const field = snakeCase(name);
   if (reservedNames.has(field)) {
-    problems.push(`${owner}.${name}: the name ${field} is reserved, as an earlier field had it. Choose another`);
+    problems.push(`${owner}.${name}: the name ${field} is reserved for a removed field. Choose another name`);
   }
   return field;
 }
 
-/** How a field says whether its absence can be told. */
+/** The label or option that gives a new field the presence it needs, in the syntax of the file. */
 function presenceOf({ file }: ExportTarget, field: NeededField): { readonly label: string; readonly option: string } {
-  const isTold = field.absent !== "refused";
-  if (file.syntax === "proto2") return { label: field.isSingle ? "optional " : "", option: "" };
-  if (file.syntax === "proto3") return { label: field.isPlain && isTold ? "optional " : "", option: "" };
-  const isImplicit = file.options.some(({ name, value }) => {
-    return (
-      name === "features.field_presence" &&
-      typeof value === "object" &&
-      "identifier" in value &&
-      value.identifier === "IMPLICIT"
-    );
-  });
-  if (!field.isPlain || isImplicit !== isTold) return { label: "", option: "" };
-  return { label: "", option: ` [features.field_presence = ${isTold ? "EXPLICIT" : "IMPLICIT"}]` };
+  const isExplicit = field.absent !== "error";
+  if (file.syntax === "proto2") return { label: field.isSingular ? "optional " : "", option: "" };
+  if (file.syntax === "proto3") return { label: field.isScalar && isExplicit ? "optional " : "", option: "" };
+  const isImplicitByDefault = file.options
+    .filter(({ name }) => name === "features.field_presence")
+    .some(({ value }) => typeof value === "object" && "identifier" in value && value.identifier === "IMPLICIT");
+  if (!field.isScalar || isImplicitByDefault !== isExplicit) return { label: "", option: "" };
+  return { label: "", option: ` [features.field_presence = ${isExplicit ? "EXPLICIT" : "IMPLICIT"}]` };
 }
 
 function noteNewField({ file, notes }: ExportTarget, field: NeededField, { name }: NeededMessage): void {
-  if (field.absent !== "refused" || !field.isSingle) return;
-  const isZero = field.isPlain && file.syntax !== "proto2";
+  if (field.absent !== "error" || !field.isSingular) return;
+  const isZero = field.isScalar && file.syntax !== "proto2";
   const arrives = isZero ? "it arrives as its zero value" : "it is missing, and their calls fail";
   notes.push(`${name}.${field.name} is new and required: from old clients ${arrives}. Make it optional to tell`);
 }
 
-/** Writes `optional` before a field that can be null, as null would arrive as zero without it. */
-function tellNull({ file, edits }: ExportTarget, { absent }: NeededField, existing: ProtoField): void {
-  const isUntold = existing.cardinality === "one" && existing.presence === "implicit";
-  if (absent === "null" && isUntold && file.syntax === "proto3") edits.insert(existing.span.start, "optional ");
-}
-
-/** Reserves what the contracts have no more. Returns the statements that cannot stand where the fields were. */
-function removeFields(
-  target: ExportTarget,
-  { name }: NeededMessage,
-  { oneofs }: ProtoMessage,
-  gone: readonly ProtoField[],
-): string[] {
-  const lines: string[] = [];
-  for (const field of gone) {
-    const statement = reserve(target, field.number, field.name);
-    target.notes.push(`${name}.${field.name} is gone: its number ${field.number} is reserved`);
-    if (field.oneof === undefined) target.edits.replace(field.span, statement);
-    else {
-      lines.push(statement);
-      // A oneof without fields would be an error, so it goes with the last one.
-      const oneof = oneofs.find((one) => one.name === field.oneof && one.fields.every((other) => gone.includes(other)));
-      target.edits.replace(oneof?.span ?? field.span, "");
-    }
-  }
-  return lines;
+/** Marks a nullable proto3 field as `optional`. With implicit presence, null would be decoded as the zero value. */
+function addPresence({ file, edits }: ExportTarget, { absent }: NeededField, existing: ProtoField): void {
+  const isImplicit = existing.cardinality === "one" && existing.presence === "implicit";
+  if (absent === "null" && isImplicit && file.syntax === "proto3") edits.insert(existing.span.start, "optional ");
 }

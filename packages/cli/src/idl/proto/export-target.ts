@@ -1,48 +1,40 @@
 import type { ProtoFile, ProtoRange, ProtoType } from "@pipit/protobuf";
 import { maxFieldNumber } from "@pipit/protobuf/internal";
-import type { TextEdits } from "../../text/text-edits.ts";
+import type { Draft } from "../export.ts";
+import type { Numbered } from "../names.ts";
 
-/** The file that contracts are written into, and what there is to say about it. */
-export interface ExportTarget {
+/** The state of an export to a `.proto` file. */
+export interface ExportTarget extends Draft {
   readonly file: ProtoFile;
-  readonly edits: TextEdits;
-  /** What methods use that are in the file, but not in the contracts. Nothing is removed from these types. */
+  /** The types used by methods that are in the file but not in the contracts. They keep all their members. */
   readonly usedByOthers: ReadonlySet<ProtoType>;
-  /** All names in the file, in full. What is added must have another one. */
-  readonly names: Set<string>;
-  /** New declarations for the end of the file. */
+  /** The fully qualified names in the file, which new enum values must avoid. */
+  readonly declared: Set<string>;
+  /** New declarations to append to the file. */
   readonly blocks: string[];
-  /** What changes mean for clients that have the file as it was. */
-  readonly notes: string[];
-  /** What cannot be written. */
-  readonly problems: string[];
 }
 
-/** Gives numbers that nothing has or had: above all that are used or reserved. */
-export class Numbers {
-  #next: number;
-  readonly #end: number;
-
-  /** @param reserved also the ranges that are left to extensions */
-  constructor(used: readonly number[], reserved: readonly ProtoRange[]) {
-    // `reserved 1000 to max` leaves the numbers below.
-    const open = reserved.filter(({ last }) => last >= maxFieldNumber);
-    const closed = reserved.filter(({ last }) => last < maxFieldNumber);
-    this.#end = Math.min(maxFieldNumber + 1, ...open.map(({ first }) => first));
-    this.#next = Math.max(0, ...used, ...closed.map(({ last }) => last)) + 1;
-  }
-
-  /** @throws Error if none is left */
-  next(): number {
-    // Protobuf keeps these for itself.
-    if (this.#next >= 19_000 && this.#next < 20_000) this.#next = 20_000;
-    if (this.#next >= this.#end)
-      throw new Error(`All numbers from ${this.#end} on are reserved, so a new field has none`);
-    return this.#next++;
+/**
+ * Yields field numbers above all used and reserved numbers.
+ *
+ * @param reserved includes the extension ranges
+ * @throws Error if no number is left
+ */
+export function* freeNumbers(used: readonly Numbered[], reserved: readonly ProtoRange[]): Generator<number, never> {
+  // `reserved 1000 to max` leaves the lower numbers available.
+  const open = reserved.filter(({ last }) => last >= maxFieldNumber).map(({ first }) => first);
+  const closed = reserved.filter(({ last }) => last < maxFieldNumber).map(({ last }) => last);
+  const end = Math.min(maxFieldNumber + 1, ...open);
+  for (let next = Math.max(0, ...used.map(({ number }) => number), ...closed) + 1; ; next++) {
+    // The Protobuf implementation reserves 19000 to 19999.
+    if (next >= 19_000 && next < 20_000) next = 20_000;
+    if (next >= end) throw new Error(`No field number is left: all numbers from ${end} up are reserved`);
+    yield next;
   }
 }
 
-/** The statement that keeps a number and a name from being used again. */
-export function reserve({ file }: ExportTarget, number: number, name: string): string {
+/** Warns that a member of the type `owner` is removed, and returns the statements that reserve its number and name. */
+export function reserve({ file, notes }: ExportTarget, owner: string, { name, number }: Numbered): string {
+  notes.push(`${owner}.${name} is gone: its number ${number} is reserved`);
   return `reserved ${number}; reserved ${file.syntax.startsWith("proto") ? JSON.stringify(name) : name};`;
 }

@@ -1,16 +1,20 @@
-/** What breaks the clients of an older version of a `.proto`. The rules are close to `WIRE_JSON` of buf. */
+/** Detects breaking changes between two versions of a `.proto` file. The rules are close to buf's `WIRE_JSON`. */
+import type { Service } from "@pipit/core";
 import { nameKey } from "@pipit/idl/internal";
-import type {
-  Proto,
-  ProtoEnum,
-  ProtoField,
-  ProtoMessage,
-  ProtoMethod,
-  ProtoReserved,
-  ProtoScalar,
+import {
+  matchService,
+  type MethodPlan,
+  type Proto,
+  type ProtoEnum,
+  type ProtoField,
+  type ProtoMessage,
+  type ProtoMethod,
+  type ProtoScalar,
 } from "@pipit/protobuf";
+import { findings, memberBreaks, pathOf, when } from "../breaks.ts";
+import type { DeclaredType } from "./proto-model.ts";
 
-/** What of `now` the clients of `old` cannot use. */
+/** Lists the changes in `now` that break clients of `old`. */
 export function protoBreaks(old: Proto, now: Proto): readonly string[] {
   const found: string[] = [];
   for (const service of old.services.values()) {
@@ -27,14 +31,43 @@ export function protoBreaks(old: Proto, now: Proto): readonly string[] {
   return found;
 }
 
+/** Lists the new request fields that the contracts require, and that clients of `old` do not send. */
+export function unsentFields(contracts: readonly Service[], old: Proto, now: Proto): readonly string[] {
+  const found = new Set<string>();
+  const seen = new Set<unknown>();
+  const visit = (plan: MethodPlan["request"]): void => {
+    if (plan.kind !== "message" || seen.has(plan)) return;
+    seen.add(plan);
+    const type = old.types.get(plan.name);
+    // Old clients never send a new message.
+    if (type?.kind !== "message") return;
+    for (const member of plan.members) {
+      const isNeeded = member.absent === "refused" && member.makeDefault === undefined;
+      if (member.kind === "oneof") {
+        const isNew = member.cases.every((field) => !hasNumber(type, field));
+        if (isNeeded && isNew) found.add(findings.unsent(`${plan.name}.${member.name}`));
+        for (const { value } of member.cases) visit(value);
+      } else {
+        // Fields with implicit presence have a zero value, and `protoBreaks` reports `required` fields.
+        const isExplicit = member.kind === "field" && member.presence === "explicit";
+        if (isNeeded && isExplicit && !hasNumber(type, member)) found.add(findings.unsent(pathOf(plan.name, member)));
+        visit(member.value);
+      }
+    }
+  };
+  for (const contract of contracts)
+    for (const { request } of matchService(contract, now).plan?.methods.values() ?? []) visit(request);
+  return [...found];
+}
+
 function methodBreaks(service: string, method: ProtoMethod, methods: readonly ProtoMethod[]): string[] {
   const path = `${service}/${method.name}`;
   const next = methods.find(({ name }) => name === method.name);
   if (next === undefined) return [`${path} is gone: its calls fail with unimplemented`];
-  const changed = (what: string, was: boolean, is: boolean) =>
-    was === is ? [] : [`${path}: its ${what} ${is ? "are now a stream" : "are a stream no more"}`];
-  const retyped = (what: string, was: ProtoMessage, is: ProtoMessage) =>
-    was.name === is.name || was.fields.length === 0 ? [] : [`${path}: its ${what} was ${was.name}, now ${is.name}`];
+  const changed = (side: string, was: boolean, is: boolean) =>
+    when(was !== is, `${path}: its ${side} ${is ? "are now a stream" : "are a stream no more"}`);
+  const retyped = (side: string, was: ProtoMessage, is: ProtoMessage) =>
+    when(was.name !== is.name && was.fields.length > 0, `${path}: its ${side} was ${was.name}, now ${is.name}`);
   return [
     ...changed("requests", method.requestStream, next.requestStream),
     ...changed("replies", method.responseStream, next.responseStream),
@@ -44,81 +77,57 @@ function methodBreaks(service: string, method: ProtoMethod, methods: readonly Pr
 }
 
 function messageBreaks(old: ProtoMessage, now: ProtoMessage): string[] {
-  const isNew = ({ number }: ProtoField): boolean => !old.fields.some((field) => field.number === number);
-  const added = now.fields.filter((field) => field.presence === "required" && isNew(field));
-  return [
-    ...fieldBreaks(old, now),
-    ...added.map(
-      ({ name, number }) => `${old.name}.${name} = ${number}: is new and required, and old clients do not send it`,
-    ),
-  ];
-}
-
-function fieldBreaks(old: ProtoMessage, now: ProtoMessage): string[] {
-  return old.fields.flatMap((field) => {
-    const path = `${old.name}.${field.name} = ${field.number}`;
-    const next = now.fields.find(({ number }) => number === field.number);
-    const moved = now.fields.find((one) => nameKey(one.name) === nameKey(field.name));
-    if (moved !== undefined && moved.number !== field.number) return [movedText(path, field.number, moved.number)];
-    if (next === undefined) return isReserved(now.reserved, field.number) ? [] : [goneText(path, field.number)];
-    const [was, is] = [describeField(field), describeField(next)];
-    if (was !== is && !haveSameBytes(field, next)) return [`${path}: was ${was}, now ${is}`];
-    return [
-      ...(next.jsonName === field.jsonName ? [] : [renamedText(path, next.name)]),
-      ...(next.presence === "required" && field.presence !== "required"
-        ? [`${path}: is now required, and old clients may not send it`]
-        : []),
-      ...(field.oneof === undefined && sharesOneof(next, old, now)
-        ? [`${path}: is now in the oneof ${next.oneof}, so it is lost when another of its fields is sent`]
-        : []),
-    ];
+  const changed = memberBreaks(old.name, old.fields, now.fields, {
+    namesake: ({ name }) => now.fields.find((field) => nameKey(field.name) === nameKey(name)),
+    removed: (path, { number }) => unreserved(path, number, now),
+    kept(path, field, next) {
+      const [was, is] = [describeField(field), describeField(next)];
+      if (was !== is && !isWireCompatible(field, next)) return [`${path}: was ${was}, now ${is}`];
+      // Old clients may send the field together with another member of its new oneof.
+      const siblings = now.fields.filter((other) => other.oneof === next.oneof && other !== next);
+      const isMoved = field.oneof === undefined && next.oneof !== undefined;
+      return [
+        ...when(next.jsonName !== field.jsonName, `${findings.renamed(path, next.name)}, and JSON`),
+        ...when(next.presence === "required" && field.presence !== "required", findings.madeRequired(path)),
+        ...when(
+          isMoved && siblings.some((other) => hasNumber(old, other)),
+          `${path}: is now in the oneof ${next.oneof}, so it is lost when another of its fields is sent`,
+        ),
+      ];
+    },
   });
-}
-
-/** Whether old clients know another field of the oneof, and may send both. */
-function sharesOneof({ oneof, number }: ProtoField, old: ProtoMessage, now: ProtoMessage): boolean {
-  const others = now.fields.filter((one) => one.oneof !== undefined && one.oneof === oneof && one.number !== number);
-  return others.some((other) => old.fields.some((one) => one.number === other.number));
+  const added = now.fields.filter((field) => field.presence === "required" && !hasNumber(old, field));
+  return [...changed, ...added.map((field) => findings.addedRequired(pathOf(old.name, field)))];
 }
 
 function enumBreaks(old: ProtoEnum, now: ProtoEnum): string[] {
-  return old.values.flatMap(({ name, number }) => {
-    const path = `${old.name}.${name} = ${number}`;
-    const next = now.values.find((one) => one.number === number);
-    const moved = now.values.find((one) => one.name === name);
-    if (moved !== undefined && moved.number !== number) return [movedText(path, number, moved.number)];
-    if (next === undefined) return isReserved(now.reserved, number) ? [] : [goneText(path, number)];
-    return moved === undefined ? [renamedText(path, next.name)] : [];
+  return memberBreaks(old.name, old.values, now.values, {
+    namesake: ({ name }) => now.values.find((value) => value.name === name),
+    removed: (path, { number }) => unreserved(path, number, now),
+    kept: (path, _, next, isRenamed) => when(isRenamed, `${findings.renamed(path, next.name)}, and JSON`),
   });
 }
 
-function movedText(path: string, was: number, is: number): string {
-  return `${path}: its number is now ${is}. Old clients read and write ${was}`;
+function unreserved(path: string, number: number, { reserved }: DeclaredType): string[] {
+  const isReserved = reserved.numbers.some(({ first, last }) => first <= number && number <= last);
+  return when(!isReserved, findings.unreserved(path, `Add: reserved ${number};`));
 }
 
-function renamedText(path: string, name: string): string {
-  return `${path}: is now called ${name}, which breaks clients that are generated again, and JSON`;
+function hasNumber({ fields }: ProtoMessage, { number }: { readonly number: number }): boolean {
+  return fields.some((field) => field.number === number);
 }
 
-function goneText(path: string, number: number): string {
-  return `${path} is gone, and its number can be taken again. Add: reserved ${number};`;
-}
-
-function isReserved({ numbers }: ProtoReserved, number: number): boolean {
-  return numbers.some(({ first, last }) => first <= number && number <= last);
-}
-
-/** Types that read each other's bytes and JSON, as long as the values fit. */
-const sameBytes: readonly (readonly ProtoScalar[])[] = [
+/** Groups of types with the same wire format and JSON form, as long as the values are in range. */
+const compatibleTypes: readonly (readonly ProtoScalar[])[] = [
   ["int32", "uint32"],
   ["int64", "uint64"],
   ["fixed32", "sfixed32"],
   ["fixed64", "sfixed64"],
 ];
 
-function haveSameBytes(old: ProtoField, now: ProtoField): boolean {
+function isWireCompatible(old: ProtoField, now: ProtoField): boolean {
   if (old.cardinality !== now.cardinality || old.mapKey !== now.mapKey) return false;
-  return sameBytes.some((types) => [old.type, now.type].every((type) => types.includes(type as ProtoScalar)));
+  return compatibleTypes.some((types) => [old.type, now.type].every((type) => types.includes(type as ProtoScalar)));
 }
 
 function describeField({ cardinality, mapKey, type }: ProtoField): string {

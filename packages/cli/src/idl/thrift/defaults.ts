@@ -1,41 +1,32 @@
-import { choicesOf, inferredNames } from "@pipit/idl/internal";
+import { inferredNames } from "@pipit/idl/internal";
 import type { ThriftField, ThriftStruct, ThriftType, ThriftValue } from "@pipit/thrift";
+import { choiceOf, literalOf } from "../contract-writer.ts";
 
-/** The default that a `.thrift` gives a field, as an expression. Undefined if there is none, or the contract's type cannot have it. */
+type Entries = ReadonlyMap<ThriftValue, ThriftValue>;
+
+/** The expression for a field's declared default. Undefined if it has none, or the codec cannot represent it. */
 export function defaultOf({ type, default: value }: ThriftField): string | undefined {
   if (value === undefined) return undefined;
   const text = expression(value, type);
   if (text === undefined || typeof value !== "object") return text?.replace(/ as const$/, "");
-  // Each message gets an object of its own.
+  // A factory, so that messages do not share one mutable object.
   return `() => ${text.startsWith("{") ? `(${text})` : text}`;
 }
 
 function expression(value: ThriftValue, type: ThriftType): string | undefined {
-  if (value instanceof Uint8Array) return `Uint8Array.of(${value.join(", ")})`;
-  if (typeof type === "string") {
-    if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? String(value) : undefined;
-    if (typeof value === "string") return JSON.stringify(value);
-    return Object.is(value, -0) ? "-0" : `${value as number | boolean}`;
-  }
+  if (typeof type === "string") return literalOf(value as Parameters<typeof literalOf>[0]);
   switch (type.kind) {
-    case "enum": {
-      const index = type.values.findIndex(({ number }) => number === value);
-      // Inside a list or an object, TypeScript would take it for any string.
-      return `${JSON.stringify(choicesOf(type)[index])} as const`;
-    }
+    case "enum":
+      // Inside an array or object, TypeScript would widen the literal to `string`.
+      return `${choiceOf(type, value)} as const`;
     case "list":
     case "set": {
-      const [open, close] = type.kind === "list" ? ["[", "]"] : ["new Set([", "])"];
-      return joined(
-        open,
-        (value as readonly ThriftValue[]).map((item) => expression(item, type.of)),
-        close,
-      );
+      const items = (value as readonly ThriftValue[]).map((item) => expression(item, type.of));
+      return type.kind === "list" ? joined("[", items, "]") : joined("new Set([", items, "])");
     }
     case "map": {
-      const entries = [...(value as ReadonlyMap<ThriftValue, ThriftValue>)];
       const isRecord = type.key === "string";
-      const items = entries.map(([key, item]) => {
+      const items = [...(value as Entries)].map(([key, item]) => {
         const [name, text] = [expression(key, type.key), expression(item, type.of)];
         if (name === undefined || text === undefined) return undefined;
         return isRecord ? `${name === '"__proto__"' ? `[${name}]` : name}: ${text}` : `[${name}, ${text}]`;
@@ -43,18 +34,15 @@ function expression(value: ThriftValue, type: ThriftType): string | undefined {
       return isRecord ? joined("{ ", items, " }") : joined("new Map([", items, "])");
     }
     default:
-      return structExpression(value as ReadonlyMap<ThriftValue, ThriftValue>, type);
+      return structExpression(value as Entries, type);
   }
 }
 
-function structExpression(
-  value: ReadonlyMap<ThriftValue, ThriftValue>,
-  { kind, fields }: ThriftStruct,
-): string | undefined {
+function structExpression(value: Entries, { kind, fields }: ThriftStruct): string | undefined {
   const names = inferredNames(fields);
   const members = fields.flatMap((field, i) => {
     const given = value.get(field.name) ?? field.default;
-    // The contract demands a value, so without one there can be no such object.
+    // If a field that the contract requires has no value, the struct cannot be represented.
     if (given === undefined) return field.requiredness === "optional" ? [] : [undefined];
     const text = expression(given, field.type);
     return [text && (kind === "union" ? `type: "${names[i]}" as const, value: ${text}` : `${names[i]}: ${text}`)];
@@ -62,7 +50,7 @@ function structExpression(
   return joined("{ ", members, " }");
 }
 
-/** Undefined if one of them is. */
+/** Joins the items with commas. Returns undefined if any item is undefined. */
 function joined(open: string, items: readonly (string | undefined)[], close: string): string | undefined {
   return items.includes(undefined) ? undefined : open + items.join(", ") + close;
 }

@@ -4,16 +4,15 @@ import type { Thrift, ThriftFile, ThriftFunction } from "@pipit/thrift";
 import { functionsOf, inferredErrors, inferredRequest, inferredSchema } from "@pipit/thrift/internal";
 import { methodName } from "../contract-writer.ts";
 import { withRefs } from "../with-refs.ts";
-import { packageOfFile } from "./package.ts";
+import { contractName } from "./thrift-model.ts";
 
 const nothing: Schema = { type: "struct", fields: [] };
 
-/** The services of a `.thrift`, as servers describe theirs. Those of included files are only there to be extended. */
+/** Describes the services of a `.thrift` file, but not of its includes, in the format of Pipit's server reflection. */
 export function describeThrift({ files }: Thrift): readonly ServiceDescription[] {
   const main = files[0] as ThriftFile;
-  const prefix = packageOfFile(main);
   return main.services.map((service) => ({
-    name: prefix === "" ? service.name : `${prefix}.${service.name}`,
+    name: contractName(main, service.name),
     methods: functionsOf(service).map(describeFunction),
   }));
 }

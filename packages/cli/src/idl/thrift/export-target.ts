@@ -1,65 +1,64 @@
-import { describeType } from "@pipit/thrift/internal";
-import type { ThriftBlock, ThriftField, ThriftFile, ThriftSpan, ThriftType } from "@pipit/thrift";
-import type { TextEdits } from "../../text/text-edits.ts";
+import type { ThriftBlock, ThriftFile, ThriftSpan, ThriftType } from "@pipit/thrift";
+import { block, type Draft } from "../export.ts";
+import { invalidName } from "../names.ts";
 import type { NeededField } from "./exported-types.ts";
-import { thriftName } from "./names.ts";
 
-/** The file that contracts are written into, and what there is to say about it. */
-export interface ExportTarget {
+/** The state of an export to a `.thrift` file. */
+export interface ExportTarget extends Draft {
   readonly file: ThriftFile;
-  readonly text: string;
-  readonly edits: TextEdits;
-  /** What functions use that are in the file, but not in the contracts. Nothing is removed from these types. */
+  /** The types used by functions that are in the file but not in the contracts. They keep all their members. */
   readonly usedByOthers: ReadonlySet<ThriftType>;
-  /** What changes mean for clients that have the file as it was. */
-  readonly notes: string[];
-  /** What cannot be written. */
-  readonly problems: string[];
 }
 
-/** The largest number of a field. */
+/** The largest field id: ids are 16-bit signed integers. */
 const maxId = 32767;
 
-/** Gives numbers above all that are used, or that stand in comments as those of removed members. @throws Error if none is left */
-export function* numbersAfter(used: readonly number[], max: number = maxId): Generator<number, never> {
-  // Spreading a long list would overflow the stack.
-  for (let next = used.reduce((largest, number) => Math.max(largest, number), 0) + 1; next <= max; next++) yield next;
-  throw new Error(`There is no number left for a new member: ${max} is taken`);
+/** Thrift keywords that are not valid as identifiers in some positions. */
+const keywords = new Set(
+  `async binary bool byte const cpp_include cpp_type double enum exception extends false i8 i16 i32 i64 include list map
+  namespace oneway optional required service set string struct throws true typedef union uuid void xsd_all xsd_attrs
+  xsd_nillable xsd_optional`.split(/\s+/),
+);
+
+/**
+ * Converts `user-id` to `user_id`, and the keyword `list` to `list_`; both still match the contract. The case is kept,
+ * as Thrift's generators keep it. @throws Error if the result is not a valid identifier
+ */
+export function thriftName(name: string): string {
+  const result = name.replaceAll(/\W+/g, "_");
+  if (/[^\W_]/.test(result) && !/^\d/.test(result)) return keywords.has(result) ? `${result}_` : result;
+  throw invalidName(name);
 }
 
-/** `1: string id` for each field. */
-export function fieldLines(fields: readonly NeededField[], numbers: Iterator<number>, isStruct: boolean): string[] {
+/** Yields the numbers above all `used` numbers, up to `max`. @throws Error if no number is left */
+export function* numbersAfter(used: readonly number[], max: number = maxId): Generator<number, never> {
+  // Spreading a long list into Math.max would overflow the stack.
+  for (let next = used.reduce((largest, number) => Math.max(largest, number), 0) + 1; next <= max; next++) yield next;
+  throw new Error(`No number is left for a new field or enum value: the maximum, ${max}, is in use`);
+}
+
+/** Formats new fields as `1: string id`, with ids above `used`. Only a struct's fields can be marked `optional`. */
+export function fieldLines(fields: readonly NeededField[], used: readonly number[], isStruct: boolean): string[] {
+  const ids = numbersAfter(used);
   return fields.map(({ name, type, isOptional }) => {
-    // Arguments and exceptions have no such word.
-    const word = isOptional && isStruct ? "optional " : "";
-    return `${numbers.next().value}: ${word}${type} ${thriftName(name)}`;
+    return `${ids.next().value}: ${isOptional && isStruct ? "optional " : ""}${type} ${thriftName(name)}`;
   });
 }
 
-/** What stands behind the members of a declaration: that of the first one, or else a comma. */
-export function separatorOf({ text }: ExportTarget, [first]: readonly { readonly span: ThriftSpan }[]): string {
-  const last = first === undefined ? "," : text.charAt(first.span.end - 1);
-  return last === "," || last === ";" ? last : "";
-}
-
-/** Adds lines at the end of a declaration. */
-export function addInside({ edits }: ExportTarget, { span, bodyEnd }: ThriftBlock, lines: readonly string[]): void {
-  if (lines.length > 0) edits.addInside({ start: span.start, end: bodyEnd }, lines);
-}
-
-/** Leaves a removed member in a comment, so that nobody takes its number again. */
-export function commentOut(
+/** Appends members to a declaration, with the separator that its first member uses (a comma if it is empty). */
+export function addMembers(
   { text, edits }: ExportTarget,
-  { span }: { readonly span: ThriftSpan },
-  member: string,
+  { span, bodyEnd }: ThriftBlock,
+  [first]: readonly { readonly span: ThriftSpan }[],
+  members: readonly string[],
 ): void {
-  const behind = /[^\n]*/y;
-  behind.lastIndex = span.end;
-  const isLast = /^\s*(?:(?:\/\/|#).*)?$/.test(behind.exec(text)?.[0] ?? "");
-  edits.replace(span, isLast ? `// ${member}` : `/* ${member} */`);
+  const last = first === undefined ? "," : text.charAt(first.span.end - 1);
+  const lines = members.map((member) => (last === "," || last === ";" ? member + last : member));
+  edits.addInside({ start: span.start, end: bodyEnd }, lines);
 }
 
-/** `4: string note` */
-export function describeMember({ id, type, name }: ThriftField): string {
-  return `${id}: ${describeType(type)} ${name}`;
+/** Formats a new declaration, with a comma after each member. */
+export function newBlock(header: string, members: readonly string[], doc?: string): string {
+  const lines = members.map((member) => `${member},`);
+  return block(header, lines, doc);
 }

@@ -1,213 +1,115 @@
-/** Writes the services of a `.thrift` as contracts, as a person would have written them. */
-import { choicesOf, fallbackOf, inferredNames } from "@pipit/idl/internal";
-import type {
-  Thrift,
-  ThriftField,
-  ThriftFile,
-  ThriftFunction,
-  ThriftService,
-  ThriftStruct,
-  ThriftType,
-} from "@pipit/thrift";
+import { inferredNames } from "@pipit/idl/internal";
+import type { Thrift, ThriftField, ThriftFile, ThriftFunction, ThriftType } from "@pipit/thrift";
 import { functionsOf, inferredErrors, inferredLeaves, requestOf } from "@pipit/thrift/internal";
-import { commented, type SourceText, surround } from "../../text/source-text.ts";
-import { ContractWriter, methodName, zeroOf } from "../contract-writer.ts";
-import type { ImportOptions } from "../format.ts";
+import type { SourceText } from "../../text/source-text.ts";
+import { ContractWriter, type ImportOptions, methodName, type TypeModel, zeroOf } from "../contract-writer.ts";
 import { defaultOf } from "./defaults.ts";
-import { packageOfFile } from "./package.ts";
+import { contractName, type DeclaredType, partsOf } from "./thrift-model.ts";
+
+type Writer = ContractWriter<DeclaredType>;
 
 /**
- * The source of a module with contracts for the services of a file, and with all its types.
+ * Returns the source of a TypeScript module with the services and types of a `.thrift` file.
  *
- * @param name of the file, for the comment at the top
- * @throws Error for a file without services and types
+ * @param fileName for the header comment
+ * @throws Error if the file declares no services or types
  */
-export function importThrift(thrift: Thrift, name: string, options: ImportOptions): string {
-  return new ThriftImporter(thrift, options).module(name);
+export function importThrift({ files }: Thrift, fileName: string, options: ImportOptions): string {
+  const main = files[0] as ThriftFile;
+  const { services, types } = main;
+  if (services.length + types.length === 0) throw new Error(`${fileName} declares no services or types`);
+  const allTypes = files.flatMap((file) => file.types);
+  const writer = new ContractWriter(model, allTypes, options);
+  // Services are written last, but reserve their names first.
+  const constants = services.map(({ name }) => {
+    const local = constantName(name);
+    return writer.constant([types.some((type) => constantName(type.name) === local) ? `${local}Service` : local]);
+  });
+  for (const type of types) {
+    // An empty enum or union has no possible value, and therefore no codec.
+    if (isStruct(type) || (type.kind === "enum" ? type.values : type.fields).length > 0) codecOf(writer, type);
+  }
+  const contracts = services.map((service, i) => {
+    const members = functionsOf(service).map((method) =>
+      writer.member(methodName(method.name), commentOf(method), () => methodOf(writer, method)),
+    );
+    return writer.service(constants[i] as string, contractName(main, service.name), commentOf(service), members);
+  });
+  return writer.module(fileName, contracts);
 }
 
-type DeclaredThrift = Extract<ThriftType, { readonly name: string }>;
+const model: TypeModel<DeclaredType> = {
+  constantNames,
+  commentOf,
+  partsOf,
+  hasDefaults: (type) => type.kind !== "enum" && type.fields.some((field) => defaultOf(field) !== undefined),
+  define(writer, type) {
+    if (type.kind === "enum") return writer.enumeration(type, commentOf);
+    return objectOf(writer, type.kind === "union" ? "union" : "struct", type.fields);
+  },
+};
 
-class ThriftImporter {
-  readonly #main: ThriftFile;
-  readonly #options: ImportOptions;
-  readonly #writer = new ContractWriter();
-  /** The constants of types. While the members of one are written, what refers to it must be a getter. */
-  readonly #types = new Map<DeclaredThrift, { readonly name: string; isOpen: boolean }>();
-  /** Types that are inside structs. */
-  readonly #inner: ReadonlySet<DeclaredThrift>;
-
-  constructor({ files }: Thrift, options: ImportOptions) {
-    this.#main = files[0] as ThriftFile;
-    this.#options = options;
-    this.#inner = new Set(files.flatMap(({ types }) => types.flatMap((type) => [...partsOf(type)])));
-  }
-
-  module(fileName: string): string {
-    const { services, types } = this.#main;
-    if (services.length === 0 && types.length === 0) throw new Error(`${fileName} has neither services nor types`);
-    const names = services.map(({ name }) => {
-      const constant = constantName(name);
-      const isTaken = types.some((type) => constantName(type.name) === constant);
-      return this.#writer.constant([isTaken ? `${constant}Service` : constant]);
-    });
-    for (const type of types) {
-      // An enum or a union without members has no value.
-      if (type.kind === "struct" || type.kind === "exception" || countOf(type) > 0)
-        this.#typeOf(type, { isGetter: false });
-    }
-    const contracts = services.map((service, i) => this.#service(service, names[i] as string));
-    return this.#writer.module(fileName, contracts);
-  }
-
-  // Services.
-
-  #service(service: ThriftService, constant: string): string {
-    const members = functionsOf(service).map((one) => {
-      return commented(commentOf(one), surround(`${methodName(one.name)}: `, this.#method(one), ""));
-    });
-    const prefix = packageOfFile(this.#main);
-    const name = prefix === "" ? service.name : `${prefix}.${service.name}`;
-    return this.#writer.service(constant, name, commentOf(service), members);
-  }
-
-  #method({ arguments: fields, returns, throws, oneway }: ThriftFunction): SourceText {
-    const whole = requestOf(fields);
-    const request = whole === undefined ? this.#struct(fields) : this.#typeOf(whole, { isGetter: false });
-    if (oneway) return { open: `${this.#import("oneway")}(`, members: [request], close: ")" };
-    const reply = returns === "void" ? this.#struct([]) : this.#typeOf(returns, { isGetter: false });
-    const names = inferredErrors(throws);
-    const errors = throws.map(({ type }, i) => `${names[i]}: ${this.#typeOf(type, { isGetter: false })}`);
-    const options = errors.length === 0 ? [] : [`{ errors: { ${errors.join(", ")} } }`];
-    return { open: `${this.#import("unary")}(`, members: [request, reply, ...options], close: ")" };
-  }
-
-  // Types.
-
-  /** The name or expression for a type, which is declared if it is not yet. `member` is the one of a struct that has it. */
-  #typeOf(type: ThriftType, member: { isGetter: boolean }): string {
-    if (typeof type === "string") return this.#import(inferredLeaves[type]);
-    if (type.kind === "map") {
-      if (type.key === "string") return `${this.#import("record")}(${this.#typeOf(type.of, member)})`;
-      return `${this.#import("map")}(${this.#typeOf(type.key, member)}, ${this.#typeOf(type.of, member)})`;
-    }
-    if ("of" in type)
-      return `${this.#import(type.kind === "list" ? "array" : "set")}(${this.#typeOf(type.of, member)})`;
-    const written = this.#types.get(type);
-    if (written === undefined) return this.#declare(type);
-    if (written.isOpen) member.isGetter = true;
-    return written.name;
-  }
-
-  #declare(type: DeclaredThrift): string {
-    const written = { name: this.#writer.constant(constantNames(type)), isOpen: true };
-    this.#types.set(type, written);
-    const { name } = written;
-    const text = type.kind === "enum" ? this.#enumeration(type) : this.#members(type);
-    written.isOpen = false;
-    const isStruct = type.kind === "struct" || type.kind === "exception";
-    const isNamed = isStruct && this.#inner.has(type) && !this.#options.optional && !isRecursiveOrDefaulted(type);
-    this.#writer.declareType({ name, comment: commentOf(type), text, isStruct, isNamed });
-    return name;
-  }
-
-  #enumeration(type: Extract<ThriftType, { readonly kind: "enum" }>): SourceText {
-    const choices = choicesOf(type);
-    const fallback = fallbackOf(type);
-    const members = type.values.map((value, i) => commented(commentOf(value), JSON.stringify(choices[i])));
-    const close = fallback === undefined ? "])" : `], { fallback: ${JSON.stringify(fallback)} })`;
-    return { open: `${this.#import("enumeration")}([`, members, close };
-  }
-
-  #members({ kind, fields }: ThriftStruct): SourceText {
-    if (kind !== "union") return this.#struct(fields);
-    const names = inferredNames(fields);
-    const members = fields.map((field, i) => this.#member(names[i] as string, field, (type) => type));
-    return { open: `${this.#import("union")}({`, members, close: "})" };
-  }
-
-  #struct(fields: readonly ThriftField[]): SourceText {
-    const names = inferredNames(fields);
-    const members = fields.map((field, i) => {
-      return this.#member(names[i] as string, field, (type) => {
-        const absent = defaultOf(field) ?? (this.#options.optional ? this.#zeroOf(field) : undefined);
-        if (absent !== undefined) return `${this.#import("optional")}(${type}, { default: ${absent} })`;
-        return field.requiredness === "optional" ? `${this.#import("optional")}(${type})` : type;
-      });
-    });
-    return { open: `${this.#import("struct")}({`, members, close: "})" };
-  }
-
-  #member(name: string, field: ThriftField, wrap: (type: string) => string): SourceText {
-    const member = { isGetter: false };
-    const text = wrap(this.#typeOf(field.type, member));
-    return commented(commentOf(field), member.isGetter ? `get ${name}() { return ${text}; }` : `${name}: ${text}`);
-  }
-
-  /** What others send for a field that nobody has set. */
-  #zeroOf({ type, requiredness }: ThriftField): string | undefined {
-    if (requiredness !== "default") return undefined;
-    if (typeof type === "string") return type === "uuid" ? undefined : zeroOf(inferredLeaves[type]);
-    if (type.kind === "list") return zeroOf("array");
-    if (type.kind === "set") return zeroOf("set");
-    return type.kind === "map" ? zeroOf(type.key === "string" ? "record" : "map") : undefined;
-  }
-
-  #import(name: string): string {
-    return this.#writer.import(name);
-  }
+function methodOf(writer: Writer, { arguments: fields, returns, throws, oneway }: ThriftFunction): SourceText {
+  const whole = requestOf(fields);
+  const request = whole === undefined ? objectOf(writer, "struct", fields) : codecOf(writer, whole);
+  if (oneway) return writer.method("oneway", [request]);
+  const response = returns === "void" ? writer.object("struct", []) : codecOf(writer, returns);
+  const names = inferredErrors(throws);
+  const errors = throws.map(({ type }, i) => `${names[i]}: ${codecOf(writer, type)}`);
+  const options = errors.length === 0 ? [] : [`{ errors: { ${errors.join(", ")} } }`];
+  return writer.method("unary", [request, response, ...options]);
 }
 
-/** How many members a type has. */
-function countOf(type: DeclaredThrift): number {
-  return type.kind === "enum" ? type.values.length : type.fields.length;
+/** The constant or expression for a type. Declares the type on first use. */
+function codecOf(writer: Writer, type: ThriftType): string {
+  if (typeof type === "string") return writer.import(inferredLeaves[type]);
+  if ("name" in type) return writer.reference(type, isStruct(type));
+  const key = type.kind === "map" && type.key !== "string" ? [codecOf(writer, type.key)] : [];
+  return writer.call(collectionOf(type), ...key, codecOf(writer, type.of));
 }
 
-/** The declared types of the fields of a struct, also those in lists and maps. */
-function* partsOf(type: DeclaredThrift): Iterable<DeclaredThrift> {
-  if (type.kind === "enum") return;
-  for (const field of type.fields) yield* declaredIn(field.type);
+/** The name of the codec function for a Thrift container. */
+function collectionOf(type: Exclude<ThriftType, string | DeclaredType>): string {
+  if (type.kind === "map") return type.key === "string" ? "record" : "map";
+  return type.kind === "list" ? "array" : "set";
 }
 
-function* declaredIn(type: ThriftType): Iterable<DeclaredThrift> {
-  if (typeof type === "string") return;
-  if ("name" in type) yield type;
-  else {
-    if (type.kind === "map") yield* declaredIn(type.key);
-    yield* declaredIn(type.of);
-  }
-}
-
-/** Whether a struct contains itself, or something with a default: what is encoded then has another type than what is decoded. */
-function isRecursiveOrDefaulted(type: DeclaredThrift): boolean {
-  const inside = new Set(partsOf(type));
-  // What is added meanwhile is visited, too.
-  for (const one of inside) for (const part of partsOf(one)) inside.add(part);
-  const all = [type, ...inside];
-  return (
-    inside.has(type) ||
-    all.some((one) => one.kind !== "enum" && one.fields.some((field) => defaultOf(field) !== undefined))
+function objectOf(writer: Writer, kind: "struct" | "union", fields: readonly ThriftField[]): SourceText {
+  const names = inferredNames(fields);
+  const members = fields.map((field, i) =>
+    writer.member(names[i] as string, commentOf(field), () => {
+      const codec = codecOf(writer, field.type);
+      if (kind === "union") return codec;
+      const absent = defaultOf(field) ?? (writer.options.optional ? zeroValueOf(field) : undefined);
+      return writer.optional(codec, field.requiredness === "optional", absent);
+    }),
   );
+  return writer.object(kind, members);
 }
 
-/** What a type can be called: `Money`, or `SharedMoney` if it is from `shared.thrift`. */
-function constantNames({ name, file }: DeclaredThrift): readonly string[] {
+/** The expression for the value that other Thrift libraries send for an unset field. */
+function zeroValueOf({ type, requiredness }: ThriftField): string | undefined {
+  if (requiredness !== "default" || type === "uuid") return undefined;
+  if (typeof type === "string") return zeroOf(inferredLeaves[type]);
+  return "name" in type ? undefined : zeroOf(collectionOf(type));
+}
+
+function isStruct({ kind }: DeclaredType): boolean {
+  return kind === "struct" || kind === "exception";
+}
+
+/** Candidate names for the constant of `Money` in `shared.thrift`: `Money`, then `SharedMoney`. */
+function constantNames({ name, file }: DeclaredType): readonly string[] {
   const fileName = file.replace(/^.*[\\/]/, "").replace(/\.[^.]*$/, "");
   return [constantName(name), constantName(fileName) + constantName(name)];
 }
 
-/** `order_line` is `OrderLine`. */
+/** Converts `order_line` to `OrderLine`. */
 function constantName(name: string): string {
   return name.replaceAll(/(?:^|[^\p{L}\p{N}])+(\p{L}|\p{N})/gu, (_, first: string) => first.toUpperCase());
 }
 
-function commentOf({
-  doc,
-  annotations,
-}: {
-  readonly doc: string;
-  readonly annotations: ReadonlyMap<string, string>;
-}): string {
+function commentOf({ doc, annotations }: Pick<ThriftField, "doc" | "annotations">): string {
   const reason = annotations.get("deprecated");
   const deprecated = reason === undefined ? "" : `@deprecated ${reason === "1" ? "" : reason}`.trimEnd();
   return [doc, deprecated].filter((part) => part !== "").join("\n");

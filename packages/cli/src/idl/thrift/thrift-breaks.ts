@@ -1,18 +1,30 @@
-/** What breaks the clients of an older version of a `.thrift`. */
+/** Detects breaking changes between two versions of a `.thrift` file. */
+import type { Service } from "@pipit/core";
 import { nameKey } from "@pipit/idl/internal";
-import type { Thrift, ThriftEnum, ThriftField, ThriftFunction, ThriftType } from "@pipit/thrift";
+import {
+  matchService,
+  type MethodPlan,
+  type Thrift,
+  type ThriftEnum,
+  type ThriftField,
+  type ThriftFunction,
+  type ThriftType,
+} from "@pipit/thrift";
 import { describeType, functionsOf } from "@pipit/thrift/internal";
+import { findings, memberBreaks, pathOf, when } from "../breaks.ts";
+import { describeField } from "./thrift-model.ts";
 
-/** What of `now` the clients of `old` cannot use. */
+type Fields = readonly ThriftField[];
+type StructPlan = MethodPlan["request"];
+
+/** Lists the changes in `now` that break clients of `old`. */
 export function thriftBreaks(old: Thrift, now: Thrift): readonly string[] {
   const found: string[] = [];
-  const isOnly = (one: { readonly file: string }) => one.file === old.files[0]?.path;
-  for (const service of old.files.flatMap((file) => file.services)) {
-    const next = now.files.flatMap((file) => file.services).find(({ name }) => name === service.name);
-    const functions = next && functionsOf(next);
-    if (functions !== undefined) {
-      found.push(...service.functions.flatMap((one) => functionBreaks(service.name, one, functions)));
-    } else if (isOnly(service)) found.push(`${service.name} is gone: its calls fail`);
+  for (const { name, file, functions } of old.files.flatMap(({ services }) => services)) {
+    const next = now.files.flatMap(({ services }) => services).find((service) => service.name === name);
+    const methods = next && functionsOf(next);
+    if (methods !== undefined) found.push(...functions.flatMap((method) => functionBreaks(name, method, methods)));
+    else if (file === old.files[0]?.path) found.push(`${name} is gone: its calls fail`);
   }
   const types = now.files.flatMap((file) => file.types);
   for (const type of old.files.flatMap((file) => file.types)) {
@@ -25,101 +37,105 @@ export function thriftBreaks(old: Thrift, now: Thrift): readonly string[] {
   return found;
 }
 
+/** Lists the new request fields and arguments that the contracts require, and that clients of `old` do not send. */
+export function unsentFields(contracts: readonly Service[], old: Thrift, now: Thrift): readonly string[] {
+  const found = new Set<string>();
+  const seen = new Set<unknown>();
+  const structs = old.files.flatMap(({ types }) => types).filter((type) => type.kind !== "enum");
+  const visitMembers = ({ members }: StructPlan, known: Fields, owner: string): void => {
+    for (const { name, id, value, absent, isRequired, makeDefault } of members) {
+      // `thriftBreaks` reports `required` fields.
+      const isNeeded = absent === "refused" && makeDefault === undefined && !isRequired;
+      if (isNeeded && !known.some((field) => field.id === id)) found.add(findings.unsent(`${owner}.${name} = ${id}`));
+      visit(value);
+    }
+  };
+  const visit = (plan: StructPlan["members"][number]["value"]): void => {
+    if (seen.has(plan)) return;
+    seen.add(plan);
+    if (plan.kind === "list") visit(plan.item);
+    else if (plan.kind === "map") for (const part of [plan.key, plan.value]) visit(part);
+    else if (plan.kind === "struct") {
+      const known = structs.filter(({ name }) => name === plan.name).map(({ fields }) => fields);
+      // Old clients never send a new struct.
+      if (known.length > 0) visitMembers(plan, known.flat(), plan.name);
+    }
+  };
+  for (const contract of contracts) {
+    const plan = matchService(contract, now).plan;
+    const service = old.files.flatMap(({ services }) => services).find(({ name }) => name === plan?.service.name);
+    for (const { function: called, request } of plan?.methods.values() ?? []) {
+      const known = service && functionsOf(service).find(({ name }) => name === called.name);
+      if (known !== undefined) visitMembers(request, known.arguments, `${service?.name}.${known.name}`);
+    }
+  }
+  return [...found];
+}
+
 function functionBreaks(service: string, old: ThriftFunction, functions: readonly ThriftFunction[]): string[] {
   const path = `${service}.${old.name}`;
-  // The name is on the wire as it stands.
+  // Requests carry the function's exact name.
   const next = functions.find(({ name }) => name === old.name);
   if (next === undefined) return [`${path} is gone: its calls fail`];
-  const found: string[] = [];
-  if (old.oneway !== next.oneway) {
-    found.push(
-      next.oneway
-        ? `${path} is now oneway: old clients wait for a reply`
-        : `${path} is no more oneway: old clients do not read the reply`,
-    );
-  }
   const [was, is] = [old, next].map(({ returns }) => (returns === "void" ? returns : describeType(returns)));
-  if (was !== is && !(old.returns !== "void" && next.returns !== "void" && haveSameBytes(old.returns, next.returns))) {
-    found.push(`${path}: its reply was ${was}, now ${is}`);
-  }
-  found.push(...fieldBreaks(path, old.arguments, next.arguments, []));
-  if (next.returns !== "void" || next.oneway) return found;
-  const thrown = next.throws.filter(({ id }) => !old.throws.some((one) => one.id === id));
-  // An empty result means success.
+  // Old clients skip an unknown exception, and the empty result of a void function means success.
+  const thrown = next.returns === "void" && !next.oneway ? next.throws : [];
   return [
-    ...found,
-    ...thrown.map(({ id, name }) => `${path} now throws ${name} = ${id}, which old clients take for success`),
+    ...when(!old.oneway && next.oneway, `${path} is now oneway: old clients wait for a reply`),
+    ...when(old.oneway && !next.oneway, `${path} is no more oneway: old clients do not read the reply`),
+    ...when(was !== is && !isWireCompatible(old.returns, next.returns), `${path}: its reply was ${was}, now ${is}`),
+    ...fieldBreaks(path, old.arguments, next.arguments, []),
+    ...thrown
+      .filter(({ id }) => !old.throws.some((field) => field.id === id))
+      .map(({ id, name }) => `${path} now throws ${name} = ${id}, which old clients take for success`),
   ];
 }
 
-function fieldBreaks(
-  owner: string,
-  old: readonly ThriftField[],
-  now: readonly ThriftField[],
-  removed: readonly number[],
-): string[] {
-  const byId = new Map(now.map((field) => [field.id, field]));
-  const byName = new Map(now.map((field) => [nameKey(field.name), field]));
-  const found = old.flatMap((field): string[] => {
-    const path = `${owner}.${field.name} = ${field.id}`;
-    const next = byId.get(field.id);
-    const moved = byName.get(nameKey(field.name));
-    if (moved !== undefined && moved.id !== field.id) {
-      return [`${path}: its number is now ${moved.id}. Old clients read and write ${field.id}`];
-    }
-    const isRequired = field.requiredness === "required";
-    if (next === undefined) {
-      if (isRequired) return [`${path} is gone, and old clients refuse what comes without it`];
-      const member = `${field.id}: ${describeType(field.type)} ${field.name}`;
-      return removed.includes(field.id)
-        ? []
-        : [`${path} is gone, and its number can be taken again. Leave it in a comment: // ${member}`];
-    }
-    const [was, is] = [describeType(field.type), describeType(next.type)];
-    if (was !== is && !haveSameBytes(field.type, next.type)) return [`${path}: was ${was}, now ${is}`];
-    return [
-      ...(moved === undefined
-        ? [`${path}: is now called ${next.name}, which breaks clients that are generated again`]
-        : []),
-      ...(isRequired && next.requiredness !== "required"
-        ? [`${path}: is no more required, and old clients refuse what comes without it`]
-        : []),
-      ...(!isRequired && next.requiredness === "required"
-        ? [`${path}: is now required, and old clients may not send it`]
-        : []),
-    ];
+function fieldBreaks(owner: string, oldFields: Fields, newFields: Fields, retired: readonly number[]): string[] {
+  const numbered = (field: ThriftField) => ({
+    ...field,
+    number: field.id,
+    isRequired: field.requiredness === "required",
   });
-  const ids = new Set(old.map(({ id }) => id));
-  const added = now.filter(({ id, requiredness }) => requiredness === "required" && !ids.has(id));
-  const moved = new Set(old.map(({ name }) => nameKey(name)));
-  return [
-    ...found,
-    ...added
-      .filter(({ name }) => !moved.has(nameKey(name)))
-      .map(({ id, name }) => `${owner}.${name} = ${id}: is new and required, and old clients do not send it`),
-  ];
+  const [old, now] = [oldFields.map(numbered), newFields.map(numbered)];
+  const byName = new Map(now.map((field) => [nameKey(field.name), field]));
+  const changed = memberBreaks(owner, old, now, {
+    namesake: ({ name }) => byName.get(nameKey(name)),
+    removed(path, field) {
+      if (field.isRequired) return [`${path} is gone, and old clients refuse what comes without it`];
+      return when(!retired.includes(field.id), unreserved(path, describeField(field)));
+    },
+    kept(path, field, next, isRenamed) {
+      const [was, is] = [describeType(field.type), describeType(next.type)];
+      if (was !== is && !isWireCompatible(field.type, next.type)) return [`${path}: was ${was}, now ${is}`];
+      const isRelaxed = field.isRequired && !next.isRequired;
+      return [
+        ...when(isRenamed, findings.renamed(path, next.name)),
+        ...when(isRelaxed, `${path}: is no more required, and old clients refuse what comes without it`),
+        ...when(!field.isRequired && next.isRequired, findings.madeRequired(path)),
+      ];
+    },
+  });
+  const known = new Set(old.flatMap(({ id, name }) => [id, nameKey(name)]));
+  const added = now.filter(({ id, name, isRequired }) => isRequired && !known.has(id) && !known.has(nameKey(name)));
+  return [...changed, ...added.map((field) => findings.addedRequired(pathOf(owner, field)))];
 }
 
 function enumBreaks(old: ThriftEnum, now: ThriftEnum): string[] {
-  return old.values.flatMap(({ name, number }) => {
-    const path = `${old.name}.${name} = ${number}`;
-    const next = now.values.find((one) => one.number === number);
-    const moved = now.values.find((one) => one.name === name);
-    if (moved !== undefined && moved.number !== number) {
-      return [`${path}: its number is now ${moved.number}. Old clients read and write ${number}`];
-    }
-    if (next === undefined) {
-      if (now.removedNumbers.includes(number)) return [];
-      return [`${path} is gone, and its number can be taken again. Leave it in a comment: // ${name} = ${number}`];
-    }
-    return moved === undefined
-      ? [`${path}: is now called ${next.name}, which breaks clients that are generated again`]
-      : [];
+  return memberBreaks(old.name, old.values, now.values, {
+    namesake: ({ name }) => now.values.find((value) => value.name === name),
+    removed: (path, { name, number }) =>
+      when(!now.removedNumbers.includes(number), unreserved(path, `${name} = ${number}`)),
+    kept: (path, _, next, isRenamed) => when(isRenamed, findings.renamed(path, next.name)),
   });
 }
 
-/** Whether two types read each other's bytes. */
-function haveSameBytes(old: ThriftType, now: ThriftType): boolean {
+function unreserved(path: string, member: string): string {
+  return findings.unreserved(path, `Leave it in a comment: // ${member}`);
+}
+
+/** Whether two types have the same wire format: an enum and `i32`, or `binary` and `string`. */
+function isWireCompatible(old: ThriftType | "void", now: ThriftType | "void"): boolean {
   const kinds = [old, now].map((type) => {
     if (typeof type === "object") return type.kind === "enum" ? "i32" : "";
     return type === "binary" ? "string" : type;

@@ -3,15 +3,21 @@ import { test } from "node:test";
 import { parseProto, type Proto } from "@pipit/protobuf";
 import * as fc from "fast-check";
 import { type Service, service, struct, unary } from "pipit";
-import { exportProto } from "../../../src/idl/proto/export-proto.ts";
+import { exportContracts } from "../../../src/idl/export.ts";
+import { protoExporter } from "../../../src/idl/proto/export-proto.ts";
 import { protoBreaks } from "../../../src/idl/proto/proto-breaks.ts";
 import { anyFields, anyType } from "../random-contracts.ts";
 
 /** Writes a contract into a file. Returns the old text if a new field has the name of one that is gone, which is refused. */
 function write(contract: Service, old = ""): string {
-  const { text, problems } = exportProto({ contracts: [contract], names: new Map() }, old || undefined, parse);
+  const { text, problems } = exportContracts(
+    protoExporter,
+    { contracts: [contract], names: new Map() },
+    old || undefined,
+    parse,
+  );
   const others = problems.filter(
-    (problem) => !problem.endsWith("is reserved, as an earlier field had it. Choose another"),
+    (problem) => !problem.endsWith("is reserved for a removed field. Choose another name"),
   );
   assert.deepEqual(others, [], text);
   return problems.length > 0 ? old : text;

@@ -42,7 +42,8 @@ import {
   uuid,
 } from "pipit";
 import { parseProto } from "@pipit/protobuf";
-import { exportProto } from "../../../src/idl/proto/export-proto.ts";
+import { exportContracts } from "../../../src/idl/export.ts";
+import { protoExporter } from "../../../src/idl/proto/export-proto.ts";
 
 /** Writes what a module exports into a file. */
 function write(exported: Readonly<Record<string, unknown>>, old?: string) {
@@ -51,7 +52,7 @@ function write(exported: Readonly<Record<string, unknown>>, old?: string) {
   for (const [name, value] of Object.entries(exported)) {
     names.set(value, name).set((value as { "~def"?: unknown })["~def"] ?? value, name);
   }
-  return exportProto({ contracts, names }, old, parseProto);
+  return exportContracts(protoExporter, { contracts, names }, old, parseProto);
 }
 
 /** The file of one service with one method, whose request is `codec`. */
@@ -265,12 +266,12 @@ test("an import goes with its last use", () => {
 test("a changed type is refused, and so is a reserved name", () => {
   const refused = fileWith(struct({ itemId: string, note: u32 }), byHand).problems;
   assert.deepEqual(refused, [
-    "a.A/put request.itemId: the contract has string, the .proto has fixed32. A number keeps its type: give the field a new name",
-    "a.A/put request.note: the contract has u32, the .proto has string. A number keeps its type: give the field a new name",
+    "a.A/put request.itemId: the contract has string, the .proto has fixed32. A field number cannot change its type: rename the field",
+    "a.A/put request.note: the contract has u32, the .proto has string. A field number cannot change its type: rename the field",
   ]);
   const without = fileWith(struct({ itemId: u32 }), byHand).text;
   assert.deepEqual(fileWith(struct({ itemId: u32, note: string }), without).problems, [
-    "Item.note: the name note is reserved, as an earlier field had it. Choose another",
+    "Item.note: the name note is reserved for a removed field. Choose another name",
   ]);
 });
 
@@ -432,16 +433,16 @@ test("what a .proto cannot have is refused", () => {
   assert.deepEqual(fileWith(struct({ a: optional(nullable(string)) })).problems, [
     "a.A/put request.a: Protobuf cannot distinguish null from absent: use either optional or nullable",
   ]);
-  assert.throws(() => fileWith(struct({ ключ: string })), { message: /"ключ" can be no name in a \.proto/ });
+  assert.throws(() => fileWith(struct({ ключ: string })), { message: /Cannot export the name "ключ"/ });
   const other = service("b.B", {});
-  assert.throws(() => write({ Orders, other }), { message: /one package, and the contracts have "shop\.v1" and "b"/ });
-  assert.throws(() => write({ other }, written), { message: /has the package "shop\.v1", and the contracts have "b"/ });
-  assert.throws(() => write({ odd: service("my-shop.A", {}) }), { message: /"my-shop\.A" can have no \.proto/ });
+  assert.throws(() => write({ Orders, other }), { message: /one package, but the contracts use "shop\.v1" and "b"/ });
+  assert.throws(() => write({ other }, written), { message: /declares package "shop\.v1", but the contracts use "b"/ });
+  assert.throws(() => write({ odd: service("my-shop.A", {}) }), { message: /Cannot export the name "my-shop\.A"/ });
   assert.throws(() => write({ A: service("a.A", { put: unary() }) }), { message: /PutRequest has no codec/ });
   const full = written.replace("uint32 id = 1;\n  Status", "uint32 id = 1;\n  reserved 9 to max;\n  Status");
   const More = struct({ id: u32, a: string, b: string, c: string, d: string });
   assert.throws(() => write({ Orders: service("shop.v1.Orders", { watch: serverStream(string, More) }) }, full), {
-    message: /All numbers from 9 on are reserved/,
+    message: /all numbers from 9 up are reserved/,
   });
 });
 

@@ -136,7 +136,7 @@ test("a service and a message with one name both get one", () => {
 });
 
 test("a file without services and messages is refused", () => {
-  assert.throws(() => importText(""), { message: "shop.proto has neither services nor messages" });
+  assert.throws(() => importText(""), { message: "shop.proto declares no services or messages" });
 });
 
 test("comments of a .proto stay comments", () => {

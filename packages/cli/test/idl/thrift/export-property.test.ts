@@ -3,12 +3,13 @@ import { test } from "node:test";
 import { parseThrift, type Thrift } from "@pipit/thrift";
 import * as fc from "fast-check";
 import { type Service, service, struct, unary } from "pipit";
-import { exportThrift } from "../../../src/idl/thrift/export-thrift.ts";
+import { exportContracts } from "../../../src/idl/export.ts";
+import { thriftExporter } from "../../../src/idl/thrift/export-thrift.ts";
 import { thriftBreaks } from "../../../src/idl/thrift/thrift-breaks.ts";
 import { anyThriftFields, anyThriftType } from "../random-contracts.ts";
 
 function write(contract: Service, old?: string): string {
-  const { text, problems } = exportThrift({ contracts: [contract], names: new Map() }, old, parse);
+  const { text, problems } = exportContracts(thriftExporter, { contracts: [contract], names: new Map() }, old, parse);
   assert.deepEqual(problems, [], text);
   return text;
 }

@@ -20,7 +20,8 @@ import {
   unary,
   union,
 } from "pipit";
-import { exportThrift } from "../../../src/idl/thrift/export-thrift.ts";
+import { exportContracts } from "../../../src/idl/export.ts";
+import { thriftExporter } from "../../../src/idl/thrift/export-thrift.ts";
 
 /** Writes what a module exports into a file. */
 function write(exported: Readonly<Record<string, unknown>>, old?: string, includes?: Record<string, string>) {
@@ -29,7 +30,7 @@ function write(exported: Readonly<Record<string, unknown>>, old?: string, includ
   for (const [name, value] of Object.entries(exported)) {
     names.set(value, name).set((value as { "~def"?: unknown })["~def"] ?? value, name);
   }
-  return exportThrift({ contracts, names }, old, (text) => parseThrift(text, includes));
+  return exportContracts(thriftExporter, { contracts, names }, old, (text) => parseThrift(text, includes));
 }
 
 const Line = struct({ sku: string, price: f64 }, { doc: "One thing\nthat was bought." });
@@ -184,22 +185,22 @@ test("what cannot be written is a problem, and says why", () => {
     [
       { S: service("S", { a: serverStream(string, string) }) },
       undefined,
-      "S.a: Thrift has no streams. Put the method into a service of its own",
+      "S.a: Thrift does not support streaming. Move the method to a separate service",
     ],
     [
       { S: service("S", { a: unary(struct({ id: string }), string) }) },
       "service S { string a(1: i32 id) }",
-      "S/a request.id: the contract has string, the .thrift has i32. A number keeps its type: give the field a new name",
+      "S/a request.id: the contract has string, the .thrift has i32. A field number cannot change its type: rename the field",
     ],
     [
       { S: service("S", { a: unary(struct({ m: struct({ n: int, unit: string }) }), string) }) },
       'include "base.thrift" service S { string a(1: base.Money m) }',
-      "base.Money is in base.thrift, which lacks unit. Change that file first",
+      "base.Money is declared in base.thrift without unit. Update that file first",
     ],
   ];
   for (const [module, text, message] of rows)
     assert.deepEqual(write({ ...module }, text, includes).problems, [message]);
   assert.throws(() => write({ S: service("S", { a: unary(any, string) }) }), {
-    message: "ARequest: Thrift has no type for any",
+    message: "ARequest: Thrift has no equivalent of the type any",
   });
 });

@@ -109,5 +109,5 @@ test("types with one name have different constants", () => {
   const text = importThrift(thrift, "shop.thrift", { optional: false });
   const constants = Array.from(text.matchAll(/export const (\w+)/g), ([, name]) => name);
   assert.deepEqual(constants, ["BaseOrder", "Order", "OrderService"]);
-  assert.throws(() => importText("const i32 A = 1"), { message: "shop.thrift has neither services nor types" });
+  assert.throws(() => importText("const i32 A = 1"), { message: "shop.thrift declares no services or types" });
 });

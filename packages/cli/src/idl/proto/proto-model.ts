@@ -1,0 +1,16 @@
+import type { MethodKind } from "@pipit/core";
+import type { ProtoEnum, ProtoMessage, ProtoMethod } from "@pipit/protobuf";
+
+/** A type that has a declaration in a `.proto` file. */
+export type DeclaredType = ProtoMessage | ProtoEnum;
+
+/** The messages and enums that the fields of a type use. */
+export function partsOf(type: DeclaredType): readonly DeclaredType[] {
+  return type.kind === "enum" ? [] : type.fields.map((field) => field.type).filter((part) => typeof part === "object");
+}
+
+/** The kind of contract method that corresponds to an `rpc`. */
+export function kindOf({ requestStream, responseStream }: ProtoMethod): MethodKind {
+  if (requestStream) return responseStream ? "bidi" : "client_stream";
+  return responseStream ? "server_stream" : "unary";
+}

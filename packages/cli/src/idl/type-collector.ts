@@ -1,0 +1,127 @@
+import type { FieldSchema, Schema } from "@pipit/codec";
+import { type TypeGraph, typeGraphOf } from "@pipit/codec/internal";
+import { fieldsOf, findValues, isKind, lastPart } from "@pipit/idl/internal";
+import { type Numbered, pascalCase } from "./names.ts";
+
+/** The schema of one kind of composite type, such as `SchemaOf<"map">`. */
+export type SchemaOf<Type extends string> = Extract<Schema, { readonly type: Type }>;
+
+/** An enum that the exported file must declare. */
+export interface NeededEnum<Enum> {
+  readonly kind: "enum";
+  readonly name: string;
+  /** The declaration in the file, if any. */
+  readonly existing: Enum | undefined;
+  /** The values of all contract types that map to the enum. */
+  readonly choices: Set<string>;
+  readonly fallback: string | undefined;
+}
+
+/**
+ * Collects and names the declarations that an IDL file needs for the types of contracts. A type that the file already
+ * uses keeps its declaration, whatever its name. Other types are matched by name, or get a new declaration.
+ */
+export class TypeCollector<Struct extends { readonly kind: string; readonly name: string }, Enum> {
+  /** The declarations by name. Each precedes the declarations that it uses. */
+  readonly needed: Map<string, Struct | NeededEnum<Enum>> = new Map();
+  readonly #constants: ReadonlyMap<unknown, string>;
+  readonly #taken: Set<string>;
+  /** The names assigned so far, by role and then by the contract's declaration of the type. */
+  readonly #names = new Map<string, Map<unknown, string>>();
+  /** The declarations to which each schema was already mapped. Ends the traversal of recursive types. */
+  readonly #visited = new Map<Schema, Set<string>>();
+  #graph: TypeGraph | undefined;
+
+  /**
+   * @param constants the export names of the module's codecs
+   * @param declarations other declarations, such as services, whose names no type may take
+   */
+  constructor(constants: ReadonlyMap<unknown, string>, declarations: readonly { readonly name: string }[]) {
+    this.#constants = constants;
+    this.#taken = new Set(declarations.map(({ name }) => lastPart(name)));
+  }
+
+  /** The name that the contract gives a type: its export name, or else its `name` option. */
+  explicitName(schema: Schema, source: unknown): string | undefined {
+    const own = isKind(schema, "struct") ? schema.name : undefined;
+    return this.#constants.get(source) ?? this.#constants.get(this.declarationOf(schema)) ?? own;
+  }
+
+  /** Starts on a request, response or error type, and returns its schema. Undefined if `source` is not a codec. */
+  protected enter(source: unknown): Schema | undefined {
+    this.#graph = typeGraphOf(source);
+    return this.#graph?.schema;
+  }
+
+  /** The identity of a schema's type, which is the same in every method that uses the type. */
+  protected declarationOf(schema: Schema): unknown {
+    // Primitives such as `string` have no declaration, so each use gets a wrapper type of its own.
+    return this.#graph?.declarations.get(schema) ?? (typeof schema === "string" ? {} : schema);
+  }
+
+  /** Names a type once per role (message, enum, exception): `wanted`, with a number if that name is unavailable. */
+  protected assignName(role: string, schema: Schema, wanted: string, isFree: (name: string) => boolean): string {
+    const names = this.#names.get(role) ?? new Map<unknown, string>();
+    const declaration = this.declarationOf(schema);
+    const known = names.get(declaration);
+    if (known !== undefined) return known;
+    const base = pascalCase(lastPart(wanted));
+    let name = base;
+    for (let count = 2; this.#taken.has(name) || !isFree(name); count++) name = `${base}${count}`;
+    this.#taken.add(name);
+    this.#names.set(role, names.set(declaration, name));
+    return name;
+  }
+
+  /** Records a struct or message. Returns the record to add members to, or undefined if `schema` was already added. */
+  protected addStruct(schema: Schema, struct: Struct): Struct | undefined {
+    const { name } = struct;
+    const known = this.needed.get(name);
+    const merged = known === undefined || known.kind === "enum" ? struct : (known as Struct);
+    this.needed.set(name, merged);
+    const visited = this.#visited.get(schema) ?? new Set();
+    if (visited.has(name)) return undefined;
+    this.#visited.set(schema, visited.add(name));
+    return merged;
+  }
+
+  /** Records an enum, or adds values to the recorded enum of that name. Returns the name. */
+  protected addEnum({ of, fallback }: SchemaOf<"enumeration">, name: string, existing: Enum | undefined): string {
+    const known = this.needed.get(name) as NeededEnum<Enum> | undefined;
+    const type: NeededEnum<Enum> =
+      known?.kind === "enum" ? known : { kind: "enum", name, existing, choices: new Set(), fallback };
+    for (const choice of of) type.choices.add(choice);
+    this.needed.set(name, type);
+    return name;
+  }
+}
+
+/** Returns `T` for `nullable(T)`, and any other schema unchanged. */
+export function nonNull(schema: Schema): Schema {
+  return typeof schema === "object" && schema.type === "nullable" ? schema.of : schema;
+}
+
+/** The `doc` option of a struct. */
+export function docOf(schema: Schema): string | undefined {
+  return isKind(schema, "struct") ? schema.doc : undefined;
+}
+
+/** The fields of the struct or message for a type. Types other than structs and tuples get one wrapper field. */
+export function membersOf(schema: Schema, wrapperName: string | undefined): readonly FieldSchema[] {
+  const isList = typeof schema === "object" && /^(?:array|set|map|record|typedArray)$/.test(schema.type);
+  return fieldsOf(schema)?.fields ?? [{ name: wrapperName ?? (isList ? "values" : "value"), of: schema }];
+}
+
+/** Compares an enum in the file with the contracts: the values that the file lacks, and those that only it has. */
+export function enumChanges<Value extends Numbered>(
+  { choices, fallback }: NeededEnum<unknown>,
+  existing: { readonly name: string; readonly values: readonly Value[] },
+): { readonly added: readonly string[]; readonly removed: readonly Value[] } {
+  // Comparing numbers keeps the aliases of a value that is in use.
+  const kept = new Set([...choices].flatMap((choice) => findValues(existing, choice).map(({ number }) => number)));
+  return {
+    // A fallback needs no value in the file: it can serve for decoding only.
+    added: [...choices].filter((choice) => choice !== fallback && findValues(existing, choice).length === 0),
+    removed: existing.values.filter(({ number }) => !kept.has(number)),
+  };
+}
