@@ -271,12 +271,15 @@ test("members and instances show a gossip cluster without joining it", async () 
       [unknown.code, unknown.errors],
       [1, 'No instances of "Shpo" found. Registered services: example.Shop'],
     );
-    assert.match((await pipit(["health", `gossip:${seed}`], "", environment)).errors, /must be followed by a service name/);
+    assert.match(
+      (await pipit(["health", `gossip:${seed}`], "", environment)).errors,
+      /must be followed by a service name/,
+    );
     const misspelled = await pipit(["instances", seed, "Shpo"], "", environment);
     assert.equal(misspelled.errors, 'No instances of "Shpo" found. Registered services: example.Shop');
     const stranger = await pipit(["members", seed], "", { GOSSIP_KEY: "" });
     assert.equal(stranger.code, 1);
-    assert.match(stranger.errors, /GOSSIP_KEY has to hold the cluster's/);
+    assert.match(stranger.errors, /set GOSSIP_KEY to the cluster's key/);
   } finally {
     await server.close();
     await registry.close();
