@@ -10,8 +10,8 @@ import { protoOf, typeRows } from "./type-rows.ts";
 for (const row of typeRows) {
   test(`${row.what} has the bytes that other implementations write, both ways`, () => {
     const message = parseProto(protoOf(row)).types.get("M") as ProtoMessage;
-    const { plan, misfits } = matchMessage(p.struct({ x: row.type as p.AnyCodec }), message, "M");
-    assert.deepEqual(misfits, []);
+    const { plan, mismatches } = matchMessage(p.struct({ x: row.type as p.AnyCodec }), message, "M");
+    assert.deepEqual(mismatches, []);
     const given = row.value === undefined ? {} : { x: row.value };
     const arrives = "arrives" in row ? { x: row.arrives } : given;
     for (const compile of ["never", "always"] as const) {
@@ -98,8 +98,8 @@ for (const { type, field, others = "", value, bytes, message: expected } of refu
   test(`refused: ${expected}`, () => {
     const proto = protoOf({ field, others } as (typeof typeRows)[number]);
     const message = parseProto(proto).types.get("M") as ProtoMessage;
-    const { plan, misfits } = matchMessage(p.struct({ x: type as p.AnyCodec }), message, "M");
-    assert.deepEqual(misfits, []);
+    const { plan, mismatches } = matchMessage(p.struct({ x: type as p.AnyCodec }), message, "M");
+    assert.deepEqual(mismatches, []);
     for (const compile of ["never", "always"] as const) {
       const codec = new MessageCodec(plan, { compile });
       const work = (): unknown =>

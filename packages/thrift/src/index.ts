@@ -33,8 +33,8 @@ export type { Contract, ContractMethod } from "@pipit/idl/internal";
 export {
   matchService,
   type MethodPlan,
-  misfits,
   mismatches,
+  /** @deprecated Use `mismatches`. */ mismatches as misfits,
   type ServiceMatch,
   type ServicePlan,
 } from "./match/match-service.ts";

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { misfits, type Proto, readProto } from "@pipit/protobuf";
+import { mismatches, type Proto, readProto } from "@pipit/protobuf";
 import { moduleOfFile } from "../../src/contracts.ts";
 import { importProto } from "../../src/idl/proto/import-proto.ts";
 import { protoFormat } from "../../src/idl/proto/proto-format.ts";
@@ -40,7 +40,7 @@ test("what import prints fits its file, and export leaves the file as it is", as
   for (const { name, path, proto } of modules) {
     const exported = await moduleOfFile(join(folder, name)).catch(() => undefined);
     if (exported === undefined) continue;
-    for (const contract of exported.contracts) assert.deepEqual(misfits(contract, proto), [], path);
+    for (const contract of exported.contracts) assert.deepEqual(mismatches(contract, proto), [], path);
     services += exported.contracts.length;
     const { text, problems } = protoFormat.exportFile(exported, path, readIfThere);
     assert.deepEqual(problems, [], path);

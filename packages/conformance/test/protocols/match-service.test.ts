@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { array, bidi, oneway, serverStream, service, unary, string, struct, u32, union } from "pipit";
-import { matchService, misfits, parseProto } from "@pipit/protobuf";
+import { matchService, mismatches, parseProto } from "@pipit/protobuf";
 
 const proto = parseProto(`syntax = "proto3"; package helloworld; import "google/protobuf/empty.proto";
 service Greeter {
@@ -23,14 +23,14 @@ test("a contract fits the service of its name, with its errors", () => {
     watch: serverStream(HelloRequest, HelloReply),
     forget: oneway(HelloRequest),
   });
-  assert.deepEqual(misfits(Greeter, proto), []);
+  assert.deepEqual(mismatches(Greeter, proto), []);
   const { plan } = matchService(Greeter, proto);
   assert.deepEqual([...(plan?.methods.keys() ?? [])], ["sayHello", "watch", "forget"]);
   assert.equal(plan?.methods.get("sayHello")?.errors.get("notFound")?.message.name, "helloworld.NotFound");
 });
 
 test("a contract may leave out methods and fields", () => {
-  assert.deepEqual(misfits(service("helloworld.Greeter", { sayHello: unary(struct({}), HelloReply) }), proto), []);
+  assert.deepEqual(mismatches(service("helloworld.Greeter", { sayHello: unary(struct({}), HelloReply) }), proto), []);
 });
 
 test("all that does not fit is said at once, and once", () => {
@@ -40,14 +40,14 @@ test("all that does not fit is said at once, and once", () => {
     watch: bidi(Request, HelloReply),
     sayBye: unary(Request, HelloReply),
   });
-  assert.deepEqual(misfits(Greeter, proto), [
+  assert.deepEqual(mismatches(Greeter, proto), [
     "helloworld.Greeter/sayHello error gone: the .proto has no message of this name. `pipit export` adds it",
     "helloworld.Greeter/sayHello request.age: helloworld.HelloRequest has no field of this name",
     "helloworld.Greeter/sayHello reply.message: the contract has u32, the .proto has string",
     "helloworld.Greeter/watch: the contract has bidirectional streaming, the .proto has server streaming",
     "helloworld.Greeter/sayBye: helloworld.Greeter has no method of this name. It has SayHello, Watch, Forget",
   ]);
-  assert.deepEqual(misfits(service("hello.Greeter", {}), proto), [
+  assert.deepEqual(mismatches(service("hello.Greeter", {}), proto), [
     "hello.Greeter: the .proto has no service of this name. It has helloworld.Greeter",
   ]);
 });
@@ -59,7 +59,7 @@ test("a field of another type is told once, however many messages lead to it", (
     message Cash { string amount = 1; }`;
   const Order = struct({ id: u32, payment: union({ card: u32, iban: string, cash: struct({ amount: u32 }) }) });
   const Shop = service("Shop", { get: unary(Order, Order), list: unary(Order, struct({ orders: array(Order) })) });
-  assert.deepEqual(misfits(Shop, parseProto(text)), [
+  assert.deepEqual(mismatches(Shop, parseProto(text)), [
     "Shop/get request.id: the contract has u32, the .proto has string",
     "Shop/get request.payment.card: the contract has u32, the .proto has string",
     "Shop/get request.payment.iban: the oneof payment has no field of this name",

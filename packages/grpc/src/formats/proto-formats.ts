@@ -32,8 +32,10 @@ export class ProtoFormats implements Formats {
       const ours = services.map(({ name }) => name);
       throw misfit(`it has ${theirs.join(", ") || "no services"}, and the server ${ours.join(", ")}`);
     }
-    const misfits = known.flatMap((service) => matchService(service, this.#protoOf(service.name) as Proto).misfits);
-    if (misfits.length > 0) throw misfit(misfits.join("; "));
+    const mismatches = known.flatMap(
+      (service) => matchService(service, this.#protoOf(service.name) as Proto).mismatches,
+    );
+    if (mismatches.length > 0) throw misfit(mismatches.join("; "));
   }
 
   /** Whether a service is defined in one of the files. */
@@ -63,10 +65,10 @@ export class ProtoFormats implements Formats {
     const { service, name, request, response, errors } = method;
     if (service === "pipit.Health") return checkFormat();
     const proto = this.#protoOf(service) ?? this.#protos[0];
-    const { plan, misfits } = matchService({ name: service, methods: { [name]: method } }, proto as Proto);
+    const { plan, mismatches } = matchService({ name: service, methods: { [name]: method } }, proto as Proto);
     const matched = plan?.methods.get(name);
-    if (matched === undefined || misfits.length > 0) {
-      throw misfit(misfits.join("; "));
+    if (matched === undefined || mismatches.length > 0) {
+      throw misfit(mismatches.join("; "));
     }
     const declared = errors as Readonly<Record<string, unknown>>;
     return {

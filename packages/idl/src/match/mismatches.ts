@@ -14,7 +14,7 @@ export interface MatchResult<Plan> {
   readonly plan: Plan;
   /** Every incompatibility, with its path: `request.age: HelloRequest has no field of this name`. Not enumerable. */
   readonly mismatches: readonly string[];
-  /** The same list as `mismatches`. */
+  /** @deprecated Use `mismatches`, which is the same list. */
   readonly misfits: readonly string[];
 }
 

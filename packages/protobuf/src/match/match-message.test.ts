@@ -17,8 +17,8 @@ function match(codec: unknown, members: string, others = "") {
 
 /** Encodes and decodes `value` by the plan. */
 function roundTrip(codec: unknown, members: string, others: string, value: unknown): unknown {
-  const { plan, misfits } = match(codec, members, others);
-  assert.deepEqual(misfits, []);
+  const { plan, mismatches } = match(codec, members, others);
+  assert.deepEqual(mismatches, []);
   const messages = new MessageCodec(plan);
   return messages.decode(messages.encode(value));
 }
@@ -149,7 +149,7 @@ test("types may contain themselves", () => {
 
 test("a type that contains itself is named in short", () => {
   const List: p.Codec<unknown> = p.array(p.lazy(() => List));
-  assert.deepEqual(match(p.struct({ x: List }), "string x = 1;").misfits, [
+  assert.deepEqual(match(p.struct({ x: List }), "string x = 1;").mismatches, [
     "M.x: the contract has array(array(array(array(…)))), the .proto has string",
   ]);
 });
@@ -193,7 +193,7 @@ test("of several names the one that is written exactly so is meant", () => {
   const members = "string foo_bar = 1; string foobar = 2;";
   const value = { fooBar: "a", foobar: "b" };
   assert.deepEqual(roundTrip(p.struct({ fooBar: p.string, foobar: p.string }), members, "", value), value);
-  assert.deepEqual(match(p.struct({ FOOBAR: p.string }), members).misfits, [
+  assert.deepEqual(match(p.struct({ FOOBAR: p.string }), members).mismatches, [
     "M.FOOBAR: the name is ambiguous: it matches foo_bar and foobar of M",
   ]);
 });
@@ -218,7 +218,7 @@ test("without a codec values are as the .proto says", () => {
   assert.deepEqual(roundTrip(schema, members, others, value), value);
 });
 
-const misfits: readonly [what: string, type: unknown, members: string, expected: string][] = [
+const mismatches: readonly [what: string, type: unknown, members: string, expected: string][] = [
   ["a field that only the contract has", p.string, "string y = 1;", "M.x: M has no field of this name"],
   ["another type", p.string, "uint32 x = 1;", "M.x: the contract has string, the .proto has uint32"],
   [
@@ -306,9 +306,9 @@ const misfits: readonly [what: string, type: unknown, members: string, expected:
   ["a tuple without its fields", p.tuple([p.i32]), "Line x = 1;", "M.x.item1: Line has no field of this name"],
 ];
 
-for (const [what, type, members, expected] of misfits) {
+for (const [what, type, members, expected] of mismatches) {
   test(`${what} does not fit`, () => {
-    const found = match(p.struct({ x: type as p.AnyCodec }), members, line + status).misfits;
+    const found = match(p.struct({ x: type as p.AnyCodec }), members, line + status).mismatches;
     assert.equal(found.length, 1);
     assert.ok(found[0]?.includes(expected), found[0]);
   });
@@ -320,11 +320,11 @@ test("what proto2 requires must be in the contract, and its defaults count", () 
       "optional E c = 3 [default = E_Y]; } enum E { E_X = 0; E_Y = 1; }",
   );
   const message = proto.types.get("M") as ProtoMessage;
-  assert.deepEqual(matchMessage(p.struct({ b: p.i32 }), message, "M").misfits, [
+  assert.deepEqual(matchMessage(p.struct({ b: p.i32 }), message, "M").mismatches, [
     "M: M requires a, which the contract lacks",
   ]);
   const codec = p.struct({ a: p.string, b: p.i32, c: p.optional(p.enumeration(["x", "y"])) });
-  const { plan, misfits: none } = matchMessage(codec, message, "M");
+  const { plan, mismatches: none } = matchMessage(codec, message, "M");
   assert.deepEqual(none, []);
   assert.deepEqual(new MessageCodec(plan).decode(Uint8Array.of(10, 1, 97)), { a: "a", b: 7 });
 });

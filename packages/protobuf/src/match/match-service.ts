@@ -73,9 +73,6 @@ export function mismatches(contract: Contract, proto: Proto): readonly string[] 
   return matchService(contract, proto).mismatches;
 }
 
-/** Use {@link mismatches}. */
-export const misfits: typeof mismatches = mismatches;
-
 const streams: Readonly<Record<ContractMethod["kind"], string>> = {
   unary: "a unary method",
   oneway: "a unary method",

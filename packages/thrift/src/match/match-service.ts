@@ -66,9 +66,6 @@ export function mismatches(contract: Contract, thrift: Thrift): readonly string[
   return matchService(contract, thrift).mismatches;
 }
 
-/** Use {@link mismatches}. */
-export const misfits: typeof mismatches = mismatches;
-
 function matchMethod(method: ContractMethod, found: ThriftFunction, path: string, mismatches: Mismatches): MethodPlan {
   const { kind, idempotency } = method;
   if (kind !== "unary" && kind !== "oneway") mismatches.add(path, "Thrift has no streams");

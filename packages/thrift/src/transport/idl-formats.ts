@@ -49,7 +49,7 @@ export class IdlFormats implements Formats {
 
   check(acceptor: CallAcceptor): void {
     const services = acceptor.services?.() ?? [];
-    refuse(services.flatMap((service) => this.#match(service)?.misfits ?? []));
+    refuse(services.flatMap((service) => this.#match(service)?.mismatches ?? []));
   }
 
   /** Undefined for a service that is in none of the files. Other protocols on the port may serve it. */
@@ -75,8 +75,8 @@ export class IdlFormats implements Formats {
   #formatOf(method: Method, protocol: Protocol): MethodFormat {
     const { service, name, request, response, errors } = method;
     const contract = { name: service, methods: { [name]: method } };
-    const { plan, misfits } = this.#match(contract) ?? matchService(contract, this.#files[0] as Thrift);
-    refuse(misfits);
+    const { plan, mismatches } = this.#match(contract) ?? matchService(contract, this.#files[0] as Thrift);
+    refuse(mismatches);
     const found = plan?.methods.get(name) as MethodPlan;
     const formatOf = (source: unknown, struct: StructPlan): MessageFormat => {
       const codec = new StructCodec(protocol, struct);
@@ -106,8 +106,8 @@ function resultWith(field: MemberPlan | undefined): StructPlan {
   return { kind: "struct", name: "result", form: "value", members: [field] };
 }
 
-function refuse(misfits: readonly string[]): void {
-  if (misfits.length === 0) return;
-  const text = `The contract is incompatible with the .thrift file: ${misfits.join("; ")}`;
+function refuse(mismatches: readonly string[]): void {
+  if (mismatches.length === 0) return;
+  const text = `The contract is incompatible with the .thrift file: ${mismatches.join("; ")}`;
   throw new RpcError("failed_precondition", text, { handled: "no" });
 }
