@@ -44,9 +44,10 @@ test("links of documents that are installed lead to files that are installed wit
   assert.deepEqual(broken, []);
 });
 
-test("the example of docs/wires.md is the wire that the laws are tried on", () => {
-  const shown = /```ts\n(\/\/ line-wire[^]*?)```/.exec(textOf("docs/wires.md"))?.[1];
-  assert.equal(shown, textOf("packages/conformance/test/protocols/line-wire.ts"));
+test("the example of docs/wires.md is the protocol that the tests run, and has at most 120 lines", () => {
+  const shown = /```ts\n(\/\/ text-protocol[^]*?)```/.exec(textOf("docs/wires.md"))?.[1];
+  assert.equal(shown, textOf("packages/conformance/test/protocols/text-protocol.ts"));
+  assert.ok((shown ?? "").trimEnd().split("\n").length <= 120);
 });
 
 test("docs/errors.md has every code", () => {

@@ -12,6 +12,7 @@ export { Keepalive, type KeepaliveTarget } from "./liveness/keepalive.ts";
 export type { StallTarget } from "./liveness/stall-detector.ts";
 export { maxCopiedBytes, type MessageEncoder, WriteBuffer } from "./output/write-buffer.ts";
 export { FrameAssembler, FrameDecoder, type FrameLayout } from "./framing/frame-decoder.ts";
+export { LengthPrefixedSplitter, type MessageSink } from "./framing/length-prefixed.ts";
 export { ReassemblyBuffer } from "./framing/reassembly-buffer.ts";
 export {
   decodeReply,

@@ -143,7 +143,7 @@ export {
   /** @deprecated Internal. */ type ItemStreamOwner,
   /** @deprecated Internal. */ iterateSource,
   /** @deprecated Internal. */ keepScope,
-  messageOf, // not deprecated: docs/wires.md uses it
+  messageOf, // not deprecated: custom protocols use it
   /** @deprecated Internal. */ Observers,
   /** @deprecated Internal. */ type OptionNames,
   /** @deprecated Internal. */ processWide,

@@ -3,10 +3,9 @@ import assert from "node:assert/strict";
 import { Writer } from "@pipit/codec";
 import { below, mutate, type Random } from "../../codec/fuzz/support/random.ts";
 import { StructCodec } from "../src/codec/struct-codec.ts";
+import { LengthPrefixedSplitter, type MessageSink } from "@pipit/connection/unstable";
 import { BufferedSplitter } from "../src/protocol/buffered-splitter.ts";
-import { FrameSplitter } from "../src/protocol/frame-splitter.ts";
 import { HeadReader, MessageType, mostHeadBytes, writeHead } from "../src/protocol/message-head.ts";
-import type { MessageSink } from "../src/protocol/message-splitter.ts";
 import { binary, compact } from "../src/protocol/protocol.ts";
 import { recogniseStyle, type Style, styleOf } from "../src/protocol/recognise.ts";
 import { randomStruct } from "./support/random-struct.ts";
@@ -59,7 +58,7 @@ function read(random: Random, style: Style, bytes: Uint8Array): { messages: stri
       sink.faults++;
     },
   } satisfies MessageSink & { faults: number };
-  const splitter = style.isFramed ? new FrameSplitter(sink) : new BufferedSplitter(style.protocol, sink);
+  const splitter = style.isFramed ? new LengthPrefixedSplitter(sink) : new BufferedSplitter(style.protocol, sink);
   for (let at = 0; at < bytes.length && sink.isReading; ) {
     const chunk = new Uint8Array(bytes.subarray(at, at + 1 + below(random, below(random, 3) === 0 ? 3 : 3000)));
     at += chunk.length;

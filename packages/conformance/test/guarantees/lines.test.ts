@@ -1,4 +1,4 @@
-// The laws over the example of docs/wires.md, less what it says that it cannot promise.
+// The call guarantees over a protocol that uses only the stable interfaces, and not the connection layer.
 import { holdsOver } from "../support/suite.ts";
 import { lines } from "../protocols/line-wire.ts";
 import { laws } from "./all.ts";

@@ -11,8 +11,10 @@ export interface Splitter {
   push(chunk: Uint8Array): void;
 }
 
-/** Settings in which protocols differ. */
-export interface FrameInputOptions {
+/** Settings in which protocols without streams differ. */
+export interface FramingOptions {
+  /** Bytes after which output is written before the turn ends. Default 32 KiB for clients, 4 KiB for servers. */
+  readonly firstBatchBytes?: number;
   /** The pool that `limits.maxProcessReassemblyBytes` applies to. Default: one pool for the process. */
   readonly pool?: BytePool;
   /** Whether `limits.handshakeTimeoutMs` applies to a whole frame. Default: only to its first 64 bytes. */
@@ -27,7 +29,7 @@ const processPool = /* @__PURE__ */ new BytePool();
 /** Accounts for the memory of a connection's partly received frame, and reports progress to the stall detector. */
 export class FrameInput implements StallTarget {
   closed = false;
-  /** Incremented by the protocol for each frame. */
+  /** Increases when a frame is completed. With `timesWholeFrame`, the protocol increments it. */
   frames = 0;
   chunks = 0;
   readonly fault: (message: string) => void;
@@ -35,7 +37,7 @@ export class FrameInput implements StallTarget {
   readonly #timesWholeFrame: boolean;
   #splitter: Splitter | undefined;
 
-  constructor(fault: (message: string) => void, { pool = processPool, timesWholeFrame = false }: FrameInputOptions) {
+  constructor(fault: (message: string) => void, { pool = processPool, timesWholeFrame = false }: FramingOptions) {
     this.fault = fault;
     this.#held = new HeldBytes(pool);
     this.#timesWholeFrame = timesWholeFrame;
@@ -53,7 +55,9 @@ export class FrameInput implements StallTarget {
   push(splitter: Splitter, chunk: Uint8Array, { maxProcessReassemblyBytes: max }: SessionLimits): void {
     this.#splitter = splitter;
     this.chunks++;
+    const heldIfIncomplete = splitter.heldBytes + chunk.length;
     splitter.push(chunk);
+    if (!this.#timesWholeFrame && splitter.heldBytes !== heldIfIncomplete) this.frames++;
     if (!this.#held.change(splitter.heldBytes, max)) return;
     this.fault(`Partly received messages exceed ${max} bytes in this process (limits.maxProcessReassemblyBytes)`);
   }

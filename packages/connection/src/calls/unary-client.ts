@@ -1,4 +1,5 @@
 import {
+  type ByteStream,
   type ByteTransport,
   type ClientConnection,
   type ConnectOptions,
@@ -9,8 +10,9 @@ import {
   RpcError,
 } from "@pipit/core";
 import { BaseClientConnection } from "../client-connection.ts";
+import { WriteBuffer } from "../output/write-buffer.ts";
 import { CallTable } from "./call-table.ts";
-import { FrameInput, type FrameInputOptions, type Splitter } from "./frame-input.ts";
+import { FrameInput, type FramingOptions, type Splitter } from "./frame-input.ts";
 
 /** A client call with one request and at most one reply. */
 export class UnaryClientCall implements OutgoingStream {
@@ -61,15 +63,20 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
   /** These protocols do not identify the server process. */
   readonly server = undefined;
   readonly maxMessageBytes: number;
+  readonly output: WriteBuffer;
   heard = false;
   protected readonly calls: CallTable<C> = new CallTable();
   protected readonly session: FrameInput;
   protected abstract readonly splitter: Splitter;
+  #lastId = 0;
 
-  constructor(streams: ByteTransport, address: string, options: ConnectOptions, input: FrameInputOptions = {}) {
+  constructor(streams: ByteTransport, address: string, options: ConnectOptions, framing: FramingOptions = {}) {
     super(streams, address, options);
     this.maxMessageBytes = options.limits.maxMessageBytes;
-    this.session = new FrameInput((message) => this.fault(message), input);
+    this.session = new FrameInput((message) => this.fault(message), framing);
+    const { firstBatchBytes = 32 * 1024 } = framing;
+    const flush = (): void => this.output.flush();
+    this.output = new WriteBuffer(() => options.clock.soon(flush), { firstBatchBytes });
   }
 
   abstract start(call: OutgoingCall): OutgoingStream;
@@ -92,9 +99,10 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
     return this.heard ? "" : " before responding; check the port, the protocol and the framing";
   }
 
-  /** Forgets an open call, so that its reply is dropped. Override it to notify the server. */
+  /** Forgets an open call, so that its reply is dropped. */
   cancel(id: number): void {
     if (this.calls.take(id) === undefined) return;
+    this.onCancel(id);
     this.options.clock.soon(() => this.options.handler.onRoom?.());
     this.#checkIdle();
   }
@@ -106,6 +114,19 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
   /** The server violated the protocol: closes the connection. */
   onFault(message: string): void {
     this.fault(`Protocol error: ${message}`);
+  }
+
+  /** A caller has cancelled an open call. Override it to notify the server. */
+  protected onCancel(_id: number): void {}
+
+  /** Returns the id for a new call. Ids wrap around after 2^31 − 1. */
+  protected nextId(): number {
+    return (this.#lastId = (this.#lastId + 1) & 0x7fffffff);
+  }
+
+  protected onConnect(stream: ByteStream): void {
+    this.output.attach(stream);
+    this.markReady();
   }
 
   protected fault(message: string): void {
@@ -129,6 +150,10 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
   protected override markReady(): void {
     this.markIdle();
     super.markReady();
+  }
+
+  protected flush(): void {
+    this.output.flush();
   }
 
   protected receive(chunk: Uint8Array): void {

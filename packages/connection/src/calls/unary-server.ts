@@ -9,9 +9,10 @@ import {
   type ServeOptions,
   type StreamPeer,
 } from "@pipit/core";
+import { WriteBuffer } from "../output/write-buffer.ts";
 import { BaseServerConnection, serverClosing } from "../server-connection.ts";
 import { type CallId, CallTable } from "./call-table.ts";
-import { FrameInput, type FrameInputOptions, type Splitter } from "./frame-input.ts";
+import { FrameInput, type FramingOptions, type Splitter } from "./frame-input.ts";
 
 /** The members of a connection that its calls use. */
 type CallOwner = Pick<UnaryServerConnection, "peer" | "source" | "identity" | "onCallEnd">;
@@ -127,17 +128,22 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
   readonly source: CallSource = { running: 0 };
   readonly identity: unknown;
   readonly maxMessageBytes: number;
+  readonly output: WriteBuffer;
   protected readonly calls: CallTable<C> = new CallTable();
   protected readonly session: FrameInput;
   protected abstract readonly splitter: Splitter;
   /** The error for new calls. Set when draining starts. */
   protected drainError: RpcError | undefined;
 
-  constructor(stream: ByteStream, options: ServeOptions, input: FrameInputOptions = {}) {
+  constructor(stream: ByteStream, options: ServeOptions, framing: FramingOptions = {}) {
     super(stream, options);
     this.identity = options.caller;
     this.maxMessageBytes = options.limits.maxMessageBytes;
-    this.session = new FrameInput((message) => this.#fault(message), input);
+    this.session = new FrameInput((message) => this.#fault(message), framing);
+    const { firstBatchBytes = 4 * 1024 } = framing;
+    const flush = (): void => this.output.flush();
+    this.output = new WriteBuffer(() => options.clock.soon(flush), { firstBatchBytes });
+    this.output.attach(stream);
   }
 
   get openCalls(): number {
@@ -180,10 +186,19 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     else call.refuse(refusal);
   }
 
+  /** Cancels a call at the client's request, unless the call has ended. */
+  protected cancel(id: CallId): void {
+    this.calls.get(id)?.cancel(new RpcError("cancelled", "The caller cancelled the call"));
+  }
+
   /** The error for a request that exceeds `limits.maxMessageBytes`. */
   protected tooLong(size: number): RpcError {
     const text = `Request of ${size} bytes exceeds the limit of ${this.maxMessageBytes} (limits.maxMessageBytes)`;
     return new RpcError("resource_exhausted", text, { handled: "no" });
+  }
+
+  protected flush(): void {
+    this.output.flush();
   }
 
   protected receive(chunk: Uint8Array): void {

@@ -13,14 +13,14 @@ import type { DubboShare } from "../calls/dubbo-share.ts";
 import { ClassicClientCall } from "./client-call.ts";
 import { cancelEvent, drainedEvent, readOnlyEvent, receiveEvent, sendEvent, sendHeartbeat } from "./events.ts";
 import { type Frame, Flag, hessian2 } from "./frames.ts";
-import { FrameOutput } from "./frame-output.ts";
 import { type FrameSink, FrameSplitter } from "./frame-splitter.ts";
+import { sendFrame } from "./send-frame.ts";
 import { writeRequest } from "./write-request.ts";
 
 /** The heartbeat interval, in milliseconds. Java servers close connections that are silent for three minutes. */
 const heartbeatMs = 60_000;
 
-/** When to close a draining connection, in milliseconds. Pipit servers close sooner; Java servers wait for the client. */
+/** When to close a draining connection, in milliseconds. Pipit servers close sooner; Java servers wait for us. */
 const leaveMs = 1_000;
 
 /** The client side of a `dubbo://` connection. Replies are matched to calls by id, so many calls can be open. */
@@ -32,7 +32,6 @@ export class ClassicClientConnection
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this.options.limits, this);
   protected readonly splitter: FrameSplitter = new FrameSplitter(this);
   readonly #share: DubboShare;
-  #output: FrameOutput | undefined;
   #lastId = 0;
   /** True once the server has confirmed that it accepted none of the unanswered calls. */
   #isDrained = false;
@@ -61,15 +60,14 @@ export class ClassicClientConnection
     const id = ++this.#lastId;
     const isOneway = method.kind === "oneway";
     const flags = Flag.request | (isOneway ? 0 : Flag.twoWay) | hessian2;
-    this.#output?.send(flags, 0, BigInt(id), (out) => writeRequest(out, this.#share, call));
+    sendFrame(this, flags, 0, BigInt(id), (out) => writeRequest(out, this.#share, call));
     if (!isOneway) this.keepalive.start();
     return this.track(new ClassicClientCall(this, id, call, this.#share.typesOf(method)), isOneway);
   }
 
   /** Pipit servers cancel the handler. Java servers ignore the event, and their reply is dropped. */
-  override cancel(id: number): void {
-    if (this.calls.get(id) !== undefined) sendEvent(this.#output, cancelEvent, BigInt(id));
-    super.cancel(id);
+  protected override onCancel(id: number): void {
+    sendEvent(this, cancelEvent, BigInt(id));
   }
 
   sendKeepalive(): void {
@@ -78,7 +76,7 @@ export class ClassicClientConnection
 
   ping(): boolean {
     if (this.state !== "ready" && this.state !== "draining") return false;
-    sendHeartbeat(this.#output);
+    sendHeartbeat(this);
     return true;
   }
 
@@ -89,7 +87,7 @@ export class ClassicClientConnection
       this.#scheduleHeartbeat();
       this.markReady();
     }
-    if ((frame.flags & Flag.event) !== 0) return this.#onEvent(receiveEvent(this.#output, frame));
+    if ((frame.flags & Flag.event) !== 0) return this.#onEvent(receiveEvent(this, frame));
     if ((frame.flags & Flag.request) !== 0) return this.onFault("the server sent a request");
     // The call may have been cancelled while its reply was in flight.
     this.calls.take(Number(frame.id))?.onResponse(frame);
@@ -101,10 +99,10 @@ export class ClassicClientConnection
   }
 
   /** A Java server that is shutting down accepts connections and closes them at once, so calls wait for its answer. */
-  protected onConnect(stream: ByteStream): void {
+  protected override onConnect(stream: ByteStream): void {
     const { clock, limits } = this.options;
-    this.#output = new FrameOutput(stream, clock, limits.maxMessageBytes);
-    sendHeartbeat(this.#output);
+    this.output.attach(stream);
+    sendHeartbeat(this);
     const onTimeout = (): void => this.fault("Handshake timeout: the server sent nothing; check the port");
     this.#stopTimer = clock.after(limits.handshakeTimeoutMs, onTimeout);
   }
@@ -112,10 +110,6 @@ export class ClassicClientConnection
   protected override receive(chunk: Uint8Array): void {
     this.receivedAtMs = this.options.clock.now();
     super.receive(chunk);
-  }
-
-  protected flush(): void {
-    this.#output?.flush();
   }
 
   protected override endCalls(reason: RpcError): void {

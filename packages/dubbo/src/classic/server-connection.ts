@@ -9,8 +9,8 @@ import { HessianWriter } from "../hessian/hessian-writer.ts";
 import { EchoTypes } from "./echo-types.ts";
 import { cancelEvent, drainedEvent, readOnlyEvent, receiveEvent, sendEvent, sendHeartbeat } from "./events.ts";
 import { type Frame, Flag, hessian2, serializationMask, Status } from "./frames.ts";
-import { FrameOutput } from "./frame-output.ts";
 import { type FrameSink, FrameSplitter } from "./frame-splitter.ts";
+import { sendFrame } from "./send-frame.ts";
 import { readRequest } from "./read-request.ts";
 import { ClassicServerCall } from "./server-call.ts";
 
@@ -39,7 +39,6 @@ export class ClassicServerConnection
   receivedAtMs: number = this.options.clock.now();
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this.options.limits, this);
   protected readonly splitter: FrameSplitter = new FrameSplitter(this);
-  readonly #output: FrameOutput;
   /** When the grace period of a draining connection ends. */
   #graceEndMs = 0;
   /** Whether the client is Pipit, which learns from {@link drainedEvent} which calls to retry. */
@@ -48,9 +47,8 @@ export class ClassicServerConnection
   #isStreamClosed = false;
 
   constructor(stream: ByteStream, options: ServeOptions, share: DubboShare) {
-    super(stream, options, { pool: share.held, timesWholeFrame: true });
+    super(stream, options, { pool: share.held, timesWholeFrame: true, firstBatchBytes: 32 * 1024 });
     this.share = share;
-    this.#output = new FrameOutput(stream, options.clock, this.maxMessageBytes);
   }
 
   /** Keepalive continues while reading is paused. */
@@ -62,7 +60,7 @@ export class ClassicServerConnection
     if (this.drainError !== undefined || this.closed) return;
     this.receivedAtMs = this.options.clock.now();
     this.#graceEndMs = this.receivedAtMs + (why === undefined ? graceMs : 0);
-    sendEvent(this.#output, readOnlyEvent);
+    sendEvent(this, readOnlyEvent);
     super.drain(why);
   }
 
@@ -73,15 +71,15 @@ export class ClassicServerConnection
   }
 
   sendKeepalive(): void {
-    sendHeartbeat(this.#output);
+    sendHeartbeat(this);
   }
 
   onFrame(frame: Frame): void {
     this.session.frames++;
     const { flags, id } = frame;
     if ((flags & Flag.event) !== 0) {
-      if (receiveEvent(this.#output, frame) !== cancelEvent) return;
-      return this.calls.get(id)?.cancel(new RpcError("cancelled", "The caller cancelled the call"));
+      if (receiveEvent(this, frame) === cancelEvent) this.cancel(id);
+      return;
     }
     if ((flags & Flag.request) === 0) return this.onFault("expected a request");
     const hasReply = (flags & Flag.twoWay) !== 0;
@@ -99,7 +97,7 @@ export class ClassicServerConnection
 
   /** Sends a response whose body `write` appends. @throws whatever `write` throws */
   respond(id: bigint, status: number, write: (out: Writer) => void): void {
-    if (!this.closed) this.#output.send(hessian2, status, id, write);
+    if (!this.closed) sendFrame(this, hessian2, status, id, write);
   }
 
   /** Responds with an error status instead of a result. */
@@ -123,10 +121,6 @@ export class ClassicServerConnection
     super.receive(chunk);
   }
 
-  protected flush(): void {
-    this.#output.flush();
-  }
-
   protected override endIfDrained(): void {
     if (this.openCalls > 0 || this.closed) return;
     const { clock } = this.options;
@@ -137,7 +131,7 @@ export class ClassicServerConnection
   }
 
   protected override onDrained(): void {
-    sendEvent(this.#output, drainedEvent);
+    sendEvent(this, drainedEvent);
     super.onDrained();
   }
 

@@ -1,12 +1,11 @@
 import { fail, toCodecError } from "@pipit/codec/internal";
-import { ReassemblyBuffer } from "@pipit/connection/unstable";
+import { type MessageSink, ReassemblyBuffer, type Splitter } from "@pipit/connection/unstable";
 import { HeadReader } from "./message-head.ts";
-import type { MessageSink, MessageSplitter } from "./message-splitter.ts";
 import type { Protocol } from "./protocol.ts";
 import { StructScanner } from "./struct-scanner.ts";
 
 /** Cuts messages that have no length before them: each ends with its struct. */
-export class BufferedSplitter implements MessageSplitter {
+export class BufferedSplitter implements Splitter {
   readonly #protocol: Protocol;
   readonly #sink: MessageSink;
   readonly #head = new HeadReader();

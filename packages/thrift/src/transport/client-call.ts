@@ -4,7 +4,7 @@ import { MessageType } from "../protocol/message-head.ts";
 import type { Protocol } from "../protocol/protocol.ts";
 import { readApplicationError, readDetails } from "./application-error.ts";
 import type { MethodFormat } from "./formats.ts";
-import type { MessageOwner } from "./message-output.ts";
+import type { MessageOwner } from "./write-message.ts";
 import type { ThriftShare } from "./thrift-share.ts";
 
 /** A Thrift call on the client. Thrift has no cancellation: the handler keeps running, and its reply is dropped. */

@@ -1,6 +1,11 @@
-import { rawMessages, type Splitter, UnaryClientConnection } from "@pipit/connection/unstable";
 import {
-  type ByteStream,
+  LengthPrefixedSplitter,
+  type MessageSink,
+  rawMessages,
+  type Splitter,
+  UnaryClientConnection,
+} from "@pipit/connection/unstable";
+import {
   type ByteTransport,
   type ConnectOptions,
   type Method,
@@ -9,12 +14,10 @@ import {
   RpcError,
 } from "@pipit/core";
 import { BufferedSplitter } from "../protocol/buffered-splitter.ts";
-import { FrameSplitter } from "../protocol/frame-splitter.ts";
 import { HeadReader, MessageType } from "../protocol/message-head.ts";
-import type { MessageSink } from "../protocol/message-splitter.ts";
 import { ThriftClientCall } from "./client-call.ts";
 import type { MethodFormat } from "./formats.ts";
-import { MessageOutput } from "./message-output.ts";
+import { writeMessage } from "./write-message.ts";
 import type { ThriftShare } from "./thrift-share.ts";
 
 /**
@@ -29,14 +32,13 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
   readonly #share: ThriftShare;
   readonly #formats = new Map<Method, MethodFormat>();
   readonly #head = new HeadReader();
-  #output: MessageOutput | undefined;
-  #lastSeqid = 0;
   #idleSinceMs = 0;
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, share: ThriftShare) {
     super(streams, address, options);
     this.#share = share;
-    this.splitter = share.style.isFramed ? new FrameSplitter(this) : new BufferedSplitter(share.style.protocol, this);
+    const { isFramed, protocol } = share.style;
+    this.splitter = isFramed ? new LengthPrefixedSplitter(this) : new BufferedSplitter(protocol, this);
   }
 
   protected override get expectsEnd(): boolean {
@@ -50,11 +52,10 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
       throw new RpcError("failed_precondition", `Thrift cannot carry metadata: ${names}`, { handled: "no" });
     }
     const format = this.#formats.get(method) ?? this.#formatOf(method);
-    const seqid = (this.#lastSeqid = (this.#lastSeqid + 1) & 0x7fffffff);
-    const started = new ThriftClientCall(this, seqid, call, format);
+    const started = new ThriftClientCall(this, this.nextId(), call, format);
     const type = format.isOneway ? MessageType.oneway : MessageType.call;
     const body = requestBytes === undefined ? format.request : rawMessages;
-    this.#output?.write(this.#share.style, type, started, body, requestBytes ?? request, "invalid_argument");
+    writeMessage(this, this.#share.style, type, started, body, requestBytes ?? request);
     return this.track(started, format.isOneway || method.kind === "oneway");
   }
 
@@ -63,7 +64,6 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
   }
 
   onMessage(bytes: Uint8Array, start: number, end: number): void {
-    this.session.frames++;
     const head = this.#head;
     const { protocol } = this.#share.style;
     if (head.read(protocol, bytes, start, end) !== "ok") return this.onFault("malformed message header");
@@ -72,18 +72,8 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
   }
 
   onTooLong(bytes: Uint8Array, start: number, end: number, size: number): void {
-    this.session.frames++;
     const head = this.#head;
     if (head.read(this.#share.style.protocol, bytes, start, end) === "ok") this.failTooLong(head.seqid, size);
-  }
-
-  protected onConnect(stream: ByteStream): void {
-    this.#output = new MessageOutput(stream, this.#share.slabs, this.options.clock, "client", this.maxMessageBytes);
-    this.markReady();
-  }
-
-  protected flush(): void {
-    this.#output?.flush();
   }
 
   protected override markIdle(): void {

@@ -11,7 +11,7 @@ import { type Method, RpcError } from "@pipit/core";
 import { MessageType } from "../protocol/message-head.ts";
 import { applicationErrorFormat, declaredErrorFormat, toApplicationError } from "./application-error.ts";
 import type { MethodFormat } from "./formats.ts";
-import type { MessageOwner } from "./message-output.ts";
+import type { MessageOwner } from "./write-message.ts";
 import type { ThriftServerConnection } from "./server-connection.ts";
 
 const noBytes = new Uint8Array(0);

@@ -1,13 +1,17 @@
-import { type MessageFormat, type Splitter, UnaryServerConnection } from "@pipit/connection/unstable";
+import {
+  LengthPrefixedSplitter,
+  type MessageFormat,
+  type MessageSink,
+  type Splitter,
+  UnaryServerConnection,
+} from "@pipit/connection/unstable";
 import { type ByteStream, type Method, RpcError, type ServeOptions } from "@pipit/core";
 import { BufferedSplitter } from "../protocol/buffered-splitter.ts";
-import { FrameSplitter } from "../protocol/frame-splitter.ts";
 import { HeadReader, MessageType } from "../protocol/message-head.ts";
-import type { MessageSink } from "../protocol/message-splitter.ts";
 import { recogniseStyle, type Style } from "../protocol/recognise.ts";
 import { applicationErrorFormat, toApplicationError } from "./application-error.ts";
 import type { MethodFormat } from "./formats.ts";
-import { type MessageOwner, MessageOutput } from "./message-output.ts";
+import { type MessageOwner, writeMessage } from "./write-message.ts";
 import { ThriftServerCall } from "./server-call.ts";
 import type { ThriftShare } from "./thrift-share.ts";
 
@@ -32,8 +36,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
   readonly share: ThriftShare;
   /** The client's protocol and framing, detected from its first bytes. */
   style: Style;
-  protected splitter: Splitter = new FrameSplitter(this);
-  readonly #output: MessageOutput;
+  protected splitter: Splitter = new LengthPrefixedSplitter(this);
   readonly #routes: Route[] = [];
   readonly #head = new HeadReader();
   #hasStyle = false;
@@ -45,7 +48,6 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     super(stream, options);
     this.share = share;
     this.style = share.style;
-    this.#output = new MessageOutput(stream, share.slabs, options.clock, "server", this.maxMessageBytes);
   }
 
   onBorrowed(chunk: Uint8Array): void {
@@ -53,7 +55,6 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
   }
 
   onMessage(bytes: Uint8Array, start: number, end: number): void {
-    this.session.frames++;
     const head = this.#head;
     if (head.read(this.style.protocol, bytes, start, end) !== "ok") return this.onFault("malformed message header");
     if (head.type !== MessageType.call && head.type !== MessageType.oneway) return this.onFault("expected a call");
@@ -70,14 +71,13 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
   }
 
   onTooLong(bytes: Uint8Array, start: number, end: number, size: number): void {
-    this.session.frames++;
     if (this.#head.read(this.style.protocol, bytes, start, end) !== "ok") this.onFault("malformed message header");
     else this.#refuse(this.tooLong(size), bytes, false);
   }
 
   /** @throws RpcError `internal` if the value cannot be encoded */
   write(type: MessageType, owner: MessageOwner, format: MessageFormat, value: unknown): void {
-    if (!this.closed) this.#output.write(this.style, type, owner, format, value, "internal");
+    if (!this.closed) writeMessage(this, this.style, type, owner, format, value);
   }
 
   override onCallEnd(call: ThriftServerCall): void {
@@ -95,10 +95,6 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
       if (!style.isFramed) this.splitter = new BufferedSplitter(style.protocol, this);
     }
     super.receive(chunk);
-  }
-
-  protected flush(): void {
-    this.#output.flush();
   }
 
   /** The route for the function that the current header names, or the error to respond with. */

@@ -1,14 +1,9 @@
 import { Reader } from "@pipit/codec";
-import { SlabPool } from "@pipit/connection/unstable";
 import type { Style } from "../protocol/recognise.ts";
 import type { Formats } from "./formats.ts";
 
-// Shared by all transports, since they count towards limits of the whole process.
-const slabs = new SlabPool();
-
 /** State that all connections of one Thrift transport share. */
 export class ThriftShare {
-  readonly slabs: SlabPool = slabs;
   readonly formats: Formats;
   /** The protocol and framing of this transport's clients. Servers accept every combination. */
   readonly style: Style;

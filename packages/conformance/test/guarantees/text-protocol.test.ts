@@ -1,0 +1,25 @@
+// The call guarantees over the example of docs/wires.md, except those that it documents as unsupported.
+import { holdsOver } from "../support/suite.ts";
+import { textProtocol } from "../protocols/text-protocol.ts";
+import { laws } from "./all.ts";
+
+holdsOver(
+  {
+    transport: textProtocol,
+    cannot: [
+      "streams",
+      "one-way",
+      "metadata",
+      "deadlines",
+      "declared errors",
+      "keys",
+      "once",
+      "retries",
+      "criticality",
+      "keepalive",
+      "go-away",
+      "room",
+    ],
+  },
+  laws,
+);

@@ -1,0 +1,39 @@
+import { CodecError } from "@pipit/codec";
+import type { MessageFormat, WriteBuffer } from "@pipit/connection/unstable";
+import { RpcError } from "@pipit/core";
+import { MessageType, mostHeadBytes, writeHead } from "../protocol/message-head.ts";
+import type { Style } from "../protocol/recognise.ts";
+
+/** The call that a message belongs to. */
+export interface MessageOwner {
+  /** The function name, in UTF-8. */
+  readonly name: Uint8Array;
+  readonly seqid: number;
+}
+
+/**
+ * Writes a Thrift message to a connection's output. Nothing is sent if this function throws.
+ *
+ * @throws RpcError `invalid_argument` for a request that cannot be encoded, `internal` for such a response, and
+ * `resource_exhausted` for a message above `maxMessageBytes`
+ */
+export function writeMessage(
+  { output, maxMessageBytes }: { readonly output: WriteBuffer; readonly maxMessageBytes: number },
+  { protocol, isFramed }: Style,
+  type: MessageType,
+  { name, seqid }: MessageOwner,
+  format: MessageFormat,
+  value: unknown,
+): void {
+  const prefixBytes = isFramed ? 4 : 0;
+  const start = output.beginFrame(prefixBytes);
+  const writer = output.open(mostHeadBytes(name));
+  writer.pos = writeHead(writer, protocol, type, name, seqid);
+  try {
+    const size = output.finishFrame(start, prefixBytes, format, value, maxMessageBytes);
+    if (isFramed) writer.view.setInt32(start, size);
+  } catch (error) {
+    const code = type === MessageType.call || type === MessageType.oneway ? "invalid_argument" : "internal";
+    throw error instanceof CodecError ? new RpcError(code, error.message, { cause: error, handled: "no" }) : error;
+  }
+}
