@@ -27,3 +27,14 @@ export { isTraceparent, traceparentAt, traceparentBytes } from "./messages/trace
 export { SlabPool, slabBytes } from "./output/slab-pool.ts";
 export { detectForeignProtocol, httpAnswer, probeStatus, tlsAlert } from "./port/foreign-protocols.ts";
 export { BaseServerConnection, serverClosing } from "./server-connection.ts";
+export {
+  assertMetadataSize,
+  type CallHeaders,
+  formatHandled,
+  parseCount,
+  parseCriticality,
+  parseHandled,
+  parseRetryBudget,
+  parseTraceparent,
+  PipitHeader,
+} from "./messages/pipit-headers.ts";

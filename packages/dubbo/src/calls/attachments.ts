@@ -1,5 +1,15 @@
-import { type Handled, type IncomingCall, maxMetadataBytes, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
-import { isTraceparent } from "@pipit/connection/unstable";
+import { type Handled, maxMetadataBytes, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
+import {
+  assertMetadataSize,
+  type CallHeaders,
+  formatHandled,
+  parseCount,
+  parseCriticality,
+  parseHandled,
+  parseRetryBudget,
+  parseTraceparent,
+  PipitHeader,
+} from "@pipit/connection/unstable";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";
 import { JavaMap } from "../hessian/java-values.ts";
 import type { AttachmentNames } from "./attachment-names.ts";
@@ -33,14 +43,8 @@ const own = {
   /** Set by clients of ours, which understand the other names. */
   isOurs: "pipit",
   attempt: "pipit-attempt",
-  idempotencyKey: "pipit-key",
-  retriesLent: "pipit-retries",
-  retriesUsed: "pipit-retries-used",
-  criticality: "pipit-criticality",
   code: "pipit-code",
   error: "pipit-error",
-  /** A {@link Handled}, or `refused`. */
-  handled: "pipit-handled",
   retryAfterMs: "pipit-retry-after",
   /** Names of the metadata that the handler has set for the beginning of the reply, with commas between them. The rest are trailers. */
   early: "pipit-early",
@@ -51,16 +55,10 @@ export function isReservedName(name: string): boolean {
   return dubbosNames.has(name) || name.startsWith("pipit");
 }
 
-/** Most retries that a client would lend. */
-const maxRetriesLent = 1000;
-
 /** @throws RpcError `invalid_argument` for metadata that cannot be sent */
 function addMetadata(to: Attachments, metadata: Metadata | undefined): void {
   if (metadata === undefined) return;
-  if (metadata.byteLength > maxMetadataBytes) {
-    const text = `Metadata of ${metadata.byteLength} bytes: at most ${maxMetadataBytes} can be sent`;
-    throw new RpcError("invalid_argument", text, { handled: "no" });
-  }
+  assertMetadataSize(metadata);
   for (const [name, value] of metadata) {
     if (isReservedName(name)) {
       throw new RpcError("invalid_argument", `Metadata "${name}" cannot be sent: Dubbo uses this name itself`, {
@@ -78,19 +76,15 @@ export function requestAttachments(call: OutgoingCall): Attachments {
   addMetadata(to, metadata);
   if (leftMs !== Number.POSITIVE_INFINITY) to.set("timeout", String(Math.max(1, Math.ceil(leftMs))));
   if (attempt > 1) to.set(own.attempt, String(attempt));
-  if (idempotencyKey !== undefined) to.set(own.idempotencyKey, idempotencyKey);
-  if (retriesLent > 0) to.set(own.retriesLent, String(retriesLent));
-  if (criticality !== 1) to.set(own.criticality, String(criticality));
+  if (idempotencyKey !== undefined) to.set(PipitHeader.idempotencyKey, idempotencyKey);
+  if (retriesLent > 0) to.set(PipitHeader.retryBudget, String(retriesLent));
+  if (criticality !== 1) to.set(PipitHeader.criticality, String(criticality));
   if (traceparent !== undefined) to.set("traceparent", traceparent);
   return to;
 }
 
 /** What the attachments of a request say of its call. */
-export interface CallFacts
-  extends Pick<
-    IncomingCall,
-    "metadata" | "attempt" | "traceparent" | "idempotencyKey" | "retriesLent" | "criticality"
-  > {
+export interface CallFacts extends CallHeaders {
   /** Infinity if there is no deadline. */
   readonly timeoutMs: number;
   /** Whether the client is one of ours. */
@@ -98,18 +92,17 @@ export interface CallFacts
 }
 
 export function readRequestAttachments(from: Attachments): CallFacts {
-  const criticality = wholeNumber(from, own.criticality, 1);
-  const timeoutMs = wholeNumber(from, "timeout", 0);
+  const timeoutMs = parseCount(textOf(from, "timeout"), 0);
   const traceparent = textOf(from, "traceparent");
   from.delete("traceparent");
   return {
     metadata: toMetadata(from),
     timeoutMs: timeoutMs === 0 ? Number.POSITIVE_INFINITY : timeoutMs,
-    attempt: Math.max(1, wholeNumber(from, own.attempt, 1)),
-    traceparent: traceparent !== undefined && isTraceparent(traceparent) ? traceparent : undefined,
-    idempotencyKey: textOf(from, own.idempotencyKey),
-    retriesLent: Math.min(wholeNumber(from, own.retriesLent, 0), maxRetriesLent),
-    criticality: criticality === 0 || criticality === 2 ? criticality : 1,
+    attempt: Math.max(1, parseCount(textOf(from, own.attempt), 1)),
+    traceparent: parseTraceparent(traceparent),
+    idempotencyKey: textOf(from, PipitHeader.idempotencyKey),
+    retriesLent: parseRetryBudget(textOf(from, PipitHeader.retryBudget)),
+    criticality: parseCriticality(textOf(from, PipitHeader.criticality)),
     isOurs: from.has(own.isOurs),
   };
 }
@@ -126,17 +119,13 @@ export function replyAttachments(
     to.set(own.early, [...to.keys()].join());
   }
   addMetadata(to, trailers);
-  if (retriesUsed > 0) to.set(own.retriesUsed, String(retriesUsed));
+  if (retriesUsed > 0) to.set(PipitHeader.retriesUsed, String(retriesUsed));
   return to;
 }
 
-/**
- * What a failed call says beside its exception.
- *
- * @param isForPipit only Pipit clients learn that no handler ran, since Java may pass attachments on to its own caller
- */
+/** The attachments of a failed call. See {@link formatHandled} for `isForPipit`. */
 export function failureAttachments(
-  { code, error, handled = "yes", retryAfterMs }: RpcError,
+  failure: RpcError,
   metadata: Metadata | undefined,
   trailers: Metadata | undefined,
   retriesUsed: number,
@@ -150,8 +139,10 @@ export function failureAttachments(
     // The error must reach its caller, also if its trailers cannot.
     to = replyAttachments(metadata, undefined, retriesUsed);
   }
+  const { code, error, retryAfterMs } = failure;
+  const handled = formatHandled(failure, isRefused, isForPipit);
   to.set(own.code, code);
-  if (isForPipit || handled !== "no") to.set(own.handled, isRefused ? "refused" : handled);
+  if (handled !== undefined) to.set(PipitHeader.handled, handled);
   if (error !== undefined) to.set(own.error, error);
   if (retryAfterMs !== undefined) to.set(own.retryAfterMs, String(Math.ceil(retryAfterMs)));
   return to;
@@ -171,17 +162,17 @@ export interface ReplyFacts {
 }
 
 export function readReplyAttachments(from: Attachments): ReplyFacts {
-  const handled = textOf(from, own.handled);
-  const retryAfterMs = wholeNumber(from, own.retryAfterMs, -1);
+  const handled = textOf(from, PipitHeader.handled);
+  const retryAfterMs = parseCount(textOf(from, own.retryAfterMs), -1);
   const early = new Set(textOf(from, own.early)?.split(","));
   const both = Array.from(from);
   return {
     metadata: early.size === 0 ? undefined : toMetadata(both.filter(([name]) => early.has(name.toLowerCase()))),
     trailers: toMetadata(early.size === 0 ? both : both.filter(([name]) => !early.has(name.toLowerCase()))),
-    retriesUsed: wholeNumber(from, own.retriesUsed, 0),
+    retriesUsed: parseCount(textOf(from, PipitHeader.retriesUsed), 0),
     code: textOf(from, own.code),
     error: textOf(from, own.error),
-    handled: handled === "yes" || handled === "no" || handled === "maybe" ? handled : undefined,
+    handled: parseHandled(handled),
     isRefused: handled === "refused",
     retryAfterMs: retryAfterMs < 0 ? undefined : retryAfterMs,
   };
@@ -205,11 +196,6 @@ function toMetadata(from: Iterable<[string, string | Uint8Array]>): Metadata | u
 function textOf(from: Attachments, name: string): string | undefined {
   const value = from.get(name);
   return typeof value === "string" ? value : undefined;
-}
-
-function wholeNumber(from: Attachments, name: string, otherwise: number): number {
-  const text = textOf(from, name);
-  return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : otherwise;
 }
 
 /** @param names how Java spells them */

@@ -1,5 +1,14 @@
-import { type Handled, type IncomingCall, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
-import { isTraceparent } from "@pipit/connection/unstable";
+import { type Handled, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
+import {
+  type CallHeaders,
+  formatHandled,
+  parseCount,
+  parseCriticality,
+  parseHandled,
+  parseRetryBudget,
+  parseTraceparent,
+  PipitHeader,
+} from "@pipit/connection/unstable";
 import { fieldOf, isFieldValue } from "../http2/headers.ts";
 import { fieldsToMetadata, metadataToFields } from "../rules/metadata.ts";
 
@@ -11,12 +20,6 @@ import { fieldsToMetadata, metadataToFields } from "../rules/metadata.ts";
 const field = {
   attempt: "grpc-previous-rpc-attempts",
   traceparent: "traceparent",
-  idempotencyKey: "pipit-key",
-  retriesLent: "pipit-retries",
-  retriesUsed: "pipit-retries-used",
-  criticality: "pipit-criticality",
-  /** Whether the handler of a failed call ran: a {@link Handled}, or `refused`. */
-  handled: "pipit-handled",
   /** Milliseconds to wait before a retry. */
   pushback: "grpc-retry-pushback-ms",
 } as const;
@@ -48,9 +51,9 @@ function unusualFields(call: OutgoingCall): readonly string[] {
   if (idempotencyKey !== undefined) {
     // Keys are not escaped: an older server would store the escaped form, and a retry at a newer one would run again.
     assertFieldValue("The idempotency key", idempotencyKey);
-    fields.push(field.idempotencyKey, idempotencyKey);
+    fields.push(PipitHeader.idempotencyKey, idempotencyKey);
   }
-  if (criticality !== 1) fields.push(field.criticality, String(criticality));
+  if (criticality !== 1) fields.push(PipitHeader.criticality, String(criticality));
   return fields;
 }
 
@@ -72,17 +75,11 @@ function withoutTraceparent(metadata: Metadata | undefined): Metadata | undefine
 /** The fields that most calls of a method have in common: the time left, as text, and the retries lent to the server. */
 export function commonFields(timeout: string | undefined, retriesLent: number): readonly string[] {
   const fields = timeout === undefined ? [] : ["grpc-timeout", timeout];
-  if (retriesLent > 0) fields.push(field.retriesLent, String(retriesLent));
+  if (retriesLent > 0) fields.push(PipitHeader.retryBudget, String(retriesLent));
   return fields;
 }
 
-/** What the fields of a request say of its call. */
-export type CallFields = Pick<
-  IncomingCall,
-  "metadata" | "attempt" | "traceparent" | "idempotencyKey" | "retriesLent" | "criticality"
->;
-
-const plainCall: CallFields = {
+const plainCall: CallHeaders = {
   metadata: undefined,
   attempt: 1,
   traceparent: undefined,
@@ -91,31 +88,27 @@ const plainCall: CallFields = {
   criticality: 1,
 };
 
-export function readCallFields(fields: readonly string[]): CallFields {
+export function readCallFields(fields: readonly string[]): CallHeaders {
   const metadata = fieldsToMetadata(fields);
   const isPlain = metadata === undefined && !fields.some((name) => name === field.attempt || name.startsWith("pipit-"));
   if (isPlain) return plainCall;
-  const criticality = wholeNumber(fields, field.criticality, 1);
   const traceparent = metadata?.text(field.traceparent);
   if (traceparent !== undefined) metadata?.delete(field.traceparent);
   return {
     metadata: metadata?.size === 0 ? undefined : metadata,
-    attempt: 1 + wholeNumber(fields, field.attempt, 0),
-    traceparent: traceparent !== undefined && isTraceparent(traceparent) ? traceparent : undefined,
-    idempotencyKey: fieldOf(fields, field.idempotencyKey),
-    retriesLent: Math.min(wholeNumber(fields, field.retriesLent, 0), maxRetriesLent),
-    criticality: criticality === 0 || criticality === 2 ? criticality : 1,
+    attempt: 1 + parseCount(fieldOf(fields, field.attempt), 0),
+    traceparent: parseTraceparent(traceparent),
+    idempotencyKey: fieldOf(fields, PipitHeader.idempotencyKey),
+    retriesLent: parseRetryBudget(fieldOf(fields, PipitHeader.retryBudget)),
+    criticality: parseCriticality(fieldOf(fields, PipitHeader.criticality)),
   };
 }
-
-/** More than a client would lend. */
-const maxRetriesLent = 1000;
 
 /** The trailers of a call that ended well. */
 export function replyFields(trailers: Metadata | undefined, retriesUsed: number): readonly string[] {
   if (trailers === undefined && retriesUsed === 0) return noFields;
   const fields = metadataToFields(trailers);
-  if (retriesUsed > 0) fields.push(field.retriesUsed, String(retriesUsed));
+  if (retriesUsed > 0) fields.push(PipitHeader.retriesUsed, String(retriesUsed));
   return fields;
 }
 
@@ -127,12 +120,7 @@ export function noMethodText(path: string): string {
   return `No method ${path} here`;
 }
 
-/**
- * The trailers of a failed call, beside its status.
- *
- * @param isForPipit only Pipit clients learn that no handler ran. A third-party handler may pass the trailers of a
- *   nested call on as its own, and its caller would then repeat a call that has run.
- */
+/** The trailers of a failed call, other than its status. See {@link formatHandled} for `isForPipit`. */
 export function failureFields(
   error: RpcError,
   trailers: Metadata | undefined,
@@ -141,8 +129,8 @@ export function failureFields(
   isForPipit: boolean,
 ): string[] {
   const fields = [...replyFields(sendable(trailers), retriesUsed)];
-  const handled = isRefused ? "refused" : (error.handled ?? "yes");
-  if (isForPipit || (handled !== "refused" && handled !== "no")) fields.push(field.handled, handled);
+  const handled = formatHandled(error, isRefused, isForPipit);
+  if (handled !== undefined) fields.push(PipitHeader.handled, handled);
   if (error.retryAfterMs !== undefined) fields.push(field.pushback, String(Math.ceil(error.retryAfterMs)));
   return fields;
 }
@@ -167,23 +155,14 @@ export interface EndFields {
 }
 
 export function readEndFields(fields: readonly string[]): EndFields {
-  const handled = fieldOf(fields, field.handled);
+  const handled = fieldOf(fields, PipitHeader.handled);
   const pushback = fieldOf(fields, field.pushback);
   return {
     metadata: fieldsToMetadata(fields),
-    retriesUsed: wholeNumber(fields, field.retriesUsed, 0),
-    handled: handled === "yes" || handled === "no" || handled === "maybe" ? handled : undefined,
+    retriesUsed: parseCount(fieldOf(fields, PipitHeader.retriesUsed), 0),
+    handled: parseHandled(handled),
     isRefused: handled === "refused",
-    retryAfterMs: pushback === undefined ? undefined : readPushback(pushback),
+    // A negative or malformed pushback forbids retries (gRFC A6), so it becomes longer than any call.
+    retryAfterMs: pushback === undefined ? undefined : parseCount(pushback, Number.MAX_SAFE_INTEGER),
   };
-}
-
-/** By a number below 0, or anything else that is none, a server asks for no retry at all: longer than any call lasts. */
-function readPushback(text: string): number {
-  return /^\d{1,9}$/.test(text) ? Number(text) : Number.MAX_SAFE_INTEGER;
-}
-
-function wholeNumber(fields: readonly string[], name: string, otherwise: number): number {
-  const text = fieldOf(fields, name);
-  return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : otherwise;
 }

@@ -1,4 +1,5 @@
-import { maxMetadataBytes, Metadata, RpcError } from "@pipit/core";
+import { assertMetadataSize } from "@pipit/connection/unstable";
+import { Metadata, RpcError } from "@pipit/core";
 
 /** Names that HTTP/2, gRPC and we ourselves use, and that are no metadata. */
 const reserved =
@@ -18,10 +19,7 @@ const printable = /^[\x20-\x7e]*$/;
 export function metadataToFields(metadata: Metadata | undefined): string[] {
   const fields: string[] = [];
   if (metadata === undefined) return fields;
-  if (metadata.byteLength > maxMetadataBytes) {
-    const text = `Metadata of ${metadata.byteLength} bytes: at most ${maxMetadataBytes} can be sent`;
-    throw new RpcError("invalid_argument", text, { handled: "no" });
-  }
+  assertMetadataSize(metadata);
   for (const [name, value] of metadata) {
     if (reserved.test(name)) throw refused(name, "gRPC and HTTP use this name themselves");
     if (name.endsWith("-bin")) fields.push(name, toBase64(value));

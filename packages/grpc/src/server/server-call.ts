@@ -11,7 +11,7 @@ import {
   streamsOutput,
 } from "@pipit/core";
 import type { BuiltInMethod } from "@pipit/core/internal";
-import { decodeWhole, roundTrip } from "@pipit/connection/unstable";
+import { type CallHeaders, decodeWhole, roundTrip } from "@pipit/connection/unstable";
 import { CodecError, Writer } from "@pipit/codec";
 import { ErrorCode } from "../http2/frames.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";
@@ -19,7 +19,7 @@ import { messageHeadBytes } from "../rules/envelope.ts";
 import { metadataToFields, ownCopy } from "../rules/metadata.ts";
 import { statusToFields } from "../rules/status.ts";
 import { encodeStatusDetails } from "../rules/status-details.ts";
-import { type CallFields, failureFields, noFields, replyFields } from "../calls/call-fields.ts";
+import { failureFields, noFields, replyFields } from "../calls/call-fields.ts";
 import type { FoundMethod } from "../formats/formats.ts";
 import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
 import type { MessageIntake, MessageReceiver } from "../calls/message-intake.ts";
@@ -34,7 +34,7 @@ export interface Route extends FoundMethod {
   /** Infinity if there is no deadline. */
   readonly timeoutMs: number;
   readonly encoding: string | undefined;
-  readonly fields: CallFields;
+  readonly fields: CallHeaders;
   /** Whether the client is one of ours. */
   readonly isOurs: boolean;
   /** Whether replies are packed: the method asks for it, and the client can read them. */
