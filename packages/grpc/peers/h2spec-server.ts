@@ -1,7 +1,6 @@
 // A server that answers each request with "hello world". `h2spec.test.ts` runs it as a process, and reads its port.
 import { Reader } from "@pipit/codec";
 import { defaultLimits, type ServeOptions, systemClock } from "@pipit/core";
-import { SlabPool } from "@pipit/connection/unstable";
 import { tcpStreams } from "@pipit/transport-tcp";
 import { HeaderBlock } from "../src/http2/hpack-encoder.ts";
 import type { Http2Stream } from "../src/http2/http2-stream.ts";
@@ -9,7 +8,6 @@ import { defaultHttp2Limits } from "../src/http2/limits.ts";
 import { Http2ServerConnection } from "../src/http2/server-connection.ts";
 import type { Http2ServerSession } from "../src/http2/server-session.ts";
 
-const slabs = new SlabPool();
 const text = new TextEncoder().encode("hello world");
 
 function answer({ sender }: Http2ServerSession, stream: Http2Stream): void {
@@ -39,6 +37,6 @@ const options: Partial<ServeOptions> = { clock: systemClock, limits: defaultLimi
 // h2spec treats frames above 16 KiB as too long, whatever the server has announced.
 const limits = { ...defaultHttp2Limits, maxFrameBytes: 16_384 };
 const { port } = await tcpStreams().listen({}, (byteStream) => {
-  new HelloConnection(byteStream, options as ServeOptions, { limits, slabs, reader: new Reader() });
+  new HelloConnection(byteStream, options as ServeOptions, { limits, reader: new Reader() });
 });
 console.log(port);

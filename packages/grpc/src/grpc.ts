@@ -1,11 +1,14 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import type { Transport } from "@pipit/core";
+import type { ByteTransport, Transport } from "@pipit/core";
 import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
 import { type Proto, readProto } from "@pipit/protobuf";
 import { tcpStreams, type TlsOptions } from "@pipit/transport-tcp";
+import { GrpcShare } from "./calls/grpc-share.ts";
+import { createClientTransport } from "./client/client-transport.ts";
 import { createGrpcTransport } from "./create-grpc-transport.ts";
 import { ProtoFormats } from "./formats/proto-formats.ts";
+import { Reflection } from "./services/reflection.ts";
 
 /** A `.proto`: the path or URL of a file, or what `parseProto` has made of one. */
 export type ProtoSource = string | URL | Proto;
@@ -51,11 +54,28 @@ export function grpc(options: GrpcOptions): Transport {
     throw new TypeError(`grpc({ reflection }): expected true, false or "authorized", got ${describeValue(reflection)}`);
   }
   const protos = loadProtos("grpc", proto);
-  const streams = tcpStreams(tls === undefined ? {} : { tls: { ...(tls === true ? {} : tls), alpn: ["h2"] } });
-  return createGrpcTransport(streams, new ProtoFormats(protos, reflection), {
-    isSecure: tls !== undefined,
-    maxConnectionAgeMs,
-  });
+  const formats = new ProtoFormats(
+    protos,
+    reflection ? new Reflection(protos, reflection !== "authorized") : undefined,
+  );
+  return createGrpcTransport(streamsOf(tls), formats, { isSecure: tls !== undefined, maxConnectionAgeMs });
+}
+
+/**
+ * Creates a client-only {@link grpc} transport, so that a bundle omits the gRPC server. Listening on it fails with a
+ * TypeError.
+ *
+ * @throws the same errors as {@link grpc}
+ */
+export function grpcClient(options: Pick<GrpcOptions, "proto" | "tls">): Transport {
+  checkOptions("grpcClient", options, { proto: 1, tls: 1 });
+  const { proto, tls } = options;
+  const formats = new ProtoFormats(loadProtos("grpcClient", proto));
+  return createClientTransport(streamsOf(tls), new GrpcShare(formats, { isSecure: tls !== undefined }));
+}
+
+function streamsOf(tls: GrpcOptions["tls"]): ByteTransport {
+  return tcpStreams(tls === undefined ? {} : { tls: { ...(tls === true ? {} : tls), alpn: ["h2"] } });
 }
 
 /** Reads the `.proto` files of an option. @throws as {@link grpc} */

@@ -1,1 +1,1 @@
-export { grpc, type GrpcOptions, type ProtoSource } from "./grpc.ts";
+export { grpc, grpcClient, type GrpcOptions, type ProtoSource } from "./grpc.ts";

@@ -31,7 +31,7 @@ for (const method of ["put", "putAll"]) {
         return new Uint8Array(0);
       },
     });
-    const transport = createGrpcTransport(network.host("server"), new ProtoFormats([proto], false));
+    const transport = createGrpcTransport(network.host("server"), new ProtoFormats([proto]));
     const { host, port } = await clock.runUntil(server.listen({ transport }));
     const peer = await stranger(`${host}:${port}`);
 

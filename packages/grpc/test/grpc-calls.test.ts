@@ -6,13 +6,15 @@ import { string, struct, u32 } from "@pipit/codec";
 import { bidi, type CallOptions, type Context, RpcError, serverStream, service, unary } from "@pipit/protocol";
 import { createClient } from "@pipit/client";
 import { createServer } from "@pipit/server";
-import { createGrpcTransport, HeaderBlock, type Pack, type TakeOther } from "@pipit/grpc/wire";
+import { createGrpcTransport } from "@pipit/grpc/wire";
+import { HeaderBlock } from "../src/http2/hpack-encoder.ts";
+import type { Pack } from "../src/rules/compression.ts";
 import { seededRandom, type VirtualClock } from "@pipit/simulation";
 import type { Formats } from "../src/formats/formats.ts";
 import { ErrorCode, Flag, FrameType } from "../src/http2/frames.ts";
 import { HpackDecoder } from "../src/http2/hpack-decoder.ts";
 import { codecFormats } from "./support/codec-formats.ts";
-import { grpcWorld } from "./support/grpc-world.ts";
+import { grpcWorld, type RawHandler } from "./support/grpc-world.ts";
 import { http2World, sendBytes } from "./support/http2-world.ts";
 import { frame, type RawHttp2 } from "./support/raw-http2.ts";
 
@@ -289,38 +291,13 @@ test("items longer than any window arrive, and their reader bounds what is sent"
   );
 });
 
-test("a request that is not gRPC is handed on, with method, path, fields and body", async () => {
-  const { clock, serve, stranger } = grpcWorld();
-  const taken: string[] = [];
-  const others: TakeOther = ({ session, stream, head: { method, path, fields } }) => {
-    if (path !== "/orders") return false;
-    stream.handler = {
-      onData(bytes, start, end) {
-        taken.push(`${method} ${path} ${fields.join(" ")}: ${Buffer.from(bytes.subarray(start, end)).toString()}`);
-        session.consume(stream, end - start);
-      },
-      onEnd: () => session.sender.sendHeaders(stream, new HeaderBlock([":status", "204"]), [], true),
-      onReset: () => session.reset(stream, 0),
-      onWritable: () => undefined,
-    };
-    return true;
-  };
-  const client = await stranger(await serve((server) => server.handle(Shop, handlers), {}, { others }));
-  const fields = [":method", "PUT", ":scheme", "http", ":path", "/orders", "accept", "text/plain"];
-  client.send(client.request(1, 0, fields), frame(FrameType.data, Flag.endStream, 1, Buffer.from("seven")));
-  client.send(client.request(3, Flag.endStream, [":method", "GET", ":scheme", "http", ":path", "/"]));
-  await clock.advance(20);
-  assert.deepEqual(taken, ["PUT /orders accept text/plain: seven"]);
-  assert.deepEqual(answers(client, 1), [{ ":status": "204" }]);
-  assert.deepEqual(answers(client, 3), [{ ":status": "405", allow: "POST" }]);
-});
-
 test("a reply that answers another call while it is encoded leaves both whole", async () => {
   const Lazy = service("shop.Lazy", { read: unary(string, struct({ text: string })) });
   const Elsewhere = service("shop.Elsewhere", { read: unary(string, string) });
   const { clock, serve, client } = grpcWorld();
   const waiting: (() => void)[] = [];
-  const others: TakeOther = ({ session, stream }) => {
+  const raw: RawHandler = (session, stream, { path }) => {
+    if (!path.startsWith("/shop.Elsewhere/")) return false;
     stream.handler = {
       onData: (_bytes, start, end) => session.consume(stream, end - start),
       onEnd: () => undefined,
@@ -340,7 +317,7 @@ test("a reply that answers another call while it is encoded leaves both whole", 
       return "lazy";
     },
   };
-  const calls = client(await serve((server) => server.handle(Lazy, { read: () => lazy }), {}, { others }));
+  const calls = client(await serve((server) => server.handle(Lazy, { read: () => lazy }), {}, { raw }));
   for (let round = 0; round < 3; round++) {
     const other = calls.service(Elsewhere).read("");
     await clock.advance(5);

@@ -1,12 +1,17 @@
+/* oxlint-disable no-restricted-imports -- the packages do not export their transports over simulated streams */
 // Standard Schema validation in every protocol, with its real message format.
 import assert from "node:assert/strict";
 import type { StandardSchemaV1 } from "@pipit/codec";
-import { createClassicTransport, createTripleTransport, DubboShare, Signatures } from "@pipit/dubbo/wire";
+import { createClassicTransport } from "../../../dubbo/src/classic/create-classic-transport.ts";
+import { createTripleTransport } from "../../../dubbo/src/triple/create-triple-transport.ts";
+import { DubboShare } from "../../../dubbo/src/calls/dubbo-share.ts";
+import { Signatures } from "../../../dubbo/src/calls/signatures.ts";
 import { createGrpcTransport, ProtoFormats } from "@pipit/grpc/wire";
 import { parseProto } from "@pipit/protobuf";
 import { type ByteTransport, createTransport } from "@pipit/protocol";
 import { parseThrift } from "@pipit/thrift";
-import { createThriftTransport, IdlFormats } from "@pipit/thrift/wire";
+import { createThriftTransport } from "../../../thrift/src/transport/create-thrift-transport.ts";
+import { IdlFormats } from "../../../thrift/src/transport/idl-formats.ts";
 import {
   checked,
   memoryReplyStore,
@@ -45,7 +50,7 @@ const share = new DubboShare(new Signatures(), undefined, undefined);
 
 const protocols: Readonly<Record<string, readonly [MakeTransport, readonly Promised[]]>> = {
   native: [createTransport, []],
-  grpc: [(streams) => createGrpcTransport(streams, new ProtoFormats([proto], false)), []],
+  grpc: [(streams) => createGrpcTransport(streams, new ProtoFormats([proto])), []],
   thrift: [(streams) => createThriftTransport(streams, new IdlFormats([idl], false)), ["streams", "once", "deadlines"]],
   dubbo: [(streams) => createClassicTransport(streams, share), ["streams", "once"]],
   triple: [(streams) => createTripleTransport(streams, share), []],

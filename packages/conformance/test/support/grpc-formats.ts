@@ -1,5 +1,6 @@
 import { any } from "@pipit/codec";
-import type { Formats, MessageFormat } from "@pipit/grpc/wire";
+import type { Formats } from "@pipit/grpc/wire";
+import type { MessageFormat } from "@pipit/connection/unstable";
 
 /** Messages in Pipit's own encoding, since the contracts of the laws have no `.proto`. */
 export const grpcFormats: Formats = {

@@ -1,7 +1,11 @@
-import { createClassicTransport, createTripleTransport, DubboShare, Signatures } from "@pipit/dubbo/wire";
+/* oxlint-disable no-restricted-imports -- the packages do not export their transports over simulated streams */
+import { createClassicTransport } from "../../../dubbo/src/classic/create-classic-transport.ts";
+import { createTripleTransport } from "../../../dubbo/src/triple/create-triple-transport.ts";
+import { DubboShare } from "../../../dubbo/src/calls/dubbo-share.ts";
+import { Signatures } from "../../../dubbo/src/calls/signatures.ts";
 import { createGrpcTransport } from "@pipit/grpc/wire";
 import { createTransport } from "@pipit/protocol";
-import { createThriftTransport } from "@pipit/thrift/wire";
+import { createThriftTransport } from "../../../thrift/src/transport/create-thrift-transport.ts";
 import { grpcFormats } from "./grpc-formats.ts";
 import type { WireUnderTest } from "./suite.ts";
 import { thriftFormats } from "./thrift-formats.ts";

@@ -1,6 +1,7 @@
+/* oxlint-disable no-restricted-imports -- the packages do not export their transports over simulated streams */
 import { any, type Reader, type Writer } from "@pipit/codec";
 import { RpcError } from "@pipit/protocol";
-import type { Formats } from "@pipit/thrift/wire";
+import type { Formats } from "../../../thrift/src/transport/formats.ts";
 import type { MessageFormat } from "@pipit/connection/unstable";
 
 interface Codec {

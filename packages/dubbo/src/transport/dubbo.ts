@@ -68,6 +68,6 @@ export function dubbo(options: DubboOptions = {}): Transport {
   const tlsOptions = tls === true ? {} : tls;
   if (protocol === "dubbo") return createClassicTransport(tcpStreams({ tls: tlsOptions }), share);
   const streams = tcpStreams(tlsOptions === undefined ? {} : { tls: { ...tlsOptions, alpn: ["h2"] } });
-  const plain = proto === undefined ? undefined : new ProtoFormats(loadProtos("dubbo", proto), false);
+  const plain = proto === undefined ? undefined : new ProtoFormats(loadProtos("dubbo", proto));
   return createTripleTransport(streams, share, { isSecure: tls !== undefined, plain });
 }

@@ -11,18 +11,13 @@ import {
   service,
   unary,
 } from "@pipit/protocol";
-import {
-  createGrpcTransport,
-  type Formats,
-  HeaderBlock,
-  type Pack,
-  type TakeOther,
-  type Unpack,
-} from "@pipit/grpc/wire";
+import { createGrpcTransport, type Formats } from "@pipit/grpc/wire";
+import { HeaderBlock } from "../../src/http2/hpack-encoder.ts";
+import type { Pack, Unpack } from "../../src/rules/compression.ts";
 import { seededRandom } from "@pipit/simulation";
 import { Setting, writeSettings } from "../../src/http2/settings.ts";
 import { codecFormats } from "../../test/support/codec-formats.ts";
-import { grpcWorld } from "../../test/support/grpc-world.ts";
+import { grpcWorld, type RawHandler } from "../../test/support/grpc-world.ts";
 import { sendBytes } from "../../test/support/http2-world.ts";
 import type { AnswerKind, CallPlan, PlannedCall } from "./call-plan.ts";
 
@@ -90,7 +85,7 @@ export async function seenWith({ calls, ageMs }: CallPlan, pieceBytes: number | 
         tell: ({ id, text }) => void seen.server[id]?.push(`told ${text.length}`),
       }),
     { random: seededRandom(1) },
-    { pack, unpack, others: changeLine, maxConnectionAgeMs: ageMs },
+    { pack, unpack, raw: changeLine, maxConnectionAgeMs: ageMs },
   );
   function plainly({ id, text }: Asked): string {
     seen.server[id]?.push(`ask ${text.length}`);
@@ -215,7 +210,8 @@ const errorFormats: Formats = {
   },
 };
 
-const changeLine: TakeOther = ({ session, stream }) => {
+const changeLine: RawHandler = (session, stream, { path }) => {
+  if (!path.startsWith("/shop.Line/")) return false;
   const body: Buffer[] = [];
   stream.handler = {
     onData(bytes, start, end) {

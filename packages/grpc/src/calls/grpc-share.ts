@@ -1,83 +1,55 @@
 import { Reader } from "@pipit/codec";
 import type { SessionLimits } from "@pipit/core";
-import { BytePool, type HeldBytes, SlabPool } from "@pipit/connection/unstable";
+import { BytePool, HeldBytes } from "@pipit/connection/unstable";
 import type { Http2Session } from "../http2/http2-session.ts";
-import type { RequestHead } from "../http2/headers.ts";
-import type { Http2Stream } from "../http2/http2-stream.ts";
-import type { Http2ServerSession } from "../http2/server-session.ts";
 import { defaultHttp2Limits } from "../http2/limits.ts";
 import type { Pack, Unpack } from "../rules/compression.ts";
+import { systemPack, systemUnpack } from "../rules/system-compression.ts";
 import type { Formats } from "../formats/formats.ts";
-import { JoinedFormats } from "../formats/joined-formats.ts";
 import type { MessageShare } from "./message-share.ts";
 
-/** A request over HTTP/2 that is not for gRPC. */
-export interface OtherRequest {
-  /** Answer by `session.sender`. */
-  readonly session: Http2ServerSession;
-  /** Set its `handler` to get the body, before {@link TakeOther} returns. */
-  readonly stream: Http2Stream;
-  /** Method, path and header fields. */
-  readonly head: RequestHead;
-  readonly hasBody: boolean;
+/** Options of a gRPC transport over any byte streams. */
+export interface GrpcTransportOptions {
+  /** Name of the protocol in registries. Default `grpc`. */
+  readonly protocol?: string | undefined;
+  /** Whether the byte streams use TLS. Default false. */
+  readonly isSecure?: boolean | undefined;
+  /** Server: drains each connection after this many milliseconds, with 10 % jitter (gRFC A9). Default: never. */
+  readonly maxConnectionAgeMs?: number | undefined;
+  /** Decompresses received messages. Default: `node:zlib`, in its thread pool. */
+  readonly unpack?: Unpack | undefined;
+  /** Compresses the messages of methods with `compress`. Default: `node:zlib`, in its thread pool. */
+  readonly pack?: Pack | undefined;
 }
 
-/** Returns whether it takes the request. If not, it is answered with an error. */
-export type TakeOther = (request: OtherRequest) => boolean;
-
-// Shared by all transports, since they count towards limits of the whole process.
-const slabs = new SlabPool();
-const held = new BytePool();
-/** What the connections receive is read by turns. */
+/** Shared by all transports, since the limit applies to the whole process. */
+const processBytes = new BytePool();
+/** Shared by all connections, since only one decodes at a time. */
 const reader = new Reader();
 
-/** What all connections of one transport share. */
+/** The state that all connections of one transport share. */
 export class GrpcShare {
-  readonly slabs: SlabPool = slabs;
-  readonly held: BytePool = held;
   readonly reader: Reader = reader;
   readonly formats: Formats;
   readonly scheme: "http" | "https";
-  readonly others: TakeOther | undefined;
-  readonly maxConnectionAgeMs: number | undefined;
-  readonly #unpack: Unpack;
-  readonly #pack: Pack;
+  readonly options: GrpcTransportOptions;
 
-  constructor(
-    formats: Formats,
-    scheme: "http" | "https",
-    { pack, unpack }: { readonly pack: Pack; readonly unpack: Unpack },
-    others: TakeOther | undefined,
-    maxConnectionAgeMs: number | undefined,
-  ) {
-    this.others = others;
-    this.maxConnectionAgeMs = maxConnectionAgeMs;
+  constructor(formats: Formats, options: GrpcTransportOptions) {
     this.formats = formats;
-    this.scheme = scheme;
-    this.#unpack = unpack;
-    this.#pack = pack;
+    this.scheme = options.isSecure === true ? "https" : "http";
+    this.options = options;
   }
 
-  /** The same for servers whose connections carry the calls of all these protocols. */
-  join(shares: readonly GrpcShare[]): GrpcShare {
-    const all = [this, ...shares];
-    const formats = new JoinedFormats(all.map((share) => share.formats));
-    const takeOther: TakeOther = (request) => all.some(({ others }) => others?.(request) === true);
-    const ageMs = Math.min(...all.map(({ maxConnectionAgeMs = Number.POSITIVE_INFINITY }) => maxConnectionAgeMs));
-    const packing = { pack: this.#pack, unpack: this.#unpack };
-    return new GrpcShare(formats, this.scheme, packing, takeOther, Number.isFinite(ageMs) ? ageMs : undefined);
-  }
-
-  /** What the calls of one connection share. */
-  messages(session: Http2Session, limits: SessionLimits, heldBytes: HeldBytes): MessageShare {
+  /** Creates the state that the calls of one connection share. */
+  messages(session: Http2Session, limits: SessionLimits): MessageShare {
     return {
       session,
       maxMessageBytes: limits.maxMessageBytes,
       halfWindowBytes: defaultHttp2Limits.streamWindowBytes / 2,
-      held: heldBytes,
+      held: new HeldBytes(processBytes),
       maxHeldBytes: limits.maxReassemblyBytes,
-      unpack: this.#unpack,
-      pack: this.#pack,
+      unpack: this.options.unpack ?? systemUnpack,
+      pack: this.options.pack ?? systemPack,
       reader,
     };
   }

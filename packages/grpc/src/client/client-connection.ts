@@ -10,7 +10,6 @@ import {
   streamsInput,
   streamsOutput,
 } from "@pipit/core";
-import { HeldBytes } from "@pipit/connection/unstable";
 import { Http2ClientConnection } from "../http2/client-connection.ts";
 import { HeaderBlock } from "../http2/hpack-encoder.ts";
 import { formatTimeout, roundTimeout } from "../rules/timeout.ts";
@@ -55,9 +54,9 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   #confirming: readonly GrpcClientCall[] = [];
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, share: GrpcShare) {
-    super(streams, address, options, { limits: http2Limits(options.limits), slabs: share.slabs, reader: share.reader });
+    super(streams, address, options, { limits: http2Limits(options.limits), reader: share.reader });
     this.#share = share;
-    this.#messages = share.messages(this.session, options.limits, new HeldBytes(share.held));
+    this.#messages = share.messages(this.session, options.limits);
   }
 
   get heard(): boolean {

@@ -4,7 +4,7 @@ import { propertyName } from "@pipit/idl/internal";
 import { matchService, type Proto } from "@pipit/protobuf";
 import { messageCodec } from "@pipit/protobuf/internal";
 import type { MessageFormat } from "@pipit/connection/unstable";
-import { Reflection } from "../services/reflection.ts";
+import type { Reflection } from "../services/reflection.ts";
 import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats.ts";
 import { messageHeadBytes } from "../rules/envelope.ts";
 import { checkFormat } from "../services/health.ts";
@@ -20,9 +20,9 @@ export class ProtoFormats implements Formats {
   readonly #reflection: Reflection | undefined;
   readonly #known = new WeakMap<Method, MethodFormat>();
 
-  constructor(protos: readonly Proto[], reflection: boolean | "authorized") {
+  constructor(protos: readonly Proto[], reflection?: Reflection) {
     this.#protos = protos;
-    this.#reflection = reflection ? new Reflection(protos, reflection !== "authorized") : undefined;
+    this.#reflection = reflection;
   }
 
   prepare(services: readonly Service[]): void {

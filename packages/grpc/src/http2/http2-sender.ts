@@ -1,6 +1,6 @@
 import type { Writer } from "@pipit/codec";
 import type { ByteStream } from "@pipit/core";
-import { type MessageEncoder, slabBytes, type SlabPool, WriteBuffer } from "@pipit/connection/unstable";
+import { type MessageEncoder, slabBytes, WriteBuffer } from "@pipit/connection/unstable";
 import { DataQueue } from "./data-queue.ts";
 import { defaultMaxFrameBytes, Flag, frameHeadBytes, FrameType, putFrameHead, writeNumberFrame } from "./frames.ts";
 import type { HeaderFields } from "./hpack-decoder.ts";
@@ -41,14 +41,13 @@ export class Http2Sender {
   /** DATA frames that did not pass the queue. */
   #sentFrames = 0;
 
-  constructor(slabs: SlabPool, end: "client" | "server", host: SenderHost) {
+  constructor(end: "client" | "server", host: SenderHost) {
     this.#host = host;
     this.queue = new DataQueue((stream, bodyEnd) => this.#onSent(stream, bodyEnd));
     this.#output = new WriteBuffer(() => host.scheduleFlush(), {
       firstBatchBytes: firstBatchBytes[end],
       // A stream may write for ever in one turn. Only a full socket applies backpressure to it.
       maxBatchBytes: slabBytes,
-      pool: slabs,
     });
   }
 

@@ -1,5 +1,5 @@
 import type { Reader } from "@pipit/codec";
-import { CallTable, FloodGuard, ProtocolFault, type SlabPool, type StallTarget } from "@pipit/connection/unstable";
+import { CallTable, FloodGuard, ProtocolFault, type StallTarget } from "@pipit/connection/unstable";
 import { FrameParser, type FrameSink } from "./frame-parser.ts";
 import {
   defaultMaxFrameBytes,
@@ -50,7 +50,6 @@ export interface Http2Host {
 export interface Http2SessionOptions {
   readonly host: Http2Host;
   readonly limits: Http2Limits;
-  readonly slabs: SlabPool;
   /** Set to what is received. Sessions may share it. */
   readonly reader: Reader;
 }
@@ -80,11 +79,11 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   /** DATA frames sent so far that have allowed the peer control frames. */
   #countedFrames = 0;
 
-  constructor({ host, limits, slabs, reader }: Http2SessionOptions, end: "client" | "server") {
+  constructor({ host, limits, reader }: Http2SessionOptions, end: "client" | "server") {
     this.#host = host;
     this.#parser = new FrameParser(limits.maxFrameBytes, reader);
     this.limits = limits;
-    this.sender = new Http2Sender(slabs, end, this);
+    this.sender = new Http2Sender(end, this);
     this.window = new ReceiveWindow(this.sender, limits);
     this.#sendWindow = new SendWindow(this.sender);
     this.flood = new FloodGuard(limits);

@@ -1,6 +1,7 @@
 import type { ByteStream, CallAcceptor, ServeOptions, Wire, WireConnection } from "@pipit/core";
 import { beginsAsHttp2, FrameType } from "../http2/frames.ts";
-import type { GrpcShare } from "../calls/grpc-share.ts";
+import { GrpcShare } from "../calls/grpc-share.ts";
+import { JoinedFormats } from "../formats/joined-formats.ts";
 import { GrpcServerConnection } from "./server-connection.ts";
 
 /** An empty SETTINGS frame, with which every server of HTTP/2 may begin. */
@@ -31,7 +32,10 @@ export class GrpcWire implements Wire {
     const protocols = new Set(wires.map(({ protocol }) => protocol));
     // Nothing tells two of the same protocol apart.
     if (protocols.size <= others.length) return undefined;
-    return new GrpcWire([...protocols].join(" and "), this.#share.join(wires.slice(1).map((wire) => wire.#share)));
+    const formats = new JoinedFormats(wires.map((wire) => wire.#share.formats));
+    const ageMs = Math.min(...wires.map((wire) => wire.#share.options.maxConnectionAgeMs ?? Number.POSITIVE_INFINITY));
+    const options = { ...this.#share.options, maxConnectionAgeMs: Number.isFinite(ageMs) ? ageMs : undefined };
+    return new GrpcWire([...protocols].join(" and "), new GrpcShare(formats, options));
   }
 
   serve(stream: ByteStream, options: ServeOptions): WireConnection {

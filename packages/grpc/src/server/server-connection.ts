@@ -1,6 +1,6 @@
 import { type ByteStream, type CallAcceptor, type CallSource, RpcError, type ServeOptions } from "@pipit/core";
 import { uniform } from "@pipit/core/internal";
-import { HeldBytes, probeStatus } from "@pipit/connection/unstable";
+import { probeStatus } from "@pipit/connection/unstable";
 import { ErrorCode } from "../http2/frames.ts";
 import { fieldOf, type RequestHead } from "../http2/headers.ts";
 import { HeaderBlock } from "../http2/hpack-encoder.ts";
@@ -53,16 +53,16 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
 
   constructor(stream: ByteStream, options: ServeOptions, share: GrpcShare) {
     const { clock, limits } = options;
-    super(stream, options, { limits: http2Limits(limits), slabs: share.slabs, reader: share.reader });
+    super(stream, options, { limits: http2Limits(limits), reader: share.reader });
     this.acceptor = options.acceptor;
     this.identity = options.caller;
     this.#share = share;
-    const { maxConnectionAgeMs: ageMs } = share;
+    const { maxConnectionAgeMs: ageMs } = share.options;
     // With jitter, so that clients that connected together do not reconnect together (gRFC A9).
     const jitter = 0.9 + 0.2 * uniform(options.random);
     if (ageMs !== undefined) this.#stopAging = clock.after(ageMs * jitter, () => this.drain(), { background: true });
     this.session.sender.writeExtension(identityFrame, 0, encodeIdentity(options.identity));
-    this.messages = share.messages(this.session, limits, new HeldBytes(share.held));
+    this.messages = share.messages(this.session, limits);
   }
 
   /** The response headers for compressed replies. */
@@ -121,7 +121,7 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     // Handlers of cancelled calls keep running, and count until they return.
     if (this.source.running >= this.options.limits.maxStreams) return session.reset(stream, ErrorCode.refusedStream);
     const { route } = (head.note ??= this.#resolve(head)) as Resolution;
-    if (route === undefined) return this.#respondWithoutCall(stream, head, hasBody);
+    if (route === undefined) return this.#respondWithoutCall(stream, head);
     if (route.needsNotice === true && !route.isOurs) this.#needsNotice = true;
     const call = new GrpcServerCall(this, stream, route, session.receivedAtMs);
     stream.handler = call;
@@ -130,7 +130,7 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
   }
 
   /** Responds to a health probe, or to a request that matches no method. */
-  #respondWithoutCall(stream: Http2Stream, head: RequestHead, hasBody: boolean): void {
+  #respondWithoutCall(stream: Http2Stream, head: RequestHead): void {
     const { session } = this;
     const isRead = head.method === "GET" || head.method === "HEAD";
     const health = isRead ? probeStatus(head.path, this.acceptor.ready()) : undefined;
@@ -138,8 +138,6 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
       return session.sender.sendHeaders(stream, new HeaderBlock([":status", String(health)]), [], true);
     }
     const { answer } = head.note as Resolution;
-    const isForOthers = answer instanceof HeaderBlock || answer?.code === "unimplemented";
-    if (isForOthers && this.#share.others?.({ session, stream, head, hasBody }) === true) return;
     if (answer instanceof HeaderBlock) return session.sender.sendHeaders(stream, answer, [], true);
     const status = statusToFields(answer?.code ?? "internal", answer?.message ?? "", undefined);
     const isForPipit = fieldOf(head.fields, "user-agent") === userAgent;

@@ -1,4 +1,6 @@
 import { type ClientOptions, createClient, type PipitClient } from "@pipit/client";
+import { openPort } from "@pipit/connection";
+import type { ByteTransport, Transport } from "@pipit/core";
 import { createServer, type Server, type ServerOptions } from "@pipit/server";
 import {
   seededRandom,
@@ -7,17 +9,43 @@ import {
   type VirtualClock,
   virtualClock,
 } from "@pipit/simulation";
-import { createGrpcTransport, type GrpcTransportOptions, type Unpack } from "@pipit/grpc/wire";
+import { createGrpcTransport } from "@pipit/grpc/wire";
+import { GrpcShare, type GrpcTransportOptions } from "../../src/calls/grpc-share.ts";
+import type { Unpack } from "../../src/rules/compression.ts";
+import type { RequestHead } from "../../src/http2/headers.ts";
+import type { Http2Stream } from "../../src/http2/http2-stream.ts";
+import type { Http2ServerSession } from "../../src/http2/server-session.ts";
+import { GrpcWire } from "../../src/server/grpc-wire.ts";
+import { GrpcServerConnection } from "../../src/server/server-connection.ts";
 import { systemUnpack } from "../../src/rules/system-compression.ts";
 import { codecFormats } from "./codec-formats.ts";
 import { RawHttp2 } from "./raw-http2.ts";
+
+/** Answers a request at the level of HTTP/2, in place of the gRPC server. Returns whether it takes the request. */
+export type RawHandler = (session: Http2ServerSession, stream: Http2Stream, head: RequestHead) => boolean;
+
+type WireOptions = GrpcTransportOptions & { readonly raw?: RawHandler };
+
+function serverTransport(streams: ByteTransport, { raw, ...options }: WireOptions): Transport {
+  const transport = createGrpcTransport(streams, codecFormats, options);
+  if (raw === undefined) return transport;
+  class RawConnection extends GrpcServerConnection {
+    override onRequest(stream: Http2Stream, head: RequestHead, hasBody: boolean): void {
+      if (raw?.(this.session, stream, head) !== true) super.onRequest(stream, head, hasBody);
+    }
+  }
+  const share = new GrpcShare(codecFormats, options);
+  const wire = new GrpcWire("grpc", share);
+  wire.serve = (stream, serveOptions) => new RawConnection(stream, serveOptions, share);
+  return { ...transport, wire, listen: (where, listenOptions) => openPort(streams, [wire], where, listenOptions) };
+}
 
 /** Pipit's clients and servers over gRPC, on a simulated network. */
 export interface GrpcWorld {
   readonly clock: VirtualClock;
   readonly network: SimulatedNetwork;
   /** Makes a server that listens, and returns its address. */
-  serve(handle: (server: Server) => void, options?: ServerOptions, wire?: GrpcTransportOptions): Promise<string>;
+  serve(handle: (server: Server) => void, options?: ServerOptions, wire?: WireOptions): Promise<string>;
   client(target: string, options?: Omit<ClientOptions, "target">): PipitClient;
   /** Lets time pass until all packed messages are unpacked, which happens in the thread pool, and until the answers have come. */
   settle(): Promise<void>;
@@ -50,7 +78,7 @@ export function grpcWorld(pieceBytes?: number | "random"): GrpcWorld {
     async serve(handle, options, wire) {
       const server = createServer({ clock, random, onError: () => undefined, ...options });
       handle(server);
-      const transport = createGrpcTransport(network.host("server"), codecFormats, { unpack, ...wire });
+      const transport = serverTransport(network.host("server"), { unpack, ...wire });
       const { host, port } = await clock.runUntil(server.listen({ transport }));
       return `${host}:${port}`;
     },

@@ -1,6 +1,5 @@
 import { Reader } from "@pipit/codec";
 import { type ByteTransport, defaultLimits, type RpcError, type ServeOptions } from "@pipit/core";
-import { SlabPool } from "@pipit/connection/unstable";
 import {
   seededRandom,
   type SimulatedNetwork,
@@ -59,8 +58,6 @@ export interface Http2World {
   stranger(options?: { readonly hello?: boolean }): Promise<RawHttp2>;
 }
 
-const slabs = new SlabPool();
-
 export async function http2World(options: Http2WorldOptions = {}): Promise<Http2World> {
   const { serve = echo, onHead = () => undefined, seed = 1, pieceBytes } = options;
   const clock = virtualClock();
@@ -75,7 +72,7 @@ export async function http2World(options: Http2WorldOptions = {}): Promise<Http2
   const faults: (Http2Fault | undefined)[] = [];
   const listener = await clock.runUntil(
     network.host("server").listen({}, (byteStream) => {
-      const http2 = { limits: { ...defaultHttp2Limits, ...options.limits }, slabs, reader: new Reader() };
+      const http2 = { limits: { ...defaultHttp2Limits, ...options.limits }, reader: new Reader() };
       const limits = { ...defaultLimits, ...options.limits };
       const served = { clock, limits, onGone: () => void faults.push(connection.fault) } as Partial<ServeOptions>;
       class Server extends Http2ServerConnection {
@@ -128,7 +125,7 @@ export async function http2World(options: Http2WorldOptions = {}): Promise<Http2
         client,
         address,
         { clock, random: seededRandom(seed), limits: { ...defaultLimits, ...limits }, connectTimeoutMs: 1000, handler },
-        { limits: { ...defaultHttp2Limits, ...limits }, slabs, reader: new Reader() },
+        { limits: { ...defaultHttp2Limits, ...limits }, reader: new Reader() },
       );
       const ended = Object.assign(connection, { lostBy: undefined as RpcError | undefined });
       return ended;

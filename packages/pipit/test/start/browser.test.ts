@@ -95,7 +95,7 @@ test("Chromium runs a bundled client over the in-memory transport", { skip, time
     "b",
     "invalid_argument",
     "deadline_exceeded",
-    "createClient needs the transport option in a browser, where TCP is not available",
+    "createClient needs the transport option in a browser, or if bundled with pipit-no-default-transport",
   ]);
   assert.deepEqual(errors, []);
 });
