@@ -29,7 +29,7 @@ async function pipit(...args: readonly string[]) {
 
 let modules = 0;
 
-/** Writes a module with a contract, whose method `find` has these types. Modules are cached, so that each has a name of its own. */
+/** Writes a contract module whose method `find` has these types. Each gets a new name, as Node caches modules. */
 function contract(request: string, reply = "struct({ id: u32 })"): string {
   const name = `shop${modules++}.ts`;
   const source = `import { service, string, struct, u32, unary } from ${JSON.stringify(import.meta.resolve("pipit"))};

@@ -8,7 +8,7 @@ import { protoExporter } from "../../../src/idl/proto/export-proto.ts";
 import { protoBreaks } from "../../../src/idl/proto/proto-breaks.ts";
 import { anyFields, anyType } from "../random-contracts.ts";
 
-/** Writes a contract into a file. Returns the old text if a new field has the name of one that is gone, which is refused. */
+/** Exports a contract. Returns the old text if the export is rejected because a new field has a reserved name. */
 function write(contract: Service, old = ""): string {
   const { text, problems } = exportContracts(
     protoExporter,
