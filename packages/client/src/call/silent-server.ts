@@ -9,16 +9,15 @@ import { isRepeatable, isReplayable } from "./retries/retry-policy.ts";
 import { prepare } from "./start-call.ts";
 
 /*
- * A server that gives no sign of life may be dead, or may answer in a moment. So calls that may be sent twice stay where they are, and are sent to
- * another server as well, or on a new connection to the same one. The first answer is used, as for a hedged call. Streams cannot be read twice at once:
- * those without an item so far leave the silent server.
+ * A stalled server may be dead or just paused. So idempotent calls stay open, and are also hedged to another server or
+ * on a new connection. The first response wins. Streams cannot be hedged: those without a message so far are moved.
  */
 
 /**
- * Sends calls that wait on this silent connection elsewhere as well, where that can do no harm.
+ * Hedges or moves the calls that wait on a stalled connection, where resending is safe.
  *
- * @param waitedMs how long a call must have waited
- * @returns `stuck` if there are such calls, but no place for them yet
+ * @param waitedMs only calls that have waited this long are resent
+ * @returns `stuck` if such calls exist, but no other connection is available yet
  */
 export function sendElsewhereToo(
   core: CallHost,
@@ -30,7 +29,7 @@ export function sendElsewhereToo(
   for (const call of [...core.wheel.entries(), ...core.endless]) {
     if (!(call instanceof ClientCall) || call.latest?.connection !== silent || !mayRepeat(call)) continue;
     if (call.latest.sent.nowMs > sentBefore) continue;
-    // Where the server cannot be asked, it may live and just have nothing to tell yet.
+    // Without ping support, a quiet stream may be healthy.
     if (streams(call.plan) && waitedMs > 0) continue;
     if (!hasPlace(call, silent)) found = "stuck";
     else if (streams(call.plan)) move(call, silent);
@@ -55,12 +54,12 @@ function hasPlace(call: ClientCall, silent: ClientConnection): boolean {
   return (mayLeave && plan.route.hasOther(id, method)) || channel.hasBetter(silent);
 }
 
-/** Whether only the process that has got the call can tell whether it ran. */
+/** Whether only the process that received the call knows whether it ran. */
 function belongsThere({ method, plan }: ClientCall): boolean {
   return !isRepeatable(method.idempotency) && !plan.sharedReplyStore;
 }
 
-/** Gives up the attempt, as if its connection had been lost. */
+/** Aborts the attempt and retries it, as if its connection had been lost. */
 function move(call: ClientCall, silent: ClientConnection): void {
   call.latest?.stream?.cancel();
   const failure: CallFailure = { error: noSign(silent), handled: "maybe", refused: false, retriesReturned: 0 };
@@ -76,7 +75,7 @@ function noSign({ address }: ClientConnection): RpcError {
 
 function sendAgain(core: CallHost, first: ClientCall, silent: ClientConnection): void {
   core.counts.hedges++;
-  // An event of the connection leads here, which belongs to no call.
+  // This runs in a timer of the channel, so the parent call must be passed explicitly.
   const context = first.parent;
   const options: CallOptions | undefined = context === undefined ? first.options : { ...first.options, context };
   const second = detached(() => prepare(core, first.plan, first.request, options));

@@ -3,10 +3,7 @@ import { tcp } from "@pipit/transport-tcp";
 
 let shared: Transport | undefined;
 
-/**
- * The transport of clients that are given none. All of them share it, and with it the schemas that servers have confirmed, so that these
- * are sent once per server and not once per client.
- */
+/** The default transport. Clients share it and its schema cache, so each schema is sent once per server. */
 export function defaultTransport(): Transport {
   return (shared ??= tcp());
 }

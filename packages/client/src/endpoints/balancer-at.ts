@@ -11,8 +11,8 @@ import type { AsyncScope } from "@pipit/core";
 import { syncResult, warn, warnIfRejected } from "@pipit/core/internal";
 
 /**
- * Makes a balancer of the user's choice, and runs it in `home`: all calls share it, so it must not see what an `AsyncLocalStorage` has for the call
- * that it picks for. `pick` and `done` run in timers and socket callbacks, so their errors become process warnings.
+ * Creates a user-supplied balancer that runs in the async context `home`. All calls share it, so it must not see one
+ * call's `AsyncLocalStorage` stores. Errors of `pick` and `done` become process warnings.
  */
 export function balancerAt<E extends Endpoint>(home: AsyncScope, make: () => Balancer<E>): Balancer<E> {
   return new BalancerAt(home, syncResult("Option balancer", home.runInAsyncScope(make)));
@@ -21,7 +21,7 @@ export function balancerAt<E extends Endpoint>(home: AsyncScope, make: () => Bal
 class BalancerAt<E extends Endpoint> implements Balancer<E> {
   readonly #home: AsyncScope;
   readonly #balancer: Balancer<E>;
-  /** That of a policy; a balancer of the user's own may have none. */
+  /** The endpoint pool of a built-in policy. A custom balancer may have none. */
   readonly pool: PolicyBalancer<E>["pool"] | undefined;
 
   constructor(home: AsyncScope, balancer: Balancer<E>) {

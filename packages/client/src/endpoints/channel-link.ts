@@ -2,16 +2,16 @@ import type { ClientConnection, Clock, ConnectionHandler, LoadReport, RpcError }
 import { uniform } from "@pipit/core/internal";
 import type { EndpointChannelOptions } from "./endpoint-channel.ts";
 
-/** `maxAgeMs` varies by this share either way, so that clients do not all reconnect at once. */
+/** Jitter of `maxAgeMs`, as a fraction either way, so that clients do not all reconnect at once. */
 const ageJitter = 0.1;
 
-/** How often idleness is checked before it has lasted long enough. So a connection is closed at most a quarter late. */
+/** Idle checks per `idleTimeoutMs`, so an idle connection is closed at most a quarter late. */
 const idleChecks = 4;
 
-/** How a connection to an endpoint failed: evidence for the registry. */
+/** How a connection to an endpoint failed, as reported to the registry. */
 export type ChannelEvidence = "refused" | "reset" | "timeout";
 
-/** What a {@link ChannelLink} reports to: the endpoint's channel. */
+/** Receives the events of a {@link ChannelLink}. Implemented by the endpoint's channel. */
 export interface LinkOwner {
   /** Attempts sent to the endpoint since the start. */
   readonly callCount: number;
@@ -19,17 +19,17 @@ export interface LinkOwner {
   linkLoad(load: LoadReport): void;
   linkRoom(connection: ClientConnection): void;
   linkDraining(connection: ClientConnection): void;
-  /** The connection has reached its greatest age, or was idle for too long. */
+  /** The connection has reached `maxAgeMs` or `idleTimeoutMs`. */
   linkExpired(connection: ClientConnection): void;
-  /** `connection` is undefined for one that was closed before it was handed out. */
+  /** `connection` is undefined if it closed before `transport.connect` returned. */
   linkClosed(connection: ClientConnection | undefined, error: RpcError | undefined): void;
 }
 
-/** Passes the events of one connection to the channel, with the connection that they are about, and notices when it is old or idle. */
+/** Forwards one connection's events to the channel, and enforces its maximum age and idle timeout. */
 export class ChannelLink implements ConnectionHandler {
   readonly #channel: LinkOwner;
   connection: ClientConnection | undefined;
-  /** Cancel the timers for the connection's age and idleness. They would keep a closed connection in memory for minutes. */
+  /** The age and idle timers must be cancelled, or they would keep a closed connection in memory for minutes. */
   #cancelAge: (() => void) | undefined;
   #cancelIdleness: (() => void) | undefined;
 
@@ -94,14 +94,14 @@ export class ChannelLink implements ConnectionHandler {
   }
 }
 
-/** What a failed connect proves, by the system's error code. */
+/** Classifies a failed connection attempt by its system error code. */
 export function evidenceOf(error: RpcError): ChannelEvidence {
   const code = codeOf(error);
   if (error.code === "deadline_exceeded" || code === "ETIMEDOUT") return "timeout";
   return code === "ECONNRESET" ? "reset" : "refused";
 }
 
-/** Whether a connect failed because nobody listens at this port, or at this path of a Unix socket. */
+/** Whether a connection attempt failed because nothing listens on the port or Unix socket. */
 export function isRefusal(error: RpcError): boolean {
   const code = codeOf(error);
   return code === "ECONNREFUSED" || code === "ENOENT";

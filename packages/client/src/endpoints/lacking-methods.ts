@@ -1,21 +1,21 @@
 import type { Clock, Method } from "@pipit/core";
 
-/** How long a refused method counts as missing, in milliseconds. A server may get it without a restart. */
+/** How long a rejected method counts as missing, in milliseconds. A server may add it without a restart. */
 const believedMs = 10_000;
-/** Most methods remembered per endpoint. A call to any other missing one is sent there and refused each time. */
+/** Most missing methods remembered per endpoint. Calls to others are sent and rejected each time. */
 const maxMethods = 1024;
 
-/** Methods that a server has refused as unknown. During a deploy other servers may have them already, so calls go there. */
+/** Methods that a server rejected as unimplemented. Their calls prefer other servers, as during a rolling deploy. */
 export class LackingMethods {
   readonly #clock: Clock;
-  /** When each entry expires, earliest first, by the method's full name: a program may make its contract anew for each call. */
+  /** Expiry times, earliest first. Keyed by full name, since a program may recreate its contract for each call. */
   #untilMs: Map<string, number> | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Whether there is an entry that has not expired. Removes those that have. */
+  /** Whether any entry is unexpired. Removes expired entries. */
   get any(): boolean {
     const nowMs = this.#clock.now();
     for (const [name, endMs] of this.#untilMs ?? []) {
@@ -25,7 +25,7 @@ export class LackingMethods {
     return false;
   }
 
-  /** Remembers a refused method. Returns false if there are too many. */
+  /** Records a missing method. Returns false if the table is full. */
   add(method: Method): boolean {
     const untilMs = (this.#untilMs ??= new Map());
     const name = fullName(method);
@@ -35,13 +35,13 @@ export class LackingMethods {
     return true;
   }
 
-  /** Whether the server refused this method lately. */
+  /** Whether the server recently rejected this method. */
   has(method: Method): boolean {
     const untilMs = this.#untilMs?.get(fullName(method));
     return untilMs !== undefined && this.#clock.now() < untilMs;
   }
 
-  /** Forgets all: after a reconnect it may be another process. */
+  /** Forgets all methods, since a reconnect may reach another process. */
   clear(): void {
     this.#untilMs = undefined;
   }

@@ -3,29 +3,28 @@ import { backoffMs } from "@pipit/core/internal";
 import type { ResolvedConnectionOptions } from "./connection-options.ts";
 
 /**
- * Shortest time between two connects when a call has no other endpoint to go to, in milliseconds. The backoff after failures grows to
- * minutes; the first call after the server is back must not wait that long, but a thousand calls a second must not cause more than ten
- * connects either.
+ * Minimum time between connection attempts when a call has no other endpoint, in milliseconds. The backoff grows to
+ * minutes, too long for such a call, but a thousand calls a second must not cause more than ten attempts.
  */
 const urgentSpacingMs = 100;
 
-/** How long a server that was there, and is gone, is expected back, in milliseconds. A restart takes some seconds. */
+/** How long a lost server is assumed to be restarting, in milliseconds. */
 export const restartMs = 30_000;
 
-/** Knows when an endpoint gets its next connection: at once, or after a pause that grows with each failure. */
+/** Schedules an endpoint's connection attempts: at once, or after an exponential backoff. */
 export class Reconnects {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #backoff: ResolvedConnectionOptions["backoff"];
   readonly #connect: () => void;
   #failures = 0;
-  /** When the first connection after none last became ready. */
+  /** When the endpoint last went from no connection to a ready connection. */
   #readyAtMs = Number.NEGATIVE_INFINITY;
   /** How many calls the server had answered at that time. */
   #answersBefore = 0;
-  /** When a server that had answered, or had been there for a while, was lost. */
+  /** When the connection to a server was lost that had answered calls or had been up for a while. */
   #lostAtMs = Number.NEGATIVE_INFINITY;
-  /** How many times in a row all connections were lost right after one had become ready. */
+  /** How many consecutive times all connections were lost right after becoming ready. */
   #shortLived = 0;
   #lastMs = Number.NEGATIVE_INFINITY;
   #nextMs = Number.POSITIVE_INFINITY;
@@ -38,28 +37,28 @@ export class Reconnects {
     this.#connect = connect;
   }
 
-  /** Whether the next connect waits for the end of a pause. */
+  /** Whether a reconnect backoff is running. */
   get isPaused(): boolean {
     return this.#cancelPause !== undefined;
   }
 
-  /** Whether a server has been ready here. */
+  /** Whether a connection to this endpoint has ever been ready. */
   get hasServed(): boolean {
     return this.#readyAtMs !== Number.NEGATIVE_INFINITY;
   }
 
-  /** Whether the server was lost so lately that it may be restarting. */
+  /** Whether the server was lost so recently that it may be restarting. */
   get mayReturn(): boolean {
     return this.#clock.now() - this.#lostAtMs < restartMs;
   }
 
-  /** A connect begins. */
+  /** Records the start of a connection attempt. */
   begin(): void {
     this.endPause();
     this.#lastMs = this.#clock.now();
   }
 
-  /** A connection is ready; `isFirst` if there was none. */
+  /** Records a ready connection. `isFirst` is true if the endpoint had no other connection. */
   ready(isFirst: boolean, answerCount: number): void {
     this.#failures = 0;
     if (!isFirst) return;
@@ -67,21 +66,21 @@ export class Reconnects {
     this.#answersBefore = answerCount;
   }
 
-  /** A connect has failed: the next one follows after a pause. */
+  /** Records a failed connection attempt, and schedules the next one after a backoff. */
   failed(): void {
     this.#failures++;
     this.#pause(this.#failures);
   }
 
-  /** The server has gone. One that only ends connections is no server that restarts. */
+  /** Records the loss of the server. A server that only accepts and closes connections does not count as restarting. */
   noteLoss(answerCount: number): void {
     const nowMs = this.#clock.now();
     if (answerCount > this.#answersBefore || nowMs - this.#readyAtMs >= this.#backoff.baseMs) this.#lostAtMs = nowMs;
   }
 
   /**
-   * The last connection was lost. Returns whether the next one must wait: a server that accepts connections only to end them must not be
-   * reconnected to in a loop. When two connections in a row lasted for less than the first backoff, that counts as a failed connect.
+   * Records the loss of the last connection, and returns whether to back off. To avoid a reconnect loop, two
+   * consecutive connections that last less than the initial backoff count as a failed connection attempt.
    */
   lost(answerCount: number): boolean {
     this.noteLoss(answerCount);
@@ -89,12 +88,12 @@ export class Reconnects {
     return this.#shortLived >= 2;
   }
 
-  /** Pauses after {@link lost}. */
+  /** Starts the backoff that {@link lost} asked for. */
   pauseAfterLoss(): void {
     this.#pause(this.#shortLived - 1);
   }
 
-  /** A call has no other endpoint to go to: the pause ends earlier. */
+  /** Shortens the backoff, because a call has no other endpoint. */
   hurry(): void {
     const atMs = this.#lastMs + urgentSpacingMs;
     if (atMs < this.#nextMs) this.#connectAt(atMs);

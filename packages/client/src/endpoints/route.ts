@@ -25,7 +25,7 @@ export interface ResolvedEndpoint {
 
 /** Options of {@link Route}. */
 export interface RouteOptions {
-  /** The target as errors name it: an address, a list of them, or the service's name. */
+  /** The target's name in error messages: an address, a list of addresses, or the service name. */
   readonly text: string;
   readonly policy: string;
   readonly balancer: Balancer<RouteEndpoint>;
@@ -38,12 +38,12 @@ export interface RouteOptions {
   readonly closeChannel: (channel: EndpointChannel) => void;
 }
 
-/** An endpoint that the balancer has picked, and must be told how that went. */
+/** An endpoint that the balancer picked. The outcome must be reported to its `done`. */
 export type RoutePick = EndpointPick<RouteEndpoint>;
 
-/** How often endpoints that cannot be reached are tried again while calls wait, in milliseconds. */
+/** How often unreachable endpoints are retried while calls wait, in milliseconds. */
 const lookEveryMs = 200;
-/** Most endpoints that are tried again at once. */
+/** Most unreachable endpoints that are retried at once. */
 const maxHurried = 10;
 
 /** The endpoints of a service, the balancer that picks among them, and the calls that wait for one. */
@@ -57,21 +57,21 @@ export class Route implements WaitPlace {
     exclude: undefined,
   };
   readonly #waiters: Waiters;
-  /** Where the breaker ejects endpoints. A user's own balancer may have none; then there is no breaker either. */
+  /** The pool from which the breaker ejects endpoints. A custom balancer without a pool has no breaker. */
   readonly #pool: PolicyBalancer<RouteEndpoint>["pool"] | undefined;
   readonly #breaker: Breaker | undefined;
   #endpoints: readonly RouteEndpoint[] = [];
   #resolved = false;
   /** Added to the error of calls while there are no endpoints. */
   #whyNone = "";
-  /** What the registry or the balancer last threw, for the errors of calls that wait for it in vain. */
+  /** The last error of the registry or the balancer, quoted in the errors of calls that time out waiting. */
   #lastThrown: unknown;
-  /** When the last endpoint that had served went away. */
+  /** When the last previously connected endpoint was removed. */
   #emptiedAtMs = Number.NEGATIVE_INFINITY;
   #cancelLook: (() => void) | undefined;
   #lookCount = 0;
   #failingCount = 0;
-  /** Whether an endpoint may lack a method. May stay true for a while after the last one has been forgotten. */
+  /** Whether any endpoint may have a missing method. Can stay true for a while after the last entry expires. */
   #isLacking = false;
 
   constructor(options: RouteOptions) {
@@ -87,7 +87,7 @@ export class Route implements WaitPlace {
     return this.#endpoints;
   }
 
-  /** Ids of the endpoints that the breaker or the balancer leaves out for a while. */
+  /** Ids of the endpoints that the circuit breaker or outlier detection has ejected. */
   get ejected(): readonly string[] {
     return this.#pool?.stats?.().flatMap(({ id, isEjected }) => (isEjected ? [id] : [])) ?? [];
   }
@@ -97,23 +97,23 @@ export class Route implements WaitPlace {
     return this.#resolved;
   }
 
-  /** Whether a server was lost so lately that it may be restarting. */
+  /** Whether a server was lost so recently that it may be restarting. */
   get mayReturn(): boolean {
     if (this.#endpoints.length > 0) return this.#endpoints.some(({ channel }) => channel.mayReturn);
     return this.#options.clock.now() - this.#emptiedAtMs < restartMs;
   }
 
-  /** Whether nobody serves it, for no other reason than that no server may have started yet. */
+  /** Whether the service has no endpoints, and the only known explanation is that no server has started yet. */
   get isUnserved(): boolean {
     if (!this.#resolved || this.#endpoints.length > 0 || this.#whyNone !== "") return false;
     return this.#registryObstacle() === undefined;
   }
 
   /**
-   * Replaces the endpoints. Channels of endpoints that stay are kept; the others close once their calls have ended.
+   * Replaces the endpoints. Channels of remaining endpoints are kept, and the others are drained.
    *
-   * @param whyNone ends the sentence "Nobody serves …"
-   * @throws what the balancer throws; nothing has changed then
+   * @param whyNone suffix of the error message for a service without endpoints
+   * @throws the balancer's error, leaving the route unchanged
    */
   update(resolved: readonly ResolvedEndpoint[], whyNone = ""): void {
     const { balancer, openChannel, closeChannel } = this.#options;
@@ -122,7 +122,7 @@ export class Route implements WaitPlace {
     try {
       balancer.update(endpoints);
     } catch (error) {
-      // Such as an id that appears twice. The last endpoints stay in use.
+      // For example a duplicate id. The previous endpoints stay in use.
       this.#lastThrown = error;
       for (const { channel } of endpoints) closeChannel(channel);
       throw error;
@@ -137,16 +137,16 @@ export class Route implements WaitPlace {
     const first = !this.#resolved;
     this.#resolved = true;
     this.recount();
-    // Calls that waited to learn the endpoints go on (and mostly fail) even if there are none.
+    // Calls that waited for name resolution resume (and usually fail) even if there are no endpoints.
     if (first || this.#endpoints.length > 0) this.#waiters.resume();
   }
 
-  /** The registry threw `error`. The last endpoints stay in use. */
+  /** Records an error of the registry. The previous endpoints stay in use. */
   unresolvedBy(error: unknown): void {
     this.#lastThrown = error;
   }
 
-  /** A channel's `failing` or `isLacking` changed. */
+  /** Recounts the endpoints after a channel's `failing` or `hasMissingMethods` changed. */
   recount(): void {
     this.#failingCount = 0;
     this.#isLacking = this.#endpoints.some(isLacking);
@@ -158,18 +158,20 @@ export class Route implements WaitPlace {
     if (usable > 0) this.#waiters.resume();
   }
 
-  /** Tells the circuit breaker how an attempt at an endpoint ended. Returns whether that opened it. */
+  /** Reports an attempt's result to the circuit breaker. Returns whether the breaker opened. */
   record(id: string, result: Result): boolean {
     const breaker = this.#breaker;
     return breaker !== undefined && breaker.record(id, result, this.#pool as PolicyBalancer["pool"]);
   }
 
-  /** An endpoint for a first attempt; those that cannot be reached or lack the method come last. Usually allocates nothing. */
+  /**
+   * Picks an endpoint for a first attempt, preferring reachable ones that have the method. Usually allocates nothing.
+   */
   pickFirst(hashKey: string | undefined, method: Method): RoutePick | undefined {
     if (this.#failingCount === 0 && !this.#isLacking) {
       return hashKey === undefined ? this.#options.balancer.pick() : this.#pick(hashKey, undefined);
     }
-    // There is no event when a channel forgets a missing method, so this asks.
+    // Missing methods expire without an event, so check again.
     this.#isLacking &&= this.#endpoints.some(isLacking);
     return this.#pick(hashKey, this.#unfit(method)) ?? this.#pick(hashKey, isFailing) ?? this.#pick(hashKey, undefined);
   }
@@ -182,7 +184,7 @@ export class Route implements WaitPlace {
     );
   }
 
-  /** An endpoint for a retry: an untried one that can be reached, or else any that can be reached, or else any. */
+  /** Picks an endpoint for a retry: untried and reachable if possible, else reachable, else any. */
   pickAgain(hashKey: string | undefined, tried: ReadonlySet<string>, method: Method): RoutePick | undefined {
     const unfit = this.#unfit(method);
     return (
@@ -203,7 +205,7 @@ export class Route implements WaitPlace {
     return this.#endpoints.some((endpoint) => this.#isUntried(endpoint, tried, method));
   }
 
-  /** Whether there is an endpoint beside this one that can be reached and may take calls of this method. */
+  /** Whether another endpoint than `id` is reachable and may implement this method. */
   hasOther(id: string, method: Method): boolean {
     const tried = new Set([id]);
     return this.#endpoints.some((endpoint) => !endpoint.channel.failing && this.#isUntried(endpoint, tried, method));
@@ -219,7 +221,7 @@ export class Route implements WaitPlace {
     this.#waiters.delete(waiter);
   }
 
-  /** Why a call finds no endpoint: its error. */
+  /** The error for a call that finds no endpoint. */
   obstacle(): RpcError {
     const count = this.#endpoints.length;
     const cause = this.#resolved ? undefined : this.#lastThrown;
@@ -232,7 +234,7 @@ export class Route implements WaitPlace {
     return new RpcError("unavailable", why ? `${text}: ${why}` : text, { handled: "no", cause });
   }
 
-  /** The client closes: the calls that wait for a server to return need not wait on. */
+  /** Fails the calls that wait for a server to return, because the client is closing. */
   giveUp(error: RpcError): void {
     if (this.#resolved) this.#waiters.giveUp(error);
   }
@@ -254,7 +256,7 @@ export class Route implements WaitPlace {
     }
   }
 
-  /** While calls wait, endpoints are tried again without the pauses that otherwise grow to minutes. */
+  /** While calls wait, retries unreachable endpoints without the reconnect backoff, which can grow to minutes. */
   #lookLater(): void {
     if (this.#cancelLook !== undefined) return;
     this.#cancelLook = this.#options.clock.after(
@@ -271,7 +273,7 @@ export class Route implements WaitPlace {
 
   #look(): void {
     const endpoints = this.#endpoints;
-    // Such as one that takes connections, and refuses calls for now.
+    // For example an endpoint that accepts connections, but temporarily rejects calls.
     if (!endpoints.every(isFailing)) return this.#waiters.resume();
     for (let count = Math.min(maxHurried, endpoints.length); count > 0; count--) {
       endpoints[this.#lookCount++ % endpoints.length]?.channel.hurry();
@@ -302,7 +304,7 @@ export class Route implements WaitPlace {
   }
 }
 
-/** Not those of a restarted process: the failures of its last life are not its own. */
+/** Ids of the endpoints that are in both lists. A restarted process is excluded, so its failure count resets. */
 function idsThatStay(before: readonly RouteEndpoint[], after: readonly RouteEndpoint[]): Set<string> {
   const lives = new Map(before.map(({ id, generation }) => [id, generation]));
   return new Set(after.flatMap(({ id, generation }) => (lives.has(id) && lives.get(id) === generation ? [id] : [])));

@@ -5,7 +5,7 @@ import type { ResolvedEndpoint } from "./route.ts";
 
 interface SharedChannel {
   readonly channel: EndpointChannel;
-  /** How many endpoints of routes have it. */
+  /** Reference count: how many route endpoints use the channel. */
   uses: number;
 }
 
@@ -13,19 +13,19 @@ interface SharedChannel {
 export class SharedChannels {
   readonly #create: (endpoint: ResolvedEndpoint) => EndpointChannel;
   readonly #channels = new Map<string, SharedChannel>();
-  /** Those of endpoints that have been removed while calls were open there. */
+  /** Draining channels of removed endpoints that still have open calls. */
   readonly #leaving: LazySet<EndpointChannel> = new LazySet();
 
   constructor(create: (endpoint: ResolvedEndpoint) => EndpointChannel) {
     this.#create = create;
   }
 
-  /** Those that are in use. */
+  /** The channels in use. */
   get open(): readonly EndpointChannel[] {
     return [...this.#channels.values()].map(({ channel }) => channel);
   }
 
-  /** The channel to an endpoint. Each call needs a {@link giveBack}. */
+  /** Returns the channel to an endpoint. Release each reference with {@link giveBack}. */
   take(endpoint: ResolvedEndpoint): EndpointChannel {
     const key = keyOf(endpoint);
     let shared = this.#channels.get(key);
@@ -37,7 +37,7 @@ export class SharedChannels {
     return shared.channel;
   }
 
-  /** Closes the channel if no other endpoint has it. */
+  /** Releases a reference, and closes the channel if it was the last. */
   giveBack(channel: EndpointChannel): void {
     const key = keyOf(channel);
     const shared = this.#channels.get(key);
@@ -47,7 +47,7 @@ export class SharedChannels {
     if (channel.lingers) this.#leaving.add(channel);
   }
 
-  /** The last call of a channel that was closed has ended. */
+  /** Forgets a drained channel after its last call has ended. */
   onGone(channel: EndpointChannel): void {
     this.#leaving.delete(channel);
   }

@@ -1,41 +1,43 @@
 import type { AsyncScope, ClientConnection, Clock } from "@pipit/core";
 
-/** Time between two looks at the connections on which calls wait, in milliseconds. */
+/** Interval between checks of the connections with open calls, in milliseconds. */
 const lookEveryMs = 500;
-/** Time until the look at a connection that was opened in place of a silent one, in milliseconds: enough for the server's first words. */
+/** Delay before checking a connection that replaces a stalled one, in milliseconds: enough for the server's preface. */
 const lookAgainMs = 100;
-/** Looks in a row without a sign of life after which the server is asked for one. */
+/** Consecutive checks without incoming data before the server is pinged. */
 const looksUntilAsked = 2;
-/** Looks in a row without a sign of life after which a connection is silent, if the server was asked: 2 to 2.5 s. */
+/** Consecutive checks without incoming data before a pinged connection counts as stalled: 2 to 2.5 s. */
 const looksUntilSilent = 5;
-/** The same where the server could not be asked, and its handlers may just be slow. */
+/** Consecutive quiet checks before a connection without ping support is suspect. Its handlers may just be slow. */
 const looksUntilDoubted = 10;
-/** Looks without a new call after which the watch ends: from then on keepalive is soon enough. */
+/** Checks without a new call before the detector stops and leaves the connection to keepalive. */
 const looksPerCall = 24;
 
-/** What is known about one connection. */
+/** Stall detection state of one connection. */
 export interface Listening {
-  /** Changes whenever the server shows that it lives. */
+  /** Activity marker: changes whenever data arrives from the server. */
   sign: number;
-  /** Looks since then, while calls were waiting. */
+  /** Checks with open calls since the last activity. */
   quietLooks: number;
-  /** Whether the server was asked for a sign of life since then. */
+  /** Whether the server was pinged since the last activity. */
   isAsked: boolean;
-  /** Whether the server has ever shown here that it lives. Its kernel accepts connections also while the process stands still. */
+  /**
+   * Whether the server has ever responded on this connection. The kernel also accepts connections for a frozen process.
+   */
   isProven: boolean;
-  /** Whether calls were sent elsewhere because of the silence, or would be if there was a place. */
+  /** Whether calls were hedged because of a stall, or would be if another connection were available. */
   isDoubted: boolean;
 }
 
-/** What a look at a connection sees. */
+/** The state of a connection at one check. */
 export interface Seen {
   readonly sign: number;
   readonly isBusy: boolean;
-  /** Asks the server for a sign of life. Returns false if that is not possible. */
+  /** Pings the server. Returns false if the connection cannot send a ping. */
   readonly ask: () => boolean;
 }
 
-/** One look at a connection. Looks are counted, and not the time, so that a stall of this process is one look. */
+/** Applies one check to a connection's state. Counts checks rather than time, so a local stall counts only once. */
 export function listenTo(known: Listening, { sign, isBusy, ask }: Seen): void {
   if (sign !== known.sign) {
     Object.assign(known, { sign, quietLooks: 0, isAsked: false, isProven: true, isDoubted: false });
@@ -46,43 +48,43 @@ export function listenTo(known: Listening, { sign, isBusy, ask }: Seen): void {
   if (isBusy && known.quietLooks === looksUntilAsked) known.isAsked = ask();
 }
 
-/** Whether the server has not answered though it was asked. */
+/** Whether the server has failed to answer a ping in time. */
 export function isSilent({ isAsked, quietLooks }: Listening): boolean {
   return isAsked && quietLooks >= looksUntilSilent;
 }
 
-/** The endpoint whose connections are watched. */
+/** The endpoint whose connections a {@link StallDetector} monitors. */
 export interface SilentEndpoint {
-  /** @internal Connections that take calls, and those that only end theirs. */
+  /** @internal Active and draining connections. */
   readonly openConnections: readonly ClientConnection[];
-  /** Calls that were sent there since the start, and those that were answered. */
+  /** Total attempts sent to the endpoint. `answerCount` is the total of answered attempts. */
   readonly callCount: number;
   /** @internal */
   readonly answerCount: number;
-  /** @internal `isMute` has changed. */
+  /** @internal Called when the detector's `isUnresponsive` changes. */
   onMute(): void;
   /**
-   * @internal Called at each look while the server gives no sign of life on this connection.
+   * @internal Called at each check while this connection is stalled.
    *
-   * @param waitedMs undefined if the server was asked. Otherwise it may just be slow, and only calls that have waited for so long count
-   * @returns whether there are calls that are better sent elsewhere
+   * @param waitedMs undefined after an unanswered ping. Otherwise only calls that have waited this long count
+   * @returns whether there are calls that should be hedged
    */
   onSilent(connection: ClientConnection, waitedMs: number | undefined): boolean;
-  /** @internal The server lives after all. */
+  /** @internal Called when a suspect connection receives data again. */
   onAwake(connection: ClientConnection): void;
 }
 
-/** While nothing is watched: most endpoints are idle. */
+/** Shared by all stopped detectors, since most endpoints are idle. */
 const nobody: Map<ClientConnection, Listening> = new Map();
 
 /**
- * Notices within 3 s when calls wait on a connection on which the server gives no sign of life. That is too early to give the connection up, since a
- * server may collect garbage for as long. But calls that may be sent twice are better sent elsewhere as well.
+ * Detects within 3 s that a connection with open calls has stalled. That is too early to close it, since a garbage
+ * collection pause can last as long, but idempotent calls can be hedged.
  *
- * Looks at all connections of an endpoint with one timer, which runs only while calls are open. So calls that are answered in time do not pay for it.
+ * One timer checks all connections of an endpoint, and runs only while calls are open, so there is no cost per call.
  */
 export class SilenceWatch {
-  /** Whether the endpoint is silent on a connection, and has not shown on another one that it lives. */
+  /** Whether a connection is stalled, and the server has not responded on any other connection. */
   isMute = false;
   isRunning = false;
   readonly #endpoint: SilentEndpoint;
@@ -91,7 +93,7 @@ export class SilenceWatch {
   #known = nobody;
   #callCount = 0;
   #looksSinceCall = 0;
-  /** Grows when a server that could not be asked was only slow. */
+  /** Multiplier of the threshold. Doubles when a server without ping support turns out to be merely slow. */
   #patience = 1;
   #cancelLook = (): void => {};
 
@@ -101,7 +103,7 @@ export class SilenceWatch {
     this.#home = home;
   }
 
-  /** A call was sent: watches for as long as it may wait. */
+  /** Starts monitoring after a call was sent. */
   start(): void {
     this.isRunning = true;
     this.#known = new Map();
@@ -109,15 +111,15 @@ export class SilenceWatch {
     this.#lookAfter(lookEveryMs);
   }
 
-  /** A further connection is ready. */
+  /** Monitors an additional connection that became ready. */
   add(connection: ClientConnection): void {
     if (!this.isRunning) return;
-    // Where the server cannot be asked, it may say nothing before the first reply.
+    // A protocol without pings may send nothing before the first reply.
     this.#get(connection, connection.ping === undefined);
     if ([...this.#known.values()].some(({ isDoubted }) => isDoubted)) this.#lookAfter(lookAgainMs);
   }
 
-  /** Whether calls on this connection are better sent elsewhere. */
+  /** Whether this connection is suspected of having stalled. */
   doubts(connection: ClientConnection): boolean {
     return this.#known.get(connection)?.isDoubted === true;
   }
@@ -138,11 +140,11 @@ export class SilenceWatch {
 
   #lookAfter(delayMs: number): void {
     this.#cancelLook();
-    // Timers run before sockets are read, so after a stall an answer may be unread: looks one turn later.
+    // Timers run before socket reads, so after a local stall a response may be unread. Check one turn later.
     this.#setTimer(delayMs, () => this.#setTimer(0, () => this.#look()));
   }
 
-  /** The timer must not keep the async context of the call that leads here. */
+  /** Sets the timer in the client's async context, so that it does not retain the context of a call. */
   #setTimer(delayMs: number, fn: () => void): void {
     this.#home.runInAsyncScope(() => {
       this.#cancelLook = this.#clock.after(delayMs, fn, { background: true });

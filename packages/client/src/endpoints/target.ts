@@ -1,6 +1,6 @@
 import type { Registry } from "@pipit/core";
 
-/** What a client is made for: an address, a list of them, or a registry in which each service's name is looked up. */
+/** The servers that a client calls: an address, a list of addresses, or a registry that resolves service names. */
 export type Target = string | readonly string[] | { readonly registry: Registry };
 
 /** A target whose form has been checked. */
@@ -16,7 +16,7 @@ export type ParsedTarget =
 /** `host:port`, `[v6]:port` or `unix:/path`. */
 const addressPattern = /^(?:unix:.+|\[[0-9a-fA-F:.%]+\]:\d{1,5}|[^\s:[\]/]+:\d{1,5})$/;
 
-/** @throws TypeError that shows the target and says what was wanted */
+/** @throws TypeError for a malformed target */
 export function parseTarget(target: Target): ParsedTarget {
   if (typeof target === "string") return { type: "addresses", addresses: [checked(target)], text: target };
   if (Array.isArray(target)) {
@@ -31,7 +31,9 @@ export function parseTarget(target: Target): ParsedTarget {
   return { type: "registry", registry, text: "registry" };
 }
 
-/** `host:port`, with brackets around an IPv6 host. A `host` that is a whole address (`unix:/path`) is returned as it is. */
+/**
+ * `host:port`, with brackets around an IPv6 host. A `host` that is a whole address (`unix:/path`) is returned as it is.
+ */
 export function addressOf(host: string, port: number): string {
   if (host.startsWith("unix:")) return host;
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;

@@ -4,8 +4,8 @@ import { type Clock, RpcError } from "@pipit/core";
 const aliveMs = 60_000;
 
 /**
- * Counts the waiting calls of a client: bounds their number, and keeps the process alive while there are any. For a call that was sent
- * the socket does that; one that waits for an endpoint has nothing else, and its promise must settle.
+ * Limits how many calls of a client wait for an endpoint, and keeps the process alive meanwhile. Such calls have no
+ * socket that would do so, and their promises must settle.
  */
 export class WaitLimit {
   readonly #clock: Clock;
@@ -22,18 +22,18 @@ export class WaitLimit {
     return this.#size;
   }
 
-  /** Whether one more may wait. */
+  /** Whether the limit of waiting calls is reached. */
   get full(): boolean {
     return this.#size >= this.#max;
   }
 
-  /** A call begins to wait. */
+  /** Counts a call that begins to wait. */
   add(): void {
     this.#size++;
     if (this.#cancel === undefined) this.#stayAlive();
   }
 
-  /** A call has stopped waiting. */
+  /** Stops counting a call. */
   delete(): void {
     this.#size--;
     if (this.#size > 0) return;
@@ -41,7 +41,7 @@ export class WaitLimit {
     this.#cancel = undefined;
   }
 
-  /** The error for a call that may not wait because too many do. */
+  /** The error for a call that exceeds the limit. */
   refusal(): RpcError {
     return new RpcError(
       "resource_exhausted",

@@ -8,9 +8,9 @@ const refreshEvery = 32;
 const trackersOfCores = new WeakMap<object, Map<string, LatencyTracker>>();
 
 /**
- * The tracker of a client for a method. It stays the same when the program makes its contract or proxy anew, as some do for each request.
+ * Gets a client's latency tracker for a method. Keyed by name, since programs may recreate contracts and proxies.
  *
- * @param core what all calls of the client share
+ * @param core the client's shared state
  * @throws RangeError unless 0 < percentile < 1
  */
 export function latencyOf(core: object, { service, name }: Method, percentile: number): LatencyTracker {

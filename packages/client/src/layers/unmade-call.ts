@@ -18,8 +18,8 @@ import type { Turn } from "../time/turn-clock.ts";
 import type { Waiter } from "../endpoints/waiters.ts";
 
 /**
- * A call that its interceptors have not made yet. One of them may wait for something that never comes, so it ends as any call does: with its deadline, its
- * signal, its parent or the client. Once it is made it ends by itself, and they may take as long as they need with what it gave.
+ * A call whose interceptors have not called `next()` yet. An interceptor may hang, so the deadline, signal, parent call
+ * and the client's close still apply. After `next()`, the inner call enforces these itself.
  */
 export class UnmadeCall {
   readonly #core: CallHost;
@@ -29,7 +29,7 @@ export class UnmadeCall {
   #isMade = false;
   #refusal: RpcError | undefined = undefined;
   #held: Waiter | undefined = undefined;
-  /** That of the handler that makes the call. Only known if the interceptors have let it wait. */
+  /** The calling handler's context. Set only if the interceptors delayed the call. */
   #parent: CallContext | undefined = undefined;
 
   constructor(core: CallHost, plan: CallPlan, options: CallOptions | undefined) {
@@ -40,9 +40,10 @@ export class UnmadeCall {
   }
 
   /**
-   * Must be called when they make it. Returns the time that it may take, where that is not what its options say: their own time is part of it.
+   * Must be called on `next()`. Returns the call's timeout minus the time spent in interceptors, or undefined for the
+   * default timeout.
    *
-   * @throws RpcError if the call has ended by now
+   * @throws RpcError if the call has already ended
    */
   make(): number | undefined {
     if (this.#refusal !== undefined) throw this.#refusal;
@@ -55,7 +56,7 @@ export class UnmadeCall {
     return given === undefined ? undefined : given - elapsedMs;
   }
 
-  /** Whether the interceptors make it where other code runs than that of the caller's handler. Then it must be made by {@link makeForCaller}. */
+  /** Whether `next()` runs in the context of another handler than the caller's. Then use {@link makeForCaller}. */
   get isAstray(): boolean {
     return this.#held !== undefined && runsForOther(this.#parent);
   }
@@ -65,8 +66,8 @@ export class UnmadeCall {
   }
 
   /**
-   * Must be called when they have failed, in the caller's async context. If the call was not made, its observer learns of it here: to the caller it is a
-   * failed call like any other, as when there is no token for it.
+   * Must be called in the caller's async context when the interceptors fail. If they never called `next()`, for example
+   * for lack of a token, this reports the failed call to the observer.
    */
   refuse(thrown: unknown): void {
     if (this.#isMade) return;
@@ -83,9 +84,9 @@ export class UnmadeCall {
     return this.#core.turn.now() - this.#started.nowMs - this.#started.lateMs;
   }
 
-  /** What the interceptors return, or the error of a call that has ended before they made it. */
+  /** Settles like the interceptors, or rejects if the call ends before they call `next()`. */
   guard(running: Promise<InterceptorReply>): Promise<InterceptorReply> {
-    // As with most interceptors, which call `next()` at once.
+    // Most interceptors call `next()` synchronously.
     return this.#isMade ? running : this.#hold(running);
   }
 
@@ -101,7 +102,7 @@ export class UnmadeCall {
       const goOn = (): void => this.#held?.resume();
       running.then(goOn, goOn);
       holdCall(this.#core, this.#plan, this.#options, interceptors, (error) => {
-        // With the promise itself, so that the stack of its error names the lines that await the call.
+        // Resolve with the promise itself, so that its error's stack shows the code that awaits the call.
         if (error === undefined) return resolve(running);
         this.#refusal = this.#unsent(error);
         reject(this.#refusal);

@@ -8,15 +8,17 @@ import { type EndpointResult, senderOf, type UnaryMethod } from "./send-to.ts";
 export interface BroadcastOptions<T = unknown> extends CallOptions {
   /** How many endpoints must answer; if fewer do, the broadcast rejects. `majority` is more than half. Default 0. */
   readonly quorum?: number | "majority" | "all" | undefined;
-  /** Called with the answer or error of each endpoint when it comes. So a caller can go on before a frozen endpoint has used up its time. */
+  /**
+   * Called with each endpoint's result as it arrives, so that a caller need not wait for a frozen endpoint to time out.
+   */
   readonly onResult?: ((result: EndpointResult<T>) => void) | undefined;
 }
 
-/** What {@link broadcast} gathered. */
+/** Result of {@link broadcast}. */
 export interface BroadcastResult<T> {
-  /** One per endpoint, in no particular order. */
+  /** One result per endpoint, in no particular order. */
   readonly results: readonly EndpointResult<T>[];
-  /** The answers alone. */
+  /** The replies of the endpoints that succeeded. */
   readonly values: readonly T[];
 }
 
@@ -26,8 +28,8 @@ export type ReplyOf<Q, S> = Awaited<ReturnType<CallOf<Q, S>["unary"]>>;
 export type RequestOf<Q, S> = Parameters<CallOf<Q, S>["unary"]>[0];
 
 /**
- * Calls every endpoint of a service and collects the answers: for invalidating caches or gathering statistics. Each endpoint is called
- * once, whatever the method's idempotency, and retried only where a normal call would be.
+ * Calls every endpoint of a service and collects the answers: for invalidating caches or gathering statistics. Each
+ * endpoint is called once, whatever the method's idempotency, and retried only where a normal call would be.
  *
  * @throws RpcError `unavailable` when fewer endpoints than the quorum answered
  * @example

@@ -3,7 +3,7 @@ import type { PipitClient } from "../create-client.ts";
 import type { ReplyOf, RequestOf } from "./broadcast.ts";
 import { senderOf, type UnaryMethod } from "./send-to.ts";
 
-/** Calls without retries: the first failure is final. Only a call that was refused before it ran still goes to another endpoint. */
+/** Calls a method without retries. Only a call that was rejected before it ran still goes to another endpoint. */
 export async function failfast<Q, S, E>(
   client: PipitClient,
   method: UnaryMethod<Q, S, E>,

@@ -3,7 +3,7 @@ import type { PipitClient } from "../create-client.ts";
 import type { ReplyOf, RequestOf } from "./broadcast.ts";
 import { senderOf, type UnaryMethod } from "./send-to.ts";
 
-/** Calls with retries, at other endpoints first. A normal call does the same; this gives the strategy its name beside the others. */
+/** Calls a method with retries, on other endpoints first. This is the default strategy of a normal call. */
 export async function failover<Q, S, E>(
   client: PipitClient,
   method: UnaryMethod<Q, S, E>,

@@ -12,8 +12,8 @@ export interface ForkingOptions extends CallOptions {
 }
 
 /**
- * Calls several endpoints at once and takes the first answer; the others are cancelled. This gives the lowest latency for twice the load;
- * hedging does nearly as well for a twentieth more load. Only for `safe` and `idempotent` methods.
+ * Calls several endpoints at once and takes the first answer; the others are cancelled. This gives the lowest latency
+ * for twice the load; hedging does nearly as well for a twentieth more load. Only for `safe` and `idempotent` methods.
  *
  * @throws TypeError for a method that must not be sent twice; the first error when no endpoint answers
  */
@@ -34,7 +34,7 @@ export async function forking<Q, S, E>(
     const chosen = sample(endpoints, forks, () => sender.core.random.u32());
     if (chosen.length === 0) return (await send({ retries: false })) as ReplyOf<Q, S>;
     const losers = new AbortController();
-    // Not `AbortSignal.any`: in Node 20, a long-lived signal keeps some memory for each one made of it.
+    // Not `AbortSignal.any`: in Node 20, a long-lived signal leaks memory for each signal derived from it.
     const caller = { onSignal: (reason: unknown) => losers.abort(reason) };
     if (signal?.aborted === true) losers.abort(signal.reason);
     else if (signal !== undefined) signals.add(signal, caller);

@@ -1,6 +1,6 @@
 import { describeValue } from "@pipit/core/internal";
 
-/** @throws RangeError unless it is a whole number in the range, naming the option */
+/** @throws RangeError unless `value` is an integer in the range */
 export function whole(name: string, value: number, least: number, most: number = Number.POSITIVE_INFINITY): number {
   if (Number.isInteger(value) && value >= least && value <= most) return value;
   const to = most === Number.POSITIVE_INFINITY ? "" : ` to ${most}`;
@@ -8,9 +8,9 @@ export function whole(name: string, value: number, least: number, most: number =
 }
 
 /**
- * Returns a number also for one given as text, as from the environment in plain JavaScript: added to a time, text would be appended to it.
+ * Converts to a number, since untyped programs pass strings from the environment.
  *
- * @throws RangeError unless it is more than 0, naming the option
+ * @throws RangeError unless the number is positive
  */
 export function positive(name: string, value: unknown): number {
   const number = Number(value);

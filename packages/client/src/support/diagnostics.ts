@@ -10,7 +10,7 @@ export interface ConnectEvent {
 
 /** Published on `pipit:client:call:start`. */
 export interface ClientCallStart {
-  /** The same object at the start and the end of a call: a key for what you keep about it. */
+  /** The same object in the start and end events of a call. Use it as a key for your own state. */
   readonly call: object;
   readonly method: Method;
   readonly target: string;
@@ -19,13 +19,13 @@ export interface ClientCallStart {
 /** Published on `pipit:client:call:end`. */
 export interface ClientCallFinish extends ClientCallStart {
   readonly record: CallRecord;
-  /** Absent when it succeeded. */
+  /** Absent if the call succeeded. */
   readonly error: RpcError | undefined;
 }
 
-/** Connections as they come and go. Publish only when it has subscribers. */
+/** Connection events. Publish only if `hasSubscribers`. */
 export const connectEvents: DiagnosticsChannel = diagnosticsChannel("pipit:client:connect");
-/** Calls as they begin. Publish only when it has subscribers. */
+/** Call start events. Publish only if `hasSubscribers`. */
 export const callStart: DiagnosticsChannel = diagnosticsChannel("pipit:client:call:start");
-/** Calls as they end. Publish only when it has subscribers. */
+/** Call end events. Publish only if `hasSubscribers`. */
 export const callEnd: DiagnosticsChannel = diagnosticsChannel("pipit:client:call:end");

@@ -1,6 +1,9 @@
 const nothing: readonly never[] = [];
 
-/** A set that allocates its memory with the first item. A client has several that mostly stay empty; each would take 180 bytes. */
+/**
+ * A set that allocates its memory with the first item. A client has several that mostly stay empty; each would take 180
+ * bytes.
+ */
 export class LazySet<T> implements Iterable<T> {
   #items: Set<T> | undefined = undefined;
 

@@ -1,6 +1,7 @@
 /**
- * What interceptors see as the signal of a call whose caller gave none: it never fires. One for all calls, since to make one takes as long as the call. So it
- * must keep nothing that is told to listen to it, or joined with it by `AbortSignal.any`, which is why it is itself joined of none.
+ * The signal that interceptors get if the caller gave none. It never aborts, and is shared because creating a signal
+ * costs as much as a call. To avoid leaks it ignores listeners, and is an empty `AbortSignal.any`, which retains no
+ * dependent signals.
  */
 export const neverSignal: AbortSignal = Object.defineProperty(joinedOfNone(), "addEventListener", {
   value: () => undefined,

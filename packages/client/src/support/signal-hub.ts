@@ -7,14 +7,14 @@ interface Watched extends EventListenerObject {
   readonly listeners: Set<SignalListener>;
 }
 
-/** What `addEventListener` takes beside a function. */
+/** The object form of an event listener. */
 interface EventListenerObject {
   handleEvent(): void;
 }
 
 /**
- * Has one listener on each `AbortSignal`, however many calls use it: adding and removing listeners is slow when a signal has many, and
- * Node warns of a leak when there are eleven.
+ * Multiplexes calls onto one listener per `AbortSignal`. Many listeners on a signal are slow to add and remove, and
+ * Node warns of a leak at eleven.
  */
 export class SignalHub {
   readonly #watched = new WeakMap<AbortSignal, Watched>();
@@ -44,5 +44,5 @@ export class SignalHub {
   }
 }
 
-/** One for the process, since one signal may be used with several clients. */
+/** The process-wide hub, since one signal may be used with several clients. */
 export const signals: SignalHub = new SignalHub();

@@ -1,7 +1,7 @@
 import type { CallOptions } from "@pipit/core";
 import { callListener } from "@pipit/core/internal";
 
-/** Options for inner calls that are one call to the user: only the first to receive metadata calls `onMetadata`. */
+/** Options for several inner calls that form one user call: only the first response headers reach `onMetadata`. */
 export function tellingOnce(options: CallOptions | undefined): CallOptions | undefined {
   const onMetadata = options?.onMetadata;
   if (onMetadata === undefined) return options;

@@ -4,8 +4,8 @@ import { StallMeter } from "./stall-meter.ts";
 import { TurnClock } from "./turn-clock.ts";
 
 /**
- * What all clients with the same clock share, so that a process with many clients reads the clock once per turn of the event loop, and
- * has one timer and one set of wheel slots for all deadlines.
+ * State shared by all clients with the same clock, so that a process reads the clock once per event loop turn and has
+ * one timer wheel for all deadlines.
  */
 export interface SharedTime {
   readonly turn: TurnClock;
@@ -15,7 +15,7 @@ export interface SharedTime {
 
 const known = new WeakMap<Clock, SharedTime>();
 
-/** Returns the one for this clock, and makes it if needed. */
+/** Gets or creates the shared state for this clock. */
 export function sharedTime(clock: Clock): SharedTime {
   let time = known.get(clock);
   if (time === undefined) {

@@ -6,12 +6,12 @@ const lookEveryMs = 10;
 const ordinaryMs = 5;
 
 /**
- * Measures how long this process was stalled: by a long computation, cold code, or other work of the machine. A reply that
- * lay in the socket meanwhile looks late, and so do those of all other endpoints. Peak EWMA would remember these latencies for seconds,
- * and a slow endpoint would not stand out. So stalls are measured, by how late a timer fires, and subtracted from latencies.
+ * Measures event loop stalls of this process, to subtract them from endpoint latencies. Otherwise every reply that sat
+ * in a socket would look slow, peak EWMA would remember that for seconds, and a slow endpoint would not stand out.
  *
- * After a stall the event loop runs timers before it reads sockets, so the total is up to date when the late replies are read. For a stall
- * while sockets are being read, the time by which the timer is overdue is added. The timer runs only while something is being timed.
+ * A stall is measured by how late a timer fires. Timers run before socket reads, so the total is current when delayed
+ * replies are read. For a stall during the reads, the timer's overdue time is added. The timer runs only while an
+ * attempt is being timed.
  */
 export class StallMeter {
   readonly #clock: Clock;
@@ -25,14 +25,14 @@ export class StallMeter {
     this.#clock = clock;
   }
 
-  /** Begins to time something. Returns the total of all stalls so far, in whole milliseconds. */
+  /** Starts timing an attempt. Returns the total stall time so far, in whole milliseconds. */
   begin(nowMs: number): number {
     this.#open++;
     if (this.#dueMs === Number.POSITIVE_INFINITY) this.#setTimer(nowMs);
     return this.#sumMs(nowMs);
   }
 
-  /** Ends it. Returns the total again: the difference to what {@link begin} returned is the stall in between. */
+  /** Stops timing an attempt. Returns the total stall time; subtract the result of {@link begin}. */
   end(nowMs: number): number {
     this.#open--;
     return this.#sumMs(nowMs);

@@ -4,22 +4,22 @@ import type { Clock } from "@pipit/core";
 const longTurnMs = 20;
 
 /**
- * One turn of the event loop. Calls refer to this object instead of storing times as numbers, which would take 16 bytes of heap for each
- * time of each call.
+ * One turn of the event loop. Calls refer to this object instead of storing times as numbers, which would take 16 bytes
+ * of heap for each time of each call.
  */
 export interface Turn {
-  /** The clock when it was first asked for in this turn. */
+  /** The first clock reading in this turn. */
   readonly nowMs: number;
   /**
-   * How long the turn went on after that, in milliseconds: a call made in it began at most this much later than `nowMs`. 0 until the turn
-   * ends, and for a short one.
+   * Length of the turn after `nowMs`, in milliseconds: the most by which `nowMs` is too early for a call. 0 for a short
+   * turn, and until the turn ends.
    */
   readonly lateMs: number;
 }
 
 /**
- * Reads the clock once per turn of the event loop, since a reading costs as much as a tenth of a call. A call that is made after a long
- * computation in the same turn gets a time that is too early; {@link Turn.lateMs} tells afterwards by how much at most.
+ * Caches the time for each event loop turn, since a clock reading costs a tenth of a call. After a long computation the
+ * cached time is too early; {@link Turn.lateMs} gives the maximum error afterwards.
  */
 export class TurnClock {
   readonly #clock: Clock;
@@ -34,7 +34,7 @@ export class TurnClock {
     return this.current().nowMs;
   }
 
-  /** This turn. */
+  /** The current event loop turn. */
   current(): Turn {
     return this.#turn ?? this.#begin();
   }

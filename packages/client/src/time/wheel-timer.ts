@@ -1,6 +1,6 @@
 import type { DeadlineWheel, WheelEntry, WheelSlot } from "@pipit/core/internal";
 
-/** A timer on the wheel that serves the deadlines of all calls. It can be started again. */
+/** A restartable timer on the shared deadline wheel. */
 export class WheelTimer implements WheelEntry {
   deadlineMs: number = Number.POSITIVE_INFINITY;
   wheelSlot: WheelSlot | undefined = undefined;

@@ -7,9 +7,9 @@ export interface FailedCall {
   readonly target: string;
   /** Number of the last attempt; 0 when none was made. */
   readonly attempt: number;
-  /** Whether the registry's record of that address is stale: last known good, but no longer confirmed. */
+  /** Whether the registry's record of the address is stale: last known good, but no longer confirmed. */
   readonly stale?: boolean;
-  /** Whether it could have waited for a server. */
+  /** Whether `waitForReady` would have let the call wait for a server. */
   readonly mayWait?: boolean;
   readonly handled: Handled;
   readonly record: CallRecord;
@@ -30,7 +30,7 @@ export function callError(cause: RpcError, call: FailedCall): RpcError {
   );
 }
 
-/** What was wrong, by an error that {@link callError} has made of a call that was a part of another one: without where and when that was. */
+/** The message of an error from {@link callError}, without the suffix that names method, address and time. */
 export function faultOf(error: RpcError): string {
   const { message, target, attempt, record } = error;
   if (target === undefined || attempt === undefined || record === undefined) return message;
@@ -43,29 +43,29 @@ function whereAndWhen({ target, attempt, record }: Pick<FailedCall, "target" | "
   return ` (${record.service}/${record.method} at ${target}, ${tries}, ${formatMs(record.elapsedMs)})`;
 }
 
-/** The error of a call that ended before it was made. */
+/** The error of a call that ended before its first attempt. */
 export function unsentError(cause: RpcError, record: CallRecord): RpcError {
   return callError(cause, { target: record.target, attempt: 0, handled: "no", record });
 }
 
-/** The error of a call that has waited for a server until its deadline, since the last one did not take it. */
+/** The error of a call whose deadline passed while it waited for a server after `failure`. */
 export function neverReady(failure: RpcError): RpcError {
   return untraced(() => RpcError.with(failure, `No server was ready in time: ${failure.message}`, {}));
 }
 
-/** The error of a call whose signal has fired. */
+/** The error of a call whose signal was aborted. */
 export function callerLeft(reason: unknown): RpcError {
   return new RpcError("cancelled", "The caller gave up", { cause: reason });
 }
 
-/** The error of a call that cannot begin: the client is closed, or no time is left. */
+/** The error of a call that cannot start, because the client is closed or the deadline has passed. */
 export function notBegun(isClosed: boolean): RpcError {
   return isClosed
     ? new RpcError("unavailable", "The client is closed", { handled: "no" })
     : new RpcError("deadline_exceeded", "No time was left to send the call", { handled: "no" });
 }
 
-/** Whole milliseconds, or one digit below ten. */
+/** Formats a duration in whole milliseconds, with one decimal below 10 ms. */
 function formatMs(ms: number): string {
   return ms < 10 ? `${Math.round(ms * 10) / 10} ms` : `${Math.round(ms)} ms`;
 }

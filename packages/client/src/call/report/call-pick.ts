@@ -4,9 +4,7 @@ import { noteDecision, sinceStartMs } from "./call-report.ts";
 import type { Call } from "../state/call.ts";
 import type { RoutePick } from "../../endpoints/route.ts";
 
-/*
- * A call and its balancer, which picks an endpoint for each attempt, and must be told the outcome of each pick, once.
- */
+/* The balancer picks an endpoint for each attempt, and must get the outcome of each pick exactly once. */
 
 /** Picks the endpoint for a first attempt. */
 export function pickFirst({ rare, plan: { route, method }, options }: Call): RoutePick | undefined {
@@ -17,24 +15,24 @@ export function pickFirst({ rare, plan: { route, method }, options }: Call): Rou
   return route.pickFirst(options?.hashKey, method);
 }
 
-/** Begins an attempt at the picked endpoint, whose outcome must be reported from now on. */
+/** Begins an attempt at the picked endpoint. Its outcome must then be reported. */
 export function setPick(call: Call, pick: RoutePick): void {
   call.latest = new Attempt(pick, call.started);
 }
 
-/** An attempt is sent to the picked endpoint: its time will be reported, too. */
+/** Starts measuring the attempt's latency for the balancer. */
 export function timePick(call: Call, attempt: Attempt, nowMs: number): void {
   attempt.owes = call.core.stalls.begin(nowMs);
 }
 
-/** Reports the outcome of the pick to the balancer, unless that was done. */
+/** Reports the outcome of the pick to the balancer, unless it is already reported. */
 export function reportOutcome(call: Call, result: Result): void {
   const { latest, core } = call;
   const stalledMs = latest?.owes ?? "nothing";
   if (latest === undefined || stalledMs === "nothing") return;
   latest.owes = "nothing";
   const nowMs = core.turn.now();
-  // Time in which this process was stalled is not the endpoint's.
+  // Event loop stalls of this process do not count as endpoint latency.
   const elapsedMs =
     stalledMs === "outcome" ? undefined : nowMs - latest.sent.nowMs - core.stalls.end(nowMs) + stalledMs;
   if (core.settlePick(call.plan.route, latest.pick, result, nowMs, elapsedMs)) noteBreaker(call, latest.pick);

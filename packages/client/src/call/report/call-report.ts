@@ -8,16 +8,14 @@ import { callEnd } from "../../support/diagnostics.ts";
 import { replyMetadata } from "./reply-metadata.ts";
 import { tellOnEnd } from "./tell-on-end.ts";
 
-/*
- * What a call writes to its log, and what it reports at its end: the error with its details, the record, `onEnd` and diagnostics.
- */
+/* Logs the attempts and decisions of a call, and builds its record and its error from the log. */
 
 /** Time since the start of the call, in milliseconds. */
 export function sinceStartMs(call: Call): number {
   return call.core.turn.now() - call.startedMs;
 }
 
-/** Whether anybody wants the record even if the call succeeds. */
+/** Whether `onEnd` or a diagnostics subscriber needs the call record even on success. */
 export function wantsRecord(options: CallOptions | undefined): boolean {
   return options?.onEnd !== undefined || callEnd.hasSubscribers;
 }
@@ -30,7 +28,7 @@ export function noteWait(call: Call, waitedMs: number): void {
   logOf(call).waited(waitedMs);
 }
 
-/** Logs an attempt that has ended. `error` is undefined for one that succeeded. */
+/** Logs a finished attempt. `error` is undefined on success. */
 export function noteAttempt(
   call: Call,
   error: RpcError | undefined,
@@ -50,7 +48,7 @@ export function noteAttempt(
   });
 }
 
-/** `cause` with the details of the call: the error that the caller gets. */
+/** Builds the error that the caller gets: `cause` plus the details of the call. */
 export function describeFailure(call: Call, cause: RpcError): RpcError {
   const endpoint = call.latest?.pick.endpoint;
   const handled = call.rare?.log?.handled ?? "no";
@@ -65,7 +63,7 @@ export function describeFailure(call: Call, cause: RpcError): RpcError {
   });
 }
 
-/** Whether there was no server, which may be starting, and the call had time to wait for it, but was not told to. */
+/** Whether `waitForReady` would have helped: no server was listening yet, and the call had time left. */
 function mayWait({ core, leftMs, options, plan }: Call, reason: unknown): boolean {
   if (core.closed || leftMs <= 0 || options?.waitForReady !== undefined) return false;
   const { code } = (reason ?? {}) as { readonly code?: unknown };
@@ -93,9 +91,9 @@ function recordOf(call: Call, nowMs: number = call.core.turn.now()): CallRecord 
   return (call.rare?.log ?? new CallLog()).record(call.method, call.plan.route.text, nowMs - call.startedMs);
 }
 
-/** The record of a call as it was at `nowMs`: at its end, if it has ended. */
+/** The call's record as of `nowMs`. For a finished call, pass its end time. */
 export function recordAt(call: Call, nowMs: number): CallRecord {
-  // Calls that succeed at once have no log, which would cost each of them.
+  // To save an allocation, calls that succeed on the first attempt have no log.
   if (call.over && call.attempt > 0 && call.rare?.log === undefined) noteAttempt(call, undefined, "yes", nowMs);
   return recordOf(call, nowMs);
 }

@@ -2,16 +2,16 @@ import { keepScope, runInContext } from "@pipit/core/internal";
 import type { Call } from "../state/call.ts";
 
 /*
- * Functions that belong to a call (credentials, the stream of requests, observers) run in the async context in which the call was made. The event
- * that leads to them may come from a connection or timer that another call has started. Calls without such functions keep no scope.
+ * A call's user functions (credentials, request stream, observers) run in the caller's async context, although they are
+ * triggered by shared connections and timers. Calls without such functions capture no context.
  */
 
-/** Keeps the async context in which the call is being made, unless that was done. Must be called before the call first waits for anything. */
+/** Captures the caller's async context, once. Must be called before the call first waits for anything. */
 export function keepCallScope(call: Call): void {
   call.useRare().scope ??= keepScope();
 }
 
-/** Runs a function of the caller where the call was made. Calls that it makes have the same parent as this one. */
+/** Runs a user function in the caller's async context. Calls that it makes get the same parent as this call. */
 export function runForCall<T>({ rare, parent }: Call, fn: () => T): T {
   const scope = rare?.scope;
   return scope === undefined

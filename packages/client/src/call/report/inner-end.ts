@@ -5,12 +5,12 @@ import { internalOf } from "./internal-options.ts";
 import { replyMetadata } from "./reply-metadata.ts";
 import type { Turn } from "../../time/turn-clock.ts";
 
-/** Tells the layer around a call, if there is one, of its end. */
+/** Reports the end of a call to the enclosing layer, if there is one. */
 export function tellLayer(call: Call, error: RpcError | undefined): void {
   internalOf(call.options)?.layer?.onEnd(new InnerEnd(call, error));
 }
 
-/** The end of a call as the layers around it get it. Its record is made when it is read: most successes need none. */
+/** The `CallEnd` that enclosing layers get. The record is built lazily, since most successful calls need none. */
 class InnerEnd implements CallEnd {
   readonly error?: RpcError;
   readonly #call: Call;

@@ -2,22 +2,22 @@ import type { CallEnd, CallOptions, Method } from "@pipit/core";
 import type { CallHost } from "../state/call-host.ts";
 import { changed } from "../../support/changed.ts";
 
-/** Key for options that this package passes to its own calls through the layers around them. Not exported by the package. */
+/** Private key under which layers pass internal options to their inner calls. */
 export const internal: unique symbol = Symbol("pipit.internal");
 
-/** What stands around a call, such as interceptors or a fallback. */
+/** A layer that encloses a call, such as the interceptors or a fallback. */
 export interface LayerAround {
-  /** As `CallOptions.onEnd`, but costs little, since the record is made when it is read. */
+  /** Like `CallOptions.onEnd`, but cheap, since the record is built lazily. */
   onEnd(end: CallEnd): void;
 }
 
-/** What {@link internal} holds. */
+/** The options stored under {@link internal}. */
 export interface InternalOptions {
   /** Time that the call waited for the concurrency limit, in milliseconds. */
   readonly queuedMs?: number | undefined;
-  /** Id of the one endpoint to use. */
+  /** Pins the call to the endpoint with this id. */
   readonly only?: string | undefined;
-  /** The request as it was when the caller made the call, from {@link requestNow}. */
+  /** The request, encoded by {@link requestNow} when the caller made the call. */
   readonly requestBytes?: Uint8Array | undefined;
   readonly layer?: LayerAround | undefined;
   /** Whether the caller gave no options, so that there are no names to check. */
@@ -25,8 +25,8 @@ export interface InternalOptions {
 }
 
 /**
- * Encodes the request of a call that is made later, so that changes to the caller's object in between do not change what is sent. Gives
- * `undefined` if there are interceptors, which may change the request, or if it does not encode, which the call itself then reports.
+ * Encodes the request of a deferred call, so that later changes to the caller's object are not sent. Returns
+ * `undefined` if interceptors may still change the request, or if encoding fails, which the call reports later.
  */
 export function requestNow(core: CallHost, method: Method, request: unknown): Uint8Array | undefined {
   if (method.kind !== "unary" || core.interceptors.length > 0) return undefined;
@@ -37,7 +37,7 @@ export function requestNow(core: CallHost, method: Method, request: unknown): Ui
   }
 }
 
-/** Call options with internal ones. Spreading them keeps those. */
+/** Call options plus internal options. Object spread preserves the internal options. */
 export interface WithInternal extends CallOptions {
   readonly [internal]?: InternalOptions | undefined;
 }
@@ -53,7 +53,7 @@ export function isBare(options: CallOptions): boolean {
   return internalOf(options)?.bare === true;
 }
 
-/** A copy of the options with more internal ones. */
+/** Copies the options, adding internal options. */
 export function withInternal(options: CallOptions | undefined, more: InternalOptions): WithInternal {
   return changed(options ?? {}, { [internal]: changed(internalOf(options) ?? {}, more) });
 }

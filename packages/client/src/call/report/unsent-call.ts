@@ -3,8 +3,8 @@ import { tellWatchEnd, watchClientCall } from "@pipit/core/internal";
 import type { CallHost } from "../state/call-host.ts";
 
 /**
- * Tells the observer of a call that ended before it was made, as when the client's concurrency limit refused it. To its caller it is a call like any other.
- * Must run in the caller's async context.
+ * Notifies the observer of a call that failed before its first attempt, for example at the concurrency limit. Must run
+ * in the caller's async context.
  */
 export function tellUnsent(core: CallHost, method: Method, error: RpcError): void {
   const observer = core.observers.current;

@@ -13,7 +13,7 @@ import { recordAt, sinceStartMs } from "./call-report.ts";
 import type { Call, Watch } from "../state/call.ts";
 import { callStart } from "../../support/diagnostics.ts";
 
-/** A call as observers and subscribers of the diagnostics channels see it: one object from its start to its end, also if the call is hedged. */
+/** The view of a call for observers and diagnostics subscribers: the same object throughout, even if hedged. */
 class WatchedCall implements ObservedCall, Watch {
   #call: Call;
   #watch: ClientCallWatch | undefined = undefined;
@@ -60,7 +60,7 @@ class WatchedCall implements ObservedCall, Watch {
     return this.#watch?.traceparent;
   }
 
-  /** Tells the observer that the call begins. */
+  /** Notifies the observer that the call starts. */
   begin(observer: Observer): void {
     this.#watch = watchClientCall(observer, this);
     const metadata = this.#watch?.metadata;
@@ -73,7 +73,7 @@ class WatchedCall implements ObservedCall, Watch {
   }
 }
 
-/** The call begins: tells its observer and the diagnostics channel. */
+/** Reports the start of the call to its observer and the diagnostics channel. */
 export function beginWatch(call: Call, observer: Observer | undefined): void {
   const watched = new WatchedCall(call);
   call.watched = watched;
@@ -81,7 +81,7 @@ export function beginWatch(call: Call, observer: Observer | undefined): void {
   if (callStart.hasSubscribers) callStart.publish({ call: watched, method: call.method, target: watched.target });
 }
 
-/** Sends an observer's metadata beside the caller's: each entry with which the call can still be sent, and with credentials. */
+/** Adds an observer's metadata to the caller's, skipping entries that are invalid or leave no space for credentials. */
 function addMetadata(call: Call, given: Readonly<Record<string, string>>): void {
   try {
     const own = call.rare?.ownMetadata ?? new Metadata();
@@ -90,7 +90,7 @@ function addMetadata(call: Call, given: Readonly<Record<string, string>>): void 
     for (const [name, value] of Object.entries(given)) {
       if (own.has(name) || !call.core.canSendMetadata(name, value)) continue;
       added.set(name, value);
-      // Large baggage must not keep a trace state from the next service.
+      // Skip only this entry, so that large baggage does not displace the trace state.
       if (added.byteLength > room) added.delete(name);
     }
     if (added.size === 0) return;

@@ -7,11 +7,9 @@ import { lose } from "./call-rival.ts";
 import { mayLackMethod } from "./retry-policy.ts";
 import type { Call } from "../state/call.ts";
 
-/*
- * What the end of an attempt means for those beside the caller: the balancer, the log, and the other attempt of a hedged call.
- */
+/* Reports the end of an attempt to the balancer, the call log, and the other attempt of a hedged call. */
 
-/** The attempt was answered. The balancer knows that already, as of every call. */
+/** Records a successful attempt. The balancer has already been notified. */
 export function noteReply(call: Call, trailers: Metadata | undefined): void {
   const rare = call.useRare();
   rare.replyTrailers = trailers;
@@ -19,19 +17,19 @@ export function noteReply(call: Call, trailers: Metadata | undefined): void {
   if (rare.log !== undefined || wantsRecord(call.options)) noteAttempt(call, undefined, "yes");
 }
 
-/** The attempt failed. */
+/** Records a failed attempt. */
 export function noteFailure(call: Call, failure: CallFailure): void {
   const { error, handled } = failure;
   const rare = call.useRare();
   const result = resultOf(failure);
   rare.replyTrailers = error.metadata;
   reportOutcome(call, result);
-  // An error such as `not_found` is an answer, too.
+  // An application error such as `not_found` also counts as a response.
   if (result === "ok" && rare.rival !== undefined) lose(rare.rival);
   noteAttempt(call, error, handled);
 }
 
-/** The attempt is given up from this side: for its deadline if `result` is `failed`. */
+/** Records an attempt that the client aborted. `result` is `failed` if the deadline caused it. */
 export function noteGivenUp(call: Call, result: Result): void {
   const rare = call.useRare();
   rare.replyTrailers = undefined;
@@ -45,7 +43,7 @@ export function noteGivenUp(call: Call, result: Result): void {
   reportOutcome(call, result);
 }
 
-/** What a failed attempt tells the balancer about the endpoint. */
+/** Maps a failed attempt to the result that the balancer records for the endpoint. */
 function resultOf(failure: CallFailure): Result {
   const { error, refused, handled } = failure;
   if (error.error !== undefined) return "ok";
@@ -55,7 +53,7 @@ function resultOf(failure: CallFailure): Result {
     case "deadline_exceeded":
       return "failed";
     case "unavailable":
-      // A refusal comes from a server that drains, which is no fault. Otherwise the connection was lost, which counts.
+      // A draining server rejects calls, which is not a fault. Otherwise the connection was lost, which is.
       return refused ? "refused" : "failed";
     case "cancelled":
       return "cancelled";

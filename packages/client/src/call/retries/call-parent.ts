@@ -5,36 +5,36 @@ import { borrowRetries } from "./retry-policy.ts";
 import { type SignalListener, signals } from "../../support/signal-hub.ts";
 
 /*
- * A call made inside a handler belongs to the call that the handler serves, its parent: it gets no later deadline, is cancelled with
- * the parent, and takes its retries from the parent's.
+ * A call made inside a handler is a child of the handler's call. It inherits the parent's deadline and cancellation,
+ * and draws on the parent's retry budget.
  */
 
-/** Takes over the parent's deadline. Criticality and trace are read from the parent when they are needed. */
+/** Inherits the parent's deadline. Criticality and trace context are read from the parent on demand. */
 export function inherit(call: Call, parent: CallContext): void {
   call.parent = parent;
   call.deadlineMs = Math.min(call.deadlineMs, parent.deadlineMs);
 }
 
-/** Takes half of the parent's retries, when the call begins. */
+/** Takes half of the parent's retry budget when the call starts. */
 export function borrow(call: Call, parent: CallContext): void {
   call.retries = borrowRetries(parent.retries.left);
   parent.retries.left -= call.retries;
 }
 
-/** The call has ended: gives back the retries that it did not use. */
+/** Returns the unused retry budget to the parent when the call has ended. */
 export function giveBack(call: Call, parent: CallContext): void {
   parent.retries.left += call.retries;
   call.retries = 0;
 }
 
-/** Cancels the call when its parent ends, or at once if that has ended already. */
+/** Subscribes the call to its parent's cancellation. Cancels it at once if the parent is already cancelled. */
 export function attach(call: CallDependent & SignalListener, parent: CallContext): void {
   if (parent.addDependent !== undefined) parent.addDependent(call);
   else if (parent.signal.aborted) call.onParentCancelled(parent.signal.reason);
   else signals.add(parent.signal, call);
 }
 
-/** The call has ended, and need not be cancelled any more. */
+/** Unsubscribes the call from its parent's cancellation. */
 export function detach(call: CallDependent & SignalListener, parent: CallContext): void {
   if (parent.removeDependent === undefined) signals.remove(parent.signal, call);
   else parent.removeDependent(call);

@@ -15,21 +15,21 @@ import {
 } from "./retry-policy.ts";
 import { watchSilence } from "../waiting/watch-silence.ts";
 
-/** Pause of a `once` call before it checks again whether the server has sent its identity, in milliseconds. */
+/** How often a `once` call checks whether the server has sent its identity, in milliseconds. */
 const identityPollMs = 5;
 
 /**
- * What follows a failed attempt of a call: another attempt, elsewhere or after a backoff, or the end of the call. `retry-policy.ts`
- * decides whether the call may be sent again; this class applies the budgets, waits and picks the endpoint. Made at the first failure.
+ * Handles a call's failed attempts. `retry-policy.ts` decides whether a retry is safe; this class applies the retry
+ * budgets, waits for the backoff and picks the endpoint. Created at the first failure.
  */
 export class CallRetry {
   readonly #call: Call;
   /** Ids of the endpoints that have had an attempt. */
   readonly #tried = new Set<string>();
   #retryCount = 0;
-  /** Whether the connection was given up as lost, though it is still open for other calls. */
+  /** Whether the connection stalled and is treated as lost, although it stays open for other calls. */
   #isLost = false;
-  /** Whether a retry was free, because the call's connection was lost. */
+  /** Whether the call has used its one free retry after a lost connection. */
   #wasFree = false;
   #cancelBackoff: (() => void) | undefined;
 
@@ -37,7 +37,7 @@ export class CallRetry {
     this.#call = call;
   }
 
-  /** Sends the call again after a failed attempt, or ends it. The balancer and the log know of the failure already. */
+  /** Retries or fails the call. The failed attempt is already logged and reported to the balancer. */
   after(failure: CallFailure): void {
     const call = this.#call;
     if (call.core.closed) return call.fail(failure.error);
@@ -55,13 +55,13 @@ export class CallRetry {
     else this.#sendLater(failure, verdict, id, instance);
   }
 
-  /** The server of this attempt gives no sign of life: sends the call elsewhere as if the connection had been lost. */
+  /** Retries a call whose connection has stalled, as if the connection had been lost. */
   afterSilence(failure: CallFailure): void {
     this.#isLost = true;
     this.after(failure);
   }
 
-  /** Sends a `once` call to the process that has got it already, on another connection than before. Fails it with `error` if there is none. */
+  /** Resends a `once` call to the same server process on another connection. Fails with `error` if there is none. */
   sendToSame(id: string, instance: ServerIdentity, error: RpcError): void {
     this.#sendToSame(id, instance, { error, handled: "maybe", refused: false, retriesReturned: 0 });
   }
@@ -96,7 +96,7 @@ export class CallRetry {
     return { idempotency: method.idempotency, mayHaveRun, sharedStore: plan.sharedReplyStore };
   }
 
-  /** No endpoint is left to try: fails the call, or lets it wait until one takes calls. */
+  /** With no endpoint left to try, fails the call or lets it wait for an endpoint. */
   #endOrWait(failure: CallFailure): void {
     const call = this.#call;
     if (!this.#waitsForReady(failure)) return call.fail(failure.error);
@@ -104,7 +104,7 @@ export class CallRetry {
     waitAt(call, call.plan.route, failure.error);
   }
 
-  /** Keeps the request for another attempt. If a server had accepted this one, the time limit for acceptance starts anew. */
+  /** Keeps the request for another attempt. Restarts the stream's accept timeout if a server had accepted it. */
   #keep(): void {
     const call = this.#call;
     const rare = call.useRare();
@@ -119,7 +119,7 @@ export class CallRetry {
     call.sendTo(call.plan.route.pickUntried(call.options?.hashKey, this.#tried, call.method), error);
   }
 
-  /** Sends the call to the same endpoint once more, at no cost: the connection had not told it all that it needs. */
+  /** Transparent retry on the same endpoint, which rejected the attempt because it did not have the schemas. */
   #sendAtOnce(id: string, { error }: CallFailure): void {
     const call = this.#call;
     this.#keep();
@@ -128,7 +128,7 @@ export class CallRetry {
     call.sendTo(call.plan.route.pickSame(id), error);
   }
 
-  /** A retry after a backoff. Takes one from the call tree's retries and one from the service's budget, unless it {@link #isFree}. */
+  /** Retries after a backoff. Charges the call tree's budget and the service's budget, unless {@link #isFree}. */
   #sendLater(failure: CallFailure, verdict: RetryVerdict, id: string, instance: ServerIdentity | undefined): void {
     const call = this.#call;
     const { core, plan } = call;
@@ -149,7 +149,7 @@ export class CallRetry {
     });
   }
 
-  /** Pays for a retry. Returns why that is not possible, or undefined. */
+  /** Charges the retry budgets. Returns the reason if a budget is exhausted, or else undefined. */
   #pay(): NoRetryReason | undefined {
     const call = this.#call;
     if (this.#isFree()) {
@@ -162,8 +162,8 @@ export class CallRetry {
   }
 
   /**
-   * One server that dies takes all of its open calls with it, however many that are. This is not the storm of retries which the budgets prevent:
-   * the other servers had no part in it. Only the first retry is free, so that requests that kill every server which gets them soon meet the budget.
+   * A dying server fails all its open calls at once. That is not a retry storm, so the budgets are not charged. Only
+   * the first retry is free, so that a request that crashes every server soon exhausts the budget.
    */
   #isFree(): boolean {
     return !this.#wasFree && (this.#isLost || this.#call.latest?.connection?.state === "closed");
@@ -197,8 +197,8 @@ export class CallRetry {
   }
 
   /**
-   * Sends a `once` call to the process that got it before, the only one that can know whether it ran. The address does not prove that it
-   * is the same process, so this waits until the connection's preface has told the server's identity.
+   * Resends a `once` call to the process that received it, since only that process knows whether it ran. The same
+   * address may be a new process, so this waits for the server's identity in the connection preface.
    */
   #sendToSame(id: string, instance: ServerIdentity, failure: CallFailure): void {
     const call = this.#call;
@@ -211,7 +211,7 @@ export class CallRetry {
     const again = (): void => this.#sendToSame(id, instance, failure);
     if (connection === undefined || server === undefined) {
       reportOutcome(call, "refused");
-      // The process that knows the call has ended, and nobody else can tell how.
+      // The process has exited, and no other process knows the call's outcome.
       if (connection === undefined && channel.isRefused) return call.fail(failure.error);
       this.#sleep(failure, identityPollMs, again);
       return;
@@ -225,7 +225,7 @@ export class CallRetry {
   }
 }
 
-/** Whether the attempt was on a connection that had been opened. Some wires do not know their peer. */
+/** Whether the attempt's connection was established. Some transports do not report a peer. */
 function wasReached(connection: ClientConnection | undefined): boolean {
   return connection !== undefined && (connection.peer !== undefined || connection.state === "ready");
 }

@@ -2,18 +2,16 @@ import type { NoRetryReason } from "@pipit/core";
 import { noteDecision, sinceStartMs } from "../report/call-report.ts";
 import type { Call, RareState } from "../state/call.ts";
 
-/*
- * A hedged call is two `ClientCall` objects, each other's rival. They share one log, and the first to be answered ends both.
- */
+/* A hedged call is two sibling `ClientCall` objects. They share one log, and the first response ends both. */
 
-/** Pays for a hedge with one retry of the call tree and one of the budget. Returns false if there is none left. */
+/** Charges a hedge to the call tree's budget and the service's budget. Returns false if either is exhausted. */
 export function takeHedge(call: Call): boolean {
   return pay(call, call.plan.budget.withdrawFor(call.retries));
 }
 
 /**
- * Pays for a second sending of a call whose server is silent with one retry of the call tree. The budget stops storms of retries, and the calls
- * that one silent server holds are none.
+ * Charges a hedge for a stalled connection to the call tree's budget only. The service's budget prevents retry storms,
+ * and the calls stuck on one server are not a retry storm.
  */
 export function takeSpare(call: Call): boolean {
   if (call.retries < 1 && call.rare?.log?.decisions.at(-1)?.type === "no hedge") return false;
@@ -28,7 +26,7 @@ function pay(call: Call, why: NoRetryReason | undefined): boolean {
   return true;
 }
 
-/** Makes `second` a hedge of `first`: sent to another endpoint, with the same deadline and half of the retries left. */
+/** Makes `second` a hedge of `first`: another endpoint, the same deadline, and half of the remaining retries. */
 export function makeRival(second: Call, first: Call, endpointId: string): void {
   second.retries = Math.floor(first.retries / 2);
   first.retries -= second.retries;
@@ -37,7 +35,7 @@ export function makeRival(second: Call, first: Call, endpointId: string): void {
   second.attempt = first.attempt;
   second.watched = first.watched;
   const rare = second.useRare();
-  // The bytes that the first one sent: the caller may have changed the object since.
+  // Reuse the first attempt's bytes, since the caller may have changed the request object.
   rare.requestBytes = first.requestBytes ?? first.latest?.stream?.takeRequestBytes();
   rare.avoid = new Set([endpointId]);
   rare.firstReason = "hedge";
@@ -50,12 +48,12 @@ export function makeRival(second: Call, first: Call, endpointId: string): void {
   first.useRare().rival = second;
 }
 
-/** Whether no other object of the call is left whose end counts as the call's. */
+/** Whether this object's end is the end of the whole call, rather than of one of two hedged attempts. */
 export function isLastEnd({ lost, rival }: RareState): boolean {
   return rival === undefined || (!lost && rival.over);
 }
 
-/** The rival was answered first: cancels this call. Its end is not reported. */
+/** Cancels a hedged attempt because its sibling won. Its end is not reported. */
 export function lose(call: Call): void {
   if (call.over) return;
   call.useRare().lost = true;

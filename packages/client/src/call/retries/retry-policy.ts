@@ -1,7 +1,7 @@
 import { type CallFailure, type Idempotency, isTemporary, type ServerIdentity } from "@pipit/core";
 import type { RareState } from "../state/call.ts";
 
-/** What decides whether a call may go only to the instance that got it before. */
+/** The facts that decide whether a call is pinned to the instance that received it. */
 export interface CallTies {
   readonly idempotency: Idempotency;
   /** The handler may have run for an earlier attempt. */
@@ -10,33 +10,33 @@ export interface CallTies {
   readonly sharedStore: boolean;
 }
 
-/** What is known when an attempt has failed. */
+/** Input of {@link judgeRetry} about a failed attempt. */
 export interface RetrySituation extends CallTies {
   readonly failure: CallFailure;
   /** See {@link isReplayable}. */
   readonly replayable: boolean;
   /** Whether there is an endpoint that this call has not been sent to. */
   readonly untried: boolean;
-  /** The attempt failed for want of a connection: the channel reconnects by itself, with its own backoff. */
+  /** The attempt failed because there was no connection. The channel reconnects with its own backoff. */
   readonly unreachable: boolean;
-  /** The process that got the attempt; undefined if it has not told its identity. */
+  /** The process that received the attempt; undefined if it has not sent its identity. */
   readonly instance: ServerIdentity | undefined;
 }
 
 /**
- * What may follow a failed attempt.
+ * The retry decision after a failed attempt.
  *
- * - `elsewhere`: send it to an untried endpoint, at once and at no cost: it was provably not handled, or it may run
- *   twice and the server seems to lack its method.
- * - `again`: send it again after a backoff, at the cost of one retry.
- * - `same instance`: as `again`, but only to the process that got it before.
+ * - `elsewhere`: transparent retry on an untried endpoint, without backoff or budget. The call was provably not
+ *   handled, or it is idempotent and the server seems not to implement the method.
+ * - `again`: retry after a backoff, charged to the retry budget.
+ * - `same instance`: like `again`, but only on the process that received the call.
  * - `no`: the call fails.
  */
 export type RetryVerdict = "elsewhere" | "again" | "same instance" | "no";
 
 /**
- * Law 4 (`docs/architecture.md`): nothing is sent twice, unless the method is `safe`, `idempotent` or `once`, or the attempt was provably
- * not handled. Deadline and budgets are checked afterwards, in `call-retry.ts`.
+ * Call guarantee 4 (`docs/architecture.md`): a call is resent only if its method is `safe`, `idempotent` or `once`, or
+ * the attempt was provably not handled. `call-retry.ts` checks the deadline and the budgets afterwards.
  */
 export function judgeRetry(situation: RetrySituation): RetryVerdict {
   const { failure, idempotency, replayable, untried } = situation;
@@ -45,7 +45,7 @@ export function judgeRetry(situation: RetrySituation): RetryVerdict {
   const retriable =
     error.code === "unavailable" || (error.code === "resource_exhausted" && error.retryAfterMs !== undefined);
   if (refused || handled === "no") {
-    // An answer such as `permission_denied` would be the same everywhere. What a server refuses as unknown, another one may have.
+    // An error such as `permission_denied` is the same everywhere, but another server may have an unknown method.
     if (!refused && !isTemporary(error.code)) return "no";
     if (error.code === "cancelled" || error.code === "deadline_exceeded") return "no";
     if (belongsWhereItWas(situation)) {
@@ -78,12 +78,12 @@ export function mayLackMethod({ error, handled, refused }: CallFailure): boolean
   return error.code === "unimplemented" && error.error === undefined && (refused || handled === "maybe");
 }
 
-/** Law 5: whether this is a `once` call that may have run at one instance, and no other instance could tell. */
+/** Call guarantee 5: whether this is a `once` call that may have run on an instance with its own reply store. */
 export function belongsWhereItWas({ idempotency, mayHaveRun, sharedStore }: CallTies): boolean {
   return idempotency === "once" && !sharedStore && mayHaveRun;
 }
 
-/** Whether a call can be sent from its beginning: no reply item was delivered, and no item was taken from a stream of requests. */
+/** Whether the call can be replayed: no reply was delivered, and nothing was read from its request stream. */
 export function isReplayable(rare: Pick<RareState, "input" | "itemSeen"> | undefined): boolean {
   return rare?.itemSeen !== true && rare?.input?.touched !== true;
 }
@@ -93,15 +93,15 @@ export function isRepeatable(idempotency: Idempotency): boolean {
   return idempotency === "safe" || idempotency === "idempotent";
 }
 
-/** Retries that a call and all calls nested in it may use together. */
+/** Retry budget of a call tree: a call and all calls nested in it. */
 export const treeRetries = 3;
 
-/** Retries lent to the server for nested calls: half of what is left, rounded down, so that one stays here if the connection is lost. */
+/** Retries delegated to the server for nested calls: half, rounded down, so that one remains for a lost connection. */
 export function lendRetries(left: number): number {
   return Math.floor(left / 2);
 }
 
-/** Most retries that a nested call takes: the largest number that a request can carry. A context made by hand may hold Infinity. */
+/** Most retries that a request can carry on the wire. A user-made context may hold Infinity. */
 const mostBorrowed = 255;
 
 /** Retries that a nested call takes from its parent: half of what is left, rounded up. */

@@ -2,19 +2,14 @@ import type { ClientConnection, OutgoingStream } from "@pipit/core";
 import type { RoutePick } from "../../endpoints/route.ts";
 import type { Turn } from "../../time/turn-clock.ts";
 
-/**
- * One attempt of a call: the endpoint that was picked for it, and, once it has been sent, how. There is a new one for each pick, so that nothing of an
- * earlier attempt is left in it.
- */
+/** One attempt of a call: its endpoint and, once sent, its connection and stream. Each pick creates a new object. */
 export class Attempt {
   readonly pick: RoutePick;
-  /** The turn in which it was sent, or in which it turned out that it cannot be; before that, the one in which the call began. */
+  /** The event loop turn in which the attempt was sent or failed to be sent. Until then, the call's start. */
   sent: Turn;
   connection: ClientConnection | undefined = undefined;
   stream: OutgoingStream | undefined = undefined;
-  /**
-   * What the balancer must still be told: the outcome, and also the time if this is a number. That is the stall meter's total when the attempt was sent.
-   */
+  /** Pending report to the balancer. A number means outcome and latency: it is the stall meter's total at send time. */
   owes: "outcome" | "nothing" | number = "outcome";
 
   constructor(pick: RoutePick, turn: Turn) {

@@ -9,7 +9,7 @@ import type { TurnClock } from "../../time/turn-clock.ts";
 import type { AddCredentials } from "./credentials.ts";
 import type { ResolvedRetry } from "./retry-options.ts";
 
-/** Counters of a client since it was made. */
+/** Counters of a client since its creation. */
 export interface ClientCounts {
   started: number;
   succeeded: number;
@@ -18,14 +18,14 @@ export interface ClientCounts {
   hedges: number;
 }
 
-/** A call, as the client ends it. */
+/** A call that the client cancels when it closes. */
 export interface Cancellable {
   cancel(reason: RpcError): void;
 }
 
-/** The client, as its calls see it. */
+/** The parts of a client that its calls use. */
 export interface CallHost {
-  /** Name of the wire protocol. */
+  /** Name of the protocol, such as `grpc`. */
   readonly protocol: string;
   /** The full name of a method, if that protocol spells it differently from the contract. */
   wireName(method: Method): string | undefined;
@@ -47,7 +47,7 @@ export interface CallHost {
   readonly closed: boolean;
   inFlight: number;
   createKey(): string;
-  /** Encodes a request that is not sent yet, as the transport will send it. @throws RpcError when it does not encode */
+  /** Encodes a request ahead of sending, in the transport's format. @throws RpcError if encoding fails */
   encodeRequest(method: Method, request: unknown): Uint8Array;
   retryDelayMs(retry: number, options: ResolvedRetry, retryAfterMs: number | undefined): number;
   settlePick(route: Route, pick: RoutePick, result: Result, nowMs: number, elapsedMs: number | undefined): boolean;

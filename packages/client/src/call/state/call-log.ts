@@ -7,7 +7,7 @@ export class CallLog {
   #waitedMs = 0;
   #handled: Handled = "no";
 
-  /** Whether the handler may have run in any attempt: the strongest answer of all of them. */
+  /** Whether the handler may have run in any attempt: `yes` outranks `maybe`, which outranks `no`. */
   get handled(): Handled {
     return this.#handled;
   }
@@ -28,14 +28,14 @@ export class CallLog {
 
   record(method: Method, target: string, elapsedMs: number): CallRecord {
     const { decisions } = this;
-    // Attempts are logged when they end, and a hedge may end before the attempt that it was made for.
+    // Attempts are logged when they end, and a hedge may end before the original attempt.
     const attempts = this.attempts.sort((a, b) => a.startedAtMs - b.startedAtMs);
     const { service, name } = method;
     return { service, method: name, target, elapsedMs, waitedMs: this.#waitedMs, attempts, decisions };
   }
 }
 
-/** The fields of an attempt's record that only a failed one has. */
+/** The fields that only the record of a failed attempt has. */
 export function failureFields(error: RpcError, handled: Handled): Pick<AttemptRecord, "code" | "message" | "handled"> {
   return { code: error.code, message: error.message, handled };
 }

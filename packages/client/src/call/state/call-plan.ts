@@ -5,16 +5,18 @@ import { type ResolvedRetry, type RetryOptions, resolveRetry } from "./retry-opt
 import type { RetryBudget } from "./retry-budget.ts";
 import type { Route } from "../../endpoints/route.ts";
 
-/** What all calls of a method have in common. Computed once per proxy. */
+/** Settings shared by all calls of a method. Computed once per service proxy. */
 export interface CallPlan {
   readonly core: CallHost;
   readonly method: Method;
   readonly route: Route;
   /** Shared by all calls of the service, unless the method has its own. */
   readonly budget: RetryBudget;
-  /** Timeout of a call that gives none. */
+  /** Timeout of calls without their own `timeoutMs`. */
   readonly timeoutMs: number;
-  /** Whether `timeoutMs` comes from the contract or the service's options, not from a default. See {@link isBounded}. */
+  /**
+   * Whether `timeoutMs` comes from the contract or the service's options, not from a default. See {@link isBounded}.
+   */
   readonly timeoutGiven: boolean;
   /** Whether a failed call is retried where `retry-policy.ts` allows it. */
   readonly retries: boolean;
@@ -28,13 +30,13 @@ export interface CallPlan {
   readonly streamsInput: boolean;
   /** Whether the server sends a stream of replies. */
   readonly streamsOutput: boolean;
-  /** Whether functions of the user validate what the server sends. */
+  /** Whether user-supplied schemas validate the replies. */
   readonly validatesReplies: boolean;
 }
 
 /**
- * Whether the plan's timeout is the deadline of the whole call. A default one does not end a stream: it bounds only the times in which
- * the caller waits for the server (see `watch-silence.ts`).
+ * Whether the plan's timeout is the deadline of the whole call. A default timeout does not end a stream: it limits only
+ * the phases in which the caller waits for the server (see `stream-timeout.ts`).
  */
 export function isBounded(plan: CallPlan): boolean {
   return plan.timeoutGiven || !streams(plan);
@@ -45,10 +47,10 @@ export function streams({ streamsInput, streamsOutput }: CallPlan): boolean {
   return streamsInput || streamsOutput;
 }
 
-/** Timeout of a call where no option says anything, in milliseconds. */
+/** Timeout of a call if no option sets one, in milliseconds. */
 const defaultTimeoutMs = 10_000;
 
-/** Makes a method's plan. Its timeout is the first that is given of: the service's options, the method, the client's defaults, 10 s. */
+/** Creates a method's plan. Timeout precedence: service options, contract, client defaults, 10 s. */
 export function planCalls(
   method: Method,
   { core, route, budget }: Pick<CallPlan, "core" | "route" | "budget">,
@@ -57,7 +59,7 @@ export function planCalls(
   { retries = true, retry }: { readonly retries?: boolean | undefined; readonly retry?: RetryOptions | undefined },
 ): CallPlan {
   const given = serviceOptions?.timeoutMs ?? method.timeoutMs;
-  // Not in the type: a member more would make it another one than that of contracts from earlier versions.
+  // Not declared in the type, which must stay identical to that of contracts from earlier versions.
   const { newest } = method as { readonly newest?: number };
   const options = mergeOptions(newest === undefined ? defaults : { ...defaults, newest }, serviceOptions);
   return {
@@ -77,7 +79,7 @@ export function planCalls(
   };
 }
 
-/** `under` with what `over` gives in place of it. Metadata are merged name by name. Either may be absent. */
+/** Merges call options, with `over` taking precedence. Metadata is merged by name. */
 export function mergeOptions(under: CallOptions | undefined, over: CallOptions | undefined): CallOptions | undefined {
   if (under === undefined || over === undefined) return over ?? under;
   const merged: Record<string, unknown> = { ...under };
@@ -88,7 +90,7 @@ export function mergeOptions(under: CallOptions | undefined, over: CallOptions |
   return merged;
 }
 
-/** @throws RangeError unless it is a number of milliseconds */
+/** @throws RangeError unless `timeoutMs` is a number */
 export function checkedTimeout(timeoutMs: number): number {
   if (typeof timeoutMs !== "number" || Number.isNaN(timeoutMs)) {
     throw new RangeError(`Option timeoutMs: expected a number of milliseconds, got ${describeValue(timeoutMs)}`);
@@ -96,7 +98,7 @@ export function checkedTimeout(timeoutMs: number): number {
   return timeoutMs;
 }
 
-/** The number that stands for a {@link Criticality} on the wire. */
+/** The wire value of a {@link Criticality}. */
 export function criticalityNumber(criticality: Criticality): 0 | 1 | 2 {
   switch (criticality) {
     case "sheddable":

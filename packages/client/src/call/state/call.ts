@@ -24,10 +24,7 @@ import type { InputPump } from "./input-pump.ts";
 /** State of a {@link Call}. */
 export type CallState = "new" | "waiting" | "backoff" | "sent" | "over";
 
-/**
- * One call, as the functions beside its state machine (`client-call.ts`) see it: what they may read and set, and the steps that they may ask
- * for. They import this file, and never the machine.
- */
+/** The interface of `ClientCall` for its helper functions, which import this file to avoid an import cycle. */
 export interface Call extends OutgoingCall, WheelEntry, CallDependent, SignalListener {
   readonly core: CallHost;
   readonly plan: CallPlan;
@@ -58,35 +55,35 @@ export interface Call extends OutgoingCall, WheelEntry, CallDependent, SignalLis
   finish(error: RpcError | undefined): void;
 }
 
-/** What decides about further attempts, once one has failed. */
+/** Decides about further attempts after a failure. */
 export interface OpenRetry {
   after(failure: CallFailure): void;
   afterSilence(failure: CallFailure): void;
   stop(): void;
 }
 
-/** The call as its observers see it. */
+/** The view of a call that observers get. */
 export interface Watch {
   readonly traceparent: string | undefined;
-  /** @param call the sending that ended last, if there were two */
+  /** @param call for a hedged call, the attempt that ended last */
   end(call: Call, error: RpcError | undefined): void;
 }
 
 /** The wait of a call that cannot be sent yet: for an endpoint, a connection or its credentials. */
 export interface Wait {
   readonly place: Pick<WaitPlace, "awaited" | "obstacle">;
-  /** The error if it waits in vain. Default: that its time was over. */
+  /** The error to fail with at the deadline. Default: `deadline_exceeded`. */
   readonly failure?: RpcError | undefined;
   /** Ends the wait. */
   stop(): void;
 }
 
 /**
- * Fields that few calls need: those that stream, wait, are retried or fail, or have metadata or observers. Made when first needed, since
- * a field of `ClientCall` costs every call 8 bytes and 1.5 ns even if it is never used.
+ * Fields needed only by calls that stream, wait, retry, fail, or have metadata or observers. Allocated on demand, since
+ * each field of `ClientCall` costs every call 8 bytes and 1.5 ns.
  */
 export class RareState {
-  /** The async context in which the call was made, if functions of the caller must run there: see `call-scope.ts`. */
+  /** The caller's async context, if user functions must run in it: see `call-scope.ts`. */
   scope: AsyncScope | undefined = undefined;
   /** The encoded request, if it had to be kept for a later attempt. */
   requestBytes: Uint8Array | undefined = undefined;
@@ -95,39 +92,39 @@ export class RareState {
   /** The caller's metadata alone. */
   ownMetadata: Metadata | undefined = undefined;
   idempotencyKey: string | undefined = undefined;
-  /** As the caller gave it; if undefined, the parent call's applies. */
+  /** The `criticality` option. If undefined, the parent call's applies. */
   criticality: 0 | 1 | 2 | undefined = undefined;
-  /** What came before the first reply, and with which attempt. */
+  /** The response headers, and the attempt that received them. */
   replyMetadata: { readonly metadata: Metadata; readonly attempt: Attempt | undefined } | undefined = undefined;
   replyTrailers: Metadata | undefined = undefined;
   log: CallLog | undefined = undefined;
 
   // Streams.
 
-  /** Where reply items go. */
+  /** Queue of streamed replies. */
   items: ItemStream<unknown> | undefined = undefined;
   input: InputPump | undefined = undefined;
   inputEnded = false;
-  /** The attempt that a server has accepted. Before that nothing is taken from `input`, so that the call can still go elsewhere. */
+  /** The attempt that a server has accepted. `input` is not read before that, so the call stays retryable. */
   accepted: Attempt | undefined = undefined;
   itemSeen = false;
-  /** Whether the call is a stream for which nobody gave a deadline: then `timer` bounds its silent parts. */
+  /** Whether the call is a stream without a deadline. `timer` then limits its waits for the server. */
   watchesSilence = false;
   timer: WheelTimer | undefined = undefined;
 
   // Routing and timing.
 
-  /** Endpoints to avoid: the rival's. */
+  /** Endpoints to avoid: the endpoint of the hedged sibling. */
   avoid: ReadonlySet<string> | undefined = undefined;
-  /** Id of the one endpoint to use. */
+  /** Id of the endpoint that the call is pinned to. */
   only: string | undefined = undefined;
-  /** Why the latest endpoint was picked, for the call's record; undefined if it was simply the balancer's choice. */
+  /** Why the latest endpoint was picked, for the call record. Undefined for a normal balancer pick. */
   reason: string | undefined = undefined;
-  /** The same for first attempts. */
+  /** The `reason` to record for a first attempt. */
   firstReason: string | undefined = undefined;
   /** Set while the call waits for an endpoint, a connection or its credentials. */
   wait: Wait | undefined = undefined;
-  /** Made when an attempt has failed. */
+  /** Created when an attempt fails. */
   retry: OpenRetry | undefined = undefined;
   /** How long the call waited for the concurrency limit before it began, in milliseconds. */
   queuedMs = 0;
@@ -139,8 +136,8 @@ export class RareState {
   /** Called with the failure in place of rejecting the caller's promise. */
   onFailed: ((error: RpcError) => void) | undefined = undefined;
 
-  /** The other object of a hedged call (see `call-rival.ts`). */
+  /** The other attempt of a hedged call (see `call-hedge.ts`). */
   rival: Call | undefined = undefined;
-  /** Whether the rival was answered first. */
+  /** Whether the hedged sibling got its response first. */
   lost = false;
 }

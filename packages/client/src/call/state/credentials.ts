@@ -1,26 +1,26 @@
 import { type ClientConnection, Metadata, type MetadataInit, type Method, RpcError } from "@pipit/core";
 import { assertHas } from "@pipit/core/internal";
 
-/** The call that {@link Credentials.metadata} is asked about. */
+/** The call for which {@link Credentials.metadata} is requested. */
 export interface CredentialsRequest {
   readonly method: Method;
   /** Where the call goes: `host:port` or `unix:/path`. */
   readonly address: string;
 }
 
-/** Adds metadata to calls that prove the caller's identity. */
+/** Per-call credentials: supplies metadata that authenticates the caller. */
 export interface Credentials {
   /** Metadata for one attempt of a call, such as `{ authorization: "Bearer …" }`. Never shown in errors or records. */
   metadata(request: CredentialsRequest): MetadataInit | PromiseLike<MetadataInit>;
-  /** Whether to send them over unencrypted connections to other machines too. Default false. */
+  /** Whether to send the credentials to other machines without encryption. Default false. */
   readonly allowPlaintext?: boolean | undefined;
 }
 
-/** Gets the credentials for a call on this connection. Rejects with `unauthenticated` if the connection may not carry a secret. */
+/** Gets the credentials for a call. Rejects with `unauthenticated` if the connection is insecure. */
 export type AddCredentials = (method: Method, connection: ClientConnection) => Promise<Metadata>;
 
 /**
- * Wraps {@link Credentials} with a check that they are not sent where others could read them.
+ * Wraps {@link Credentials} with a check that the connection is encrypted or local.
  *
  * @throws TypeError if `credentials` has no function `metadata`
  */

@@ -10,7 +10,7 @@ import {
 
 /** Where an {@link InputPump} sends the caller's items. */
 export interface InputSink {
-  /** Whether there is room for another item. */
+  /** Whether flow control allows another item. */
   readonly writable: boolean;
   /** Sends an item. If it throws, the pump ends and calls `onUnsendable`. */
   send(item: unknown): void;
@@ -22,15 +22,15 @@ export interface InputSink {
   onUnsendable(error: unknown): void;
 }
 
-/** Sends the items of a caller's iterable. It asks for the next one only when there is room for it. */
+/** Sends the items of a caller's iterable with backpressure: it pulls the next item only when the sink is writable. */
 export class InputPump {
   readonly #source: Items<unknown>;
   readonly #sink: InputSink;
   #iterator: AsyncIterator<unknown> | Iterator<unknown> | undefined;
   #state: "idle" | "asking" | "over" = "idle";
-  /** An item that came after a wait. It is sent by {@link pull}, since other streams may have used up the room meanwhile. */
+  /** An item that arrived asynchronously. {@link pull} sends it, since the sink may have become full meanwhile. */
   #held: IteratorResult<unknown> | undefined = undefined;
-  /** Whether `next()` of the iterator is running. The call may end meanwhile: by the iterator's own code. */
+  /** Whether the iterator's `next()` is running. The iterator's own code may end the call. */
   #isInside = false;
 
   /** @throws TypeError when `source` cannot be iterated */
@@ -43,12 +43,12 @@ export class InputPump {
     });
   }
 
-  /** Whether the iteration has begun. If so, the call cannot be sent again from its beginning. */
+  /** Whether the iteration has begun, so that the call can no longer be retried. */
   get touched(): boolean {
     return this.#iterator !== undefined;
   }
 
-  /** Sends items for as long as there is room. Called whenever there may be room again. */
+  /** Sends items while the sink is writable. Call it whenever the sink may have become writable. */
   pull(): void {
     while (this.#state === "idle" && this.#sink.writable) {
       let step: IteratorResult<unknown> | PromiseLike<IteratorResult<unknown>>;
@@ -75,13 +75,13 @@ export class InputPump {
   }
 
   /**
-   * Ends the iteration early: calls `return()` of the iterator, once. Also if it was never asked for an item: the source may be a channel whose
-   * sender waits for a reader.
+   * Ends the iteration by calling the iterator's `return()`, once. Also does so if no item was pulled, since the source
+   * may be a channel with a blocked sender.
    */
   stop(): void {
     if (this.#isOver()) return;
     this.#state = "over";
-    // A generator that is running cannot be ended; `pull` does it then.
+    // A running generator cannot be ended; `pull` ends it afterwards.
     if (!this.#isInside) this.#leave();
   }
 
@@ -139,7 +139,7 @@ export class InputPump {
   }
 }
 
-/** Ends an iteration early. What its clean-up throws has nowhere to go, since the call has ended. */
+/** Ends an iteration early. Errors of its cleanup are ignored, since the call has ended. */
 export function leave(iterator: () => AsyncIterator<unknown> | Iterator<unknown>): void {
   try {
     ignoreRejection(iterator().return?.());

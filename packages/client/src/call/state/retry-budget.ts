@@ -1,21 +1,21 @@
 import type { Clock, NoRetryReason } from "@pipit/core";
 
-/** How many retries are allowed, by the number of calls made. */
+/** Limits retries to a fraction of the calls made. */
 export interface RetryBudgetOptions {
-  /** Retries per call of the window, as a share. Default 0.2. */
+  /** Retries allowed per call in the window. Default 0.2. */
   readonly ratio?: number | undefined;
-  /** Retries per second that are allowed without any call. Default 10. */
+  /** Retries per second that are allowed regardless of the number of calls. Default 10. */
   readonly perSecond?: number | undefined;
   /** Length of the window, in milliseconds. Default 10,000. */
   readonly windowMs?: number | undefined;
 }
 
-/** The window moves on by slices of this many to the window. */
+/** Number of slices in the sliding window. */
 const sliceCount = 10;
 
 /**
- * Bounds retries and hedges to a share of the traffic (as Finagle does), so that when everything fails the load grows by a fifth and does
- * not triple. In any window: retries ≤ ratio · calls + perSecond · window.
+ * Limits retries and hedges to a fraction of the traffic, like Finagle's retry budget, so that a total outage adds 20 %
+ * load instead of 200 %. In any window: retries ≤ ratio · calls + perSecond · window.
  */
 export class RetryBudget {
   readonly #clock: Clock;
@@ -46,7 +46,7 @@ export class RetryBudget {
     this.#pending++;
   }
 
-  /** Takes one retry out, if there is one. */
+  /** Takes one retry from the budget. Returns false if the budget is exhausted. */
   withdraw(): boolean {
     if (this.left() < 1) return false;
     const { retries } = this.#advance();
@@ -55,7 +55,7 @@ export class RetryBudget {
     return true;
   }
 
-  /** Takes one retry out for a call whose tree has `treeRetries` left. Returns why that is not possible, or undefined. */
+  /** Takes one retry for a call whose tree has `treeRetries` left. Returns the reason on failure, or else undefined. */
   withdrawFor(treeRetries: number): NoRetryReason | undefined {
     if (treeRetries < 1) return "tree spent";
     return this.withdraw() ? undefined : "budget spent";

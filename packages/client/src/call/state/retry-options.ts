@@ -1,21 +1,23 @@
 import type { RetryBudgetOptions } from "./retry-budget.ts";
 
-/** How calls are retried. Which calls may be is not an option; see `docs/resilience.md`. */
+/** Retry backoff and budget. The method's idempotency decides which calls are retried; see `docs/resilience.md`. */
 export interface RetryOptions {
   /**
-   * Bounds retries and hedges to a share of the calls and a rate. All calls of a service use one budget; a method with its own options for
-   * it has its own. Default: 20 % and 10/s, over 10 s.
+   * Limits retries and hedges to a fraction of the calls plus a fixed rate. A service's calls share one budget, unless
+   * a method sets this option. Default: 20 % and 10/s, over 10 s.
    */
   readonly budget?: RetryBudgetOptions | undefined;
-  /** Ceiling of the wait before the first retry, in milliseconds; it doubles with each further one. Default 25. */
+  /** Maximum backoff before the first retry, in milliseconds; it doubles with each retry. Default 25. */
   readonly baseMs?: number | undefined;
-  /** Greatest ceiling of that wait, in milliseconds. Default 1,000. */
+  /** Upper limit of the backoff, in milliseconds. Default 1,000. */
   readonly maxMs?: number | undefined;
-  /** All instances of a service share one `ReplyStore`, so that `once` calls may be tried again at any. Default false. */
+  /**
+   * Set if all instances of a service share one `ReplyStore`: `once` calls may then be retried on any. Default false.
+   */
   readonly sharedReplyStore?: boolean | undefined;
 }
 
-/** How long a retry waits, with defaults filled in. */
+/** Backoff options with defaults applied. */
 export interface ResolvedRetry {
   readonly baseMs: number;
   readonly maxMs: number;

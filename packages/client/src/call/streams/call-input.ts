@@ -40,7 +40,7 @@ export class CallInput implements InputSink {
   }
 }
 
-/** A server has accepted the current attempt: its silence is over, and requests are taken from the caller from now on. */
+/** Stops the accept timeout and starts reading the request stream, once a server has accepted the attempt. */
 export function beginInput(call: Call): void {
   const rare = call.useRare();
   if (rare.accepted === call.latest) return;
@@ -49,13 +49,13 @@ export function beginInput(call: Call): void {
   pullInput(call);
 }
 
-/** Takes requests from the caller for as long as there is room. */
+/** Sends requests from the caller's stream while flow control allows. */
 export function pullInput(call: Call): void {
   const input = call.rare?.input;
   if (input !== undefined) runForCall(call, () => input.pull());
 }
 
-/** The call has ended: takes no more requests. */
+/** Stops reading the request stream when the call has ended. */
 export function stopInput(call: Call): void {
   const { timer, input } = call.useRare();
   timer?.stop();

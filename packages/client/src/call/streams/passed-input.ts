@@ -3,8 +3,8 @@ import { guardSource, iterateSource, ScopedItems } from "@pipit/core/internal";
 import { assertRequests, leave } from "../state/input-pump.ts";
 
 /**
- * The caller's stream of requests on its way through the concurrency limit and the interceptors. These may end the call before anything was
- * read from the stream. Then {@link letGo} tells its source, which may be a channel whose sender waits for a reader.
+ * Wraps the caller's request stream while it passes the concurrency limit and the interceptors, which may end the call
+ * without reading it. {@link letGo} then closes the source, which may be a channel with a blocked sender.
  */
 export class PassedInput extends ScopedItems {
   #isRead = false;
@@ -19,7 +19,7 @@ export class PassedInput extends ScopedItems {
     return super[Symbol.asyncIterator]();
   }
 
-  /** The call has ended: calls `return()` of the source's iterator, unless the iteration has begun. That ends with whoever began it. */
+  /** Calls `return()` on the source's iterator, unless a reader has begun iterating and so must close it. */
   letGo(): void {
     if (this.#isRead) return;
     this.#isRead = true;
@@ -27,7 +27,7 @@ export class PassedInput extends ScopedItems {
   }
 }
 
-/** Makes a call with a stream of requests that is let go when the call has ended. @throws TypeError when `source` cannot be iterated */
+/** Makes a call, and closes its request stream afterwards. @throws TypeError if `source` is not iterable */
 export async function passInput<T>(source: unknown, send: (input: PassedInput) => Promise<T>): Promise<T> {
   assertRequests(source);
   const input = new PassedInput(source);

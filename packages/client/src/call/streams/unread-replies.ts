@@ -6,7 +6,7 @@ import { describeFailure } from "../report/call-report.ts";
 import type { Call } from "../state/call.ts";
 import { signals } from "../../support/signal-hub.ts";
 
-/** Ends the reader's loop: after the replies that wait, or, if the call was given up from this side, at once. */
+/** Ends the reply stream: after the buffered replies, or at once if the client aborted the call. */
 export function endReplies(
   call: Call,
   items: ItemStream<unknown>,
@@ -20,10 +20,10 @@ export function endReplies(
 }
 
 /**
- * The call has ended, and a slow reader has not read all of its replies. Until it has, the caller's signal, and the end of the handler that the call
- * was made for, still end its loop at once.
+ * While replies of a finished call are still buffered, lets the caller's signal and the parent call's cancellation
+ * abort the reply stream.
  *
- * @param describe makes the error that the reader gets
+ * @param describe builds the error that the reader gets
  */
 export function watchUnread(
   items: ItemStream<unknown>,

@@ -9,7 +9,7 @@ import type { EndpointChannel } from "../../endpoints/endpoint-channel.ts";
 /**
  * Gets the credentials for this attempt, then sends the call with them.
  *
- * @param again called if the connection takes no more calls by then
+ * @param again called if the connection is no longer available by then
  */
 export function sendWithCredentials(
   call: Call,
@@ -20,7 +20,7 @@ export function sendWithCredentials(
 ): void {
   keepCallScope(call);
   if (connection.peer === undefined && connection.state === "connecting") {
-    // Whether the connection may carry a secret (encrypted, or local) is known only when it is ready.
+    // Whether the connection is secure (encrypted or local) is known only when it is ready.
     waitAt(call, channel);
     return;
   }

@@ -58,15 +58,15 @@ export class CallWait implements Waiter, Wait {
 }
 
 /**
- * Lets the call wait for an endpoint or a connection. It fails if too many wait already, or if its request does not encode.
+ * Queues the call until an endpoint or connection is available. Fails it if the queue is full or encoding fails.
  *
- * @param failure the error if it waits in vain, for a call that has failed already
+ * @param failure error of an earlier attempt, reported if the wait times out
  */
 export function waitAt(call: Call, place: WaitPlace, failure?: RpcError): void {
   call.state = "waiting";
   if (call.core.credentials !== undefined) keepCallScope(call);
   const error = call.core.waiting.full ? call.core.waiting.refusal() : keepRequest(call);
-  // A getter of the request has given the call up.
+  // A getter of the request cancelled the call.
   if (call.over) return;
   if (error === undefined) {
     new CallWait(call, place, failure).start();
@@ -76,17 +76,14 @@ export function waitAt(call: Call, place: WaitPlace, failure?: RpcError): void {
   call.fail(error);
 }
 
-/**
- * Whether a call that nobody takes now, and that did not run, waits for a server: by default for one that was there a moment ago and may be
- * restarting.
- */
+/** Whether an unhandled call waits for a server. By default, it waits only for a server that may be restarting. */
 export function waitsForReady({ core, options, plan, rare }: Call): boolean {
   if (core.closed) return false;
   if (options?.waitForReady !== undefined) return options.waitForReady;
   return plan.retries && rare?.only === undefined && plan.route.mayReturn;
 }
 
-/** Encodes the request now, so that later changes to the caller's object do not change what is sent. Returns the error if it fails. */
+/** Encodes the request now, so that later changes to the caller's object are not sent. Returns any encoding error. */
 export function keepRequest(call: Call): RpcError | undefined {
   const rare = call.useRare();
   if (call.plan.streamsInput || rare.requestBytes !== undefined) return undefined;

@@ -1,8 +1,8 @@
 import type { Call } from "../state/call.ts";
 
 /*
- * The deadline of a call is computed from the start of the turn of the event loop in which it began, perhaps after a long computation. How
- * long that was is known when the turn has ended. Such a call gets the time that it lacks.
+ * A deadline is computed from the cached start time of the event loop turn, which is too early after a long
+ * computation. The turn's length is known once it has ended, and the deadline is then extended by it.
  */
 
 /** How much too early the deadline is, in milliseconds. */
@@ -10,7 +10,7 @@ export function lackingMs({ rare, started }: Call): number {
   return rare?.extended === true ? 0 : started.lateMs;
 }
 
-/** Corrects a deadline that has passed too early, and lets the call go on. Returns false if it was right. */
+/** Extends a deadline that expired too early. Returns false if the deadline was correct. */
 export function extendDeadline(call: Call): boolean {
   const ms = lackingMs(call);
   if (ms === 0) return false;
