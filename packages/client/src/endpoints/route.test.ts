@@ -4,7 +4,7 @@ import { peakEwma, type Pick } from "@pipit/balancer";
 import { service, systemClock, unary } from "@pipit/core";
 import { Breaker } from "./breaker.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
-import { LackingMethods } from "./lacking-methods.ts";
+import { LackingMethods } from "./missing-methods.ts";
 import { Route, type RouteEndpoint } from "./route.ts";
 import type { WaitLimit } from "./wait-limit.ts";
 

@@ -1,7 +1,7 @@
 import type { CallDecision, CallOptions, CallRecord, Handled, RpcError } from "@pipit/core";
-import { callError } from "./call-error.ts";
+import { callError } from "../call-error.ts";
 import { CallLog, failureFields } from "../state/call-log.ts";
-import { runForCall } from "./call-scope.ts";
+import { runForCall } from "../state/call-scope.ts";
 import type { Attempt } from "../state/attempt.ts";
 import type { Call } from "../state/call.ts";
 import { callEnd } from "../../support/diagnostics.ts";

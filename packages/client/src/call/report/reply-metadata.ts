@@ -1,6 +1,6 @@
 import type { Metadata } from "@pipit/core";
 import { callListener } from "@pipit/core/internal";
-import { runForCall } from "./call-scope.ts";
+import { runForCall } from "../state/call-scope.ts";
 import type { Call } from "../state/call.ts";
 
 /** Stores the response headers. `onMetadata` gets only the first ones, even if the call is retried. */

@@ -1,6 +1,6 @@
 import type { CallEnd, CallOptions } from "@pipit/core";
 import { callListener } from "@pipit/core/internal";
-import { internalOf } from "./internal-options.ts";
+import { internalOf } from "../../options/internal-options.ts";
 
 /** Calls the `onEnd` of the enclosing layer and of the caller, where present. */
 export function tellOnEnd(options: CallOptions | undefined, end: CallEnd): void {

@@ -1,9 +1,9 @@
 import type { Result } from "@pipit/balancer";
 import { type CallFailure, type Metadata, RpcError } from "@pipit/core";
 import { untraced } from "@pipit/core/internal";
-import { reportOutcome } from "../report/call-pick.ts";
+import { reportOutcome } from "./call-pick.ts";
 import { noteAttempt, wantsRecord } from "../report/call-report.ts";
-import { lose } from "./call-rival.ts";
+import { lose } from "./call-hedge.ts";
 import { mayLackMethod } from "./retry-policy.ts";
 import type { Call } from "../state/call.ts";
 

@@ -1,6 +1,6 @@
 import type { CallFailure, ClientConnection, NoRetryReason, RpcError, ServerIdentity } from "@pipit/core";
 import { sendWithCredentials } from "../waiting/call-credentials.ts";
-import { reportOutcome, setPick } from "../report/call-pick.ts";
+import { reportOutcome, setPick } from "./call-pick.ts";
 import { noteDecision, sinceStartMs } from "../report/call-report.ts";
 import type { Attempt } from "../state/attempt.ts";
 import { waitAt, waitsForReady } from "../waiting/call-wait.ts";
@@ -13,7 +13,7 @@ import {
   mayLackMethod,
   type RetryVerdict,
 } from "./retry-policy.ts";
-import { watchSilence } from "../waiting/watch-silence.ts";
+import { watchSilence } from "../waiting/stream-timeout.ts";
 
 /** How often a `once` call checks whether the server has sent its identity, in milliseconds. */
 const identityPollMs = 5;

@@ -1,9 +1,9 @@
 import { RpcError } from "@pipit/core";
 import { isPrintableError } from "@pipit/core/internal";
-import { runForCall } from "../report/call-scope.ts";
+import { runForCall } from "../state/call-scope.ts";
 import type { Call } from "../state/call.ts";
 import type { InputSink } from "../state/input-pump.ts";
-import { watchSilence } from "../waiting/watch-silence.ts";
+import { watchSilence } from "../waiting/stream-timeout.ts";
 
 /** Sends the requests of a streaming call on the stream of its current attempt. */
 export class CallInput implements InputSink {

@@ -1,6 +1,6 @@
 import { type ClientConnection, type Metadata, RpcError } from "@pipit/core";
-import { reportOutcome } from "../report/call-pick.ts";
-import { keepCallScope, runForCall } from "../report/call-scope.ts";
+import { reportOutcome } from "../retries/call-pick.ts";
+import { keepCallScope, runForCall } from "../state/call-scope.ts";
 import { keepRequest, waitAt } from "./call-wait.ts";
 import type { Call } from "../state/call.ts";
 import type { AddCredentials } from "../state/credentials.ts";

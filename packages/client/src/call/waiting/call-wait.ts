@@ -1,7 +1,7 @@
 import { RpcError } from "@pipit/core";
-import { reportOutcome } from "../report/call-pick.ts";
+import { reportOutcome } from "../retries/call-pick.ts";
 import { noteAttempt, noteWait } from "../report/call-report.ts";
-import { keepCallScope } from "../report/call-scope.ts";
+import { keepCallScope } from "../state/call-scope.ts";
 import type { Call, Wait } from "../state/call.ts";
 import type { Waiter, WaitPlace } from "../../endpoints/waiters.ts";
 

@@ -3,7 +3,7 @@ import { noteFailure } from "./retries/attempt-end.ts";
 import type { CallHost } from "./state/call-host.ts";
 import { streams } from "./state/call-plan.ts";
 import { CallRetry } from "./retries/call-retry.ts";
-import { makeRival, takeSpare } from "./retries/call-rival.ts";
+import { makeRival, takeSpare } from "./retries/call-hedge.ts";
 import { ClientCall } from "./client-call.ts";
 import { isRepeatable, isReplayable } from "./retries/retry-policy.ts";
 import { prepare } from "./start-call.ts";

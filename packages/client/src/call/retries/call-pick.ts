@@ -1,6 +1,6 @@
 import type { Result } from "@pipit/balancer";
 import { Attempt } from "../state/attempt.ts";
-import { noteDecision, sinceStartMs } from "./call-report.ts";
+import { noteDecision, sinceStartMs } from "../report/call-report.ts";
 import type { Call } from "../state/call.ts";
 import type { RoutePick } from "../../endpoints/route.ts";
 

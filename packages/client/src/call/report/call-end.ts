@@ -1,7 +1,7 @@
 import type { CallEnd, CallRecord, Metadata, RpcError } from "@pipit/core";
 import { recordAt } from "./call-report.ts";
 import type { Call } from "../state/call.ts";
-import { internalOf } from "./internal-options.ts";
+import { internalOf } from "../../options/internal-options.ts";
 import { replyMetadata } from "./reply-metadata.ts";
 import type { Turn } from "../../time/turn-clock.ts";
 

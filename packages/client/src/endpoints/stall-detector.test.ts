@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isSilent, type Listening, listenTo } from "./silence-watch.ts";
+import { isSilent, type Listening, listenTo } from "./stall-detector.ts";
 
 /** Looks at a connection: `.` nothing came, `!` something came, `-` no call is open. Returns the number of the look at which it was silent first. */
 function silentAt(looks: string, ask: () => boolean = () => true): number | undefined {

@@ -1,5 +1,5 @@
 import { keepScope, runInContext } from "@pipit/core/internal";
-import type { Call } from "../state/call.ts";
+import type { Call } from "./call.ts";
 
 /*
  * A call's user functions (credentials, request stream, observers) run in the caller's async context, although they are

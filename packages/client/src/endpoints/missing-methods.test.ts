@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Method, service, systemClock, unary } from "@pipit/core";
-import { LackingMethods } from "./lacking-methods.ts";
+import { LackingMethods } from "./missing-methods.ts";
 
 const methodOf = (index: number): Method => service(`lacking.S${index}`, { go: unary<string, string>() }).methods.go;
 
