@@ -35,12 +35,12 @@ const places: Readonly<Record<string, Place>> = {
       client.call(get, "", { timeoutMs: 60_000 }).catch(() => undefined);
       return client.call(get, "", options);
     },
-    late: /^The deadline passed while waiting for one of 1 places of this client \(concurrency\) \(/,
+    late: /^The deadline passed while waiting for one of the client's 1 concurrency slots \(/,
   },
   "the endpoints of a cluster strategy": {
     options: { target: { registry: silent } },
     hold: (client, options) => broadcast(client, get, "", options),
-    late: /^The deadline passed while waiting for an endpoint: Who serves client\.Held is not known yet \(/,
+    late: /^The deadline passed while waiting for an endpoint: Service client\.Held is not resolved yet \(/,
   },
 };
 

@@ -20,25 +20,25 @@ export function callError(cause: RpcError, call: FailedCall): RpcError {
   const { target, attempt, stale, mayWait, handled, record } = call;
   const { service, method, elapsedMs } = record;
   const remark = stale
-    ? "; the registry has lost sight of this server, its record is stale"
+    ? "; the registry can no longer confirm this server, its record is stale"
     : mayWait
       ? "; the call option waitForReady makes calls wait for a server that is starting"
       : "";
-  const message = `${cause.message}${remark}${whereAndWhen(call)}`;
+  const message = `${cause.message}${remark}${detailsSuffix(call)}`;
   return untraced(() =>
     RpcError.with(cause, message, { target, service, method, attempt, elapsedMs, handled, record }),
   );
 }
 
 /** The message of an error from {@link callError}, without the suffix that names method, address and time. */
-export function faultOf(error: RpcError): string {
+export function messageWithoutDetails(error: RpcError): string {
   const { message, target, attempt, record } = error;
   if (target === undefined || attempt === undefined || record === undefined) return message;
-  const end = whereAndWhen({ target, attempt, record });
+  const end = detailsSuffix({ target, attempt, record });
   return message.endsWith(end) ? message.slice(0, -end.length) : message;
 }
 
-function whereAndWhen({ target, attempt, record }: Pick<FailedCall, "target" | "attempt" | "record">): string {
+function detailsSuffix({ target, attempt, record }: Pick<FailedCall, "target" | "attempt" | "record">): string {
   const tries = attempt === 0 ? "not sent" : `attempt ${attempt}`;
   return ` (${record.service}/${record.method} at ${target}, ${tries}, ${formatMs(record.elapsedMs)})`;
 }
@@ -54,12 +54,12 @@ export function neverReady(failure: RpcError): RpcError {
 }
 
 /** The error of a call whose signal was aborted. */
-export function callerLeft(reason: unknown): RpcError {
-  return new RpcError("cancelled", "The caller gave up", { cause: reason });
+export function callerCancelled(reason: unknown): RpcError {
+  return new RpcError("cancelled", "Cancelled by the caller", { cause: reason });
 }
 
 /** The error of a call that cannot start, because the client is closed or the deadline has passed. */
-export function notBegun(isClosed: boolean): RpcError {
+export function notStarted(isClosed: boolean): RpcError {
   return isClosed
     ? new RpcError("unavailable", "The client is closed", { handled: "no" })
     : new RpcError("deadline_exceeded", "No time was left to send the call", { handled: "no" });

@@ -3,7 +3,7 @@ import { noteFailure } from "./retries/attempt-end.ts";
 import type { CallHost } from "./state/call-host.ts";
 import { streams } from "./state/call-plan.ts";
 import { CallRetry } from "./retries/call-retry.ts";
-import { makeRival, takeSpare } from "./retries/call-hedge.ts";
+import { linkHedge, takeStallHedge } from "./retries/call-hedge.ts";
 import { ClientCall } from "./client-call.ts";
 import { isRepeatable, isReplayable } from "./retries/retry-policy.ts";
 import { prepare } from "./start-call.ts";
@@ -19,21 +19,21 @@ import { prepare } from "./start-call.ts";
  * @param waitedMs only calls that have waited this long are resent
  * @returns `stuck` if such calls exist, but no other connection is available yet
  */
-export function sendElsewhereToo(
+export function hedgeStalledCalls(
   core: CallHost,
-  silent: ClientConnection,
+  stalled: ClientConnection,
   waitedMs: number,
 ): "sent" | "stuck" | "none" {
   const sentBefore = core.clock.now() - waitedMs;
   let found: "sent" | "stuck" | "none" = "none";
   for (const call of [...core.wheel.entries(), ...core.endless]) {
-    if (!(call instanceof ClientCall) || call.latest?.connection !== silent || !mayRepeat(call)) continue;
+    if (!(call instanceof ClientCall) || call.latest?.connection !== stalled || !mayRepeat(call)) continue;
     if (call.latest.sent.nowMs > sentBefore) continue;
     // Without ping support, a quiet stream may be healthy.
     if (streams(call.plan) && waitedMs > 0) continue;
-    if (!hasPlace(call, silent)) found = "stuck";
-    else if (streams(call.plan)) move(call, silent);
-    else if (takeSpare(call)) sendAgain(core, call, silent);
+    if (!hasAlternative(call, stalled)) found = "stuck";
+    else if (streams(call.plan)) move(call, stalled);
+    else if (takeStallHedge(call)) sendAgain(core, call, stalled);
     else continue;
     if (found === "none") found = "sent";
   }
@@ -43,51 +43,51 @@ export function sendElsewhereToo(
 function mayRepeat({ method, plan, rare, state }: ClientCall): boolean {
   if (state !== "sent" || !plan.retries || method.idempotency === "none") return false;
   if (streams(plan)) return rare === undefined || isReplayable(rare);
-  return rare?.rival === undefined || rare.rival.over;
+  return rare?.sibling === undefined || rare.sibling.over;
 }
 
-function hasPlace(call: ClientCall, silent: ClientConnection): boolean {
+function hasAlternative(call: ClientCall, stalled: ClientConnection): boolean {
   const { latest, method, plan, rare } = call;
   if (latest === undefined) return false;
   const { channel, id } = latest.pick.endpoint;
-  const mayLeave = rare?.only === undefined && !belongsThere(call);
-  return (mayLeave && plan.route.hasOther(id, method)) || channel.hasBetter(silent);
+  const mayLeave = rare?.only === undefined && !isPinned(call);
+  return (mayLeave && plan.route.hasOther(id, method)) || channel.hasBetter(stalled);
 }
 
 /** Whether only the process that received the call knows whether it ran. */
-function belongsThere({ method, plan }: ClientCall): boolean {
+function isPinned({ method, plan }: ClientCall): boolean {
   return !isRepeatable(method.idempotency) && !plan.sharedReplyStore;
 }
 
 /** Aborts the attempt and retries it, as if its connection had been lost. */
-function move(call: ClientCall, silent: ClientConnection): void {
+function move(call: ClientCall, stalled: ClientConnection): void {
   call.latest?.stream?.cancel();
-  const failure: CallFailure = { error: noSign(silent), handled: "maybe", refused: false, retriesReturned: 0 };
+  const failure: CallFailure = { error: stallError(stalled), handled: "maybe", refused: false, retriesReturned: 0 };
   noteFailure(call, failure);
   const rare = call.useRare();
   rare.retry ??= new CallRetry(call);
-  rare.retry.afterSilence(failure);
+  rare.retry.afterStall(failure);
 }
 
-function noSign({ address }: ClientConnection): RpcError {
-  return new RpcError("unavailable", `${address} gives no sign of life`);
+function stallError({ address }: ClientConnection): RpcError {
+  return new RpcError("unavailable", `Connection to ${address} is stalled: the server does not respond`);
 }
 
-function sendAgain(core: CallHost, first: ClientCall, silent: ClientConnection): void {
+function sendAgain(core: CallHost, first: ClientCall, stalled: ClientConnection): void {
   core.counts.hedges++;
   // This runs in a timer of the channel, so the parent call must be passed explicitly.
   const context = first.parent;
   const options: CallOptions | undefined = context === undefined ? first.options : { ...first.options, context };
   const second = detached(() => prepare(core, first.plan, first.request, options));
   const id = first.latest?.pick.endpoint.id ?? "";
-  makeRival(second, first, id);
+  linkHedge(second, first, id);
   const rare = second.useRare();
   rare.only = first.rare?.only;
   rare.onFailed = first.rare?.onFailed;
   second.resolve = first.resolve;
-  if (!belongsThere(first)) return second.begin();
-  const { server } = silent;
-  const error = noSign(silent);
+  if (!isPinned(first)) return second.begin();
+  const { server } = stalled;
+  const error = stallError(stalled);
   if (server === undefined) return second.begin(() => second.fail(error));
   const retry = new CallRetry(second);
   rare.retry = retry;

@@ -1,4 +1,4 @@
-import type { ClientConnection, Clock, ConnectionHandler, LoadReport, RpcError } from "@pipit/core";
+import type { ClientConnection, Clock, ConnectionHandler, Evidence, LoadReport, RpcError } from "@pipit/core";
 import { uniform } from "@pipit/core/internal";
 import type { EndpointChannelOptions } from "./endpoint-channel.ts";
 
@@ -8,16 +8,13 @@ const ageJitter = 0.1;
 /** Idle checks per `idleTimeoutMs`, so an idle connection is closed at most a quarter late. */
 const idleChecks = 4;
 
-/** How a connection to an endpoint failed, as reported to the registry. */
-export type ChannelEvidence = "refused" | "reset" | "timeout";
-
 /** Receives the events of a {@link ChannelLink}. Implemented by the endpoint's channel. */
 export interface LinkOwner {
   /** Attempts sent to the endpoint since the start. */
   readonly callCount: number;
   linkReady(connection: ClientConnection, link: ChannelLink): void;
   linkLoad(load: LoadReport): void;
-  linkRoom(connection: ClientConnection): void;
+  linkCapacity(connection: ClientConnection): void;
   linkDraining(connection: ClientConnection): void;
   /** The connection has reached `maxAgeMs` or `idleTimeoutMs`. */
   linkExpired(connection: ClientConnection): void;
@@ -46,7 +43,7 @@ export class ChannelLink implements ConnectionHandler {
   }
 
   onRoom(): void {
-    if (this.connection !== undefined) this.#channel.linkRoom(this.connection);
+    if (this.connection !== undefined) this.#channel.linkCapacity(this.connection);
   }
 
   onDraining(): void {
@@ -74,15 +71,16 @@ export class ChannelLink implements ConnectionHandler {
 
   #superviseIdleness(connection: ClientConnection, clock: Clock, timeoutMs: number): void {
     let seen = this.#channel.callCount;
-    let heardAtMs = connection.receivedAtMs;
+    let lastReceivedAtMs = connection.receivedAtMs;
     let idleCount = 0;
     const check = (): void => {
       // Calls may have gone to other connections of the endpoint.
       const isUnused =
-        this.#channel.callCount === seen || (heardAtMs !== undefined && heardAtMs === connection.receivedAtMs);
+        this.#channel.callCount === seen ||
+        (lastReceivedAtMs !== undefined && lastReceivedAtMs === connection.receivedAtMs);
       const isIdle = isUnused && connection.openCalls === 0;
       seen = this.#channel.callCount;
-      heardAtMs = connection.receivedAtMs;
+      lastReceivedAtMs = connection.receivedAtMs;
       idleCount = isIdle ? idleCount + 1 : 0;
       if (idleCount === idleChecks) this.#channel.linkExpired(connection);
       else checkLater();
@@ -95,7 +93,7 @@ export class ChannelLink implements ConnectionHandler {
 }
 
 /** Classifies a failed connection attempt by its system error code. */
-export function evidenceOf(error: RpcError): ChannelEvidence {
+export function evidenceOf(error: RpcError): Evidence {
   const code = codeOf(error);
   if (error.code === "deadline_exceeded" || code === "ETIMEDOUT") return "timeout";
   return code === "ECONNRESET" ? "reset" : "refused";

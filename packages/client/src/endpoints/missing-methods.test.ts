@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Method, service, systemClock, unary } from "@pipit/core";
-import { LackingMethods } from "./missing-methods.ts";
+import { MissingMethods } from "./missing-methods.ts";
 
 const methodOf = (index: number): Method => service(`lacking.S${index}`, { go: unary<string, string>() }).methods.go;
 
 test("an endpoint counts as lacking a method for ten seconds, or until it may have restarted", () => {
   let nowMs = 5;
-  const lacking = new LackingMethods({ ...systemClock, now: () => nowMs });
+  const lacking = new MissingMethods({ ...systemClock, now: () => nowMs });
   const [one, other] = [methodOf(1), methodOf(2)];
   assert.equal(lacking.any, false);
   assert.equal(lacking.add(one), true);
@@ -21,7 +21,7 @@ test("an endpoint counts as lacking a method for ten seconds, or until it may ha
 
 test("at most 1,024 missing methods are remembered, and their time can still be renewed then", () => {
   let nowMs = 5;
-  const lacking = new LackingMethods({ ...systemClock, now: () => nowMs });
+  const lacking = new MissingMethods({ ...systemClock, now: () => nowMs });
   const methods = Array.from({ length: 1025 }, (_, index) => methodOf(index));
   assert.deepEqual(
     methods.map((method) => lacking.add(method)).filter((added) => !added),

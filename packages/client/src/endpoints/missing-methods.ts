@@ -1,12 +1,12 @@
 import type { Clock, Method } from "@pipit/core";
 
 /** How long a rejected method counts as missing, in milliseconds. A server may add it without a restart. */
-const believedMs = 10_000;
+const ttlMs = 10_000;
 /** Most missing methods remembered per endpoint. Calls to others are sent and rejected each time. */
 const maxMethods = 1024;
 
 /** Methods that a server rejected as unimplemented. Their calls prefer other servers, as during a rolling deploy. */
-export class LackingMethods {
+export class MissingMethods {
   readonly #clock: Clock;
   /** Expiry times, earliest first. Keyed by full name, since a program may recreate its contract for each call. */
   #untilMs: Map<string, number> | undefined;
@@ -31,7 +31,7 @@ export class LackingMethods {
     const name = fullName(method);
     untilMs.delete(name); // so that it moves to the end
     if (this.any && untilMs.size >= maxMethods) return false;
-    untilMs.set(name, this.#clock.now() + believedMs);
+    untilMs.set(name, this.#clock.now() + ttlMs);
     return true;
   }
 

@@ -4,17 +4,17 @@ import { peakEwma, type Pick } from "@pipit/balancer";
 import { service, systemClock, unary } from "@pipit/core";
 import { Breaker } from "./breaker.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
-import { LackingMethods } from "./missing-methods.ts";
+import { MissingMethods } from "./missing-methods.ts";
 import { Route, type RouteEndpoint } from "./route.ts";
 import type { WaitLimit } from "./wait-limit.ts";
 
 test("picks exclude no endpoint any more when the memory of a missing method has expired", () => {
   let nowMs = 5;
   const { go } = service("route.Test", { go: unary<string, string>() }).methods;
-  const lacking = new LackingMethods({ ...systemClock, now: () => nowMs });
+  const lacking = new MissingMethods({ ...systemClock, now: () => nowMs });
   const channel = {
     failing: false,
-    get isLacking() {
+    get hasMissingMethods() {
       return lacking.any;
     },
   } as EndpointChannel;
@@ -54,7 +54,7 @@ function realRoute() {
     clock: systemClock,
     waiting: {} as WaitLimit,
     openChannel: ({ address }) => (
-      open.push(address), { address, failing: false, isLacking: false } as EndpointChannel
+      open.push(address), { address, failing: false, hasMissingMethods: false } as EndpointChannel
     ),
     closeChannel: ({ address }) => void open.splice(open.indexOf(address), 1),
   });

@@ -5,7 +5,7 @@ import type { Breaker } from "./breaker.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
 import { restartMs } from "./reconnects.ts";
 import type { WaitLimit } from "./wait-limit.ts";
-import { type Waiter, Waiters, type WaitPlace } from "./waiters.ts";
+import { type Waiter, Waiters, type WaitQueue } from "./waiters.ts";
 
 /** An endpoint as balancers see it, with the connections to it. */
 export interface RouteEndpoint extends Endpoint {
@@ -42,12 +42,12 @@ export interface RouteOptions {
 export type RoutePick = EndpointPick<RouteEndpoint>;
 
 /** How often unreachable endpoints are retried while calls wait, in milliseconds. */
-const lookEveryMs = 200;
+const checkEveryMs = 200;
 /** Most unreachable endpoints that are retried at once. */
 const maxHurried = 10;
 
 /** The endpoints of a service, the balancer that picks among them, and the calls that wait for one. */
-export class Route implements WaitPlace {
+export class Route implements WaitQueue {
   readonly awaited = "an endpoint";
   readonly text: string;
   readonly policy: string;
@@ -68,11 +68,11 @@ export class Route implements WaitPlace {
   #lastThrown: unknown;
   /** When the last previously connected endpoint was removed. */
   #emptiedAtMs = Number.NEGATIVE_INFINITY;
-  #cancelLook: (() => void) | undefined;
-  #lookCount = 0;
+  #cancelCheck: (() => void) | undefined;
+  #checkCount = 0;
   #failingCount = 0;
   /** Whether any endpoint may have a missing method. Can stay true for a while after the last entry expires. */
-  #isLacking = false;
+  #hasMissingMethods = false;
 
   constructor(options: RouteOptions) {
     this.text = options.text;
@@ -149,7 +149,7 @@ export class Route implements WaitPlace {
   /** Recounts the endpoints after a channel's `failing` or `hasMissingMethods` changed. */
   recount(): void {
     this.#failingCount = 0;
-    this.#isLacking = this.#endpoints.some(isLacking);
+    this.#hasMissingMethods = this.#endpoints.some(hasMissingMethods);
     let usable = 0;
     for (const { channel } of this.#endpoints) {
       if (channel.failing) this.#failingCount++;
@@ -168,12 +168,14 @@ export class Route implements WaitPlace {
    * Picks an endpoint for a first attempt, preferring reachable ones that have the method. Usually allocates nothing.
    */
   pickFirst(hashKey: string | undefined, method: Method): RoutePick | undefined {
-    if (this.#failingCount === 0 && !this.#isLacking) {
+    if (this.#failingCount === 0 && !this.#hasMissingMethods) {
       return hashKey === undefined ? this.#options.balancer.pick() : this.#pick(hashKey, undefined);
     }
     // Missing methods expire without an event, so check again.
-    this.#isLacking &&= this.#endpoints.some(isLacking);
-    return this.#pick(hashKey, this.#unfit(method)) ?? this.#pick(hashKey, isFailing) ?? this.#pick(hashKey, undefined);
+    this.#hasMissingMethods &&= this.#endpoints.some(hasMissingMethods);
+    return (
+      this.#pick(hashKey, this.#unusable(method)) ?? this.#pick(hashKey, isFailing) ?? this.#pick(hashKey, undefined)
+    );
   }
 
   /** An endpoint that this call has not been sent to and that is not known to lack the method. */
@@ -186,10 +188,10 @@ export class Route implements WaitPlace {
 
   /** Picks an endpoint for a retry: untried and reachable if possible, else reachable, else any. */
   pickAgain(hashKey: string | undefined, tried: ReadonlySet<string>, method: Method): RoutePick | undefined {
-    const unfit = this.#unfit(method);
+    const unusable = this.#unusable(method);
     return (
-      this.#pick(hashKey, (endpoint) => unfit(endpoint) || tried.has(endpoint.id)) ??
-      this.#pick(hashKey, unfit) ??
+      this.#pick(hashKey, (endpoint) => unusable(endpoint) || tried.has(endpoint.id)) ??
+      this.#pick(hashKey, unusable) ??
       this.pickUntried(hashKey, tried, method) ??
       this.#pick(hashKey, undefined)
     );
@@ -214,7 +216,7 @@ export class Route implements WaitPlace {
   /** Resumes `waiter` when there is an endpoint to try. */
   wait(waiter: Waiter): void {
     this.#waiters.add(waiter);
-    this.#lookLater();
+    this.#checkLater();
   }
 
   leave(waiter: Waiter): void {
@@ -226,10 +228,10 @@ export class Route implements WaitPlace {
     const count = this.#endpoints.length;
     const cause = this.#resolved ? undefined : this.#lastThrown;
     const text = !this.#resolved
-      ? `Who serves ${this.text} is not known yet`
+      ? `Service ${this.text} is not resolved yet`
       : count === 0
-        ? `Nobody serves ${this.text}${this.#whyNone}`
-        : `None of the ${count} endpoints of ${this.text} takes calls`;
+        ? `No endpoints for ${this.text}${this.#whyNone}`
+        : `None of the ${count} endpoints of ${this.text} is available`;
     const why = isPrintableError(cause) ? cause.message : this.#registryObstacle();
     return new RpcError("unavailable", why ? `${text}: ${why}` : text, { handled: "no", cause });
   }
@@ -257,26 +259,26 @@ export class Route implements WaitPlace {
   }
 
   /** While calls wait, retries unreachable endpoints without the reconnect backoff, which can grow to minutes. */
-  #lookLater(): void {
-    if (this.#cancelLook !== undefined) return;
-    this.#cancelLook = this.#options.clock.after(
-      lookEveryMs,
+  #checkLater(): void {
+    if (this.#cancelCheck !== undefined) return;
+    this.#cancelCheck = this.#options.clock.after(
+      checkEveryMs,
       () => {
-        this.#cancelLook = undefined;
+        this.#cancelCheck = undefined;
         if (this.#waiters.size === 0) return;
-        this.#look();
-        this.#lookLater();
+        this.#check();
+        this.#checkLater();
       },
       { background: true },
     );
   }
 
-  #look(): void {
+  #check(): void {
     const endpoints = this.#endpoints;
     // For example an endpoint that accepts connections, but temporarily rejects calls.
     if (!endpoints.every(isFailing)) return this.#waiters.resume();
     for (let count = Math.min(maxHurried, endpoints.length); count > 0; count--) {
-      endpoints[this.#lookCount++ % endpoints.length]?.channel.hurry();
+      endpoints[this.#checkCount++ % endpoints.length]?.channel.hurry();
     }
   }
 
@@ -285,12 +287,12 @@ export class Route implements WaitPlace {
     return state !== "draining" && weight !== 0 && !tried.has(id) && !this.#lacks(endpoint, method);
   }
 
-  #unfit(method: Method): (endpoint: RouteEndpoint) => boolean {
+  #unusable(method: Method): (endpoint: RouteEndpoint) => boolean {
     return (endpoint) => endpoint.channel.failing || this.#lacks(endpoint, method);
   }
 
   #lacks({ channel }: RouteEndpoint, method: Method): boolean {
-    return this.#isLacking && channel.lacks(method);
+    return this.#hasMissingMethods && channel.lacks(method);
   }
 
   #pick(
@@ -314,6 +316,6 @@ function isFailing({ channel }: RouteEndpoint): boolean {
   return channel.failing;
 }
 
-function isLacking({ channel }: RouteEndpoint): boolean {
-  return channel.isLacking;
+function hasMissingMethods({ channel }: RouteEndpoint): boolean {
+  return channel.hasMissingMethods;
 }

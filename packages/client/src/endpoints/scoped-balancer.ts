@@ -14,11 +14,11 @@ import { syncResult, warn, warnIfRejected } from "@pipit/core/internal";
  * Creates a user-supplied balancer that runs in the async context `home`. All calls share it, so it must not see one
  * call's `AsyncLocalStorage` stores. Errors of `pick` and `done` become process warnings.
  */
-export function balancerAt<E extends Endpoint>(home: AsyncScope, make: () => Balancer<E>): Balancer<E> {
-  return new BalancerAt(home, syncResult("Option balancer", home.runInAsyncScope(make)));
+export function scopedBalancer<E extends Endpoint>(home: AsyncScope, make: () => Balancer<E>): Balancer<E> {
+  return new ScopedBalancer(home, syncResult("Option balancer", home.runInAsyncScope(make)));
 }
 
-class BalancerAt<E extends Endpoint> implements Balancer<E> {
+class ScopedBalancer<E extends Endpoint> implements Balancer<E> {
   readonly #home: AsyncScope;
   readonly #balancer: Balancer<E>;
   /** The endpoint pool of a built-in policy. A custom balancer may have none. */
@@ -37,14 +37,14 @@ class BalancerAt<E extends Endpoint> implements Balancer<E> {
   pick(request?: PickRequest<E>): EndpointPick<E> | undefined {
     try {
       const pick = this.#home.runInAsyncScope(this.#balancer.pick, this.#balancer, request);
-      return pick && new PickAt(this.#home, syncResult("balancer.pick()", pick));
+      return pick && new ScopedPick(this.#home, syncResult("balancer.pick()", pick));
     } catch (error) {
       return warn(error);
     }
   }
 }
 
-class PickAt<E extends Endpoint> implements EndpointPick<E> {
+class ScopedPick<E extends Endpoint> implements EndpointPick<E> {
   readonly #home: AsyncScope;
   readonly #pick: EndpointPick<E>;
 

@@ -14,7 +14,7 @@ export class SharedChannels {
   readonly #create: (endpoint: ResolvedEndpoint) => EndpointChannel;
   readonly #channels = new Map<string, SharedChannel>();
   /** Draining channels of removed endpoints that still have open calls. */
-  readonly #leaving: LazySet<EndpointChannel> = new LazySet();
+  readonly #draining: LazySet<EndpointChannel> = new LazySet();
 
   constructor(create: (endpoint: ResolvedEndpoint) => EndpointChannel) {
     this.#create = create;
@@ -44,16 +44,16 @@ export class SharedChannels {
     if (shared?.channel !== channel || --shared.uses > 0) return;
     this.#channels.delete(key);
     channel.close();
-    if (channel.lingers) this.#leaving.add(channel);
+    if (channel.isDraining) this.#draining.add(channel);
   }
 
   /** Forgets a drained channel after its last call has ended. */
   onGone(channel: EndpointChannel): void {
-    this.#leaving.delete(channel);
+    this.#draining.delete(channel);
   }
 
   destroy(reason: RpcError): void {
-    for (const channel of [...this.open, ...this.#leaving]) channel.destroy(reason);
+    for (const channel of [...this.open, ...this.#draining]) channel.destroy(reason);
   }
 }
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isSilent, type Listening, listenTo } from "./stall-detector.ts";
+import { isStalled, type StallState, applyCheck } from "./stall-detector.ts";
 
 /** Looks at a connection: `.` nothing came, `!` something came, `-` no call is open. Returns the number of the look at which it was silent first. */
-function silentAt(looks: string, ask: () => boolean = () => true): number | undefined {
-  const known: Listening = { sign: 0, quietLooks: 0, isAsked: false, isProven: true, isDoubted: false };
-  for (const [index, look] of looks.split("").entries()) {
-    listenTo(known, { sign: known.sign + (look === "!" ? 1 : 0), isBusy: look !== "-", ask });
-    if (isSilent(known)) return index + 1;
+function silentAt(checks: string, ping: () => boolean = () => true): number | undefined {
+  const known: StallState = { activity: 0, quietChecks: 0, isPinged: false, hasResponded: true, isSuspect: false };
+  for (const [index, look] of checks.split("").entries()) {
+    applyCheck(known, { activity: known.activity + (look === "!" ? 1 : 0), isBusy: look !== "-", ping });
+    if (isStalled(known)) return index + 1;
   }
   return undefined;
 }

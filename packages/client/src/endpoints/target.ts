@@ -43,7 +43,8 @@ function checked(address: string): string {
   const port = Number(/:(\d+)$/.exec(address)?.[1] ?? 0);
   if (typeof address !== "string" || !addressPattern.test(address) || port > 65_535) {
     throw new TypeError(
-      `Client target ${JSON.stringify(address)}: expected "host:port", "[v6]:port" or "unix:/path", such as "127.0.0.1:50051"`,
+      `Client target ${JSON.stringify(address)}: expected "host:port", "[v6]:port" or "unix:/path", ` +
+        `such as "127.0.0.1:50051"`,
     );
   }
   return address;

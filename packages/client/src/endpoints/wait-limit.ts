@@ -45,7 +45,7 @@ export class WaitLimit {
   refusal(): RpcError {
     return new RpcError(
       "resource_exhausted",
-      `${this.#max} calls wait for a connection already (connection.maxWaitingCalls)`,
+      `${this.#max} calls are already waiting for a connection (connection.maxWaitingCalls)`,
       { handled: "no" },
     );
   }

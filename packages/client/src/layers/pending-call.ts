@@ -9,7 +9,7 @@ import {
 } from "@pipit/core";
 import { runInContext, runsForOther } from "@pipit/core/internal";
 import { unsentError } from "../call/call-error.ts";
-import { tellUnsent } from "../call/report/unsent-call.ts";
+import { reportUnsent } from "../call/report/unsent-call.ts";
 import { CallLog } from "../call/state/call-log.ts";
 import { type CallPlan, isBounded } from "../call/state/call-plan.ts";
 import type { CallHost } from "../call/state/call-host.ts";
@@ -21,7 +21,7 @@ import type { Waiter } from "../endpoints/waiters.ts";
  * A call whose interceptors have not called `next()` yet. An interceptor may hang, so the deadline, signal, parent call
  * and the client's close still apply. After `next()`, the inner call enforces these itself.
  */
-export class UnmadeCall {
+export class PendingCall {
   readonly #core: CallHost;
   readonly #plan: CallPlan;
   readonly #options: CallOptions | undefined;
@@ -57,7 +57,7 @@ export class UnmadeCall {
   }
 
   /** Whether `next()` runs in the context of another handler than the caller's. Then use {@link makeForCaller}. */
-  get isAstray(): boolean {
+  get isInOtherContext(): boolean {
     return this.#held !== undefined && runsForOther(this.#parent);
   }
 
@@ -71,7 +71,7 @@ export class UnmadeCall {
    */
   refuse(thrown: unknown): void {
     if (this.#isMade) return;
-    tellUnsent(this.#core, this.#plan.method, this.#refusal ?? this.#unsent(RpcError.from(thrown)));
+    reportUnsent(this.#core, this.#plan.method, this.#refusal ?? this.#unsent(RpcError.from(thrown)));
   }
 
   /** The error of a call that ends now. */

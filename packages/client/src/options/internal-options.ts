@@ -44,8 +44,8 @@ export interface WithInternal extends CallOptions {
 
 /** The internal options, if there are any. */
 export function internalOf(options: CallOptions | undefined): InternalOptions | undefined {
-  const ours: WithInternal | undefined = options;
-  return ours?.[internal];
+  const internals: WithInternal | undefined = options;
+  return internals?.[internal];
 }
 
 /** Whether the caller gave no options. */

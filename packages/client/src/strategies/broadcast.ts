@@ -67,8 +67,12 @@ export async function broadcast<Q, S, E>(
     const wanted = quorumOf(quorum, endpoints.length);
     if (values.length >= wanted) return { results, values };
     const [first] = results.flatMap((result) => (result.ok ? [] : [result.error]));
-    const text = `${values.length} of ${endpoints.length} endpoints of ${method.service} answered ${method.name}, ${wanted} were wanted`;
-    throw new RpcError("unavailable", text, { cause: first, service: method.service, method: method.name });
+    const answered = `${values.length} of ${endpoints.length} endpoints of ${method.service} answered ${method.name}`;
+    throw new RpcError("unavailable", `${answered}, quorum is ${wanted}`, {
+      cause: first,
+      service: method.service,
+      method: method.name,
+    });
   });
 }
 

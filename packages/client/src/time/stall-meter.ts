@@ -1,7 +1,7 @@
 import type { Clock } from "@pipit/core";
 
 /** Interval of the timer whose lateness is measured, in milliseconds. */
-const lookEveryMs = 10;
+const checkEveryMs = 10;
 /** Lateness that does not count, in milliseconds: a normal turn of the event loop, and the timer's rounding. */
 const ordinaryMs = 5;
 
@@ -43,11 +43,11 @@ export class StallMeter {
   }
 
   #setTimer(nowMs: number): void {
-    this.#dueMs = nowMs + lookEveryMs;
-    this.#clock.after(lookEveryMs, this.#look, { background: true });
+    this.#dueMs = nowMs + checkEveryMs;
+    this.#clock.after(checkEveryMs, this.#check, { background: true });
   }
 
-  readonly #look = (): void => {
+  readonly #check = (): void => {
     const nowMs = this.#clock.now();
     this.#totalMs = this.#sumMs(nowMs);
     this.#dueMs = Number.POSITIVE_INFINITY;

@@ -358,7 +358,7 @@ test("a deadline that passes before the registry answers says so in its error", 
   assert.equal(error.code, "deadline_exceeded");
   assert.match(
     error.message,
-    /^The deadline passed while waiting for an endpoint: Who serves laws\.Probe is not known yet/,
+    /^The deadline passed while waiting for an endpoint: Service laws\.Probe is not resolved yet/,
   );
   never.resolve();
   await clock.runUntil(calls.close());
@@ -369,7 +369,7 @@ test("a call fails with the registry's error if the registry refuses to look up 
   const calls = createClient({ target: { registry: dnsRegistry({ names: { "laws.Prob": "quotes:50051" } }) }, clock });
   const error = await clock.runUntil(failure(calls.call(Probe.methods.safe, { text: "" }, { timeoutMs: 1000 })));
   const reason = 'Cannot look up service "laws.Probe": the option names has no name for it';
-  assert.ok(error.message.includes(`Who serves laws.Probe is not known yet: ${reason}`), error.message);
+  assert.ok(error.message.includes(`Service laws.Probe is not resolved yet: ${reason}`), error.message);
   await clock.runUntil(calls.close());
 });
 
@@ -388,7 +388,10 @@ test("a call that finds no server quotes what is in the registry's way", async (
     };
     const calls = createClient({ target: { registry }, clock });
     const error = await clock.runUntil(failure(calls.call(Probe.methods.safe, { text: "" }, { timeoutMs: 1000 })));
-    assert.match(error.message, /(Nobody serves laws\.Probe|is not known yet): nobody has answered for laws\.Probe \(/);
+    assert.match(
+      error.message,
+      /(No endpoints for laws\.Probe|is not resolved yet): nobody has answered for laws\.Probe \(/,
+    );
     void calls.close();
   }
   never.resolve();
@@ -400,7 +403,7 @@ test("a service whose servers speak another protocol is no riddle", async () => 
   await registry.register({ id: "a", service: Probe.name, host: "nowhere", port: 1, protocols: ["dubbo"] });
   const calls = createClient({ target: { registry }, clock });
   const { message } = await clock.runUntil(failure(calls.call(Probe.methods.safe, { text: "" })));
-  assert.match(message, /^Nobody serves laws\.Probe over pipit, only over dubbo \(/);
+  assert.match(message, /^No endpoints for laws\.Probe over pipit, only over dubbo \(/);
   await clock.runUntil(calls.close());
 });
 
@@ -416,7 +419,7 @@ test("a deadline that passes after all endpoints have left says that the call wa
   const { code, message, record } = await clock.runUntil(late);
   assert.equal(code, "deadline_exceeded");
   assert.equal(record?.attempts.length, 1);
-  assert.match(message, /^The deadline passed while waiting for an endpoint: Nobody serves laws\.Probe/);
+  assert.match(message, /^The deadline passed while waiting for an endpoint: No endpoints for laws\.Probe/);
   await clock.runUntil(calls.close());
 });
 
@@ -430,7 +433,7 @@ test("a deadline that passes at a silent port says that something there may wait
   assert.equal(error.code, "deadline_exceeded");
   assert.match(
     error.message,
-    /^The deadline passed, and the server has said nothing yet; check the port and the protocol \(/,
+    /^The deadline passed before the server sent any data; check the port and the protocol \(/,
   );
   await clock.runUntil(calls.close());
 });

@@ -267,7 +267,7 @@ holdsEverywhere((it) => {
     const client = world.client("127.0.0.1:1");
     assert.throws(
       () => client.service(Probe, { methods: { plian: { retries: false } } as never }),
-      /"plian", which is no method/,
+      /"plian", which is not a method/,
     );
   });
 
@@ -307,7 +307,7 @@ holdsEverywhere((it) => {
       addresses.map((address, index) => [address, index < 2]),
     );
     const error = await world.run(failure(broadcast(client, Probe.methods.plain, { text: "" }, { quorum: "all" })));
-    assert.match(error.message, /^2 of 3 endpoints of laws.Probe answered plain, 3 were wanted/);
+    assert.match(error.message, /^2 of 3 endpoints of laws.Probe answered plain, quorum is 3/);
   });
 
   it("forking returns the first reply and cancels the other call, and refuses methods that are not safe or idempotent", async (world) => {
@@ -451,7 +451,7 @@ holdsEverywhere((it) => {
     for (const strategy of [broadcast, forking] as const) {
       const late = await world.run(failure(strategy(client, safe, request, { timeoutMs: 20 })));
       assert.equal(late.code, "deadline_exceeded");
-      assert.match(late.message, /while waiting for an endpoint: Who serves laws\.Probe is not known yet/);
+      assert.match(late.message, /while waiting for an endpoint: Service laws\.Probe is not resolved yet/);
       const caller = new AbortController();
       const left = failure(strategy(client, safe, request, { signal: caller.signal }));
       caller.abort("enough");

@@ -137,7 +137,7 @@ export const lawTwo: Law = (it) => {
     const client = world.client(await world.listen(server), { defaults: { timeoutMs: world.span(40) } });
     const error = await world.run(failure(client.call(Probe.methods.sum, [{ text: "a" }])));
     assert.equal(error.code, "deadline_exceeded");
-    assert.match(error.message, /^No reply came/);
+    assert.match(error.message, /^Timed out waiting for the reply after the last request/);
   });
 
   it("a stream that the server does not accept fails after the default timeout", {

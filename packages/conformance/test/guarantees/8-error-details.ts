@@ -242,7 +242,7 @@ export const lawEight: Law = (it) => {
       const client = world.client({ registry: oneInstance(address, state) });
       return (await world.run(failure(client.call(Probe.methods.plain, { text: "" })))).message;
     };
-    const words = /; the registry has lost sight of this server, its record is stale \(laws\.Probe\/plain at /;
+    const words = /; the registry can no longer confirm this server, its record is stale \(laws\.Probe\/plain at /;
     assert.match(await says(dead, "stale"), words);
     assert.doesNotMatch(await says(dead, "up"), /stale/);
     assert.match(await says(alive, "stale"), /^the shop is closed \(/);

@@ -242,7 +242,10 @@ test("a server that accepts a stream of requests twice cannot put off the end of
     random: seededRandom(1),
     defaults: { timeoutMs: 100 },
   });
-  await assert.rejects(clock.runUntil(client.call(Probe.methods.sum, [{ text: "a" }])), /No reply came/);
+  await assert.rejects(
+    clock.runUntil(client.call(Probe.methods.sum, [{ text: "a" }])),
+    /Timed out waiting for the reply after the last request/,
+  );
   await clock.runUntil(client.close());
 });
 

@@ -75,7 +75,7 @@ test(
         const error = await failure(client.call(method, { text: "" }, { timeoutMs: 3_600_000, waitForReady: false }));
         assert.equal(error.code, "unavailable");
         assert.equal(error.handled, "no", error.message);
-        assert.match(error.message, /; the registry has lost sight of this server, its record is stale \(/);
+        assert.match(error.message, /; the registry can no longer confirm this server, its record is stale \(/);
       }
       // It returns at its earlier address, and knows no living member. The client's registry finds it, since it keeps trying dead members.
       const [first] = replicas;

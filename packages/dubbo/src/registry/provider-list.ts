@@ -55,7 +55,7 @@ export class ProviderList {
     this.#listener.onEntries(entries);
   }
 
-  /** Callers would only get "Nobody serves …" if a wrong version or group leaves no provider. */
+  /** Callers would only get "No endpoints for …" if a wrong version or group leaves no provider. */
   #explain(unwanted: string | undefined): void {
     if (unwanted !== undefined && !this.#hasExplained) {
       const [url = ""] = decodeURIComponent(unwanted).split("?");

@@ -302,7 +302,7 @@ function createView(service: string, { id, host, port, weight, name, rank }: Dns
   return Object.freeze({ ...instance, state: statesByRank[rank] ?? "stale" });
 }
 
-/** The listener of a registry without `onEvent`. With a misspelled name, callers would otherwise only get "Nobody serves …". */
+/** The listener of a registry without `onEvent`. With a misspelled name, callers would otherwise only get "No endpoints for …". */
 function warnOfName(event: DnsEvent): void {
   if (event.type !== "noAddress") return;
   process.emitWarning(

@@ -2,7 +2,7 @@ import { messageOf } from "@pipit/core/internal";
 import type { GossipRegistryEvent } from "./gossip-options.ts";
 
 /**
- * The listener of a registry without `onEvent`. With a wrong option, callers would otherwise only get "Nobody serves …", so the first event of
+ * The listener of a registry without `onEvent`. With a wrong option, callers would otherwise only get "No endpoints for …", so the first event of
  * each such kind becomes a process warning. Later ones do not, since they repeat as long as the option is wrong.
  */
 export function warnOnce(warn: (text: string) => void): (event: GossipRegistryEvent) => void {

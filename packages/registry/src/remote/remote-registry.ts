@@ -230,7 +230,7 @@ function serverKeyOf(instance: LeaseEntry["instance"]): string {
 
 /**
  * The listener of a registry without `onEvent`: one warning for each outage, since every service and registration would tell its own, and one for the
- * first entry of a service that is left out, since callers may only get "Nobody serves …".
+ * first entry of a service that is left out, since callers may only get "No endpoints for …".
  */
 function warnOnce(server: string): (event: RemoteRegistryEvent) => void {
   const failing = new Set<string>();

@@ -6,7 +6,7 @@ import { replyMetadata } from "./reply-metadata.ts";
 import type { Turn } from "../../time/turn-clock.ts";
 
 /** Reports the end of a call to the enclosing layer, if there is one. */
-export function tellLayer(call: Call, error: RpcError | undefined): void {
+export function reportToLayer(call: Call, error: RpcError | undefined): void {
   internalOf(call.options)?.layer?.onEnd(new InnerEnd(call, error));
 }
 

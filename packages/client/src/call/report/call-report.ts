@@ -6,7 +6,7 @@ import type { Attempt } from "../state/attempt.ts";
 import type { Call } from "../state/call.ts";
 import { callEnd } from "../../support/diagnostics.ts";
 import { replyMetadata } from "./reply-metadata.ts";
-import { tellOnEnd } from "./tell-on-end.ts";
+import { callOnEnd } from "./tell-on-end.ts";
 
 /* Logs the attempts and decisions of a call, and builds its record and its error from the log. */
 
@@ -71,7 +71,7 @@ function mayWait({ core, leftMs, options, plan }: Call, reason: unknown): boolea
 }
 
 /** Reports the end of the call to `onEnd` and to the diagnostics channel. */
-export function tellEnd(call: Call, error: RpcError | undefined): void {
+export function reportEnd(call: Call, error: RpcError | undefined): void {
   const record = error?.record ?? recordOf(call);
   const end = {
     metadata: replyMetadata(call),
@@ -83,7 +83,7 @@ export function tellEnd(call: Call, error: RpcError | undefined): void {
     if (callEnd.hasSubscribers) {
       callEnd.publish({ call: call.watched ?? {}, method: call.method, target: record.target, record, error });
     }
-    tellOnEnd(call.options, end);
+    callOnEnd(call.options, end);
   });
 }
 

@@ -14,7 +14,7 @@ import type { Call, Watch } from "../state/call.ts";
 import { callStart } from "../../support/diagnostics.ts";
 
 /** The view of a call for observers and diagnostics subscribers: the same object throughout, even if hedged. */
-class WatchedCall implements ObservedCall, Watch {
+class ObservedClientCall implements ObservedCall, Watch {
   #call: Call;
   #watch: ClientCallWatch | undefined = undefined;
 
@@ -45,7 +45,7 @@ class WatchedCall implements ObservedCall, Watch {
 
   get attempt(): number {
     const { attempt, rare } = this.#call;
-    return Math.max(attempt, rare?.rival?.attempt ?? 0);
+    return Math.max(attempt, rare?.sibling?.attempt ?? 0);
   }
 
   get elapsedMs(): number {
@@ -74,8 +74,8 @@ class WatchedCall implements ObservedCall, Watch {
 }
 
 /** Reports the start of the call to its observer and the diagnostics channel. */
-export function beginWatch(call: Call, observer: Observer | undefined): void {
-  const watched = new WatchedCall(call);
+export function beginObserving(call: Call, observer: Observer | undefined): void {
+  const watched = new ObservedClientCall(call);
   call.watched = watched;
   if (observer !== undefined) watched.begin(observer);
   if (callStart.hasSubscribers) callStart.publish({ call: watched, method: call.method, target: watched.target });

@@ -6,7 +6,7 @@ import type { CallHost } from "../state/call-host.ts";
  * Notifies the observer of a call that failed before its first attempt, for example at the concurrency limit. Must run
  * in the caller's async context.
  */
-export function tellUnsent(core: CallHost, method: Method, error: RpcError): void {
+export function reportUnsent(core: CallHost, method: Method, error: RpcError): void {
   const observer = core.observers.current;
   const { record } = error;
   if (observer === undefined || record === undefined) return;

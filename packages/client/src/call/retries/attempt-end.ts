@@ -13,7 +13,7 @@ import type { Call } from "../state/call.ts";
 export function noteReply(call: Call, trailers: Metadata | undefined): void {
   const rare = call.useRare();
   rare.replyTrailers = trailers;
-  if (rare.rival !== undefined) lose(rare.rival);
+  if (rare.sibling !== undefined) lose(rare.sibling);
   if (rare.log !== undefined || wantsRecord(call.options)) noteAttempt(call, undefined, "yes");
 }
 
@@ -25,15 +25,15 @@ export function noteFailure(call: Call, failure: CallFailure): void {
   rare.replyTrailers = error.metadata;
   reportOutcome(call, result);
   // An application error such as `not_found` also counts as a response.
-  if (result === "ok" && rare.rival !== undefined) lose(rare.rival);
+  if (result === "ok" && rare.sibling !== undefined) lose(rare.sibling);
   noteAttempt(call, error, handled);
 }
 
 /** Records an attempt that the client aborted. `result` is `failed` if the deadline caused it. */
-export function noteGivenUp(call: Call, result: Result): void {
+export function noteAborted(call: Call, result: Result): void {
   const rare = call.useRare();
   rare.replyTrailers = undefined;
-  const text = rare.lost ? "Another sending answered first" : "Given up";
+  const text = rare.lost ? "Another hedged attempt finished first" : "Aborted by the client";
   const code = result === "failed" ? "deadline_exceeded" : "cancelled";
   noteAttempt(
     call,

@@ -13,7 +13,7 @@ export function takeHedge(call: Call): boolean {
  * Charges a hedge for a stalled connection to the call tree's budget only. The service's budget prevents retry storms,
  * and the calls stuck on one server are not a retry storm.
  */
-export function takeSpare(call: Call): boolean {
+export function takeStallHedge(call: Call): boolean {
   if (call.retries < 1 && call.rare?.log?.decisions.at(-1)?.type === "no hedge") return false;
   return pay(call, call.retries < 1 ? "tree spent" : undefined);
 }
@@ -27,7 +27,7 @@ function pay(call: Call, why: NoRetryReason | undefined): boolean {
 }
 
 /** Makes `second` a hedge of `first`: another endpoint, the same deadline, and half of the remaining retries. */
-export function makeRival(second: Call, first: Call, endpointId: string): void {
+export function linkHedge(second: Call, first: Call, endpointId: string): void {
   second.retries = Math.floor(first.retries / 2);
   first.retries -= second.retries;
   second.started = first.started;
@@ -44,13 +44,13 @@ export function makeRival(second: Call, first: Call, endpointId: string): void {
   rare.queuedMs = first.rare?.queuedMs ?? 0;
   rare.extended = first.rare?.extended ?? false;
   rare.scope = first.rare?.scope;
-  rare.rival = first;
-  first.useRare().rival = second;
+  rare.sibling = first;
+  first.useRare().sibling = second;
 }
 
 /** Whether this object's end is the end of the whole call, rather than of one of two hedged attempts. */
-export function isLastEnd({ lost, rival }: RareState): boolean {
-  return rival === undefined || (!lost && rival.over);
+export function isLastEnd({ lost, sibling }: RareState): boolean {
+  return sibling === undefined || (!lost && sibling.over);
 }
 
 /** Cancels a hedged attempt because its sibling won. Its end is not reported. */

@@ -43,5 +43,5 @@ export function detach(call: CallDependent & SignalListener, parent: CallContext
 /** The error of a call whose parent has ended for `reason`. */
 export function parentEnded(reason: unknown): RpcError {
   const code = isRpcError(reason) && reason.code === "deadline_exceeded" ? reason.code : "cancelled";
-  return new RpcError(code, "The call for which this one was made was given up", { cause: reason });
+  return new RpcError(code, "The parent call was cancelled or timed out", { cause: reason });
 }

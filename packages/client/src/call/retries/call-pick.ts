@@ -22,15 +22,15 @@ export function setPick(call: Call, pick: RoutePick): void {
 
 /** Starts measuring the attempt's latency for the balancer. */
 export function timePick(call: Call, attempt: Attempt, nowMs: number): void {
-  attempt.owes = call.core.stalls.begin(nowMs);
+  attempt.pendingReport = call.core.stalls.begin(nowMs);
 }
 
 /** Reports the outcome of the pick to the balancer, unless it is already reported. */
 export function reportOutcome(call: Call, result: Result): void {
   const { latest, core } = call;
-  const stalledMs = latest?.owes ?? "nothing";
+  const stalledMs = latest?.pendingReport ?? "nothing";
   if (latest === undefined || stalledMs === "nothing") return;
-  latest.owes = "nothing";
+  latest.pendingReport = "nothing";
   const nowMs = core.turn.now();
   // Event loop stalls of this process do not count as endpoint latency.
   const elapsedMs =

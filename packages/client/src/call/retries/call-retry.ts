@@ -6,14 +6,14 @@ import type { Attempt } from "../state/attempt.ts";
 import { waitAt, waitsForReady } from "../waiting/call-wait.ts";
 import type { Call } from "../state/call.ts";
 import {
-  belongsWhereItWas,
-  type CallTies,
+  isPinnedToInstance,
+  type PinningFacts,
   isReplayable,
   judgeRetry,
   mayLackMethod,
   type RetryVerdict,
 } from "./retry-policy.ts";
-import { watchSilence } from "../waiting/stream-timeout.ts";
+import { startStreamTimeout } from "../waiting/stream-timeout.ts";
 
 /** How often a `once` call checks whether the server has sent its identity, in milliseconds. */
 const identityPollMs = 5;
@@ -45,7 +45,7 @@ export class CallRetry {
     const { channel, id } = pick.endpoint;
     if (failure.rebinds === true && this.#isReplayable()) return this.#sendAtOnce(id, failure);
     this.#tried.add(id);
-    if (mayLackMethod(failure)) channel.learnLack(call.method);
+    if (mayLackMethod(failure)) channel.noteMissing(call.method);
     const instance = connection?.server;
     const verdict = this.#judge(failure, instance);
     if (verdict === "no") return this.#endOrWait(failure);
@@ -56,7 +56,7 @@ export class CallRetry {
   }
 
   /** Retries a call whose connection has stalled, as if the connection had been lost. */
-  afterSilence(failure: CallFailure): void {
+  afterStall(failure: CallFailure): void {
     this.#isLost = true;
     this.after(failure);
   }
@@ -78,7 +78,7 @@ export class CallRetry {
     const { latest, method, plan, rare } = this.#call;
     return judgeRetry({
       failure,
-      ...this.#ties(),
+      ...this.#pinningFacts(),
       replayable: this.#isReplayable(),
       untried: rare?.only === undefined && plan.route.hasUntried(this.#tried, method),
       unreachable: !wasReached(latest?.connection),
@@ -90,7 +90,7 @@ export class CallRetry {
     return isReplayable(this.#call.rare);
   }
 
-  #ties(): CallTies {
+  #pinningFacts(): PinningFacts {
     const { method, plan, rare } = this.#call;
     const mayHaveRun = rare?.log !== undefined && rare.log.handled !== "no";
     return { idempotency: method.idempotency, mayHaveRun, sharedStore: plan.sharedReplyStore };
@@ -109,7 +109,7 @@ export class CallRetry {
     const call = this.#call;
     const rare = call.useRare();
     rare.requestBytes ??= call.latest?.stream?.takeRequestBytes();
-    if (rare.timer?.isRunning === false) watchSilence(call);
+    if (rare.timer?.isRunning === false) startStreamTimeout(call);
   }
 
   #sendElsewhere({ error }: CallFailure): void {
@@ -180,7 +180,7 @@ export class CallRetry {
 
   #waitsForReady({ error, handled }: CallFailure): boolean {
     if (handled !== "no" || error.code !== "unavailable" || !waitsForReady(this.#call)) return false;
-    return this.#isReplayable() && !belongsWhereItWas(this.#ties());
+    return this.#isReplayable() && !isPinnedToInstance(this.#pinningFacts());
   }
 
   #sleep(failure: CallFailure, delayMs: number, go: () => void): void {

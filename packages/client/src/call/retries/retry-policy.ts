@@ -2,7 +2,7 @@ import { type CallFailure, type Idempotency, isTemporary, type ServerIdentity } 
 import type { RareState } from "../state/call.ts";
 
 /** The facts that decide whether a call is pinned to the instance that received it. */
-export interface CallTies {
+export interface PinningFacts {
   readonly idempotency: Idempotency;
   /** The handler may have run for an earlier attempt. */
   readonly mayHaveRun: boolean;
@@ -11,7 +11,7 @@ export interface CallTies {
 }
 
 /** Input of {@link judgeRetry} about a failed attempt. */
-export interface RetrySituation extends CallTies {
+export interface RetrySituation extends PinningFacts {
   readonly failure: CallFailure;
   /** See {@link isReplayable}. */
   readonly replayable: boolean;
@@ -48,7 +48,7 @@ export function judgeRetry(situation: RetrySituation): RetryVerdict {
     // An error such as `permission_denied` is the same everywhere, but another server may have an unknown method.
     if (!refused && !isTemporary(error.code)) return "no";
     if (error.code === "cancelled" || error.code === "deadline_exceeded") return "no";
-    if (belongsWhereItWas(situation)) {
+    if (isPinnedToInstance(situation)) {
       return retriable && situation.instance !== undefined ? "same instance" : "no";
     }
     if (untried) return "elsewhere";
@@ -79,7 +79,7 @@ export function mayLackMethod({ error, handled, refused }: CallFailure): boolean
 }
 
 /** Call guarantee 5: whether this is a `once` call that may have run on an instance with its own reply store. */
-export function belongsWhereItWas({ idempotency, mayHaveRun, sharedStore }: CallTies): boolean {
+export function isPinnedToInstance({ idempotency, mayHaveRun, sharedStore }: PinningFacts): boolean {
   return idempotency === "once" && !sharedStore && mayHaveRun;
 }
 
@@ -102,9 +102,9 @@ export function lendRetries(left: number): number {
 }
 
 /** Most retries that a request can carry on the wire. A user-made context may hold Infinity. */
-const mostBorrowed = 255;
+const maxBorrowed = 255;
 
 /** Retries that a nested call takes from its parent: half of what is left, rounded up. */
 export function borrowRetries(left: number): number {
-  return Math.min(mostBorrowed, Math.ceil(left / 2));
+  return Math.min(maxBorrowed, Math.ceil(left / 2));
 }

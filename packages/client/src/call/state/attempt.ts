@@ -10,7 +10,7 @@ export class Attempt {
   connection: ClientConnection | undefined = undefined;
   stream: OutgoingStream | undefined = undefined;
   /** Pending report to the balancer. A number means outcome and latency: it is the stall meter's total at send time. */
-  owes: "outcome" | "nothing" | number = "outcome";
+  pendingReport: "outcome" | "nothing" | number = "outcome";
 
   constructor(pick: RoutePick, turn: Turn) {
     this.pick = pick;

@@ -11,7 +11,7 @@ import type {
 } from "@pipit/core";
 import type { CallDependent, ItemStream, WheelEntry } from "@pipit/core/internal";
 import type { RoutePick } from "../../endpoints/route.ts";
-import type { WaitPlace } from "../../endpoints/waiters.ts";
+import type { WaitQueue } from "../../endpoints/waiters.ts";
 import type { SignalListener } from "../../support/signal-hub.ts";
 import type { Turn } from "../../time/turn-clock.ts";
 import type { WheelTimer } from "../../time/wheel-timer.ts";
@@ -58,7 +58,7 @@ export interface Call extends OutgoingCall, WheelEntry, CallDependent, SignalLis
 /** Decides about further attempts after a failure. */
 export interface OpenRetry {
   after(failure: CallFailure): void;
-  afterSilence(failure: CallFailure): void;
+  afterStall(failure: CallFailure): void;
   stop(): void;
 }
 
@@ -71,7 +71,7 @@ export interface Watch {
 
 /** The wait of a call that cannot be sent yet: for an endpoint, a connection or its credentials. */
 export interface Wait {
-  readonly place: Pick<WaitPlace, "awaited" | "obstacle">;
+  readonly place: Pick<WaitQueue, "awaited" | "obstacle">;
   /** The error to fail with at the deadline. Default: `deadline_exceeded`. */
   readonly failure?: RpcError | undefined;
   /** Ends the wait. */
@@ -109,7 +109,7 @@ export class RareState {
   accepted: Attempt | undefined = undefined;
   itemSeen = false;
   /** Whether the call is a stream without a deadline. `timer` then limits its waits for the server. */
-  watchesSilence = false;
+  hasStreamTimeout = false;
   timer: WheelTimer | undefined = undefined;
 
   // Routing and timing.
@@ -137,7 +137,7 @@ export class RareState {
   onFailed: ((error: RpcError) => void) | undefined = undefined;
 
   /** The other attempt of a hedged call (see `call-hedge.ts`). */
-  rival: Call | undefined = undefined;
+  sibling: Call | undefined = undefined;
   /** Whether the hedged sibling got its response first. */
   lost = false;
 }

@@ -32,7 +32,7 @@ export class RetryBudget {
   constructor(clock: Clock, options: RetryBudgetOptions = {}) {
     const { ratio = 0.2, perSecond = 10, windowMs = 10_000 } = options;
     if (!(ratio >= 0 && perSecond >= 0 && windowMs >= sliceCount)) {
-      throw new RangeError(`Retry budget: expected ratio and perSecond from 0 and windowMs from ${sliceCount}`);
+      throw new RangeError(`Retry budget: expected ratio ≥ 0, perSecond ≥ 0 and windowMs ≥ ${sliceCount}`);
     }
     this.#clock = clock;
     this.#ratio = ratio;

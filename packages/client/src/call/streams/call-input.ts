@@ -3,7 +3,7 @@ import { isPrintableError } from "@pipit/core/internal";
 import { runForCall } from "../state/call-scope.ts";
 import type { Call } from "../state/call.ts";
 import type { InputSink } from "../state/input-pump.ts";
-import { watchSilence } from "../waiting/stream-timeout.ts";
+import { startStreamTimeout } from "../waiting/stream-timeout.ts";
 
 /** Sends the requests of a streaming call on the stream of its current attempt. */
 export class CallInput implements InputSink {
@@ -27,7 +27,7 @@ export class CallInput implements InputSink {
     const rare = call.useRare();
     rare.inputEnded = true;
     call.latest?.stream?.endInput();
-    if (!call.plan.streamsOutput && rare.watchesSilence) watchSilence(call);
+    if (!call.plan.streamsOutput && rare.hasStreamTimeout) startStreamTimeout(call);
   }
 
   onInputError(error: unknown): void {

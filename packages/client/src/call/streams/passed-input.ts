@@ -4,7 +4,7 @@ import { assertRequests, leave } from "../state/input-pump.ts";
 
 /**
  * Wraps the caller's request stream while it passes the concurrency limit and the interceptors, which may end the call
- * without reading it. {@link letGo} then closes the source, which may be a channel with a blocked sender.
+ * without reading it. {@link release} then closes the source, which may be a channel with a blocked sender.
  */
 export class PassedInput extends ScopedItems {
   #isRead = false;
@@ -20,7 +20,7 @@ export class PassedInput extends ScopedItems {
   }
 
   /** Calls `return()` on the source's iterator, unless a reader has begun iterating and so must close it. */
-  letGo(): void {
+  release(): void {
     if (this.#isRead) return;
     this.#isRead = true;
     leave(() => super[Symbol.asyncIterator]());
@@ -34,6 +34,6 @@ export async function passInput<T>(source: unknown, send: (input: PassedInput) =
   try {
     return await send(input);
   } finally {
-    input.letGo();
+    input.release();
   }
 }

@@ -1,6 +1,6 @@
 import type { CallContext, CallOptions, RpcError } from "@pipit/core";
 import type { ItemStream } from "@pipit/core/internal";
-import { callerLeft } from "../call-error.ts";
+import { callerCancelled } from "../call-error.ts";
 import { attach, detach, parentEnded } from "../retries/call-parent.ts";
 import { describeFailure } from "../report/call-report.ts";
 import type { Call } from "../state/call.ts";
@@ -35,7 +35,7 @@ export function watchUnread(
   if (items.waiting === 0 || (signal === undefined && parent === undefined)) return;
   const end = (error: RpcError): void => items.abort(describe(error));
   const watcher = {
-    onSignal: (reason: unknown) => end(signal?.aborted === true ? callerLeft(reason) : parentEnded(reason)),
+    onSignal: (reason: unknown) => end(signal?.aborted === true ? callerCancelled(reason) : parentEnded(reason)),
     onParentCancelled: (reason: unknown) => end(parentEnded(reason)),
   };
   items.whenRead = () => {

@@ -3,16 +3,16 @@ import { reportOutcome } from "../retries/call-pick.ts";
 import { noteAttempt, noteWait } from "../report/call-report.ts";
 import { keepCallScope } from "../state/call-scope.ts";
 import type { Call, Wait } from "../state/call.ts";
-import type { Waiter, WaitPlace } from "../../endpoints/waiters.ts";
+import type { Waiter, WaitQueue } from "../../endpoints/waiters.ts";
 
 /** A call's wait for an endpoint or for a connection to one. */
 export class CallWait implements Waiter, Wait {
-  readonly place: WaitPlace;
+  readonly place: WaitQueue;
   readonly failure: RpcError | undefined;
   readonly #call: Call;
   readonly #sinceMs: number;
 
-  constructor(call: Call, place: WaitPlace, failure: RpcError | undefined) {
+  constructor(call: Call, place: WaitQueue, failure: RpcError | undefined) {
     this.#call = call;
     this.place = place;
     this.failure = failure;
@@ -62,7 +62,7 @@ export class CallWait implements Waiter, Wait {
  *
  * @param failure error of an earlier attempt, reported if the wait times out
  */
-export function waitAt(call: Call, place: WaitPlace, failure?: RpcError): void {
+export function waitAt(call: Call, place: WaitQueue, failure?: RpcError): void {
   call.state = "waiting";
   if (call.core.credentials !== undefined) keepCallScope(call);
   const error = call.core.waiting.full ? call.core.waiting.refusal() : keepRequest(call);

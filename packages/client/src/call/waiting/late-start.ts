@@ -6,13 +6,13 @@ import type { Call } from "../state/call.ts";
  */
 
 /** How much too early the deadline is, in milliseconds. */
-export function lackingMs({ rare, started }: Call): number {
+export function deadlineErrorMs({ rare, started }: Call): number {
   return rare?.extended === true ? 0 : started.lateMs;
 }
 
 /** Extends a deadline that expired too early. Returns false if the deadline was correct. */
 export function extendDeadline(call: Call): boolean {
-  const ms = lackingMs(call);
+  const ms = deadlineErrorMs(call);
   if (ms === 0) return false;
   call.useRare().extended = true;
   call.deadlineMs += ms;
