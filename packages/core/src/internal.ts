@@ -19,11 +19,12 @@ export {
   typesOf,
   type MethodTypes,
 } from "./contract/message-type.ts";
+export { methodPath } from "./contract/method-kind.ts";
 export { describeIssues, type Validator, validatorOf } from "./contract/validator.ts";
 export { isSealed, seal } from "./errors/metadata.ts";
 export { rejectCall } from "./errors/reject-call.ts";
 export { messageOf, isFromCall } from "./errors/rpc-error.ts";
-export { assertInterceptor } from "./interceptors/interceptor.ts";
+export { addInterceptor, assertInterceptor } from "./interceptors/interceptor.ts";
 export { assertIterable, guardSource, iterateSource } from "./interceptors/item-source.ts";
 export { ItemStream, type ItemStreamOwner } from "./interceptors/item-stream.ts";
 export {
@@ -47,7 +48,14 @@ export {
   runtimeVersions,
 } from "./runtime/system-runtime.ts";
 export { keepScope, scopesFrom } from "./support/async-scope.ts";
-export { assertHas, checkOptions, describeValue, type OptionNames } from "./support/check-options.ts";
+export {
+  assertHas,
+  checkedInteger,
+  checkedPositive,
+  checkOptions,
+  describeValue,
+  type OptionNames,
+} from "./support/check-options.ts";
 export { assertStep, isThenable } from "./support/iteration.ts";
 export { toHex } from "./support/to-hex.ts";
 export { untraced } from "./support/untraced.ts";

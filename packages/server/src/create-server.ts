@@ -1,8 +1,16 @@
 import type { Implementation, Interceptor, Lease, Listener, ServerIdentity, Service, Transport } from "@pipit/core";
-import { assertHas, checkOptions, emitWarning, type OptionNames, processWide, toHex } from "@pipit/core/internal";
+import {
+  addInterceptor,
+  assertHas,
+  checkOptions,
+  emitWarning,
+  type OptionNames,
+  processWide,
+  toHex,
+} from "@pipit/core/internal";
 import { listenTogether } from "@pipit/connection";
+import { tcp } from "@pipit/transport-tcp";
 import { addBuiltIns, userServices } from "./built-in.ts";
-import { defaultTransport } from "./default-transport.ts";
 import { HandlerTable } from "./call/handler-table.ts";
 import {
   checkListenOptions,
@@ -107,18 +115,14 @@ class PipitServer implements Server {
   }
 
   use(interceptor: Interceptor): this {
-    if (typeof interceptor !== "function") {
-      throw new TypeError(`Interceptor: expected a function, got ${typeof interceptor}`);
-    }
-    // Calls that have begun go on with those that there were.
-    this.#core.interceptors = [...this.#core.interceptors, interceptor];
+    this.#core.interceptors = addInterceptor(this.#core.interceptors, interceptor);
     return this;
   }
 
   async listen(options: ServerListenOptions = {}): Promise<ServerAddress> {
     checkListenOptions(options);
     this.#assertOpen();
-    const transports = [options.transport ?? defaultTransport()].flat();
+    const transports = [options.transport ?? tcp()].flat();
     for (const transport of transports) assertHas("listen", "transport", "a transport, such as tcp()", transport);
     const { clock, random, limits, maxConnections } = this.#core.resolved;
     const { host, port, path } = options;

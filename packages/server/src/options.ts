@@ -13,7 +13,7 @@ import {
   systemRandom,
   type Transport,
 } from "@pipit/core";
-import { assertHas, checkOptions, describeValue, type OptionNames, toHex } from "@pipit/core/internal";
+import { assertHas, checkedInteger, checkOptions, describeValue, type OptionNames, toHex } from "@pipit/core/internal";
 import type { Identify } from "./access/user.ts";
 import type { HandlerFailure } from "./call/handler-error.ts";
 import type { ReplyStore } from "./once/reply-store.ts";
@@ -191,23 +191,17 @@ export function resolveServerOptions(options: ServerOptions): ResolvedServerOpti
   if (options.identify !== undefined && typeof options.identify !== "function") {
     throw new TypeError(`Option identify: expected a function, got ${describeValue(options.identify)}`);
   }
-  const { clock = systemClock, random = systemRandom } = options;
+  const { clock = systemClock, random = systemRandom, maxConnections = defaultMaxConnections } = options;
+  const { maxConcurrentCalls = defaultMaxConcurrentCalls, maxQueuedCalls = defaultMaxQueuedCalls } = options;
+  const { maxQueueWaitMs = defaultMaxQueueWaitMs } = options;
   return {
     id: options.id || toHex(random.bytes(8)), // an empty one, as of an empty environment variable, would be that of many servers
-    maxConnections: whole("maxConnections", options.maxConnections, defaultMaxConnections, 1),
-    maxConcurrentCalls: whole("maxConcurrentCalls", options.maxConcurrentCalls, defaultMaxConcurrentCalls, 1),
-    maxQueuedCalls: whole("maxQueuedCalls", options.maxQueuedCalls, defaultMaxQueuedCalls, 0),
-    maxQueueWaitMs: whole("maxQueueWaitMs", options.maxQueueWaitMs, defaultMaxQueueWaitMs, 1),
+    maxConnections: checkedInteger("maxConnections", maxConnections, 1),
+    maxConcurrentCalls: checkedInteger("maxConcurrentCalls", maxConcurrentCalls, 1),
+    maxQueuedCalls: checkedInteger("maxQueuedCalls", maxQueuedCalls, 0),
+    maxQueueWaitMs: checkedInteger("maxQueueWaitMs", maxQueueWaitMs, 1),
     limits: resolveLimits("createServer({ limits })", options.limits),
     clock,
     random,
   };
-}
-
-function whole(name: string, value: number | undefined, standard: number, least: number): number {
-  if (value === undefined) return standard;
-  if (!Number.isInteger(value) || value < least) {
-    throw new RangeError(`Option ${name}: expected a whole number from ${least}, got ${describeValue(value)}`);
-  }
-  return value;
 }

@@ -1,4 +1,4 @@
-import { type InterceptorReply, type Method, RpcError, streamsOutput } from "@pipit/core";
+import { type InterceptorReply, RpcError, streamsOutput } from "@pipit/core";
 import { contextEnabled, isThenable, runInContext, type Validator } from "@pipit/core/internal";
 import { endStream, endWithReply, endWith } from "./call/end-call.ts";
 import { intercept, resultOf } from "./call/interceptor-chain.ts";
@@ -162,9 +162,4 @@ function pump(call: Call, items: unknown): void {
   } catch (error) {
     finishWithError(call, undefined, error);
   }
-}
-
-/** `helloworld.Greeter/sayHello`. */
-export function methodPath(method: Method): string {
-  return `${method.service}/${method.name}`;
 }

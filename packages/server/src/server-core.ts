@@ -17,6 +17,7 @@ import {
   callListener,
   DeadlineWheel,
   keepScope,
+  methodPath,
   Observers,
   printWarning,
   scopesFrom,
@@ -37,7 +38,7 @@ import type { ReplyStore } from "./once/reply-store.ts";
 import type { OnceHost } from "./once/run-once.ts";
 import { type Overload, OverloadWatch } from "./admission/overload-watch.ts";
 import { QueuedCall } from "./admission/queued-call.ts";
-import { methodPath, runCall } from "./run-call.ts";
+import { runCall } from "./run-call.ts";
 import type { CallHost } from "./call/call-host.ts";
 import type { Call } from "./call/call.ts";
 import { ServerCall } from "./call/server-call.ts";

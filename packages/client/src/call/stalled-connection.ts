@@ -42,15 +42,15 @@ export function hedgeStalledCalls(
 
 function mayRepeat({ method, plan, rare, state }: ClientCall): boolean {
   if (state !== "sent" || !plan.retries || method.idempotency === "none") return false;
-  if (streams(plan)) return rare === undefined || isReplayable(rare);
-  return rare?.sibling === undefined || rare.sibling.over;
+  if (streams(plan)) return isReplayable(rare?.stream);
+  return rare?.hedge?.sibling === undefined || rare.hedge.sibling.over;
 }
 
 function hasAlternative(call: ClientCall, stalled: ClientConnection): boolean {
   const { latest, method, plan, rare } = call;
   if (latest === undefined) return false;
   const { channel, id } = latest.pick.endpoint;
-  const mayLeave = rare?.only === undefined && !isPinned(call);
+  const mayLeave = rare?.routing?.only === undefined && !isPinned(call);
   return (mayLeave && plan.route.hasOther(id, method)) || channel.hasBetter(stalled);
 }
 
@@ -81,15 +81,14 @@ function sendAgain(core: CallHost, first: ClientCall, stalled: ClientConnection)
   const second = detached(() => prepare(core, first.plan, first.request, options));
   const id = first.latest?.pick.endpoint.id ?? "";
   linkHedge(second, first, id);
-  const rare = second.useRare();
-  rare.only = first.rare?.only;
-  rare.onFailed = first.rare?.onFailed;
+  second.useRouting().only = first.rare?.routing?.only;
+  second.useHedge().onFailed = first.rare?.hedge?.onFailed;
   second.resolve = first.resolve;
   if (!isPinned(first)) return second.begin();
   const { server } = stalled;
   const error = stallError(stalled);
   if (server === undefined) return second.begin(() => second.fail(error));
   const retry = new CallRetry(second);
-  rare.retry = retry;
+  second.useRare().retry = retry;
   second.begin(() => retry.sendToSame(id, server, error));
 }

@@ -1,4 +1,5 @@
 import type { Clock, Method } from "@pipit/core";
+import { methodPath } from "@pipit/core/internal";
 
 /** How long a rejected method counts as missing, in milliseconds. A server may add it without a restart. */
 const ttlMs = 10_000;
@@ -28,7 +29,7 @@ export class MissingMethods {
   /** Records a missing method. Returns false if the table is full. */
   add(method: Method): boolean {
     const untilMs = (this.#untilMs ??= new Map());
-    const name = fullName(method);
+    const name = methodPath(method);
     untilMs.delete(name); // so that it moves to the end
     if (this.any && untilMs.size >= maxMethods) return false;
     untilMs.set(name, this.#clock.now() + ttlMs);
@@ -37,7 +38,7 @@ export class MissingMethods {
 
   /** Whether the server recently rejected this method. */
   has(method: Method): boolean {
-    const untilMs = this.#untilMs?.get(fullName(method));
+    const untilMs = this.#untilMs?.get(methodPath(method));
     return untilMs !== undefined && this.#clock.now() < untilMs;
   }
 
@@ -45,8 +46,4 @@ export class MissingMethods {
   clear(): void {
     this.#untilMs = undefined;
   }
-}
-
-function fullName({ service, name }: Method): string {
-  return `${service}/${name}`;
 }

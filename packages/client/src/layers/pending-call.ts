@@ -9,7 +9,7 @@ import {
 } from "@pipit/core";
 import { runInContext, runsForOther } from "@pipit/core/internal";
 import { unsentError } from "../call/call-error.ts";
-import { reportUnsent } from "../call/report/unsent-call.ts";
+import { reportUnsent } from "../call/report/observed-call.ts";
 import { CallLog } from "../call/state/call-log.ts";
 import { type CallPlan, isBounded } from "../call/state/call-plan.ts";
 import type { CallHost } from "../call/state/call-host.ts";

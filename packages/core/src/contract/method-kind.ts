@@ -9,3 +9,8 @@ export function streamsInput({ kind }: Method): boolean {
 export function streamsOutput({ kind }: Method): boolean {
   return kind === "server_stream" || kind === "bidi";
 }
+
+/** The full name of a method, such as `helloworld.Greeter/sayHello`. */
+export function methodPath({ service, name }: Method): string {
+  return `${service}/${name}`;
+}

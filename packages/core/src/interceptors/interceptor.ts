@@ -84,3 +84,9 @@ export type Next = (request: InterceptorRequest) => Promise<InterceptorReply>;
  * ```
  */
 export type Interceptor<X = unknown> = (request: InterceptorRequest & X, next: Next) => Promise<InterceptorReply>;
+
+/** Returns a longer copy of the list, so that running calls keep theirs. @throws TypeError unless it is a function */
+export function addInterceptor(list: readonly Interceptor[], interceptor: Interceptor): readonly Interceptor[] {
+  if (typeof interceptor === "function") return [...list, interceptor];
+  throw new TypeError(`Interceptor: expected a function, got ${typeof interceptor}`);
+}

@@ -42,3 +42,26 @@ export function assertHas(method: string, option: string, wanted: string, value:
   if (typeof (value as Record<string, unknown> | null | undefined)?.[method] === "function") return;
   throw new TypeError(`Option ${option}: expected ${wanted}, got ${describeValue(value)}`);
 }
+
+/** @throws RangeError unless `value` is an integer in the range */
+export function checkedInteger(
+  name: string,
+  value: number,
+  least: number,
+  most: number = Number.POSITIVE_INFINITY,
+): number {
+  if (Number.isInteger(value) && value >= least && value <= most) return value;
+  const to = most === Number.POSITIVE_INFINITY ? "" : ` to ${most}`;
+  throw new RangeError(`Option ${name}: expected a whole number from ${least}${to}, got ${describeValue(value)}`);
+}
+
+/**
+ * Converts to a number, since untyped programs pass strings from the environment.
+ *
+ * @throws RangeError unless the number is positive
+ */
+export function checkedPositive(name: string, value: unknown): number {
+  const number = Number(value);
+  if (number > 0) return number;
+  throw new RangeError(`Option ${name}: expected more than 0, got ${describeValue(value)}`);
+}

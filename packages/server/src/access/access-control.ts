@@ -1,5 +1,5 @@
 import { isRpcError, type Method, RpcError } from "@pipit/core";
-import { isThenable, printWarning } from "@pipit/core/internal";
+import { isThenable, methodPath, printWarning } from "@pipit/core/internal";
 import { awaitHook } from "../call/await-hook.ts";
 import type { Call } from "../call/call.ts";
 import { endWith } from "../call/end-call.ts";
@@ -60,7 +60,7 @@ function identifyCheck(identify: NonNullable<ServerOptions["identify"]>): Check 
   return {
     ask: (call, method) => identify(new CallToIdentify(call, method)),
     accept(call, user, method) {
-      if (!user) throw new RpcError("unauthenticated", `Missing or invalid credentials for ${pathOf(method)}`);
+      if (!user) throw new RpcError("unauthenticated", `Missing or invalid credentials for ${methodPath(method)}`);
       const id = userId(user);
       // The value itself stays out of the message: it may hold a token.
       if (id === undefined) {
@@ -80,12 +80,12 @@ function authorizeCheck(authorize: NonNullable<ServerOptions["authorize"]>): Che
     ask: (call, method) => authorize(method, call.incoming.identity, call.metadata),
     accept(_call, allowed, method) {
       if (allowed) return;
-      if (allowed !== undefined) throw new RpcError("permission_denied", `Not allowed to call ${pathOf(method)}`);
+      if (allowed !== undefined) throw new RpcError("permission_denied", `Not allowed to call ${methodPath(method)}`);
       // Released programs have functions that only throw, or only return false, so undefined has to admit.
       if (hasWarned) return;
       hasWarned = true;
       printWarning(
-        `authorize returned undefined for ${pathOf(method)}, which allows the call. Return true or false, ` +
+        `authorize returned undefined for ${methodPath(method)}, which allows the call. Return true or false, ` +
           "or use the identify option, which rejects a call unless it returns a user",
         "PipitWarning",
       );
@@ -111,8 +111,4 @@ class CallToIdentify implements IdentifyRequest {
   get signal(): AbortSignal {
     return this.#call.signal;
   }
-}
-
-function pathOf({ service, name }: Method): string {
-  return `${service}/${name}`;
 }

@@ -1,6 +1,7 @@
 import type { Context, IncomingCall, Method, Service } from "@pipit/core";
 import { assertContract, describeValue } from "@pipit/core/internal";
 import { type MethodValidators, validatorsOf } from "../validation/method-validators.ts";
+import { isPlainObject } from "../validation/same-value.ts";
 
 /** A handler of any kind. The contract's types say what it gets and returns. */
 export type AnyHandler = (input: unknown, context: Context) => unknown;
@@ -49,7 +50,7 @@ export class HandlerTable {
     if (this.#services.has(contract.name)) {
       throw new TypeError(`Cannot handle service "${contract.name}" twice on one server`);
     }
-    if (isObjectLiteral(implementation)) assertNoExtra(contract, implementation);
+    if (isPlainObject(implementation)) assertNoExtra(contract, implementation);
     const entries = new Map<string, HandlerEntry>();
     for (const [name, method] of Object.entries(contract.methods)) {
       const handler = (implementation as Record<string, unknown>)[name];
@@ -97,12 +98,6 @@ export class HandlerTable {
   get contracts(): readonly Service[] {
     return [...this.#services.values()].map(({ contract }) => contract);
   }
-}
-
-/** Whether the value is an object literal, and not an instance of a class, which may have other members. */
-function isObjectLiteral(value: object): boolean {
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
 }
 
 function assertNoExtra(contract: Service, implementation: object): void {

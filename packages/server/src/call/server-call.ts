@@ -27,7 +27,7 @@ import type { Call } from "./call.ts";
 import type { CallHost } from "./call-host.ts";
 import { unsendable } from "./handler-error.ts";
 import type { HandlerEntry } from "./handler-table.ts";
-import { RareState } from "./rare-state.ts";
+import { CancelState, ContextState, RunState } from "./call-state.ts";
 import type { ClaimedCall } from "./claimed-call.ts";
 import { endWatch } from "./watched-scope.ts";
 
@@ -52,7 +52,9 @@ export class ServerCall implements Call {
   wheelNext: WheelEntry | undefined = undefined;
   wheelPrevious: WheelEntry | undefined = undefined;
   #ended = false;
-  #rare: RareState | undefined = undefined;
+  #context: ContextState | undefined = undefined;
+  #cancel: CancelState | undefined = undefined;
+  #run: RunState | undefined = undefined;
 
   constructor(core: CallHost, incoming: IncomingCall, entry: HandlerEntry, scope: AsyncScope) {
     this.core = core;
@@ -82,12 +84,12 @@ export class ServerCall implements Call {
   }
 
   get signal(): AbortSignal {
-    const rare = this.#useRare();
-    if (rare.controller === undefined) {
-      rare.controller = new AbortController();
-      if (rare.cancelled !== undefined) rare.controller.abort(rare.cancelled);
+    const state = this.#useCancel();
+    if (state.controller === undefined) {
+      state.controller = new AbortController();
+      if (state.reason !== undefined) state.controller.abort(state.reason);
     }
-    return rare.controller.signal;
+    return state.controller.signal;
   }
 
   get transaction(): unknown {
@@ -95,11 +97,11 @@ export class ServerCall implements Call {
   }
 
   get metadata(): Metadata {
-    return (this.#useRare().metadata ??= this.incoming.metadata ?? new Metadata());
+    return (this.#useContext().metadata ??= this.incoming.metadata ?? new Metadata());
   }
 
   set metadata(metadata: Metadata) {
-    this.#useRare().metadata = metadata;
+    this.#useContext().metadata = metadata;
   }
 
   get hasMetadata(): boolean {
@@ -107,24 +109,24 @@ export class ServerCall implements Call {
   }
 
   get replyMetadata(): Metadata {
-    return (this.#useRare().replyMetadata ??= new Metadata());
+    return (this.#useContext().replyMetadata ??= new Metadata());
   }
 
   get trailers(): Metadata {
-    return (this.#useRare().trailers ??= new Metadata());
+    return (this.#useContext().trailers ??= new Metadata());
   }
 
   get peer(): Peer {
-    const rare = this.#useRare();
-    if (rare.peer === undefined) {
+    const state = this.#useContext();
+    if (state.peer === undefined) {
       const { peer, identity } = this.incoming;
-      rare.peer = { address: peer.address, secure: peer.secure || peer.local, identity };
+      state.peer = { address: peer.address, secure: peer.secure || peer.local, identity };
     }
-    return rare.peer;
+    return state.peer;
   }
 
   get user(): unknown {
-    return this.#rare?.user;
+    return this.#context?.user;
   }
 
   get protocol(): string {
@@ -152,7 +154,7 @@ export class ServerCall implements Call {
   }
 
   get retries(): RetryPurse {
-    return (this.#useRare().purse ??= { left: this.#ended ? 0 : this.incoming.retriesLent });
+    return (this.#useContext().retries ??= { left: this.#ended ? 0 : this.incoming.retriesLent });
   }
 
   get error(): Context["error"] {
@@ -161,17 +163,17 @@ export class ServerCall implements Call {
   }
 
   addDependent(dependent: CallDependent): void {
-    const rare = this.#useRare();
-    if (rare.cancelled !== undefined) {
-      dependent.onParentCancelled(rare.cancelled);
+    const state = this.#useCancel();
+    if (state.reason !== undefined) {
+      dependent.onParentCancelled(state.reason);
       return;
     }
-    rare.dependents ??= new Set();
-    rare.dependents.add(dependent);
+    state.dependents ??= new Set();
+    state.dependents.add(dependent);
   }
 
   removeDependent(dependent: CallDependent): void {
-    this.#rare?.dependents?.delete(dependent);
+    this.#cancel?.dependents?.delete(dependent);
   }
 
   // For the server.
@@ -182,7 +184,7 @@ export class ServerCall implements Call {
 
   /** After a cancel the handler's calls fail for as long as it runs. What it has left running belongs to no call. */
   get ended(): boolean {
-    return this.#ended && (this.#rare?.cancelled === undefined || this.#rare.handlerEnded);
+    return this.#ended && (this.#cancel?.reason === undefined || this.#cancel.handlerEnded);
   }
 
   run<T>(fn: () => T): T {
@@ -190,65 +192,65 @@ export class ServerCall implements Call {
   }
 
   onHandlerEnd(): void {
-    if (this.#rare?.cancelled !== undefined) this.#rare.handlerEnded = true;
+    if (this.#cancel?.reason !== undefined) this.#cancel.handlerEnded = true;
   }
 
   get userId(): string | undefined {
-    return this.#rare?.userId;
+    return this.#context?.userId;
   }
 
   setUser(user: unknown, id: string): void {
-    const rare = this.#useRare();
-    rare.user = user;
-    rare.userId = id;
+    const state = this.#useContext();
+    state.user = user;
+    state.userId = id;
   }
 
   get holdsSlot(): boolean {
-    return this.#rare?.holdsSlot !== false;
+    return this.#run?.holdsSlot !== false;
   }
 
   set holdsSlot(holdsSlot: boolean) {
-    this.#useRare().holdsSlot = holdsSlot;
+    this.#useRun().holdsSlot = holdsSlot;
   }
 
   get cancelled(): RpcError | undefined {
-    return this.#rare?.cancelled;
+    return this.#cancel?.reason;
   }
 
   get requests(): ItemStream<unknown> | undefined {
-    return this.#rare?.requests;
+    return this.#run?.requests;
   }
 
   get claimed(): ClaimedCall | undefined {
-    return this.#rare?.claimed;
+    return this.#run?.claimed;
   }
 
   set claimed(claimed: ClaimedCall) {
-    this.#useRare().claimed = claimed;
+    this.#useRun().claimed = claimed;
   }
 
   get arrivedAtMs(): number | undefined {
-    return this.#rare?.arrivedAtMs;
+    return this.#run?.arrivedAtMs;
   }
 
   set arrivedAtMs(timeMs: number) {
-    this.#useRare().arrivedAtMs = timeMs;
+    this.#useRun().arrivedAtMs = timeMs;
   }
 
   get releasedEarly(): boolean {
-    return this.#rare?.releasedEarly === true;
+    return this.#run?.releasedEarly === true;
   }
 
   set releasedEarly(isReleased: boolean) {
-    this.#useRare().releasedEarly = isReleased;
+    this.#useRun().releasedEarly = isReleased;
   }
 
   set whenEnded(callback: (() => void) | undefined) {
-    this.#useRare().whenEnded = callback;
+    this.#useRun().whenEnded = callback;
   }
 
   set wake(callback: () => void) {
-    this.#useRare().wake = callback;
+    this.#useRun().wake = callback;
   }
 
   watch(): void {
@@ -264,12 +266,12 @@ export class ServerCall implements Call {
       onConsumed: (bytes) => incoming.release(bytes),
       onLeft: () => undefined,
     });
-    this.#useRare().requests = requests;
+    this.#useRun().requests = requests;
     return requests;
   }
 
   sendMetadata(): void {
-    const metadata = this.#rare?.replyMetadata;
+    const metadata = this.#context?.replyMetadata;
     if (metadata === undefined || isSealed(metadata)) return;
     if (metadata.size > 0) this.incoming.sendMetadata(fitting("Reply metadata", metadata));
     seal(metadata);
@@ -277,7 +279,7 @@ export class ServerCall implements Call {
 
   reply(message: unknown): void {
     if (this.#ended) return;
-    if (this.#rare === undefined) this.incoming.reply(message, undefined, this.incoming.retriesLent);
+    if (this.#context === undefined) this.incoming.reply(message, undefined, this.incoming.retriesLent);
     else this.#replyWithMetadata(message);
     this.#finish();
   }
@@ -297,7 +299,7 @@ export class ServerCall implements Call {
   fail(error: RpcError): void {
     if (this.#ended) return;
     try {
-      this.incoming.fail(errorToSend(this, error), trailersWith(error, this.#rare?.trailers), this.#retriesLeft());
+      this.incoming.fail(errorToSend(this, error), trailersWith(error, this.#context?.trailers), this.#retriesLeft());
     } catch (thrown) {
       return this.fail(this.core.judge(this, unsendable(error, thrown)));
     }
@@ -314,66 +316,73 @@ export class ServerCall implements Call {
 
   cancel(reason: RpcError, code: Code = reason.code): void {
     if (this.#ended) return;
-    const rare = this.#useRare();
-    rare.cancelled = reason;
+    const state = this.#useCancel();
+    state.reason = reason;
     this.fail(reason);
     this.failedWith = code;
     if (this.observed !== undefined) endWatch(this);
-    const { controller } = rare;
+    const { controller } = state;
     if (controller !== undefined) this.run(() => controller.abort(reason));
-    rare.requests?.abort(reason);
-    const { dependents } = rare;
-    rare.dependents = undefined;
+    this.#run?.requests?.abort(reason);
+    const { dependents } = state;
+    state.dependents = undefined;
     if (dependents !== undefined) for (const dependent of dependents) dependent.onParentCancelled(reason);
-    rare.wake?.();
+    this.#run?.wake?.();
   }
 
-  #useRare(): RareState {
-    return (this.#rare ??= new RareState());
+  #useContext(): ContextState {
+    return (this.#context ??= new ContextState());
+  }
+
+  #useCancel(): CancelState {
+    return (this.#cancel ??= new CancelState());
+  }
+
+  #useRun(): RunState {
+    return (this.#run ??= new RunState());
   }
 
   /** Lets the handler go on after its connection was closed, at most until its deadline or until the server closes. */
   #outlive(): void {
     if (this.#ended) return;
-    this.#useRare().outlived = true;
+    this.#useRun().outlived = true;
     this.core.outlived.add(this);
   }
 
   #retriesLeft(): number {
-    return this.#rare?.purse?.left ?? this.incoming.retriesLent;
+    return this.#context?.retries?.left ?? this.incoming.retriesLent;
   }
 
   #finish(): void {
     this.#ended = true;
     if (this.wheelSlot !== undefined) this.core.wheel.remove(this);
-    const rare = this.#rare;
-    if (rare === undefined) return;
-    if (rare.outlived) this.core.outlived.delete(this);
-    rare.whenEnded?.();
+    const run = this.#run;
+    if (run?.outlived === true) this.core.outlived.delete(this);
+    run?.whenEnded?.();
     // A loop over the requests may still run beside the handler. If the call was cancelled, that loop gets the reason instead.
-    if (rare.cancelled === undefined) rare.requests?.close();
+    if (this.cancelled === undefined) run?.requests?.close();
     // The unused retries were given back to the caller, so the handler must not use them any more.
-    if (rare.purse !== undefined) rare.purse.left = 0;
+    if (this.#context?.retries !== undefined) this.#context.retries.left = 0;
   }
 
   /** The trailers to send; undefined if there are none. @throws RpcError when they are too long */
   #sentTrailers(): Metadata | undefined {
-    const trailers = this.#rare?.trailers;
+    const trailers = this.#context?.trailers;
     return trailers === undefined || trailers.size === 0 ? undefined : fitting("Trailers", trailers);
   }
 
   // Events from the connection and the deadline wheel.
 
   onItem(item: unknown, bytes: number): void {
-    this.#rare?.requests?.push(item, bytes);
+    this.#run?.requests?.push(item, bytes);
   }
 
   onInputEnd(): void {
-    this.#rare?.requests?.close();
+    this.#run?.requests?.close();
   }
 
   onWritable(): void {
-    this.#rare?.wake?.();
+    this.#run?.wake?.();
   }
 
   onCancel(reason: RpcError): void {

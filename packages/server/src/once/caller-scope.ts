@@ -1,5 +1,5 @@
 import { RpcError } from "@pipit/core";
-import { describeValue, ignoreRejection, printWarning } from "@pipit/core/internal";
+import { describeValue, ignoreRejection, methodPath, printWarning } from "@pipit/core/internal";
 import type { Call } from "../call/call.ts";
 import type { ServerOptions } from "../options.ts";
 
@@ -17,7 +17,7 @@ export function callerScope({ callerKey }: ServerOptions): (call: Call) => strin
     if (!hasWarned && call.hasMetadata === true && call.metadata.has("authorization")) {
       hasWarned = true;
       printWarning(
-        `A call of the once method ${call.method.service}/${call.method.name} has authorization metadata, but the server ` +
+        `A call of the once method ${methodPath(call.method)} has authorization metadata, but the server ` +
           "does not know its user. Users who send the same idempotency key get the same reply. Set the identify option",
         "PipitWarning",
       );

@@ -1,5 +1,5 @@
 import { decodeMessageBytes, encodeMessage, type IncomingCall, isRpcError, isTemporary, RpcError } from "@pipit/core";
-import { assertIdempotencyKey, describeValue, isThenable } from "@pipit/core/internal";
+import { assertIdempotencyKey, describeValue, isThenable, methodPath } from "@pipit/core/internal";
 import { awaitHook } from "../call/await-hook.ts";
 import { hostOf } from "../call/caller-host.ts";
 import { sha256Hex } from "./digest.ts";
@@ -10,6 +10,7 @@ import { encodedMethod, errorToSend, replyToSend } from "../validation/validate-
 import type { ReplyClaim, ReplyStore, StoredReply } from "./reply-store.ts";
 import type { ClaimedCall } from "../call/claimed-call.ts";
 import type { Call } from "../call/call.ts";
+import { isObject } from "../validation/same-value.ts";
 
 /** The server, as `once` calls see it. */
 export interface OnceHost {
@@ -51,7 +52,7 @@ export function runOnce(call: Call, host: OnceHost, runHandler: RunHandler): voi
     claim = host.replyStore.claim({
       caller,
       owner: caller === "" ? `host ${hostOf(call.peer.address)}` : `caller ${caller}`,
-      method: `${call.method.service}/${call.method.name}`,
+      method: methodPath(call.method),
       key,
       requestDigest,
       valueDigest: request.digest,
@@ -153,10 +154,6 @@ function followClaim(call: Call, claim: ReplyClaim, run: (end: OnceEnd) => void)
       claim satisfies never;
       endWithThrown(call, noClaim(claim));
   }
-}
-
-function isObject(value: unknown): boolean {
-  return typeof value === "object" && value !== null;
 }
 
 /** A store of plain JavaScript may answer anything. That must end the call, and neither the server nor the place that the call has. */

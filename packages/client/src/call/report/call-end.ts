@@ -1,9 +1,35 @@
-import type { CallEnd, CallRecord, Metadata, RpcError } from "@pipit/core";
-import { recordAt } from "./call-report.ts";
+import type { CallEnd, CallOptions, CallRecord, Metadata, RpcError } from "@pipit/core";
+import { callListener } from "@pipit/core/internal";
+import { recordAt, recordOf } from "./call-report.ts";
 import type { Call } from "../state/call.ts";
 import { internalOf } from "../../options/internal-options.ts";
 import { replyMetadata } from "./reply-metadata.ts";
 import type { Turn } from "../../time/turn-clock.ts";
+import { runForCall } from "../state/call-scope.ts";
+import { callEnd } from "../../support/diagnostics.ts";
+
+/** Reports the end of the call to `onEnd` and to the diagnostics channel. */
+export function reportEnd(call: Call, error: RpcError | undefined): void {
+  const record = error?.record ?? recordOf(call);
+  const end = {
+    metadata: replyMetadata(call),
+    trailers: call.rare?.replyTrailers,
+    record,
+    ...(error === undefined ? {} : { error }),
+  };
+  runForCall(call, () => {
+    if (callEnd.hasSubscribers) {
+      callEnd.publish({ call: call.watched ?? {}, method: call.method, target: record.target, record, error });
+    }
+    callOnEnd(call.options, end);
+  });
+}
+
+/** Calls the `onEnd` of the enclosing layer and of the caller, where present. */
+export function callOnEnd(options: CallOptions | undefined, end: CallEnd): void {
+  internalOf(options)?.layer?.onEnd(end);
+  if (options?.onEnd !== undefined) callListener(() => options.onEnd?.(end));
+}
 
 /** Reports the end of a call to the enclosing layer, if there is one. */
 export function reportToLayer(call: Call, error: RpcError | undefined): void {

@@ -1,12 +1,10 @@
 import type { CallDecision, CallOptions, CallRecord, Handled, RpcError } from "@pipit/core";
 import { callError } from "../call-error.ts";
 import { CallLog, failureFields } from "../state/call-log.ts";
-import { runForCall } from "../state/call-scope.ts";
 import type { Attempt } from "../state/attempt.ts";
 import type { Call } from "../state/call.ts";
 import { callEnd } from "../../support/diagnostics.ts";
-import { replyMetadata } from "./reply-metadata.ts";
-import { callOnEnd } from "./tell-on-end.ts";
+import { isRefusal } from "../../endpoints/channel-link.ts";
 
 /* Logs the attempts and decisions of a call, and builds its record and its error from the log. */
 
@@ -35,7 +33,7 @@ export function noteAttempt(
   handled: Handled,
   nowMs: number = call.core.turn.now(),
 ): void {
-  const reason = call.rare?.reason ?? call.plan.route.policy;
+  const reason = call.rare?.routing?.reason ?? call.plan.route.policy;
   const { pick, sent } = call.latest as Attempt;
   const { endpoint, tier } = pick;
   logOf(call).attempt({
@@ -57,37 +55,19 @@ export function describeFailure(call: Call, cause: RpcError): RpcError {
     target: endpoint?.address ?? call.plan.route.text,
     attempt: call.attempt,
     stale: unreached && endpoint?.state === "stale",
-    mayWait: cause.code === "unavailable" && mayWait(call, cause.cause),
+    mayWait: cause.code === "unavailable" && mayWait(call, cause),
     handled,
     record: recordOf(call),
   });
 }
 
 /** Whether `waitForReady` would have helped: no server was listening yet, and the call had time left. */
-function mayWait({ core, leftMs, options, plan }: Call, reason: unknown): boolean {
+function mayWait({ core, leftMs, options, plan }: Call, error: RpcError): boolean {
   if (core.closed || leftMs <= 0 || options?.waitForReady !== undefined) return false;
-  const { code } = (reason ?? {}) as { readonly code?: unknown };
-  return plan.route.isUnserved || code === "ECONNREFUSED" || code === "ENOENT";
+  return plan.route.isUnserved || isRefusal(error);
 }
 
-/** Reports the end of the call to `onEnd` and to the diagnostics channel. */
-export function reportEnd(call: Call, error: RpcError | undefined): void {
-  const record = error?.record ?? recordOf(call);
-  const end = {
-    metadata: replyMetadata(call),
-    trailers: call.rare?.replyTrailers,
-    record,
-    ...(error === undefined ? {} : { error }),
-  };
-  runForCall(call, () => {
-    if (callEnd.hasSubscribers) {
-      callEnd.publish({ call: call.watched ?? {}, method: call.method, target: record.target, record, error });
-    }
-    callOnEnd(call.options, end);
-  });
-}
-
-function recordOf(call: Call, nowMs: number = call.core.turn.now()): CallRecord {
+export function recordOf(call: Call, nowMs: number = call.core.turn.now()): CallRecord {
   return (call.rare?.log ?? new CallLog()).record(call.method, call.plan.route.text, nowMs - call.startedMs);
 }
 

@@ -12,6 +12,7 @@ import { tellWatchEnd, warn, watchClientCall } from "@pipit/core/internal";
 import { recordAt, sinceStartMs } from "./call-report.ts";
 import type { Call, Watch } from "../state/call.ts";
 import { callStart } from "../../support/diagnostics.ts";
+import type { CallHost } from "../state/call-host.ts";
 
 /** The view of a call for observers and diagnostics subscribers: the same object throughout, even if hedged. */
 class ObservedClientCall implements ObservedCall, Watch {
@@ -45,7 +46,7 @@ class ObservedClientCall implements ObservedCall, Watch {
 
   get attempt(): number {
     const { attempt, rare } = this.#call;
-    return Math.max(attempt, rare?.sibling?.attempt ?? 0);
+    return Math.max(attempt, rare?.hedge?.sibling?.attempt ?? 0);
   }
 
   get elapsedMs(): number {
@@ -101,4 +102,19 @@ function addMetadata(call: Call, given: Readonly<Record<string, string>>): void 
   } catch (error) {
     warn(error);
   }
+}
+
+/**
+ * Notifies the observer of a call that failed before its first attempt, for example at the concurrency limit. Must run
+ * in the caller's async context.
+ */
+export function reportUnsent(core: CallHost, method: Method, error: RpcError): void {
+  const observer = core.observers.current;
+  const { record } = error;
+  if (observer === undefined || record === undefined) return;
+  const { target, elapsedMs } = record;
+  const { protocol } = core;
+  const wireName = core.wireName(method);
+  const call: ObservedCall = { method, target, protocol, wireName, endpoint: undefined, attempt: 0, elapsedMs, record };
+  tellWatchEnd(watchClientCall(observer, call), call, error);
 }

@@ -10,7 +10,7 @@ export function takeMetadata(call: Call, metadata: Metadata): void {
   // Each attempt has one set of headers; further ones are ignored.
   if (before !== undefined && before.attempt === call.latest) return;
   rare.replyMetadata = { metadata, attempt: call.latest };
-  const isFirst = before === undefined && rare.sibling?.rare?.replyMetadata === undefined;
+  const isFirst = before === undefined && rare.hedge?.sibling?.rare?.replyMetadata === undefined;
   const onMetadata = call.options?.onMetadata;
   if (isFirst && onMetadata !== undefined) callListener(() => runForCall(call, () => onMetadata(metadata)));
 }

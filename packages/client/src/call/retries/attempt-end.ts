@@ -13,7 +13,7 @@ import type { Call } from "../state/call.ts";
 export function noteReply(call: Call, trailers: Metadata | undefined): void {
   const rare = call.useRare();
   rare.replyTrailers = trailers;
-  if (rare.sibling !== undefined) lose(rare.sibling);
+  if (rare.hedge?.sibling !== undefined) lose(rare.hedge.sibling);
   if (rare.log !== undefined || wantsRecord(call.options)) noteAttempt(call, undefined, "yes");
 }
 
@@ -25,7 +25,7 @@ export function noteFailure(call: Call, failure: CallFailure): void {
   rare.replyTrailers = error.metadata;
   reportOutcome(call, result);
   // An application error such as `not_found` also counts as a response.
-  if (result === "ok" && rare.sibling !== undefined) lose(rare.sibling);
+  if (result === "ok" && rare.hedge?.sibling !== undefined) lose(rare.hedge.sibling);
   noteAttempt(call, error, handled);
 }
 
@@ -33,7 +33,7 @@ export function noteFailure(call: Call, failure: CallFailure): void {
 export function noteAborted(call: Call, result: Result): void {
   const rare = call.useRare();
   rare.replyTrailers = undefined;
-  const text = rare.lost ? "Another hedged attempt finished first" : "Aborted by the client";
+  const text = rare.hedge?.lost ? "Another hedged attempt finished first" : "Aborted by the client";
   const code = result === "failed" ? "deadline_exceeded" : "cancelled";
   noteAttempt(
     call,

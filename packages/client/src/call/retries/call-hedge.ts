@@ -1,6 +1,6 @@
 import type { NoRetryReason } from "@pipit/core";
 import { noteDecision, sinceStartMs } from "../report/call-report.ts";
-import type { Call, RareState } from "../state/call.ts";
+import type { Call, HedgeState } from "../state/call.ts";
 
 /* A hedged call is two sibling `ClientCall` objects. They share one log, and the first response ends both. */
 
@@ -37,26 +37,26 @@ export function linkHedge(second: Call, first: Call, endpointId: string): void {
   const rare = second.useRare();
   // Reuse the first attempt's bytes, since the caller may have changed the request object.
   rare.requestBytes = first.requestBytes ?? first.latest?.stream?.takeRequestBytes();
-  rare.avoid = new Set([endpointId]);
-  rare.firstReason = "hedge";
+  second.useRouting().avoid = new Set([endpointId]);
+  second.useRouting().firstReason = "hedge";
   rare.idempotencyKey = first.idempotencyKey;
   rare.log = first.rare?.log;
   rare.queuedMs = first.rare?.queuedMs ?? 0;
   rare.extended = first.rare?.extended ?? false;
   rare.scope = first.rare?.scope;
-  rare.sibling = first;
-  first.useRare().sibling = second;
+  second.useHedge().sibling = first;
+  first.useHedge().sibling = second;
 }
 
 /** Whether this object's end is the end of the whole call, rather than of one of two hedged attempts. */
-export function isLastEnd({ lost, sibling }: RareState): boolean {
+export function isLastEnd({ lost, sibling }: HedgeState): boolean {
   return sibling === undefined || (!lost && sibling.over);
 }
 
 /** Cancels a hedged attempt because its sibling won. Its end is not reported. */
 export function lose(call: Call): void {
   if (call.over) return;
-  call.useRare().lost = true;
+  call.useHedge().lost = true;
   call.abandon("cancelled");
   const endpoint = call.latest?.pick.endpoint.address ?? call.plan.route.text;
   noteDecision(call, { type: "hedge lost", atMs: sinceStartMs(call), endpoint });

@@ -8,10 +8,11 @@ import type { RoutePick } from "../../endpoints/route.ts";
 
 /** Picks the endpoint for a first attempt. */
 export function pickFirst({ rare, plan: { route, method }, options }: Call): RoutePick | undefined {
-  if (rare === undefined) return route.pickFirst(options?.hashKey, method);
-  rare.reason = rare.firstReason;
-  if (rare.only !== undefined) return route.pickSame(rare.only);
-  if (rare.avoid !== undefined) return route.pickAgain(options?.hashKey, rare.avoid, method);
+  const routing = rare?.routing;
+  if (routing === undefined) return route.pickFirst(options?.hashKey, method);
+  routing.reason = routing.firstReason;
+  if (routing.only !== undefined) return route.pickSame(routing.only);
+  if (routing.avoid !== undefined) return route.pickAgain(options?.hashKey, routing.avoid, method);
   return route.pickFirst(options?.hashKey, method);
 }
 

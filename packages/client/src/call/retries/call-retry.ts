@@ -80,14 +80,14 @@ export class CallRetry {
       failure,
       ...this.#pinningFacts(),
       replayable: this.#isReplayable(),
-      untried: rare?.only === undefined && plan.route.hasUntried(this.#tried, method),
+      untried: rare?.routing?.only === undefined && plan.route.hasUntried(this.#tried, method),
       unreachable: !wasReached(latest?.connection),
       instance,
     });
   }
 
   #isReplayable(): boolean {
-    return isReplayable(this.#call.rare);
+    return isReplayable(this.#call.rare?.stream);
   }
 
   #pinningFacts(): PinningFacts {
@@ -109,12 +109,12 @@ export class CallRetry {
     const call = this.#call;
     const rare = call.useRare();
     rare.requestBytes ??= call.latest?.stream?.takeRequestBytes();
-    if (rare.timer?.isRunning === false) startStreamTimeout(call);
+    if (rare.stream?.timer?.isRunning === false) startStreamTimeout(call);
   }
 
   #sendElsewhere({ error }: CallFailure): void {
     const call = this.#call;
-    call.useRare().reason = "elsewhere";
+    call.useRouting().reason = "elsewhere";
     call.state = "new";
     call.sendTo(call.plan.route.pickUntried(call.options?.hashKey, this.#tried, call.method), error);
   }
@@ -123,7 +123,7 @@ export class CallRetry {
   #sendAtOnce(id: string, { error }: CallFailure): void {
     const call = this.#call;
     this.#keep();
-    call.useRare().reason = "schemas";
+    call.useRouting().reason = "schemas";
     call.state = "new";
     call.sendTo(call.plan.route.pickSame(id), error);
   }
@@ -140,11 +140,11 @@ export class CallRetry {
     core.counts.retries++;
     noteDecision(call, { type: "backoff", atMs: sinceStartMs(call), delayMs, asked: retryAfterMs !== undefined });
     this.#sleep(failure, delayMs, () => {
-      const rare = call.useRare();
-      rare.reason = "retry";
+      const routing = call.useRouting();
+      routing.reason = "retry";
       const { route } = plan;
       if (verdict !== "again") this.#sendToSame(id, instance as ServerIdentity, failure);
-      else if (rare.only !== undefined) call.sendTo(route.pickSame(id), failure.error);
+      else if (routing.only !== undefined) call.sendTo(route.pickSame(id), failure.error);
       else call.sendTo(route.pickAgain(call.options?.hashKey, this.#tried, call.method), failure.error);
     });
   }

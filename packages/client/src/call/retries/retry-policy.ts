@@ -1,5 +1,5 @@
 import { type CallFailure, type Idempotency, isTemporary, type ServerIdentity } from "@pipit/core";
-import type { RareState } from "../state/call.ts";
+import type { StreamState } from "../state/call.ts";
 
 /** The facts that decide whether a call is pinned to the instance that received it. */
 export interface PinningFacts {
@@ -84,8 +84,8 @@ export function isPinnedToInstance({ idempotency, mayHaveRun, sharedStore }: Pin
 }
 
 /** Whether the call can be replayed: no reply was delivered, and nothing was read from its request stream. */
-export function isReplayable(rare: Pick<RareState, "input" | "itemSeen"> | undefined): boolean {
-  return rare?.itemSeen !== true && rare?.input?.touched !== true;
+export function isReplayable(stream: Pick<StreamState, "input" | "itemSeen"> | undefined): boolean {
+  return stream?.itemSeen !== true && stream?.input?.touched !== true;
 }
 
 /** Whether a method of this idempotency may run more than once. */

@@ -41,6 +41,9 @@ export interface Call extends OutgoingCall, WheelEntry, CallDependent, SignalLis
   watched: Watch | undefined;
   readonly rare: RareState | undefined;
   useRare(): RareState;
+  useStream(): StreamState;
+  useRouting(): RoutingState;
+  useHedge(): HedgeState;
 
   // Steps.
   routeFirst(): void;
@@ -99,8 +102,21 @@ export class RareState {
   replyTrailers: Metadata | undefined = undefined;
   log: CallLog | undefined = undefined;
 
-  // Streams.
+  /** Set while the call waits for an endpoint, a connection or its credentials. */
+  wait: Wait | undefined = undefined;
+  /** Created when an attempt fails. */
+  retry: OpenRetry | undefined = undefined;
+  /** How long the call waited for the concurrency limit before it began, in milliseconds. */
+  queuedMs = 0;
+  /** Whether the deadline was moved, once, because the call began late in a long turn ({@link Turn.lateMs}). */
+  extended = false;
+  stream: StreamState | undefined = undefined;
+  routing: RoutingState | undefined = undefined;
+  hedge: HedgeState | undefined = undefined;
+}
 
+/** State of a call with a request or reply stream. */
+export class StreamState {
   /** Queue of streamed replies. */
   items: ItemStream<unknown> | undefined = undefined;
   input: InputPump | undefined = undefined;
@@ -111,33 +127,26 @@ export class RareState {
   /** Whether the call is a stream without a deadline. `timer` then limits its waits for the server. */
   hasStreamTimeout = false;
   timer: WheelTimer | undefined = undefined;
+}
 
-  // Routing and timing.
-
-  /** Endpoints to avoid: the endpoint of the hedged sibling. */
-  avoid: ReadonlySet<string> | undefined = undefined;
+/** State of a call whose endpoint is not simply the balancer's pick: it is pinned, retried or hedged. */
+export class RoutingState {
   /** Id of the endpoint that the call is pinned to. */
   only: string | undefined = undefined;
+  /** Endpoints to avoid: the endpoint of the hedged sibling. */
+  avoid: ReadonlySet<string> | undefined = undefined;
   /** Why the latest endpoint was picked, for the call record. Undefined for a normal balancer pick. */
   reason: string | undefined = undefined;
   /** The `reason` to record for a first attempt. */
   firstReason: string | undefined = undefined;
-  /** Set while the call waits for an endpoint, a connection or its credentials. */
-  wait: Wait | undefined = undefined;
-  /** Created when an attempt fails. */
-  retry: OpenRetry | undefined = undefined;
-  /** How long the call waited for the concurrency limit before it began, in milliseconds. */
-  queuedMs = 0;
-  /** Whether the deadline was moved, once, because the call began late in a long turn ({@link Turn.lateMs}). */
-  extended = false;
+}
 
-  // Hedging.
-
-  /** Called with the failure in place of rejecting the caller's promise. */
-  onFailed: ((error: RpcError) => void) | undefined = undefined;
-
+/** State of a call that is or may be hedged. */
+export class HedgeState {
   /** The other attempt of a hedged call (see `call-hedge.ts`). */
   sibling: Call | undefined = undefined;
   /** Whether the hedged sibling got its response first. */
   lost = false;
+  /** Called with the failure in place of rejecting the caller's promise. */
+  onFailed: ((error: RpcError) => void) | undefined = undefined;
 }

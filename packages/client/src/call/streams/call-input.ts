@@ -15,7 +15,7 @@ export class CallInput implements InputSink {
 
   get writable(): boolean {
     const { state, latest, rare } = this.#call;
-    return state === "sent" && rare?.accepted === latest && latest?.stream?.writable === true;
+    return state === "sent" && rare?.stream?.accepted === latest && latest?.stream?.writable === true;
   }
 
   send(item: unknown): void {
@@ -24,10 +24,10 @@ export class CallInput implements InputSink {
 
   onInputEnd(): void {
     const call = this.#call;
-    const rare = call.useRare();
-    rare.inputEnded = true;
+    const stream = call.useStream();
+    stream.inputEnded = true;
     call.latest?.stream?.endInput();
-    if (!call.plan.streamsOutput && rare.hasStreamTimeout) startStreamTimeout(call);
+    if (!call.plan.streamsOutput && stream.hasStreamTimeout) startStreamTimeout(call);
   }
 
   onInputError(error: unknown): void {
@@ -42,22 +42,22 @@ export class CallInput implements InputSink {
 
 /** Stops the accept timeout and starts reading the request stream, once a server has accepted the attempt. */
 export function beginInput(call: Call): void {
-  const rare = call.useRare();
-  if (rare.accepted === call.latest) return;
-  rare.accepted = call.latest;
-  rare.timer?.stop();
+  const stream = call.useStream();
+  if (stream.accepted === call.latest) return;
+  stream.accepted = call.latest;
+  stream.timer?.stop();
   pullInput(call);
 }
 
 /** Sends requests from the caller's stream while flow control allows. */
 export function pullInput(call: Call): void {
-  const input = call.rare?.input;
+  const input = call.rare?.stream?.input;
   if (input !== undefined) runForCall(call, () => input.pull());
 }
 
 /** Stops reading the request stream when the call has ended. */
 export function stopInput(call: Call): void {
-  const { timer, input } = call.useRare();
+  const { timer, input } = call.useStream();
   timer?.stop();
   if (input !== undefined) runForCall(call, () => input.stop());
 }

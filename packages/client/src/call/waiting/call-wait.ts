@@ -80,7 +80,7 @@ export function waitAt(call: Call, place: WaitQueue, failure?: RpcError): void {
 export function waitsForReady({ core, options, plan, rare }: Call): boolean {
   if (core.closed) return false;
   if (options?.waitForReady !== undefined) return options.waitForReady;
-  return plan.retries && rare?.only === undefined && plan.route.mayReturn;
+  return plan.retries && rare?.routing?.only === undefined && plan.route.mayReturn;
 }
 
 /** Encodes the request now, so that later changes to the caller's object are not sent. Returns any encoding error. */

@@ -6,14 +6,14 @@ import { WheelTimer } from "../../time/wheel-timer.ts";
  * for client streaming, from the last request until the reply.
  */
 export function startStreamTimeout(call: Call): void {
-  const rare = call.useRare();
-  rare.timer ??= new WheelTimer(call.core.wheel, () =>
+  const stream = call.useStream();
+  stream.timer ??= new WheelTimer(call.core.wheel, () =>
     call.expire(
-      rare.inputEnded
+      stream.inputEnded
         ? "Timed out waiting for the reply after the last request"
         : "Timed out before a server accepted the stream",
     ),
   );
   // Not the cached time of the turn, which may have begun long ago.
-  rare.timer.start(call.core.clock.now() + call.plan.timeoutMs);
+  stream.timer.start(call.core.clock.now() + call.plan.timeoutMs);
 }

@@ -1,0 +1,42 @@
+// State that most calls never need, in three groups that a `ServerCall` allocates on first use. As its own fields, each
+// would cost every call 8 bytes and 1.5 ns.
+import type { Metadata, Peer, RpcError } from "@pipit/core";
+import type { CallDependent, ItemStream, RetryPurse } from "@pipit/core/internal";
+import type { ClaimedCall } from "./claimed-call.ts";
+
+/** The members of the handler's `Context` that have been read or set. */
+export class ContextState {
+  metadata: Metadata | undefined = undefined;
+  replyMetadata: Metadata | undefined = undefined;
+  trailers: Metadata | undefined = undefined;
+  retries: RetryPurse | undefined = undefined;
+  peer: Peer | undefined = undefined;
+  /** The result of `identify`; `userId` is its id. */
+  user: unknown = undefined;
+  userId: string | undefined = undefined;
+}
+
+/** Whether a call was cancelled, and who must be notified of it. */
+export class CancelState {
+  /** Why the call was cancelled; undefined if it was not. */
+  reason: RpcError | undefined = undefined;
+  /** Controls the handler's `signal`. */
+  controller: AbortController | undefined = undefined;
+  /** Nested calls and pending validators. */
+  dependents: Set<CallDependent> | undefined = undefined;
+  /** Whether the handler has returned since the cancellation. */
+  handlerEnded = false;
+}
+
+/** State of a call that streams, waits, is a `once` call, or is timed. The fields are documented in `Call`. */
+export class RunState {
+  requests: ItemStream<unknown> | undefined = undefined;
+  wake: (() => void) | undefined = undefined;
+  whenEnded: (() => void) | undefined = undefined;
+  claimed: ClaimedCall | undefined = undefined;
+  /** Whether the call keeps running after its connection closed, as `once` and one-way calls do. */
+  outlived = false;
+  holdsSlot = true;
+  releasedEarly = false;
+  arrivedAtMs: number | undefined = undefined;
+}
