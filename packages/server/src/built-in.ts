@@ -28,13 +28,19 @@ export interface ServiceDescription {
   readonly methods: readonly MethodDescription[];
 }
 
-/** Tells whether a server takes calls. Every server has it unless switched off. For plain HTTP there is `GET /readyz` on the same port. */
+/**
+ * The health check service: reports whether a server accepts calls. On by default. For plain HTTP probes, use `GET
+ * /readyz` on the same port.
+ */
 export const Health: Service<{ readonly check: Unary<{ readonly service?: string | undefined }, HealthReply> }> =
   service("pipit.Health", {
     check: unary<{ readonly service?: string | undefined }, HealthReply>({ idempotency: "safe" }),
   });
 
-/** Lists a server's services and their schemas, and its statistics, for tools. Only with `reflection: true`. `authorize` applies to it too. */
+/**
+ * The reflection service, for tools: lists a server's services, schemas and statistics. Requires `reflection: true`,
+ * and is subject to `authorize`.
+ */
 export const Reflection: Service<{
   readonly list: Unary<{}, { readonly services: readonly ServiceDescription[] }>;
   readonly stats: Unary<{}, ServerStats>;
@@ -43,7 +49,7 @@ export const Reflection: Service<{
   stats: unary<{}, ServerStats>({ idempotency: "safe" }),
 });
 
-/** What the built-in services tell about their server. */
+/** The server state that the built-in services report. */
 export interface ServerView {
   isAccepting(): boolean;
   stats(): ServerStats;

@@ -23,7 +23,7 @@ import { registerServices } from "./registration.ts";
 import { ServerCore } from "./server-core.ts";
 import type { ServerStats } from "./server-stats.ts";
 
-/** Longest wait for a registry to drain or release records when the server ends, in milliseconds. If it is down, the records expire. */
+/** Timeout for draining or releasing registry records at shutdown, in milliseconds. After it, the records expire. */
 const registryPatienceMs = 2000;
 
 /** Where a server listens. */
@@ -34,44 +34,43 @@ export interface ServerAddress {
 
 /** Options of {@link Server.close}. */
 export interface CloseOptions {
-  /** Time that running calls get to end, in milliseconds. Default 10,000; 0 ends them at once. */
+  /** Grace period for running calls, in milliseconds. Default 10,000; 0 cancels them at once. */
   readonly graceMs?: number | undefined;
 }
 
-/** Serves contracts. Made by {@link createServer}. `X` is what `identify` adds to each context: `{ user: Account }`. */
+/** An RPC server. Created by {@link createServer}. `X` is the type that `identify` adds to each context. */
 export interface Server<X = unknown> extends AsyncDisposable {
   /** Id of this process, which clients and the registry see. */
   readonly id: string;
   /**
-   * Serves a contract: a plain object or a class instance with a function per method. A method that is missing answers
-   * `unimplemented`.
+   * Serves a contract with a plain object or class instance that has a function per method. Calls of a missing method
+   * fail with `unimplemented`.
    *
-   * @throws TypeError when the service is served already, a member is no function, or a plain object has one that is no method
+   * @throws TypeError if the service is already served, a handler is not a function, or a plain object has a member
+   *   that is not in the contract
    */
   handle<S extends Service>(contract: S, implementation: Implementation<S, X>): this;
-  /** Wraps every later call; the first one used is outermost. */
+  /** Adds an interceptor (middleware) around every later call. The first interceptor added is outermost. */
   use(interceptor: Interceptor<X>): this;
   /**
-   * Listens, and announces the services when there is a registry. May be called several times.
+   * Starts listening, and registers the services if there is a registry. May be called several times.
    *
-   * @throws RpcError when the address cannot be listened on, or the registry does not answer within 30 s
-   * @throws TypeError for an unknown option, or when the server is closing; and whatever the registry throws
+   * @throws RpcError if the address cannot be bound, or the registry does not answer within 30 s
+   * @throws TypeError for an unknown option, or if the server is closing; also any error of the registry
    */
   listen(options?: ServerListenOptions): Promise<ServerAddress>;
   /**
-   * Takes no more calls: its records in the registry become `draining`, clients are told, running calls go on. Resolves when all
-   * connections are closed.
+   * Stops accepting calls, marks the registry records as `draining` and notifies clients. Running calls continue.
+   * Resolves when all connections are closed.
    */
   drain(): Promise<void>;
-  /**
-   * Drains for at most `graceMs`, then ends the calls that are left. May be called again, which does not change the first call's `graceMs`.
-   */
+  /** Graceful shutdown: drains for up to `graceMs`, then cancels the remaining calls. Later calls ignore `options`. */
   close(options?: CloseOptions): Promise<void>;
   stats(): ServerStats;
 }
 
 /**
- * Makes a server. It does nothing until `listen`.
+ * Creates a server. It does nothing until `listen`.
  *
  * @example
  * ```ts
@@ -79,7 +78,7 @@ export interface Server<X = unknown> extends AsyncDisposable {
  * server.handle(Greeter, { sayHello: ({ name }) => ({ message: `Hello, ${name}!` }) });
  * const { port } = await server.listen({ port: 50051 });
  * ```
- * @throws TypeError for an unknown option, RangeError for one out of range
+ * @throws TypeError for an unknown option, RangeError for an option out of range
  */
 export function createServer<U = unknown>(
   options: ServerOptions<U> = {},
@@ -93,7 +92,7 @@ class PipitServer implements Server {
   readonly #table = new HandlerTable();
   readonly #core: ServerCore;
   readonly #identity: ServerIdentity;
-  /** By their number, which is part of the instance ids in the registry. */
+  /** Keyed by listener index, which is part of the instance id in the registry. */
   readonly #listeners = new Map<number, Listener>();
   readonly #leases: Lease[] = [];
   #state: "open" | "draining" | "closed" = "open";
@@ -144,7 +143,7 @@ class PipitServer implements Server {
       );
       this.#assertOpen();
     } catch (error) {
-      // The registration failed, or the server was closed meanwhile: closes the listener and takes back what was registered.
+      // Registration failed, or the server was closed meanwhile: close the listener and undo the registrations.
       listener.destroy();
       this.#listeners.delete(index);
       await this.#release(leases);
@@ -188,7 +187,7 @@ class PipitServer implements Server {
   async #drain(): Promise<void> {
     this.#state = "draining";
     this.#core.accepting = false;
-    // The records first, so that clients stop coming. If the registry does not answer, the server goes on all the same.
+    // Drain the records first, so that no new clients arrive. Continue even if the registry does not answer.
     const drain = async (lease: Lease): Promise<void> => lease.drain();
     await this.#settled(this.#leases.map((lease) => this.#core.home.runInAsyncScope(drain, undefined, lease)));
     await Promise.all([...this.#listeners.values()].map((listener) => listener.drain()));
@@ -225,7 +224,7 @@ class PipitServer implements Server {
     await registerServices({ ...from, services, listener, index, advertise, protocols }, leases);
   }
 
-  /** Releases leases. An error of the registry becomes a warning, since the server must end, and must not hide an earlier error. */
+  /** Releases leases. Registry errors become warnings, so that they neither block shutdown nor hide another error. */
   #release(leases: readonly Lease[]): Promise<void> {
     const release = async (lease: Lease): Promise<void> => lease.release();
     return this.#settled(
@@ -233,7 +232,7 @@ class PipitServer implements Server {
     );
   }
 
-  /** Waits until all answers of the registry have come, good or bad, or {@link registryPatienceMs} have passed. */
+  /** Waits until all registry operations have settled, or for at most {@link registryPatienceMs}. */
   #settled(answers: readonly Promise<unknown>[]): Promise<void> {
     return new Promise((resolve) => {
       const cancel = this.#core.clock.after(registryPatienceMs, resolve);
@@ -247,7 +246,7 @@ class PipitServer implements Server {
   }
 }
 
-/** What a port with these transports speaks; undefined if one of them does not say it. */
+/** The protocol names of these transports; undefined if any transport does not name its protocol. */
 function protocolsOf(transports: readonly Transport[]): readonly string[] | undefined {
   const protocols = transports.flatMap(({ wire }) => wire?.protocol ?? []);
   return protocols.length === transports.length ? protocols : undefined;

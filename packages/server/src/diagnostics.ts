@@ -3,7 +3,7 @@ import { type DiagnosticsChannel, diagnosticsChannel } from "@pipit/core/interna
 
 /** Published on `pipit:server:call:start` when a call arrived. */
 export interface ServerCallStart {
-  /** The same object at the start and the end of a call: a key for what you keep about it. */
+  /** The same object in the start and end events of a call. Use it as a key for your own state. */
   readonly call: object;
   readonly method: Method;
   readonly peer: Peer;
@@ -12,22 +12,24 @@ export interface ServerCallStart {
 
 /** Published on `pipit:server:call:end` when the handler of a call has ended. */
 export interface ServerCallFinish extends ServerCallStart {
-  /** Absent when it succeeded. */
+  /** The status code; absent if the call succeeded. */
   readonly code: Code | undefined;
-  /** Time since the call arrived, its wait for a place included, in milliseconds. Absent if nothing had subscribed to this channel then. */
+  /** Milliseconds since the call arrived, including queue time. Absent if the channel had no subscriber at arrival. */
   readonly elapsedMs: number | undefined;
 }
 
-/** Published on `pipit:server:connection:refused` when `authenticate` refused a peer. Anybody who can connect can cause many of these. */
+/**
+ * Published on `pipit:server:connection:refused` when `authenticate` rejects a peer. Untrusted clients can flood it.
+ */
 export interface ServerConnectionRefused {
   readonly peer: StreamPeer;
-  /** What it threw or rejected with, or that it did not answer in time. */
+  /** The error of `authenticate`, or a timeout error. */
   readonly error: unknown;
 }
 
-/** Calls as they arrive. Publish only when it has subscribers. */
+/** Call start events. Publish only if `hasSubscribers`. */
 export const callStart: DiagnosticsChannel = diagnosticsChannel("pipit:server:call:start");
-/** Calls as their handlers end. Publish only when it has subscribers. */
+/** Call end events. Publish only if `hasSubscribers`. */
 export const callEnd: DiagnosticsChannel = diagnosticsChannel("pipit:server:call:end");
-/** Peers that were refused. Publish only when it has subscribers. */
+/** Rejected connections. Publish only if `hasSubscribers`. */
 export const connectionRefused: DiagnosticsChannel = diagnosticsChannel("pipit:server:connection:refused");

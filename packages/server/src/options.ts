@@ -20,13 +20,13 @@ import type { ReplyStore } from "./once/reply-store.ts";
 
 /** As many running calls as a process with asynchronous handlers can have before memory becomes the limit. */
 const defaultMaxConcurrentCalls = 8192;
-/** A short queue: under overload a long one would only turn refusals into timeouts. */
+/** A short queue: under overload a long queue would only turn rejections into timeouts. */
 const defaultMaxQueuedCalls = 1024;
 /** In milliseconds. A call that has waited longer is better sent elsewhere. */
 const defaultMaxQueueWaitMs = 500;
 /** Enough for many clients, and below the number of open files that systems commonly allow a process. */
 const defaultMaxConnections = 10_000;
-/** Time that running calls get to end when the server closes, in milliseconds. */
+/** Default grace period for running calls when the server closes, in milliseconds. */
 export const defaultGraceMs = 10_000;
 
 /** Options of `createServer`. */
@@ -34,33 +34,35 @@ export interface ServerOptions<U = unknown> {
   /** Id of this process for its clients and in the registry. Default: 64 random bits. */
   readonly id?: string | undefined;
   /**
-   * Most connections open at once, for each `listen`; further ones are told that the server is `unavailable`, and their calls go elsewhere.
-   * Default 10,000. Keep it below the process's limit of open files.
+   * Most open connections per `listen`. Further clients get `unavailable` and try another server. Default 10,000. Keep
+   * it below the process's open file limit.
    */
   readonly maxConnections?: number | undefined;
-  /** Most calls that run at once, over all connections, each of which gets its fair share. Default 8,192. */
+  /** Most calls that run at once. Each connection gets a fair share of them. Default 8,192. */
   readonly maxConcurrentCalls?: number | undefined;
-  /** Most calls that wait while `maxConcurrentCalls` are running. Default 1,024; 0 refuses them at once. */
+  /**
+   * Most calls that queue while `maxConcurrentCalls` are running; more are shed. Default 1,024; 0 disables the queue.
+   */
   readonly maxQueuedCalls?: number | undefined;
-  /** Longest wait of such a call, in milliseconds. Default 500. */
+  /** Longest time that a call waits in the queue, in milliseconds. Default 500. */
   readonly maxQueueWaitMs?: number | undefined;
   /**
-   * Identifies the peer of a new connection by its certificate, its Unix peer or its address. What it returns
-   * becomes `context.peer.identity`. A throw or rejection refuses the connection, which is reported only on the
-   * diagnostics channel `pipit:server:connection:refused`.
+   * Authenticates a new connection by its certificate, Unix peer or address. The result becomes
+   * `context.peer.identity`. Throwing rejects the connection, which is reported only on the diagnostics channel
+   * `pipit:server:connection:refused`.
    */
   readonly authenticate?: ((peer: StreamPeer) => unknown) | undefined;
   /**
-   * Authenticates and authorizes each call before its message is decoded, usually by a token in the metadata. Returns the
-   * user: an id, or an object with an `id`. Handlers get it as `context.user`, interceptors as `request.user`, and `once`
-   * keys are scoped by it. Fails closed: a falsy result rejects the call as `unauthenticated`, and a thrown `RpcError`
-   * rejects it with that error. May be asynchronous. Also called for health checks and reflection.
+   * Authenticates and authorizes each call before its message is decoded, usually by a token in the metadata. Returns
+   * the user: an id, or an object with an `id`. Handlers get it as `context.user`, interceptors as `request.user`, and
+   * `once` keys are scoped by it. Fails closed: a falsy result rejects the call as `unauthenticated`, and a thrown
+   * `RpcError` rejects it with that error. May be asynchronous. Also called for health checks and reflection.
    */
   readonly identify?: Identify<U> | undefined;
   /**
-   * Allows or denies each call, after `identify`. `false`, `null`, `0` and `""` deny it as `permission_denied`, and a thrown
-   * `RpcError` with that error. `undefined` allows it, with one warning, so prefer `identify`. May be asynchronous. Gets
-   * the result of `authenticate`, and the same metadata object as the handler.
+   * Allows or denies each call, after `identify`. `false`, `null`, `0` and `""` deny it as `permission_denied`, and a
+   * thrown `RpcError` with that error. `undefined` allows it, with one warning, so prefer `identify`. May be
+   * asynchronous. Gets the result of `authenticate`, and the same metadata object as the handler.
    */
   readonly authorize?: Authorize | undefined;
   /**
@@ -72,27 +74,29 @@ export interface ServerOptions<U = unknown> {
   readonly replyStore?: ReplyStore | undefined;
   /** Called for every unexpected error of a handler. Default: prints method, id and stack to stderr. */
   readonly onError?: ((error: unknown, failure: HandlerFailure) => void) | undefined;
-  /** Watches calls, for tracing and metrics. */
+  /** Observes calls, for tracing and metrics. */
   readonly observer?: Observer | undefined;
   /** Serves `pipit.Health`. Default true. */
   readonly health?: boolean | undefined;
-  /** Serves `pipit.Reflection`: the services, methods, schemas and statistics of this server, for tools. Default false. */
+  /**
+   * Serves `pipit.Reflection`: the services, methods, schemas and statistics of this server, for tools. Default false.
+   */
   readonly reflection?: boolean | undefined;
-  /** Where the services are registered while the server listens. */
+  /** The registry in which the services are registered while the server listens. */
   readonly registry?: Registry | undefined;
   /** Zone (failure domain) announced to the registry. */
   readonly zone?: string | undefined;
   /** Version of the program, announced to the registry. */
   readonly version?: string | undefined;
-  /** Share of traffic announced to the registry. Default 1. */
+  /** Load balancing weight, announced to the registry. Default 1. */
   readonly weight?: number | undefined;
-  /** Announced to the registry. */
+  /** Instance metadata, announced to the registry. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
-  /** Bounds of each connection. */
+  /** Limits of each connection. */
   readonly limits?: Partial<SessionLimits> | undefined;
-  /** Time and timers. Default: the system's; tests give a virtual one. */
+  /** Time and timers. Default: the system clock. Tests can pass a virtual clock. */
   readonly clock?: Clock | undefined;
-  /** Default: the system's; tests give a seeded one. */
+  /** Random number generator. Default: the system's. Tests can pass a seeded generator. */
   readonly random?: Random | undefined;
 }
 
@@ -108,18 +112,18 @@ export interface ServerListenOptions {
   /** Default `127.0.0.1`: this machine only. Use `0.0.0.0` or `::` to be reachable from others. */
   readonly host?: string | undefined;
   /**
-   * Default 0: the system chooses, also for each worker of `node:cluster` or PM2. Workers that share a fixed port do not share the calls of a
-   * client, since it has one connection to each address.
+   * Default 0: an ephemeral port, also for each worker of `node:cluster` or PM2. If workers share a fixed port, all
+   * calls of a client go to one worker, since a client opens one connection per address.
    */
   readonly port?: number | undefined;
   /** A Unix socket instead of host and port. */
   readonly path?: string | undefined;
   /**
-   * Default `tcp()`. Several share the port, and each connection is served by the one whose protocol it speaks. TLS then belongs to the port: give
-   * its options to one of them.
+   * Default `tcp()`. Several transports share the port, and each connection goes to the transport of its protocol. TLS
+   * then applies to the whole port: set its options on one of the transports.
    */
   readonly transport?: Transport | readonly Transport[] | undefined;
-  /** Address for the registry, if it differs from where the server listens: behind a port mapping, or when it listens on all interfaces. */
+  /** Address to register if it differs from the bound address, as behind a port mapping or on `0.0.0.0`. */
   readonly advertise?: { readonly host?: string | undefined; readonly port?: number | undefined } | undefined;
 }
 
@@ -195,7 +199,7 @@ export function resolveServerOptions(options: ServerOptions): ResolvedServerOpti
   const { maxConcurrentCalls = defaultMaxConcurrentCalls, maxQueuedCalls = defaultMaxQueuedCalls } = options;
   const { maxQueueWaitMs = defaultMaxQueueWaitMs } = options;
   return {
-    id: options.id || toHex(random.bytes(8)), // an empty one, as of an empty environment variable, would be that of many servers
+    id: options.id || toHex(random.bytes(8)), // an empty id would be shared by many servers
     maxConnections: checkedInteger("maxConnections", maxConnections, 1),
     maxConcurrentCalls: checkedInteger("maxConcurrentCalls", maxConcurrentCalls, 1),
     maxQueuedCalls: checkedInteger("maxQueuedCalls", maxQueuedCalls, 0),

@@ -8,7 +8,7 @@ import {
   type StoredReply,
 } from "./once/reply-store.ts";
 
-/** What the store needs of a connection: `PoolClient` of `pg` has it. */
+/** The database connection that the store needs. `PoolClient` of `pg` implements it. */
 export interface PostgresConnection {
   query(
     text: string,
@@ -19,7 +19,7 @@ export interface PostgresConnection {
   removeListener(event: "error", listener: (error: Error) => void): unknown;
 }
 
-/** What the store needs of a pool of connections: `Pool` of `pg` has it. */
+/** The connection pool that the store needs. `Pool` of `pg` implements it. */
 export interface PostgresPool {
   connect(): Promise<PostgresConnection>;
   on(event: "acquire", listener: (connection: PostgresConnection) => void): unknown;
@@ -28,12 +28,12 @@ export interface PostgresPool {
 
 /** Options of {@link postgresReplyStore}. */
 export interface PostgresReplyStoreOptions {
-  /** How long a reply is kept, in milliseconds; always longer than the call had left. Default 86,400,000: a day. */
+  /** How long a reply is kept, in milliseconds, and always past the call's deadline. Default 86,400,000: a day. */
   readonly ttlMs?: number | undefined;
 }
 
 const defaultTtlMs = 86_400_000;
-/** A hundred years: PostgreSQL has no time that is infinitely far away. */
+/** A hundred years, since PostgreSQL intervals are finite. */
 const maxTtlMs = 3_155_760_000_000;
 /** An entry outlives its call's deadline by this much, in milliseconds, since clocks differ and packets take time. */
 const marginMs = 60_000;
@@ -41,12 +41,12 @@ const marginMs = 60_000;
 const maxWaitMs = 60_000;
 /** Longest time without a query of the handler, in milliseconds, if the call has no deadline. */
 const maxIdleMs = 3_600_000;
-/** Expired replies are deleted at the first call, and then after this many; at most ten times as many at once. */
+/** Expired replies are deleted on the first call and then every this many calls, at most ten times as many at once. */
 const pruneEvery = 1000;
 
-/** Any number: the lock under which the table is created, as several servers start at once. */
+/** Arbitrary key of the advisory lock for creating the table, since several servers may start at once. */
 const schemaLock = 7_263_513;
-/** The id is a hash of the call, since an index takes no long texts. A row with neither error nor body has no reply. */
+/** The id is a hash of the call, since index keys have a size limit. A row without error and body has no reply. */
 const createTable = `BEGIN; SELECT pg_advisory_xact_lock(${schemaLock});
 CREATE TABLE IF NOT EXISTS pipit_reply (id text PRIMARY KEY, call text NOT NULL, digest text NOT NULL, expires timestamptz NOT NULL,
   error text, body bytea);
@@ -62,7 +62,7 @@ interface Row {
    */
   readonly call: string;
   readonly digest: string;
-  /** JSON, which has an escape for the one character that PostgreSQL does not store. */
+  /** JSON, which escapes NUL, the one character that PostgreSQL cannot store. */
   readonly error: string | null;
   readonly body: Uint8Array | null;
 }
@@ -75,17 +75,15 @@ interface StoredError {
 }
 
 /**
- * Keeps the replies of `once` calls in PostgreSQL, for all servers that share the database. Clients then set `retry.sharedReplyStore`.
+ * Stores the replies of `once` calls in PostgreSQL, for all servers that share the database. Clients then set
+ * `retry.sharedReplyStore`.
  *
- * Each call is one transaction, and handlers get its connection as `context.transaction`: what they write with it is committed together with
- * the reply, or not at all. So a call whose server has crashed has not happened, and runs again elsewhere. An error is stored as a reply too,
- * without what the handler wrote; but after a deadlock or a serialization failure the call runs again. Each running call uses a connection of
- * the pool.
+ * Each call is one transaction on a pooled connection, which the handler gets as `context.transaction`. Its writes are
+ * committed atomically with the reply, so a call whose server crashed has no effect and can run again elsewhere. An
+ * error is stored as the reply, without the handler's writes; after a deadlock or serialization failure the call runs
+ * again. The table `pipit_reply` is created if it is missing.
  *
- * The table `pipit_reply` is created when it is missing.
- *
- * @example
- * createServer({ replyStore: postgresReplyStore(new pg.Pool({ connectionString })) });
+ * @example createServer({ replyStore: postgresReplyStore(new pg.Pool({ connectionString })) });
  */
 export function postgresReplyStore(pool: PostgresPool, options: PostgresReplyStoreOptions = {}): ReplyStore {
   return new PostgresReplyStore(pool, options.ttlMs ?? defaultTtlMs);
@@ -94,7 +92,7 @@ export function postgresReplyStore(pool: PostgresPool, options: PostgresReplySto
 class PostgresReplyStore implements ReplyStore {
   readonly #pool: PostgresPool;
   readonly #ttlMs: number;
-  /** Its name, once it is known to exist. */
+  /** The table's qualified name, once it is known to exist. */
   #table: string | undefined;
   #claims = 0;
 
@@ -102,8 +100,8 @@ class PostgresReplyStore implements ReplyStore {
     if (!(ttlMs > 0)) throw new RangeError(`Option ttlMs: expected more than 0, got ${ttlMs}`);
     this.#pool = pool;
     this.#ttlMs = ttlMs;
-    // A connection that breaks between two queries, as in a restart of the database, tells so by an event, which would end the process without
-    // a listener. The pool drops an idle one, and the next query of another fails. It may break before `connect` resolves.
+    // A connection that breaks between queries emits `error`, even before `connect` resolves, which would crash the
+    // process without a listener. The pool drops an idle connection; on a busy one the next query fails.
     pool.on("error", ignore);
     pool.on("acquire", (connection) => {
       connection.removeListener("error", ignore);
@@ -133,12 +131,12 @@ class PostgresReplyStore implements ReplyStore {
     const call = JSON.stringify(valueDigest === undefined ? name : [...name, valueDigest]);
     const keepMs = Math.max(this.#ttlMs, Number.isFinite(remainingMs) ? remainingMs + marginMs : 0);
     const lockMs = Math.ceil(Math.min(Math.max(remainingMs, 1), maxWaitMs));
-    // A server that hangs must not keep its call from others for ever.
+    // A hung server must not hold its claim forever.
     const idleMs = Math.ceil(Math.min(Math.max(remainingMs, 0) + marginMs, maxIdleMs));
     await connection.query(
       `BEGIN; SET LOCAL lock_timeout = ${lockMs}; SET LOCAL idle_in_transaction_session_timeout = ${idleMs}`,
     );
-    // If the same call is running elsewhere, this waits for its end: then there is a reply, or nothing has happened.
+    // If the same call is running elsewhere, this blocks until that call has committed or rolled back.
     const isNew = await connection
       .query(
         `INSERT INTO ${table} (id, call, digest, expires) VALUES ($1, $2, $3, now() + $4 * interval '1 ms') ON CONFLICT DO NOTHING`,
@@ -176,7 +174,7 @@ class PostgresReplyStore implements ReplyStore {
   }
 }
 
-/** Creates the table if it is missing. Servers need no right to do so if somebody else has done it. */
+/** Creates the table if it is missing. Servers need no CREATE privilege if it exists. */
 async function tableOf(connection: PostgresConnection): Promise<string> {
   const find = async (): Promise<string | undefined> =>
     ((await connection.query(findTable)).rows[0] as { readonly name: string } | undefined)?.name;
@@ -186,14 +184,14 @@ async function tableOf(connection: PostgresConnection): Promise<string> {
   return (await find()) as string;
 }
 
-/** Deletes expired replies, but for those that another server is deleting. */
+/** Deletes expired replies, skipping rows that another server is deleting. */
 async function prune(connection: PostgresConnection, table: string): Promise<void> {
   await connection.query(
     `DELETE FROM ${table} WHERE id IN (SELECT id FROM ${table} WHERE expires < now() LIMIT ${10 * pruneEvery} FOR UPDATE SKIP LOCKED)`,
   );
 }
 
-/** A connection while a call uses it. */
+/** A pooled connection that one call holds. */
 class Transaction {
   readonly #connection: PostgresConnection;
   #ended = false;
@@ -210,7 +208,7 @@ class Transaction {
     }
   }
 
-  /** Runs queries. If they fail, the connection is closed, which undoes the transaction, and the caller may try again. */
+  /** Runs queries. On failure, destroys the connection, which rolls back the transaction, so the caller may retry. */
   async run<T>(queries: (connection: PostgresConnection) => Promise<T>): Promise<T> {
     try {
       return await queries(this.#connection);
@@ -249,29 +247,29 @@ function replyOf({ error, body }: Row): StoredReply | undefined {
   return body === null ? undefined : { type: "reply", bytes: body };
 }
 
-/** A serialization failure or a deadlock: PostgreSQL has undone a transaction because of others, and asks for it to run again. */
+/** SQLSTATEs of a serialization failure and a deadlock, after which the transaction should be retried. */
 const conflict = /^40(001|P01)$/;
 
-/** Whether a conflict was thrown: as it is, or wrapped by a library, but not if the handler has made an answer of it. */
+/** Whether `thrown` is or wraps a transaction conflict. An `RpcError` is the handler's own answer, and never is. */
 function isConflict(thrown: unknown): boolean {
   if (isRpcError(thrown)) return false;
   const { code, cause } = (thrown ?? {}) as { readonly code?: unknown; readonly cause?: { readonly code?: unknown } };
   return conflict.test(String(code)) || conflict.test(String(cause?.code));
 }
 
-/** With stricter isolation than the default, the row of a call that has just ended is a conflict. */
+/** Under stricter isolation than the default, the row of a call that has just committed causes a conflict. */
 function unlessConflict(error: unknown): false {
   if (isConflict(error)) return false;
   throw error;
 }
 
 /**
- * SQLSTATEs that pass: lost connections, conflicts with others, limits, locks that were not free in time, shutdowns, transactions that took too
- * long, and a standby that has not taken over yet.
+ * Transient SQLSTATEs: lost connections, transaction conflicts, resource limits, lock timeouts, shutdowns, transaction
+ * timeouts, and a standby that is not promoted yet.
  */
 const passing = /^(08|40|53|55|57|25006|25P0[34])/;
 
-/** What the caller gets. A fault that stays, such as a missing right, is for the server's log. */
+/** Maps transient database errors to `unavailable`. Permanent errors, such as a missing privilege, are only logged. */
 function explained(error: unknown): unknown {
   if (isRpcError(error) || error instanceof TypeError) return error;
   const { severity, code = "" } = error as { readonly severity?: string; readonly code?: string };
@@ -280,7 +278,7 @@ function explained(error: unknown): unknown {
   return unavailable("The database of the reply store does not answer", error);
 }
 
-/** The call has not run, or an earlier sending has, or nobody knows whether its transaction was committed. */
+/** An error with `handled: "maybe"`, since an earlier attempt may have run, or the commit's outcome is unknown. */
 function unavailable(message: string, cause?: unknown): RpcError {
   return new RpcError("unavailable", message, { cause, handled: "maybe" });
 }

@@ -2,12 +2,10 @@ import { type Clock, type Lease, type Listener, type Registry, RpcError } from "
 import { emitWarning } from "@pipit/core/internal";
 import type { ServerListenOptions, ServerOptions } from "./options.ts";
 
-/**
- * Longest wait for a registry to register one service, in milliseconds: far longer than joining a gossip cluster takes (3 s by default).
- */
+/** Timeout for registering one service, in milliseconds. Far longer than joining a gossip cluster (3 s by default). */
 const registerPatienceMs = 30_000;
 
-/** What to register, and where. */
+/** Arguments of {@link registerServices}. */
 export interface RegistrationRequest {
   readonly registry: Registry;
   readonly clock: Clock;
@@ -16,19 +14,18 @@ export interface RegistrationRequest {
   readonly listener: Listener;
   readonly advertise: ServerListenOptions["advertise"];
   readonly options: ServerOptions;
-  /** What the port speaks; undefined if a transport does not say it. */
+  /** The protocols of the port; undefined if a transport does not name its protocol. */
   readonly protocols: readonly string[] | undefined;
-  /** Number of the listener, from 0. Each listener is an instance of its own in the registry. */
+  /** Index of the listener, from 0. Each listener is a separate instance in the registry. */
   readonly index: number;
 }
 
 /**
- * Registers each service at one listener. The generation is left to the registry, which gives one that is newer than any before for the
- * same id, by a clock that continues across restarts (in gossip the member's start in ms since 1970). The server's own clock is monotonic
- * with an unknown origin, so a restarted process could look older than the one before.
+ * Registers each service at one listener. The registry assigns the generation, from a clock that continues across
+ * restarts. The server's monotonic clock has an unknown origin, so it could make a restarted process look older.
  *
- * @param leases gets each lease as it is made; if a registration fails, the caller must release those made before
- * @throws what the registry threw, or an `RpcError` if it does not answer
+ * @param leases receives each lease; if a registration fails, the caller must release the earlier leases
+ * @throws the registry's error, or an `RpcError` if it does not answer
  */
 export async function registerServices(request: RegistrationRequest, leases: Lease[]): Promise<void> {
   const { registry, clock, serverId, listener, advertise, options, protocols, index } = request;
@@ -51,12 +48,12 @@ export async function registerServices(request: RegistrationRequest, leases: Lea
   }
 }
 
-/** Undefined also for 0, which nobody can connect to: it is what `Number` makes of an empty environment variable. */
+/** The advertised port. Ignores 0, which `Number` returns for an empty environment variable. */
 function portOf(advertise: ServerListenOptions["advertise"]): number | undefined {
   return advertise?.port === 0 ? undefined : advertise?.port;
 }
 
-/** Waits for a lease for at most {@link registerPatienceMs}. One that comes later is released. */
+/** Waits for a lease for at most {@link registerPatienceMs}. A lease that arrives later is released. */
 function inTime(answer: Promise<Lease>, clock: Clock, service: string): Promise<Lease> {
   return new Promise((resolve, reject) => {
     const cancel = clock.after(registerPatienceMs, () => {

@@ -10,8 +10,8 @@ import { ValidatedRequests, validateRequest, type ValidRequest } from "./validat
 import type { Call } from "./call/call.ts";
 
 /**
- * Runs an admitted call to its end. If the handler returns a plain value, the reply is written before this returns, without a promise,
- * timer or AbortController. Otherwise the call is watched for cancellation and its deadline.
+ * Runs an admitted call to its end. If the handler returns a plain value, the reply is written synchronously, without a
+ * promise, timer or AbortController. Otherwise the call is subscribed to cancellation and its deadline.
  */
 export function runCall(call: Call, host: OnceHost): void {
   if (!call.open) call.core.release(call);
@@ -75,7 +75,7 @@ function runWithInput(call: Call, once: OnceEnd | undefined, input: unknown): vo
   else finish(call, once, result);
 }
 
-/** From here on, a call with any stream is watched for cancellation. */
+/** Accepts a streaming call, and subscribes it to cancellation. */
 function acceptStream(call: Call): void {
   if (call.requests === undefined && !streamsOutput(call.method)) return;
   call.watch();
@@ -119,9 +119,9 @@ function finishWithResult(call: Call, once: OnceEnd | undefined, result: unknown
   else finish(call, once, result);
 }
 
-/** The handler returned its one reply. */
+/** Ends the call with the handler's single reply. */
 function finish(call: Call, once: OnceEnd | undefined, value: unknown): void {
-  // A returned error must not be encoded as the reply, which would succeed if the reply's type has fields such as `message`.
+  // A returned error must not be sent as the reply, which would work if the reply type has a `message` field.
   if (value instanceof Error && call.method.kind !== "oneway") finishWithError(call, once, returnedError(value));
   else if (once !== undefined) once.reply(value);
   else endWithReply(call, value);
@@ -131,7 +131,7 @@ function returnedError(error: Error): TypeError {
   return new TypeError(`A handler returned an error, which must be thrown: ${error.message}`, { cause: error });
 }
 
-/** The handler threw or rejected. */
+/** Ends the call after its handler threw or rejected. */
 function finishWithError(call: Call, once: OnceEnd | undefined, thrown: unknown): void {
   endWithError(call, once, call.core.judge(call, thrown), thrown);
 }

@@ -44,7 +44,7 @@ import type { Call } from "./call/call.ts";
 import { ServerCall } from "./call/server-call.ts";
 import { beginWatch, endWatch, tellWatch } from "./call/watched-scope.ts";
 
-/** Counters of a server since it was made. */
+/** Counters of a server since its creation. */
 export interface ServerCounts {
   started: number;
   failed: number;
@@ -52,10 +52,10 @@ export interface ServerCounts {
   deadlinesExceeded: number;
 }
 
-/** Every so many calls one is timed, for {@link OverloadWatch}. A power of two. */
+/** One call in this many is timed, for {@link OverloadWatch}. A power of two. */
 const timedEvery = 64;
 
-/** How long the error of a refusal is used again for other calls, in milliseconds. */
+/** How long a rejection error is reused for other calls, in milliseconds. */
 const refusalLifeMs = 100;
 
 /** Accepts the calls of all listeners of a server, and runs them: admission, authorization, handler, end. */
@@ -77,13 +77,13 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly #observers: Observers;
   readonly #refusals = new Map<string, { readonly error: RpcError; readonly untilMs: number }>();
   /**
-   * The async context in which the server was made. What its connections share runs there, and every call begins there, in a scope of its own: a
-   * store that a handler enters must not be there for the next call.
+   * The async context in which the server was created. Shared connection code runs in it. Each call starts in a child
+   * scope, so that a store entered by one handler does not leak to the next call.
    */
   readonly home: AsyncScope = detached(keepScope);
   readonly #newScope = scopesFrom(this.home);
   readonly outlived: Set<Call> = new Set();
-  /** Whether the server takes calls. `/readyz` and the health service report it. */
+  /** Whether the server accepts calls. `/readyz` and the health service report it. */
   accepting = true;
 
   constructor(table: HandlerTable, options: ServerOptions, resolved: ResolvedServerOptions) {
@@ -169,7 +169,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     if (callStart.hasSubscribers) publishStart(call);
     if (callEnd.hasSubscribers || this.counts.started % timedEvery === 0) call.arrivedAtMs = this.clock.now();
     if (!entry.isPlain && streamsInput(entry.method)) {
-      // Items may come before the handler starts. The stream's credit bounds them.
+      // Items may arrive before the handler starts. The stream's flow control window limits them.
       call.openRequests();
       call.watch();
     }
@@ -200,7 +200,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     printWarning(overloadText(overload, this.resolved.maxConcurrentCalls), "PipitWarning");
   }
 
-  /** The server has closed: cancels the calls that still run without a connection. */
+  /** Cancels the calls that still run without a connection after the server has closed. */
   end(): void {
     const closing = new RpcError("unavailable", "The server is closing");
     const left: WheelEntry[] = [];
@@ -217,7 +217,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 
   judge(call: Call, thrown: unknown): RpcError {
     const { reply, unexpected, id } = judgeHandlerError(thrown, () => this.createId());
-    // After a cancel, handlers commonly throw. So they do at the deadline, which a call made by the handler may notice a moment earlier.
+    // Handlers commonly throw after a cancellation or at the deadline, which a nested call may hit first.
     if (unexpected && call.cancelled === undefined && !ranOut(call, thrown)) this.reportError(call, thrown, id);
     return reply;
   }
@@ -255,7 +255,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     tellEnd(call);
   }
 
-  /** The error for refused calls. Reused for a while, since under overload the stack traces of new errors would be most of the work. */
+  /** The error for shed calls. Cached briefly, since under overload new stack traces would be most of the work. */
   #refusal(why: string): RpcError {
     const nowMs = this.clock.now();
     const known = this.#refusals.get(why);

@@ -1,4 +1,4 @@
-/** What `Server.stats` returns. */
+/** Result of `Server.stats`. */
 export interface ServerStats {
   readonly id: string;
   readonly state: "open" | "draining" | "closed";
@@ -9,7 +9,7 @@ export interface ServerStats {
   /** Calls that wait because too many are running. */
   readonly queued: number;
   readonly eventLoopDelayMs: number;
-  /** Since the server was made. */
+  /** Totals since the server was created. */
   readonly calls: {
     readonly started: number;
     readonly failed: number;

@@ -17,17 +17,17 @@ export interface ShutdownOptions extends CloseOptions {
 
 const optionNames: OptionNames<ShutdownOptions> = { graceMs: 1, signals: 1, onClosed: 1, clock: 1 };
 
-/** How long the process may wait for running calls, and run on after everything was closed, before it says why, in milliseconds. */
+/** Delay before a slow shutdown is explained on stderr, in milliseconds. */
 const silentMs = 2000;
 
-/** What a process returns that such a signal has ended, as shells show it. */
+/** The exit codes that shells report for a process killed by these signals. */
 const exitCodes: Readonly<Record<Signal, number>> = { SIGTERM: 143, SIGINT: 130 };
 
 /**
- * Closes the server gracefully on SIGTERM and SIGINT. A second signal ends the process at once. After two seconds stderr says that the server
- * waits for running calls, and two seconds after it has closed, what still keeps the process alive.
+ * Shuts the server down gracefully on SIGTERM and SIGINT. A second signal exits at once. Writes to stderr if calls
+ * still run after two seconds, or if the process is still alive two seconds after the server has closed.
  *
- * @returns a function that stops listening
+ * @returns a function that removes the signal listeners
  */
 export function shutdownOnSignals(server: Server, options: ShutdownOptions = {}): () => void {
   checkOptions("shutdownOnSignals", options, optionNames);
@@ -44,7 +44,7 @@ export function shutdownOnSignals(server: Server, options: ShutdownOptions = {})
     const closed = server.close({ graceMs }).finally(endSilence).then(onClosed);
     closed.then(
       () => {
-        // The pipe to a parent that has started this process by `fork`, such as PM2 or `node:cluster`, would keep it alive for ever.
+        // The IPC channel of a forked process (PM2, `node:cluster`) would keep it alive forever.
         process.channel?.unref();
         clock.after(silentMs, tellWhatIsOpen, { background: true });
       },
@@ -60,7 +60,7 @@ export function shutdownOnSignals(server: Server, options: ShutdownOptions = {})
   return stop;
 }
 
-/** Makes the next such signal end the process. The system does that by itself unless somebody listens, or the process is the first of a container. */
+/** Makes the next signal exit the process. That is the default, unless there is a listener or the process is PID 1. */
 function letEndProcess(signal: Signal): void {
   if (process.pid === 1 || process.listenerCount(signal) > 0)
     process.once(signal, () => process.exit(exitCodes[signal]));

@@ -7,7 +7,7 @@ import { unrun } from "../call/handler-error.ts";
 import type { ServerOptions } from "../options.ts";
 import { type IdentifyRequest, userId } from "./user.ts";
 
-/** One access check: asks a hook, and interprets its result. */
+/** One access check: calls a hook, and interprets its result. */
 interface Check {
   ask(call: Call, method: Method): unknown;
   /** @throws when the result rejects the call */
@@ -16,14 +16,14 @@ interface Check {
   toError(call: Call, thrown: unknown): RpcError;
 }
 
-/** Runs `identify` and then `authorize` for each admitted call. A call goes on only if both accept it. */
+/** Runs `identify` and then `authorize` for each admitted call. The call proceeds only if both accept it. */
 export class AccessControl {
   readonly #checks: readonly Check[];
   /** The checks for built-in methods that skip `authorize`. */
   readonly #publicChecks: readonly Check[];
   readonly #run: (call: Call) => void;
 
-  /** @param run runs an accepted call, and releases the slot of one that has ended */
+  /** @param run runs an accepted call, or releases the slot of a call that has ended */
   constructor({ identify, authorize }: ServerOptions, run: (call: Call) => void) {
     this.#publicChecks = identify === undefined ? [] : [identifyCheck(identify)];
     this.#checks = authorize === undefined ? this.#publicChecks : [...this.#publicChecks, authorizeCheck(authorize)];

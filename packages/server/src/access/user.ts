@@ -1,9 +1,11 @@
 import type { Metadata, Method, Peer } from "@pipit/core";
 
-/** The user behind a call: an id, or an object with an id. The id must be unique and must not change when a token is renewed. */
+/**
+ * The user behind a call: an id, or an object with an id. The id must be unique, and stable when a token is renewed.
+ */
 export type User = string | { readonly id: string | number | bigint };
 
-/** What {@link Identify} knows about a call. The request message has not been decoded yet. */
+/** The argument of {@link Identify}. The request message has not been decoded yet. */
 export interface IdentifyRequest {
   readonly method: Method;
   readonly metadata: Metadata;

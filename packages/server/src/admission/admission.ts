@@ -3,20 +3,20 @@ import { mayTake } from "./fair-share.ts";
 import { WaitingLane } from "./waiting-lane.ts";
 
 /*
- * Admission control: which calls may run. At most `maxConcurrentCalls` run at once, each in a "place", and no connection gets more than its
- * fair share of the places (`fair-share.ts`). Other calls wait in a short queue with three lanes, one per criticality; within a lane the
- * connections take turns. The queue is bounded by length and by waiting time. A call that is predicted to miss its deadline is refused at
- * once, so that the client can still send it elsewhere.
+ * Admission control and load shedding. At most `maxConcurrentCalls` run at once, each in a concurrency slot, and no
+ * connection gets more than its fair share of the slots (`fair-share.ts`). Other calls wait in a queue that is bounded
+ * by length and time. It has one lane per criticality, served round-robin by connection. A call that is predicted to
+ * miss its deadline is rejected at once, so that the client can still retry elsewhere.
  *
- * Whenever a place becomes free, every waiting call that is allowed to run is started. So a call that may run when it arrives never
- * overtakes one of its own connection, and of others only those that hold more than their share.
+ * When a slot is freed, every eligible queued call starts. So a new call overtakes only calls of other connections that
+ * exceed their share.
  *
- * The predicted wait is the number of calls ahead times the mean interval at which places become free, measured while there is a queue.
- * The predicted running time follows from the same mean by Little's law: since all places are taken, it is the interval times their number.
- * Twice that is reserved, since running times vary.
+ * The predicted wait is the number of calls ahead times the mean interval between freed slots, measured while there is
+ * a queue. By Little's law, the running time is that interval times the number of slots. Twice the running time is
+ * reserved, since it varies.
  */
 
-/** A call that waits for a place. */
+/** A call that waits for a concurrency slot. */
 export interface Waiting {
   readonly source: CallSource;
   readonly criticality: 0 | 1 | 2;
@@ -24,7 +24,7 @@ export interface Waiting {
   readonly answerByMs: number;
 }
 
-/** What {@link Admission.enter} decided: `full` and `too late` refuse the call. */
+/** Result of {@link Admission.enter}. `full` and `too late` reject the call. */
 export type Decision = "run" | "wait" | "full" | "too late";
 
 /** Options of {@link Admission}. */
@@ -33,17 +33,17 @@ export interface AdmissionOptions<W extends Waiting> {
   readonly maxQueuedCalls: number;
   readonly maxQueueWaitMs: number;
   readonly now: () => number;
-  /** A call that has waited may run now. */
+  /** Called when a queued call may run. */
   readonly onAdmitted: (waiting: W) => void;
-  /** A waiting call was removed from the queue, for one that matters more or whose connection has fewer. */
+  /** Called when a queued call is evicted for a more critical call, or a call of a less busy connection. */
   readonly onEvicted: (waiting: W) => void;
 }
 
 /** Smallest weight of a new sample in the moving average of the interval: it then covers about the last 50. */
 const leastWeight = 0.02;
-/** Least weight of the next sample after the queue was empty, since the average may be old. */
+/** Minimum weight of the next sample after the queue was empty, since the average may be stale. */
 const freshWeight = 0.1;
-/** A call is assumed to run this many times as long as the mean. With the mean itself, about half of the calls would be too late. */
+/** Assumed running time, as a multiple of the mean. With the mean itself, about half of the calls would be late. */
 const serviceMargin = 2;
 
 /** The concurrency limit and its queue. Has no timers and no I/O. */
@@ -56,11 +56,11 @@ export class Admission<W extends Waiting> {
   readonly #places: number;
   #running = 0;
   #queued = 0;
-  /** When a place last became free while calls waited. */
+  /** When a slot was last freed while calls were queued. */
   #lastFreeMs: number | undefined;
-  /** Moving average of the interval at which places become free. */
+  /** Moving average of the interval between freed slots. */
   #intervalMs = 0;
-  /** Weight of the next sample in it. */
+  /** Weight of the next sample in the moving average. */
   #weight = 1;
 
   constructor(options: AdmissionOptions<W>) {
@@ -77,7 +77,7 @@ export class Admission<W extends Waiting> {
     return this.#queued;
   }
 
-  /** Takes a place if one is free and the connection may have another. The fast path: nothing else is decided. */
+  /** Fast path: takes a slot if one is free and the connection is within its fair share. */
   tryRun(source: CallSource): boolean {
     if (!this.#mayRun(source)) return false;
     source.running++;
@@ -85,11 +85,11 @@ export class Admission<W extends Waiting> {
     return true;
   }
 
-  /** Decides about a call for which {@link tryRun} found no place. */
+  /** Runs, queues or rejects a call for which {@link tryRun} failed. */
   enter(call: W): Decision {
     if (this.tryRun(call.source)) return "run";
-    // The first one always waits: the average is measured only while there is a queue, and a bad old one could otherwise refuse all calls
-    // for ever.
+    // The first call always queues. The average is updated only while there is a queue, so a stale value could
+    // otherwise reject all calls forever.
     const { maxConcurrentCalls, maxQueuedCalls, maxQueueWaitMs, now } = this.#options;
     const isFirst = this.#queued === 0;
     const waitMs = isFirst ? 0 : this.#predictedWaitMs(call);
@@ -107,8 +107,8 @@ export class Admission<W extends Waiting> {
   }
 
   /**
-   * A call of this connection has ended. Its place goes to the most critical lane, there to the connection whose turn it is, and there to
-   * the call that has waited longest. Connections that hold more than their share are skipped.
+   * Frees a slot of this connection. It goes to the most critical lane, the next connection in turn, and that
+   * connection's oldest call. Connections over their fair share are skipped.
    */
   free(source: CallSource): void {
     source.running--;
@@ -129,7 +129,7 @@ export class Admission<W extends Waiting> {
     }
   }
 
-  /** How long a refused caller should wait before a retry, in milliseconds: until the queue is worked off. */
+  /** Pushback for a rejected caller, in milliseconds: the predicted time until the queue is empty. */
   retryAfterMs(): number {
     return Math.ceil(Math.min(this.#options.maxQueueWaitMs, Math.max(1, this.#queued * this.#intervalMs)));
   }
@@ -141,8 +141,8 @@ export class Admission<W extends Waiting> {
   }
 
   /**
-   * Makes room for a call in a full queue, if it can. From the lowest lane that has one, it evicts the youngest call of the connection with
-   * the most calls there. In the call's own lane that connection must have more calls than the call's own connection will have.
+   * Tries to evict a call from the full queue: the newest call of the connection with the most calls, in the lowest
+   * non-empty lane. In the new call's own lane, that connection must have more calls than the new call's will have.
    */
   #evictFor({ criticality, source }: W): boolean {
     for (let lane = 0; lane <= criticality; lane++) {
@@ -166,7 +166,7 @@ export class Admission<W extends Waiting> {
     return undefined;
   }
 
-  /** Measures the interval since a place last became free. */
+  /** Samples the interval since a slot was last freed. */
   #measure(): void {
     const now = this.#options.now();
     if (this.#lastFreeMs !== undefined) {

@@ -3,12 +3,12 @@ import type { Clock } from "@pipit/core";
 /** Time between two samples, in milliseconds. Ten of them cover the reported second. */
 const sampleEveryMs = 100;
 const sampleCount = 10;
-/** Samples taken after the mean was last asked for. Then the timer stops, so that an idle server has none. */
+/** Samples taken after the last read. Then the timer stops, so that an idle server has no timer. */
 const samplesAfterAsked = 30;
 
 /**
- * Measures the delay of the event loop: how late a timer fires, averaged over the last second. A call that arrives waits about as long. It
- * measures only while somebody asks.
+ * Measures event loop delay: how late a timer fires, averaged over the last second. An arriving call waits about as
+ * long. Runs only while the value is being read.
  */
 export class LoopDelayMeter {
   readonly #clock: Clock;

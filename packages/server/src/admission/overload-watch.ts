@@ -1,23 +1,23 @@
 /** Time over which calls are counted, in milliseconds. */
 const windowMs = 5_000;
-/** Fewer calls that run out of time are no overload. */
+/** Fewer expired calls per window do not count as overload. */
 const leastExpired = 20;
-/** Time until the same is said again, in milliseconds. */
+/** Minimum time between two warnings, in milliseconds. */
 const quietMs = 600_000;
-/** Handlers whose mean time is taken together. */
+/** Number of handler durations averaged per block. */
 const blockSize = 16;
 
-/** What {@link OverloadWatch} has seen. */
+/** An overload that {@link OverloadWatch} has detected. */
 export interface Overload {
   /** Calls whose deadline passed while their handlers ran, in the last seconds. */
   readonly expired: number;
-  /** How many handlers the server can do at once. */
+  /** Estimate of how many handlers the server can run at once. */
   readonly places: number;
 }
 
 /**
- * Notices that handlers wait for something scarce, such as database connections, so that most calls run out of time. A limit of running calls would
- * prevent that. This tells how high it should be: by Little's law, the rate at which handlers end, times how long one takes when none has to wait.
+ * Detects that handlers queue for a scarce resource, such as database connections, so that most calls time out.
+ * Suggests a concurrency limit by Little's law: the completion rate times the duration of an uncontended handler.
  */
 export class OverloadWatch {
   /** Mean time of a handler in the fastest block so far. */
@@ -29,7 +29,7 @@ export class OverloadWatch {
   #expired = 0;
   #quietUntilMs = Number.NEGATIVE_INFINITY;
 
-  /** A handler has ended. Need not be told of all of them. */
+  /** Records the duration of a handler. A sample of the calls is enough. */
   ended(elapsedMs: number): void {
     this.#blockMs += elapsedMs;
     if (++this.#blockCount < blockSize) return;
@@ -39,11 +39,11 @@ export class OverloadWatch {
   }
 
   /**
-   * The deadline of a call has passed while its handler ran.
+   * Records a call whose deadline passed while its handler ran.
    *
-   * @param running calls that run now
-   * @param endedCount handlers that have ended since the start
-   * @returns the overload, if there is one that was not told lately
+   * @param running calls that are running now
+   * @param endedCount total of completed handlers
+   * @returns the overload, unless there is none or it was reported recently
    */
   expired(nowMs: number, running: number, endedCount: number): Overload | undefined {
     const elapsedMs = nowMs - this.#sinceMs;
@@ -54,7 +54,7 @@ export class OverloadWatch {
     this.#begin(nowMs, endedCount);
     const places = Math.round((ended / elapsedMs) * this.#calmMs);
     const isOverload = expired >= leastExpired && 2 * expired >= ended && places >= 1;
-    // If not many more run than can work at once, as in long polling, they wait for something else.
+    // If concurrency is not far above the estimate, as in long polling, the handlers wait for something else.
     if (!isOverload || running <= 2 * places || nowMs < this.#quietUntilMs) return undefined;
     this.#quietUntilMs = nowMs + quietMs;
     return { expired, places };

@@ -9,14 +9,14 @@ export class QueuedCall implements Waiting, WheelEntry {
   readonly source: CallSource;
   readonly criticality: 0 | 1 | 2;
   readonly answerByMs: number;
-  /** When it stops waiting: at its own deadline, or after `maxQueueWaitMs`. */
+  /** When the wait ends: at the call's deadline, or after `maxQueueWaitMs`. */
   readonly deadlineMs: number;
   wheelSlot: WheelSlot | undefined = undefined;
   wheelNext: WheelEntry | undefined = undefined;
   wheelPrevious: WheelEntry | undefined = undefined;
   readonly #onGone: (queued: QueuedCall) => void;
 
-  /** @param onGone called when it has waited too long or was cancelled */
+  /** @param onGone called when the wait timed out or the call was cancelled */
   constructor(call: Call, maxWaitMs: number, onGone: (queued: QueuedCall) => void) {
     this.call = call;
     this.source = call.incoming.source;
@@ -26,7 +26,7 @@ export class QueuedCall implements Waiting, WheelEntry {
     this.#onGone = onGone;
   }
 
-  /** From now on it gets its events: cancellation and timeout. */
+  /** Subscribes to the call's cancellation, and starts the queue timeout. */
   wait(): void {
     const { call } = this;
     call.incoming.handler = call;
@@ -34,7 +34,7 @@ export class QueuedCall implements Waiting, WheelEntry {
     call.core.wheel.add(this);
   }
 
-  /** Stops waiting, since it may run or was evicted. Returns the call. */
+  /** Stops waiting, because the call was admitted or evicted. Returns the call. */
   leave(): Call {
     this.call.whenEnded = undefined;
     this.call.core.wheel.remove(this);

@@ -5,7 +5,7 @@ export interface FromSource {
   readonly source: CallSource;
 }
 
-/** Waiting calls of one criticality. Connections take turns; the calls of each leave in order of arrival. */
+/** Queued calls of one criticality: round-robin across connections, FIFO within each. */
 export class WaitingLane<W extends FromSource> {
   /** In the order of their turns. No set is empty. */
   readonly #bySource = new Map<CallSource, Set<W>>();
@@ -19,7 +19,7 @@ export class WaitingLane<W extends FromSource> {
     return this.#bySource.get(source)?.size ?? 0;
   }
 
-  /** At most how many calls will leave before one that this source adds now: its own, and as many of each other source. */
+  /** Upper bound of the calls ahead of a new call from this source: its own, and as many from each other source. */
   aheadOf(source: CallSource): number {
     return Math.min(this.#size, this.countOf(source) * this.#bySource.size);
   }
@@ -56,9 +56,9 @@ export class WaitingLane<W extends FromSource> {
     return undefined;
   }
 
-  /** The youngest call of the source with the most calls, if that has at least `leastCount`. */
+  /** The newest call of the source with the most calls, if that source has at least `leastCount`. */
   youngestOfMost(leastCount: number): W | undefined {
-    // Each source has at least one call, which bounds what one can have. Often this shows at once that none has enough.
+    // Each source has at least one call, which bounds the largest count and often avoids the scan.
     if (this.#size - this.#bySource.size + 1 < leastCount) return undefined;
     let most: Set<W> | undefined;
     for (const calls of this.#bySource.values()) if (calls.size > (most?.size ?? leastCount - 1)) most = calls;

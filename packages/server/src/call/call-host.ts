@@ -2,24 +2,27 @@ import type { Clock, Interceptor, RpcError } from "@pipit/core";
 import type { DeadlineWheel } from "@pipit/core/internal";
 import type { Call } from "./call.ts";
 
-/** The server, as its calls see it. */
+/** The parts of a server that its calls use. */
 export interface CallHost {
   readonly clock: Clock;
   readonly wheel: DeadlineWheel;
   readonly interceptors: readonly Interceptor[];
-  /** `once` and one-way calls that still run though their connection is closed. Kept here since those without a deadline are not in the wheel. */
+  /**
+   * `once` and one-way calls that outlive their connection. Tracked here, since the wheel has only those with
+   * deadlines.
+   */
   readonly outlived: Set<Call>;
-  /** Whether the server takes calls; not once it drains or closes. */
+  /** Whether the server accepts calls. False once it drains or closes. */
   readonly accepting: boolean;
   /** How long a pending hook keeps its concurrency slot after its call has ended, in milliseconds. */
   readonly hookGraceMs: number;
   createId(): string;
   countDeadline(): void;
-  /** The error that the caller gets for what a handler threw. Reports unexpected errors to `onError`. */
+  /** Converts a value thrown by a handler to the caller's error. Reports unexpected errors to `onError`. */
   judge(call: Call, thrown: unknown): RpcError;
   reportError(call: Call, error: unknown, id: string): void;
-  /** The handler has ended: lets another call run in its place. */
+  /** Completes a call whose handler has ended, and frees its concurrency slot. */
   release(call: Call): void;
-  /** Frees the concurrency slot of a call that goes on. {@link release} must still follow. */
+  /** Frees the concurrency slot of a call that is still running. {@link release} must still follow. */
   releaseSlot(call: Call): void;
 }

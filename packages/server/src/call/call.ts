@@ -14,25 +14,22 @@ import type { CallHost } from "./call-host.ts";
 import type { ClaimedCall } from "./claimed-call.ts";
 import type { HandlerEntry } from "./handler-table.ts";
 
-/**
- * One call, as the functions beside its state (`server-call.ts`) see it: what they may read and set, and the steps that they may ask for. They import
- * this file, and never the class.
- */
+/** The interface of `ServerCall` for its helper functions, which import this file to avoid an import cycle. */
 export interface Call extends Context, CallContext, IncomingHandler, WheelEntry {
   readonly core: CallHost;
   readonly incoming: IncomingCall;
   readonly entry: HandlerEntry;
-  /** The async context of the call, and, once there is a handler, of the handler: with what interceptors have stored there. */
+  /** The call's async context. Once the handler starts, it includes the stores that interceptors have set. */
   scope: AsyncScope;
-  /** Whether the call has not ended for its caller. */
+  /** Whether the caller still awaits the call's result. */
   readonly open: boolean;
   /** Why the call was cancelled; undefined if it was not. */
   readonly cancelled: RpcError | undefined;
-  /** Code of the error that it ended with; undefined if it has not failed. */
+  /** The status code if the call has failed, or else undefined. */
   readonly failedWith: Code | undefined;
-  /** What the server's observer wants to know of this call. */
+  /** The per-call hooks that the server's observer returned. */
   observed: ServerCallWatch | undefined;
-  /** Those of the request, or what an interceptor has passed on in their place. */
+  /** The request metadata, or the replacement that an interceptor passed on. */
   get metadata(): Metadata;
   set metadata(metadata: Metadata);
   /** The id of {@link Context.user}, as it was when `identify` returned. */
@@ -44,13 +41,13 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
   /** The claim of a `once` call on its key in the reply store. */
   get claimed(): ClaimedCall | undefined;
   set claimed(claimed: ClaimedCall);
-  /** When the call arrived; undefined if nothing had subscribed to its end by then. */
+  /** When the call arrived. Set only if the call is timed, for diagnostics or overload detection. */
   readonly arrivedAtMs: number | undefined;
   /** Whether the concurrency slot was released while a hook was still pending. Later releases do nothing. */
   releasedEarly: boolean;
-  /** The one function that is called when the call has ended for its caller. */
+  /** Sets the callback for when the call ends for its caller. Replaces the previous callback. */
   set whenEnded(callback: (() => void) | undefined);
-  /** The one function that is called whenever there is room for more reply items. */
+  /** Sets the callback for when flow control allows more reply items. */
   set wake(callback: () => void);
 
   // Steps.
@@ -61,19 +58,19 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
   run<T>(fn: () => T): T;
   /** Records the result of `identify`. */
   setUser(user: unknown, id: string): void;
-  /** From now on the call gets its events: cancellation, deadline, request items. */
+  /** Subscribes the call to cancellation, its deadline and request items. */
   watch(): void;
-  /** Sends the reply metadata, once, if the handler has set any. @throws RpcError when they are too long */
+  /** Sends the response headers, once, if the handler has set any. @throws RpcError if they are too large */
   sendMetadata(): void;
-  /** Ends with the one reply. @throws RpcError when it does not encode; the call is still open */
+  /** Ends the call with a single reply. @throws RpcError if encoding fails; the call then stays open */
   reply(message: unknown): void;
   /** Ends a stream of replies. */
   end(): void;
   fail(error: RpcError): void;
-  /** Refuses the call before any interceptor or handler saw it. */
+  /** Rejects the call before any interceptor or handler has seen it. */
   refuse(error: RpcError): void;
-  /** Cancels the call: tells the caller, fires the handler's signal, and cancels nested calls. */
+  /** Cancels the call: notifies the caller, aborts the handler's signal, and cancels nested calls. */
   cancel(reason: RpcError): void;
-  /** The handler has ended, if there was one. */
+  /** Records that the handler, if any, has ended. */
   onHandlerEnd(): void;
 }

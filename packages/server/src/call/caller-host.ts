@@ -1,6 +1,6 @@
 /**
- * The host of a connection's address, without the port: it identifies callers that are not authenticated. For IPv6 it is the /64 network,
- * since one host can use all addresses of it (RFC 7421). An IPv4-mapped address becomes the IPv4 one.
+ * The host part of a peer address, which identifies unauthenticated callers. For IPv6 it is the /64 network, since one
+ * host can use all its addresses (RFC 7421). An IPv4-mapped address yields the IPv4 address.
  */
 export function hostOf(address: string): string {
   const host = address.slice(0, address.lastIndexOf(":"));
@@ -13,7 +13,7 @@ export function hostOf(address: string): string {
   return `${network.join(":")}::/64`;
 }
 
-/** The eight numbers of an IPv6 address, with or without a zone; undefined if it is not one. */
+/** Parses an IPv6 address, with or without a zone, into its eight groups. Returns undefined if it is malformed. */
 function groupsOf(ip: string): number[] | undefined {
   const hex = ip
     .replace(/%.*$/u, "")

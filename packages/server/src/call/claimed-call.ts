@@ -1,6 +1,6 @@
 import { RpcError } from "@pipit/core";
 
-/** The claim of a `once` call, before its handler begins (`new`), after that, or after the claim was released. */
+/** A `once` call's claim in the reply store: `new` until its handler starts, then `handled`, or else `released`. */
 export interface ClaimedCall {
   readonly transaction: unknown;
   state: "new" | "handled" | "released";

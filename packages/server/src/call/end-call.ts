@@ -2,9 +2,9 @@ import { RpcError } from "@pipit/core";
 import { InvalidReplyError, replyToSend } from "../validation/validate-reply.ts";
 import type { Call } from "./call.ts";
 
-/* Each of these but the last ends a call for its caller, and then lets another one run in its place. */
+/* The `end…` functions end a call for its caller, and then free its concurrency slot. */
 
-/** Ends a call with its one reply; a one-way call without one. */
+/** Ends a call with its single reply, or a one-way call without a reply. */
 export function endWithReply(call: Call, value: unknown): void {
   try {
     if (call.method.kind === "oneway") call.end();
@@ -30,15 +30,15 @@ export function endWith(call: Call, error: RpcError): void {
   call.core.release(call);
 }
 
-/** Ends a call with what its handler threw. Reports unexpected errors to `onError`. */
+/** Fails a call with the error that its handler threw. Reports unexpected errors to `onError`. */
 export function endWithThrown(call: Call, thrown: unknown): void {
   endWith(call, call.core.judge(call, thrown));
 }
 
-/** A reply, an item or the trailers do not encode, or are too long: a bug in the handler, so it is also reported to `onError`. */
+/** Fails a call whose reply, item or trailers cannot be encoded. That is a handler bug, so `onError` gets it too. */
 export function failUnsent(call: Call, error: unknown): void {
   const unsent = reportUnsent(call, error);
-  // A wire knows that nothing was sent. But the handler has run, so the client must not try another server.
+  // The transport reports that nothing was sent, but the handler has run, so the client must not retry.
   call.fail(RpcError.with(unsent, unsent.message, { handled: "yes" }));
 }
 

@@ -1,25 +1,25 @@
 import { isRpcError, type Method, type Peer, RpcError } from "@pipit/core";
 import { isFromCall, isPrintableError, printWarning, messageOf, untraced } from "@pipit/core/internal";
 
-/** What `onError` of the server gets with the error. */
+/** The second argument of the server's `onError`. */
 export interface HandlerFailure {
   readonly method: Method;
-  /** Is also in the error message that the caller gets, so that the two can be matched. */
+  /** Correlation id, which also appears in the caller's error message. */
   readonly id: string;
   readonly peer: Peer;
 }
 
-/** The error that the caller gets, and whether the handler threw by mistake. */
+/** The error for the caller, and whether the handler's error was unexpected. */
 export interface HandlerErrorVerdict {
   readonly reply: RpcError;
   readonly unexpected: boolean;
 }
 
 /**
- * Decides what the caller is told about an error that a handler threw. An `RpcError` made by the handler is sent as it is. Anything else is
- * a bug: the caller gets `internal` and an id, but neither message nor stack, which may be confidential.
+ * Maps a handler's error to the error for the caller. An `RpcError` created by the handler is sent unchanged. Anything
+ * else is a bug: the caller gets `internal` and an id, but no message or stack, which may be confidential.
  *
- * An `RpcError` of a nested call (it has that call's record) keeps its code, since the caller can act on it. Its message names internal
+ * An `RpcError` from a nested call keeps its code, since the caller can act on it. Its message names internal
  * addresses, so it is only logged.
  */
 export function judgeHandlerError(
@@ -27,7 +27,7 @@ export function judgeHandlerError(
   createId: () => string,
 ): HandlerErrorVerdict & { readonly id: string } {
   if (isRpcError(thrown) && thrown.record === undefined) {
-    // A copy by `RpcError.with` has the `handled` of the nested call, which says nothing about this one.
+    // A copy made by `RpcError.with` has the nested call's `handled`, which does not apply to this call.
     const reply = isFromCall(thrown) ? RpcError.with(thrown, thrown.message, { handled: "yes" }) : thrown;
     return { reply, unexpected: false, id: "" };
   }
@@ -39,12 +39,12 @@ export function judgeHandlerError(
   return { reply: new RpcError("internal", `The handler failed, id ${id}`), unexpected: true, id };
 }
 
-/** The same error, for a call that ends with it before an interceptor or handler ran. */
+/** Copies an error with `handled: "no"`, for a call that fails before any interceptor or handler ran. */
 export function unrun(error: RpcError): RpcError {
   return untraced(() => RpcError.with(error, error.message, { handled: "no" }));
 }
 
-/** The error to report when the data of a declared one do not encode, which is a bug in the handler. */
+/** The error to log when the data of a declared error cannot be encoded, which is a handler bug. */
 export function unsendable({ error }: RpcError, cause: unknown): Error {
   return new Error(`Data of the declared error "${error}" do not encode: ${messageOf(cause)}`, { cause });
 }

@@ -3,7 +3,7 @@ import { assertContract, describeValue } from "@pipit/core/internal";
 import { type MethodValidators, validatorsOf } from "../validation/method-validators.ts";
 import { isPlainObject } from "../validation/same-value.ts";
 
-/** A handler of any kind. The contract's types say what it gets and returns. */
+/** A handler of any method kind. The contract's types define its argument and result. */
 export type AnyHandler = (input: unknown, context: Context) => unknown;
 
 /** A method and its handler. */
@@ -11,13 +11,13 @@ export interface HandlerEntry {
   readonly method: Method;
   readonly handler: AnyHandler;
   readonly validators: MethodValidators | undefined;
-  /** Whether the method is unary and not `once`, as most are. Calls of these take the fast path. */
+  /** Whether the method is unary and not `once`. Such calls take the fast path. */
   readonly isPlain: boolean;
-  /** Set if the method belongs to a protocol, and not to a service of the server. */
+  /** Set if the protocol itself provides the method, such as gRPC's health check. */
   readonly builtIn?: IncomingCall["builtIn"];
 }
 
-/** The entry for a call of a protocol's own method; undefined for any other call. */
+/** The entry for a call of a protocol's built-in method; undefined for any other call. */
 export function builtInEntry({ method, builtIn }: IncomingCall): HandlerEntry | undefined {
   if (builtIn === undefined) return undefined;
   return { method, handler: builtIn.handler, validators: undefined, isPlain: false, builtIn };
@@ -30,15 +30,15 @@ export class HandlerTable {
     { readonly contract: Service; readonly entries: ReadonlyMap<string, HandlerEntry> }
   >();
   readonly #byMethod = new Map<Method, HandlerEntry>();
-  /** The entry that was found last. Calls of one method often follow each other, and this saves them the map. */
+  /** Cache of the last lookup, since consecutive calls often use the same method. */
   #last: HandlerEntry | undefined;
   #lastMethod: Method | undefined;
 
   /**
    * Adds the handlers of a service.
    *
-   * @throws TypeError when an argument is not of its type, the service was added before, a member is no function, or a plain object has a
-   *   member that is no method of the contract
+   * @throws TypeError if an argument has the wrong type, the service was already added, a handler is not a function, or
+   *   a plain object has a member that is not in the contract
    */
   add(contract: Service, implementation: object): void {
     assertContract(contract);

@@ -20,7 +20,7 @@ import { toAsyncIterable } from "./items.ts";
 import { beginHandler } from "./claimed-call.ts";
 import type { Call } from "./call.ts";
 
-/** Runs a call through the interceptors, the first one outermost, with the handler at the end. {@link resultOf} reads what they return. */
+/** Runs a call through the interceptors, first outermost, and the handler. {@link resultOf} unwraps the result. */
 export function intercept(interceptors: readonly Interceptor[], call: Call, input: unknown): Promise<InterceptorReply> {
   const streams = call.requests !== undefined || streamsOutput(call.method);
   const request = new CallRequest(call, input, () => call.signal);
@@ -29,9 +29,9 @@ export function intercept(interceptors: readonly Interceptor[], call: Call, inpu
 }
 
 /**
- * What a handler would return: a message, or something to iterate. Takes over the reply's metadata and trailers if an interceptor has replaced them.
+ * Unwraps the interceptors' reply to a message or an iterable, and adopts any replaced metadata and trailers.
  *
- * @throws RpcError when the interceptors returned no reply
+ * @throws RpcError if the interceptors returned no reply
  */
 export function resultOf(call: Call, reply: InterceptorReply): unknown {
   assertInterceptor("reply", reply);
@@ -56,7 +56,7 @@ class CallRequest {
   declare readonly [signalOf]: () => AbortSignal;
 
   constructor({ method, metadata, requests, user }: Call, input: unknown, signal: () => AbortSignal) {
-    // First: V8 takes three times as long to add a getter to an object that has other members.
+    // Must come first: V8 takes three times as long to add a getter to an object that has other members.
     defineGetter.call(this, "signal", getSignal);
     this.method = method;
     this.metadata = metadata;
@@ -69,14 +69,14 @@ class CallRequest {
 }
 
 /**
- * A getter, so that an AbortController is made only if an interceptor reads it, and a member of each request, so that copies have it. One function for all,
- * since V8 handles objects that have a getter of their own a hundred times as slowly.
+ * The getter of `request.signal`: lazy to avoid an AbortController, and an own property so that copies have it. All
+ * requests share this function, since V8 is a hundred times slower with a distinct getter per object.
  */
 function getSignal(this: CallRequest): AbortSignal {
   return this[signalOf]();
 }
 
-/** An old function of the language that does just this. `Object.defineProperty` looks up six members of a descriptor, which takes as long again. */
+/** The legacy `__defineGetter__` is twice as fast as `Object.defineProperty`, which reads six descriptor fields. */
 const { __defineGetter__: defineGetter } = Object.prototype as unknown as {
   __defineGetter__(this: object, name: string, get: (this: CallRequest) => AbortSignal): void;
 };
@@ -91,7 +91,7 @@ function callHandler(call: Call, request: InterceptorRequest): Promise<Intercept
     assertInterceptor("request", request);
     if (request.metadata !== call.metadata) call.metadata = request.metadata;
     if (call.claimed !== undefined) beginHandler(call.claimed);
-    // With what the interceptors have stored, such as the caller's name or a tracer's span.
+    // Captures the stores that the interceptors have set, such as a tracer's span.
     call.scope = keepScope();
     const result = call.entry.handler(request.streaming ? request.messages : request.message, call);
     if (isThenable(result)) return Promise.resolve(result).then((given) => replyOf(call, given));
@@ -101,7 +101,7 @@ function callHandler(call: Call, request: InterceptorRequest): Promise<Intercept
   }
 }
 
-/** What interceptors get for the result of a handler. */
+/** Wraps a handler's result as the reply for the interceptors. */
 function replyOf(call: Call, given: unknown): InterceptorReply {
   const { replyMetadata: metadata, trailers } = call;
   if (!streamsOutput(call.method)) return { streaming: false, message: given, metadata, trailers };

@@ -1,16 +1,16 @@
 import { assertIterable, iterateSource } from "@pipit/core/internal";
 
 /**
- * The iterator of what a streaming handler returned.
+ * The iterator of a streaming handler's result.
  *
- * @throws TypeError when it cannot be iterated
+ * @throws TypeError if the result is not iterable
  */
 export function iteratorOf(items: unknown): AsyncIterator<unknown> | Iterator<unknown> {
   assertIterable(items, "A streaming handler must return");
   return iterateSource(items);
 }
 
-/** What a streaming handler returned, for interceptors: always asynchronous. */
+/** Converts a streaming handler's result to an async iterable, for interceptors. */
 export function toAsyncIterable(items: unknown): AsyncIterable<unknown> {
   const iterator = iteratorOf(items);
   if (typeof (items as Partial<AsyncIterable<unknown>>)[Symbol.asyncIterator] === "function") {

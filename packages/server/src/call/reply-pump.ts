@@ -4,35 +4,36 @@ import { failUnsent } from "./end-call.ts";
 import { iteratorOf } from "./items.ts";
 import type { Call } from "./call.ts";
 
-/** What a {@link ReplyPump} calls at its end: exactly one of the two, once. */
+/** Completion callbacks of a {@link ReplyPump}. Exactly one of them is called, once. */
 export interface ReplyPumpEnd {
   onDone(): void;
   onError(error: unknown): void;
 }
 
 /**
- * Sends the items of a streaming handler. It asks the handler's iterator for the next one only when the connection has room, so a fast
- * generator waits at its `yield` for a slow reader. Makes no promises besides those of the iterator.
+ * Sends the items of a streaming handler with backpressure: it pulls the next item only while the stream is writable,
+ * so a fast generator waits at its `yield` for a slow reader. Creates no promises of its own.
  *
- * When the call is cancelled, it calls the iterator's `return()`, even while a `next()` is pending that might never settle. The call ends
- * when `return()` has settled (a generator lets it wait for `next()`), or, if the iterator has no `return`, when `next()` has.
+ * On cancellation it calls the iterator's `return()`, even while a `next()` is pending that might never settle. The
+ * call ends when `return()` settles (a generator first waits for `next()`), or when `next()` does if there is no
+ * `return`.
  */
 export class ReplyPump {
   readonly #call: Call;
   readonly #end: ReplyPumpEnd;
   readonly #iterator: AsyncIterator<unknown> | Iterator<unknown>;
   #state: "idle" | "asking" | "over" = "idle";
-  /** An item that came after a wait. It is sent by `#pull`, since other streams may have used up the room meanwhile. */
+  /** An item that arrived asynchronously. `#pull` sends it, since the stream may have become full meanwhile. */
   #held: IteratorResult<unknown> | undefined = undefined;
 
-  /** @throws TypeError when the handler returned nothing that can be iterated */
+  /** @throws TypeError if the handler's result is not iterable */
   constructor(call: Call, items: unknown, end: ReplyPumpEnd) {
     this.#call = call;
     this.#end = end;
     this.#iterator = call.run(() => iteratorOf(items));
   }
 
-  /** Sends the first items. Goes on whenever the connection has room again. */
+  /** Sends the first items, and continues whenever the stream becomes writable. */
   start(): void {
     this.#call.wake = () => this.#pull();
     this.#pull();
@@ -53,11 +54,11 @@ export class ReplyPump {
     if (this.#state === "asking" && !this.#call.open && this.#iterator.return !== undefined) this.#leave();
   }
 
-  /** Asks for the next item. Returns it if it is there at once. */
+  /** Pulls the next item. Returns it if it is available synchronously. */
   #ask(): IteratorResult<unknown> | undefined {
     let step: IteratorResult<unknown> | PromiseLike<IteratorResult<unknown>>;
     try {
-      // A generator's code runs here, whoever calls this.
+      // The generator's code runs here, so it needs the handler's async context.
       step = this.#call.run(this.#next);
       assertStep(step);
     } catch (error) {
@@ -113,8 +114,8 @@ export class ReplyPump {
   }
 
   /**
-   * The call was cancelled, or an item could not be sent: ends the iterator, then the call. The caller gets the failure at once, since the
-   * iterator's clean-up may take long.
+   * Closes the iterator and then the call, after a cancellation or a failed send. The caller gets the failure at once,
+   * since the iterator's cleanup may be slow.
    */
   #leave(failure?: unknown): void {
     this.#state = "over";

@@ -32,14 +32,14 @@ import type { ClaimedCall } from "./claimed-call.ts";
 import { endWatch } from "./watched-scope.ts";
 
 /**
- * A cancel that comes so shortly before the deadline, in milliseconds, is the deadline's: the caller's clock began a moment earlier, by the time that the
- * request took. Otherwise chance would decide which of the two ends a call that takes too long.
+ * A cancellation within this many milliseconds of the deadline counts as the deadline. The caller's timer started
+ * earlier by the network delay, so the two would otherwise race.
  */
 const deadlineSlackMs = 10;
 
 /**
- * One call at the server, which is also the {@link Context} that its handler gets. What few calls need (the abort signal, metadata,
- * trailers, retries) is made when it is first read.
+ * One call on the server, which is also its handler's {@link Context}. The abort signal, metadata, trailers and retry
+ * budget are created on first access.
  */
 export class ServerCall implements Call {
   readonly core: CallHost;
@@ -73,7 +73,7 @@ export class ServerCall implements Call {
     return this.incoming.deadlineMs;
   }
 
-  // The two functions of the context are getters, so that a handler may take them out of it as it may the rest: `({ id }, { error })`.
+  // The context's two functions are getters, so that a handler can destructure them: `({ id }, { error })`.
 
   get remainingMs(): Context["remainingMs"] {
     return () => {
@@ -182,7 +182,7 @@ export class ServerCall implements Call {
     return !this.#ended;
   }
 
-  /** After a cancel the handler's calls fail for as long as it runs. What it has left running belongs to no call. */
+  /** A cancelled handler's nested calls fail while it runs. Work that it leaves behind has no parent call. */
   get ended(): boolean {
     return this.#ended && (this.#cancel?.reason === undefined || this.#cancel.handlerEnded);
   }
@@ -342,7 +342,7 @@ export class ServerCall implements Call {
     return (this.#run ??= new RunState());
   }
 
-  /** Lets the handler go on after its connection was closed, at most until its deadline or until the server closes. */
+  /** Keeps the handler running after its connection closed, until its deadline or until the server closes. */
   #outlive(): void {
     if (this.#ended) return;
     this.#useRun().outlived = true;
@@ -359,9 +359,9 @@ export class ServerCall implements Call {
     const run = this.#run;
     if (run?.outlived === true) this.core.outlived.delete(this);
     run?.whenEnded?.();
-    // A loop over the requests may still run beside the handler. If the call was cancelled, that loop gets the reason instead.
+    // A loop over the requests may outlive the handler. After a cancellation, that loop gets the reason instead.
     if (this.cancelled === undefined) run?.requests?.close();
-    // The unused retries were given back to the caller, so the handler must not use them any more.
+    // The unused retry budget was returned to the caller, so the handler must not use it any more.
     if (this.#context?.retries !== undefined) this.#context.retries.left = 0;
   }
 
@@ -386,9 +386,9 @@ export class ServerCall implements Call {
   }
 
   onCancel(reason: RpcError): void {
-    // A lost connection does not stop a `once` handler: its reply is stored for the client's next attempt. Nor does it stop a one-way one, whose
-    // caller was told that the call is done when it was sent, and may have closed since. The others have lost their caller, which is no failure of this
-    // server, unless it is closing.
+    // A lost connection does not stop a `once` handler, whose reply is stored for the retry, or a one-way handler,
+    // whose caller does not wait. For other calls it is a cancellation and not a server failure, unless the server is
+    // closing.
     const { idempotency, kind } = this.method;
     if ((idempotency === "once" || kind === "oneway") && reason.code !== "cancelled") this.#outlive();
     else if (reason.code === "cancelled" && this.remainingMs() < deadlineSlackMs) this.onDeadline();
@@ -409,7 +409,9 @@ function declaredError(method: Method, name: string, data: unknown, options: Dec
   return new RpcError(options.code ?? "failed_precondition", options.message ?? name, { error: name, data });
 }
 
-/** What goes out beside an error: its own metadata, and the trailers of the call. Those that are too long are left out, since the error must reach its caller. */
+/**
+ * Merges an error's metadata with the call's trailers. Drops what exceeds the size limit, so that the error is sent.
+ */
 function trailersWith({ metadata }: RpcError, trailers: Metadata | undefined): Metadata | undefined {
   let all = trailers ?? metadata;
   if (trailers !== undefined && metadata !== undefined) {

@@ -2,7 +2,9 @@ import type { AsyncScope, Observer, ServerCallWatch } from "@pipit/core";
 import { runWatched, tellWatchEnd, warn, warnIfRejected, watchServerCall } from "@pipit/core/internal";
 import type { Call } from "./call.ts";
 
-/** A call has arrived: asks the observer for a watch, and goes on with `next`. From there on, the functions of the call run as the watch wants it. */
+/**
+ * Notifies the observer of a new call, then calls `next`. The call's functions then run in the observer's `run` hook.
+ */
 export function beginWatch(call: Call, observer: Observer, next: () => void): void {
   const watch = watchServerCall(observer, call);
   call.observed = watch;
@@ -11,14 +13,14 @@ export function beginWatch(call: Call, observer: Observer, next: () => void): vo
   runWatched(watch, next);
 }
 
-/** The call has ended for its caller. A handler that was cancelled may still run, and perhaps never end. */
+/** Notifies the observer that the call has ended for its caller. A cancelled handler may still be running. */
 export function endWatch(call: Call): void {
   const watch = call.observed;
   call.observed = undefined;
   tellWatchEnd(watch, call, call.failedWith);
 }
 
-/** A handler failed, and only the id is sent to the caller. */
+/** Reports a handler's unexpected error to the observer. The caller gets only the id. */
 export function tellWatch(call: Call, error: unknown, id: string): void {
   try {
     warnIfRejected(call.observed?.onError?.(error, id));
@@ -27,7 +29,7 @@ export function tellWatch(call: Call, error: unknown, id: string): void {
   }
 }
 
-/** The async context of a call, and in it the one that its observer gives. */
+/** The async context of a call, wrapped in the observer's `run` hook. */
 class WatchedScope implements AsyncScope {
   readonly #scope: AsyncScope;
   readonly #watch: ServerCallWatch;

@@ -4,8 +4,8 @@ import type { Call } from "../call/call.ts";
 import type { ServerOptions } from "../options.ts";
 
 /**
- * Returns the function that names the caller of a `once` call. Idempotency keys are scoped by this name, so callers with
- * different names never get each other's replies. Reply stores persist it: it must not change between releases.
+ * Returns the function that names the caller of a `once` call. Idempotency keys are scoped by this name, so callers
+ * with different names never get each other's replies. Reply stores persist it: it must not change between releases.
  */
 export function callerScope({ callerKey }: ServerOptions): (call: Call) => string {
   let hasWarned = false;
@@ -27,8 +27,8 @@ export function callerScope({ callerKey }: ServerOptions): (call: Call) => strin
 }
 
 /**
- * The default `callerKey`. Rejects an identity that is not a string, since callers must never share keys by accident. An
- * empty identity counts as none: all certificates without a common name have it.
+ * The default `callerKey`. Rejects an identity that is not a string, since callers must never share keys by accident.
+ * An empty identity counts as none: all certificates without a common name have it.
  */
 function connectionScope({ peer, incoming }: Call): string {
   if (typeof peer.identity === "string" && peer.identity !== "") return peer.identity;

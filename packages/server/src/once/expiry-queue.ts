@@ -8,7 +8,7 @@ export class ExpiryQueue<T extends Expiring> {
   /** No entry expires before its parent, which is at half its index. The root is at index 1. */
   readonly #heap: (T | undefined)[] = [undefined];
 
-  /** The one that expires first. */
+  /** The entry that expires first. */
   get first(): T | undefined {
     return this.#heap[1];
   }

@@ -25,7 +25,7 @@ export class FillForecast {
   #hasWarned = false;
   #startMs = Number.NEGATIVE_INFINITY;
   #calls = 0;
-  /** What the store would hold if every window had the calls that this one has had so far. */
+  /** Projected size of the store if every window had as many calls as the current window so far. */
   #entries = 0;
   #bytes = 0;
 

@@ -13,7 +13,7 @@ import {
 
 /** Options of {@link memoryReplyStore}. Each caller gets its fair share of entries and bytes: 94 % when it is alone. */
 export interface MemoryReplyStoreOptions {
-  /** How long a reply is kept, in milliseconds; always longer than the call had left. Default 600,000. */
+  /** How long a reply is kept, in milliseconds, and always past the call's deadline. Default 600,000. */
   readonly ttlMs?: number | undefined;
   /**
    * Most entries, including running calls; past it new calls are refused. One caller can make
@@ -37,15 +37,15 @@ const defaultMaxBytes = 160 * 1024 * 1024;
 const entryOverheadBytes = 560;
 /** Memory of a reply besides its content: the object, a `Uint8Array` and its `ArrayBuffer`. */
 const replyOverheadBytes = 280;
-/** An entry outlives its call's deadline by this much, in milliseconds, since the client's deadline may be later by the network delay. */
+/** An entry outlives its call's deadline by this many milliseconds, to allow for network delay. */
 const deadlineMarginMs = 60_000;
 
-/** Most later attempts that wait for one running call. They may have ended already without the store knowing, so this bound is needed. */
+/** Most retries that wait for one running call. Needed because the store does not learn when a retry is cancelled. */
 const maxWaiting = 64;
-/** `retryAfterMs` of an attempt that had to stop waiting, in milliseconds. It will displace another one, so this must not be often. */
+/** Pushback for a displaced retry, in milliseconds. Long, since it displaces another waiting retry when it returns. */
 const waitAgainMs = 1000;
 
-/** What one caller uses of the store. */
+/** One caller's usage of the store. */
 interface Share {
   readonly owner: string;
   entries: number;
@@ -59,24 +59,24 @@ interface Running extends RequestDigests {
   readonly waiting: Waiting[];
 }
 
-/** A call that has ended, with its reply, or with {@link droppedReply} in its place. */
+/** A finished call with its reply, or with {@link droppedReply} instead. */
 interface Finished extends RequestDigests {
   readonly key: string;
   readonly share: Share;
-  /** Without the reply. */
+  /** Memory of the entry without its reply. */
   readonly weightBytes: number;
   reply: StoredReply;
   readonly replyBytes: number;
   readonly expiresAtMs: number;
 }
 
-/** A reply whose caller waits for it at most until `expiresAtMs`: after that it may be dropped for others. */
+/** A reply that may be dropped after `expiresAtMs`, when its caller no longer waits. */
 interface Unread {
   readonly finished: Finished;
   readonly expiresAtMs: number;
 }
 
-/** What later attempts get when the reply was dropped. The key is still there, so that the handler does not run again. */
+/** The answer to retries after the reply was dropped. The key remains, so that the handler does not run again. */
 const droppedReply: StoredReply = {
   type: "error",
   code: "data_loss",
@@ -90,9 +90,9 @@ interface Waiting {
 }
 
 /**
- * A {@link ReplyStore} in the memory of one process. Its entries are lost with the process, so clients retry a `once` call only at the same
- * process. No key is removed before it expires: if the store is full, or the caller has used up its share, new calls are refused.
- * It emits one process warning as soon as the current rate of calls would fill it.
+ * A {@link ReplyStore} in the memory of one process, so clients retry a `once` call only on the same process. Keys are
+ * never evicted early: new calls are rejected if the store is full or the caller exceeds its fair share. Emits one
+ * process warning as soon as the current call rate would fill it.
  */
 export function memoryReplyStore(options: MemoryReplyStoreOptions = {}): ReplyStore {
   return new MemoryReplyStore(options);
@@ -105,7 +105,7 @@ class MemoryReplyStore implements ReplyStore {
   readonly #clock: Clock;
   readonly #running = new Map<string, Running>();
   readonly #finished = new Map<string, Finished>();
-  /** The finished ones by time of expiry, which depends on the deadline that each caller chose. */
+  /** Finished calls by expiry time, which depends on each call's deadline. */
   readonly #expiring = new ExpiryQueue<Finished>();
   /** The replies by the deadline of their call, after which they may be dropped. */
   readonly #replies = new ExpiryQueue<Unread>();
@@ -116,7 +116,7 @@ class MemoryReplyStore implements ReplyStore {
 
   constructor(options: MemoryReplyStoreOptions) {
     const ttlMs: unknown = options.ttlMs ?? defaultTtlMs;
-    // As text, from the environment in plain JavaScript, it would be appended to the time and not added.
+    // Untyped programs pass strings from the environment, which `+` would concatenate.
     this.#ttlMs = Number(ttlMs);
     this.#maxEntries = options.maxEntries ?? defaultMaxEntries;
     this.#maxBytes = options.maxBytes ?? defaultMaxBytes;
@@ -195,7 +195,7 @@ class MemoryReplyStore implements ReplyStore {
     while (this.#replies.first?.finished.reply === droppedReply) this.#replies.takeFirst();
   }
 
-  /** Whether there is room for another entry of a caller, if need be after dropping replies. */
+  /** Whether the caller may add an entry. Drops old replies if necessary. */
   #makeRoom(share: Share, weightBytes: number, now: number): boolean {
     const freeEntries = this.#maxEntries - this.#running.size - this.#finished.size;
     if (!mayTake(share.entries, freeEntries, this.#maxEntries)) return false;

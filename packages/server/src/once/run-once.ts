@@ -12,7 +12,7 @@ import type { ClaimedCall } from "../call/claimed-call.ts";
 import type { Call } from "../call/call.ts";
 import { isObject } from "../validation/same-value.ts";
 
-/** The server, as `once` calls see it. */
+/** The parts of a server that `once` calls use. */
 export interface OnceHost {
   readonly replyStore: ReplyStore;
   /** The name that scopes the idempotency keys of a call's caller. */
@@ -22,22 +22,20 @@ export interface OnceHost {
 /** Ends a claimed call: stores the reply or error, then sends it. */
 export interface OnceEnd {
   reply(value: unknown): void;
-  /** @param thrown what the handler threw, if the error was made of it */
+  /** @param thrown the original value that the handler threw, if any */
   fail(error: RpcError, thrown?: unknown): void;
 }
 
-/** Runs the handler of a claimed call. `takeRequest` returns the decoded request, or throws what decoding threw. */
+/** Runs the handler of a claimed call. `takeRequest` returns the decoded request, or throws the decoding error. */
 type RunHandler = (end: OnceEnd, takeRequest: () => unknown) => void;
 
-/**
- * Claims a `once` call in the reply store, and runs it only if it is new. Every other one gets the stored reply.
- */
+/** Claims a `once` call in the reply store, and runs it only if it is new. A duplicate gets the stored reply. */
 export function runOnce(call: Call, host: OnceHost, runHandler: RunHandler): void {
   const { incoming } = call;
-  // Clients in other languages, and those with a contract from before the method was `once`, send no key: each sending is a call of its own.
+  // Third-party clients, and those with an older contract, send no key. Each of their attempts is a separate call.
   const key = incoming.idempotencyKey ?? call.core.createId() + call.core.createId();
   if (key === "") {
-    // Such as that of an order without a number: all of these would be one call.
+    // For example from an order without a number. All such calls would be treated as one.
     endWith(call, new RpcError("invalid_argument", "The idempotency key is empty", { handled: "no" }));
     return;
   }
@@ -96,20 +94,20 @@ function decode(incoming: IncomingCall): DecodedRequest {
   }
 }
 
-/** Ends a call that its store has failed. What the caller is not told, such as the address of a database, is for the server's log. */
+/** Fails a call after a store error. The cause may name a database address, so it is only logged. */
 function endWithStoreError(call: Call, error: unknown): void {
   if (isRpcError(error) && error.cause !== undefined) call.core.reportError(call, error.cause, call.core.createId());
   endWithThrown(call, error);
 }
 
-/** Does what the store's answer says. */
+/** Acts on the result of the claim. */
 function followClaim(call: Call, claim: ReplyClaim, run: (end: OnceEnd) => void): void {
   if (!isObject(claim)) return endWithThrown(call, noClaim(claim));
   switch (claim.type) {
     case "claimed": {
       call.claimed = { transaction: claim.transaction, state: "new" };
       const end = committing(call, claim, call.claimed);
-      // It may have ended while the store was asked: nobody waits, and the next sending may claim.
+      // The call may have ended during the claim. Release it then, so that a retry can claim it.
       if (call.open || claim.release === undefined) run(end);
       else end.fail(new RpcError("unavailable", "The call had ended before it was claimed"));
       return;
@@ -156,12 +154,12 @@ function followClaim(call: Call, claim: ReplyClaim, run: (end: OnceEnd) => void)
   }
 }
 
-/** A store of plain JavaScript may answer anything. That must end the call, and neither the server nor the place that the call has. */
+/** An untyped store may return anything. That must fail the call without crashing the server or leaking its slot. */
 function noClaim(answer: unknown): TypeError {
   return new TypeError(`Option replyStore: claim() gave ${describeValue(answer)}, which is no answer to a claim`);
 }
 
-/** Makes the {@link OnceEnd} of a claim. If the reply cannot be stored, the caller gets that error and not the reply. */
+/** Creates the {@link OnceEnd} of a claim. If storing the reply fails, the caller gets that error instead. */
 function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>, claimed: ClaimedCall): OnceEnd {
   const settle = (write: () => unknown, give: () => void): void => {
     let kept: unknown;
@@ -178,8 +176,8 @@ function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>,
     settle(() => claim.commit(stored, thrown), give);
   const fail = (error: RpcError, thrown: unknown = error): void => {
     const give = (): void => endWith(call, error);
-    // An error that asks for a retry must not be stored as the reply, or the retry would get it too. Nor must that of a handler which was told to
-    // stop, if its transaction takes back what it did.
+    // A retryable error must not be stored, or the retry would get it too. Nor must the error of a cancelled handler
+    // whose transaction can be rolled back.
     const mayRunAgain =
       claimed.state === "handled"
         ? call.cancelled !== undefined && claim.transaction !== undefined
@@ -211,7 +209,7 @@ function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>,
   };
 }
 
-/** @throws RpcError when the data of a declared error do not encode */
+/** @throws RpcError if the data of a declared error cannot be encoded */
 function storedError(call: Call, { code, message, error, data }: RpcError): StoredReply {
   // An error that is not declared is sent without its name and data, so they need not be stored.
   if (error === undefined || !Object.hasOwn(call.method.errors, error)) return { type: "error", code, message };

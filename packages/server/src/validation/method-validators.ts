@@ -13,7 +13,7 @@ export interface MethodValidators {
   readonly errors: ReadonlyMap<string, Validator>;
 }
 
-/** Undefined if the method validates none of its messages. */
+/** Returns a method's validators, or undefined if it validates none of its messages. */
 export function validatorsOf(method: Method): MethodValidators | undefined {
   const request = validatorOf(method.request);
   const response = validatorOf(method.response);

@@ -1,6 +1,6 @@
 /** Allows a field of two results to differ if it is a default that changes from run to run, such as an id or a time. */
 export interface Rerun {
-  /** The first value once more, from a later run with the same input. */
+  /** The first value again, from a later run with the same input. */
   readonly value: unknown;
   /** The names of the fields that can have got a default. */
   readonly defaults: ReadonlySet<string>;
@@ -40,7 +40,7 @@ function isScalar(value: unknown): boolean {
 /** An object or an array, to be read by key. */
 export type Fields = Record<string | number, unknown>;
 
-/** The data of an object: its own fields, or an array for those that keep their data elsewhere. */
+/** The data of an object: its own fields, or an array for a `Map`, `Set`, `Date` or `URL`. */
 export function contentOf(value: object): Fields {
   if (value instanceof Map) return [...value].flat() as unknown as Fields;
   if (value instanceof Set) return [...value] as unknown as Fields;

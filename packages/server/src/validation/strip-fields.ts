@@ -1,7 +1,7 @@
 import { contentOf, type Fields, isObject, isPlainObject, isSameValue } from "./same-value.ts";
 import { isSentAsFields, type Part, readAll, TrackedMessage, without } from "./tracked-message.ts";
 
-/** What the receiver of a message does. Both functions throw if the message is not valid. */
+/** Simulates the receiver of a message. Both functions throw if the message is invalid. */
 export interface Receiver {
   /** Encodes and decodes a message. Returns a new copy each time. */
   receive(message: unknown): unknown;
@@ -113,7 +113,7 @@ class Candidates {
     this.#isRead = isRead;
   }
 
-  /** @param output what the schema's output has at the position of `part` */
+  /** @param output the value at the position of `part` in the schema's output */
   add(part: Part, output: unknown): void {
     const content = isObject(output) && !ArrayBuffer.isView(output) ? contentOf(output) : undefined;
     part.items?.forEach((item, i) => this.add(item, content?.[i]));
@@ -133,7 +133,7 @@ class Candidates {
     }
   }
 
-  /** Tells apart objects of different schemas, since one may need a field that another strips. */
+  /** Distinguishes objects of different schemas, since one schema may need a field that another strips. */
   #shapeOf(output: Fields | undefined): number {
     const keys = Object.keys(output ?? {}).join();
     if (!this.#shapes.has(keys)) this.#shapes.set(keys, this.#shapes.size);

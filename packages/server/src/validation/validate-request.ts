@@ -3,7 +3,7 @@ import { describeIssues, type ItemStream, type Validator } from "@pipit/core/int
 import type { Validation } from "@pipit/codec/internal";
 import type { Call } from "../call/call.ts";
 
-/** What the handler gets for a valid request. Boxed, since the output of a schema may itself have a `then`. */
+/** A validated request. Boxed, since the output of a schema may itself have a `then`. */
 export interface ValidRequest {
   readonly value: unknown;
 }
