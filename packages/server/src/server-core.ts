@@ -36,13 +36,13 @@ import { callerScope } from "./once/caller-scope.ts";
 import { memoryReplyStore } from "./once/memory-reply-store.ts";
 import type { ReplyStore } from "./once/reply-store.ts";
 import type { OnceHost } from "./once/run-once.ts";
-import { type Overload, OverloadWatch } from "./admission/overload-watch.ts";
+import { type Overload, OverloadWatch } from "./admission/overload-detector.ts";
 import { QueuedCall } from "./admission/queued-call.ts";
 import { runCall } from "./run-call.ts";
 import type { CallHost } from "./call/call-host.ts";
 import type { Call } from "./call/call.ts";
 import { ServerCall } from "./call/server-call.ts";
-import { beginWatch, endWatch, tellWatch } from "./call/watched-scope.ts";
+import { beginWatch, endWatch, tellWatch } from "./call/observe-call.ts";
 
 /** Counters of a server since its creation. */
 export interface ServerCounts {

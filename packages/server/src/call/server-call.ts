@@ -29,7 +29,7 @@ import { unsendable } from "./handler-error.ts";
 import type { HandlerEntry } from "./handler-table.ts";
 import { CancelState, ContextState, RunState } from "./call-state.ts";
 import type { ClaimedCall } from "./claimed-call.ts";
-import { endWatch } from "./watched-scope.ts";
+import { endWatch } from "./observe-call.ts";
 
 /**
  * A cancellation within this many milliseconds of the deadline counts as the deadline. The caller's timer started

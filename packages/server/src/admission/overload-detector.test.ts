@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Overload, OverloadWatch } from "./overload-watch.ts";
+import { type Overload, OverloadWatch } from "./overload-detector.ts";
 
 interface Load {
   readonly perSecond: number;
