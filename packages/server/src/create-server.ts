@@ -24,7 +24,7 @@ import { ServerCore } from "./server-core.ts";
 import type { ServerStats } from "./server-stats.ts";
 
 /** Timeout for draining or releasing registry records at shutdown, in milliseconds. After it, the records expire. */
-const registryPatienceMs = 2000;
+const registryTimeoutMs = 2000;
 
 /** Where a server listens. */
 export interface ServerAddress {
@@ -232,10 +232,10 @@ class PipitServer implements Server {
     );
   }
 
-  /** Waits until all registry operations have settled, or for at most {@link registryPatienceMs}. */
+  /** Waits until all registry operations have settled, or for at most {@link registryTimeoutMs}. */
   #settled(answers: readonly Promise<unknown>[]): Promise<void> {
     return new Promise((resolve) => {
-      const cancel = this.#core.clock.after(registryPatienceMs, resolve);
+      const cancel = this.#core.clock.after(registryTimeoutMs, resolve);
       void Promise.allSettled(answers).then(() => (cancel(), resolve()));
     });
   }

@@ -48,11 +48,12 @@ const pruneEvery = 1000;
 const schemaLock = 7_263_513;
 /** The id is a hash of the call, since index keys have a size limit. A row without error and body has no reply. */
 const createTable = `BEGIN; SELECT pg_advisory_xact_lock(${schemaLock});
-CREATE TABLE IF NOT EXISTS pipit_reply (id text PRIMARY KEY, call text NOT NULL, digest text NOT NULL, expires timestamptz NOT NULL,
-  error text, body bytea);
+CREATE TABLE IF NOT EXISTS pipit_reply (id text PRIMARY KEY, call text NOT NULL, digest text NOT NULL,
+    expires timestamptz NOT NULL, error text, body bytea);
 CREATE INDEX IF NOT EXISTS pipit_reply_expires ON pipit_reply (expires); COMMIT`;
 /** The table's name with its schema, since handlers may change the search path. */
-const findTable = `SELECT format('%I.%I', nspname, relname) AS name FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+const findTable = `SELECT format('%I.%I', nspname, relname) AS name
+  FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
 WHERE pg_class.oid = to_regclass('pipit_reply')`;
 
 interface Row {
@@ -139,7 +140,8 @@ class PostgresReplyStore implements ReplyStore {
     // If the same call is running elsewhere, this blocks until that call has committed or rolled back.
     const isNew = await connection
       .query(
-        `INSERT INTO ${table} (id, call, digest, expires) VALUES ($1, $2, $3, now() + $4 * interval '1 ms') ON CONFLICT DO NOTHING`,
+        `INSERT INTO ${table} (id, call, digest, expires) VALUES ($1, $2, $3, now() + $4 * interval '1 ms')
+         ON CONFLICT DO NOTHING`,
         [id, call, requestDigest, Math.min(keepMs, maxTtlMs)],
       )
       .then(({ rowCount }) => rowCount === 1, unlessConflict);
@@ -153,7 +155,7 @@ class PostgresReplyStore implements ReplyStore {
         async commit(reply, thrown) {
           if (isConflict(thrown)) {
             await release();
-            throw unavailable("The database has undone the call, since it was in conflict with another");
+            throw unavailable("The call's transaction was rolled back after a deadlock or serialization failure");
           }
           await transaction.run(() => commit(connection, table, id, reply));
           transaction.end();
@@ -165,7 +167,7 @@ class PostgresReplyStore implements ReplyStore {
     const { rows } = await connection.query(`SELECT call, digest, error, body FROM ${table} WHERE id = $1`, [id]);
     transaction.end();
     const row = rows[0] as Row | undefined;
-    if (row === undefined) throw unavailable("An earlier sending has just ended without a reply");
+    if (row === undefined) throw unavailable("An earlier attempt has just ended without a reply");
     const stored = { requestDigest: row.digest, valueDigest: (JSON.parse(row.call) as string[])[3] };
     if (!isSameRequest(stored, { requestDigest, valueDigest })) return { type: "mismatch" };
     const reply = replyOf(row);
@@ -187,7 +189,8 @@ async function tableOf(connection: PostgresConnection): Promise<string> {
 /** Deletes expired replies, skipping rows that another server is deleting. */
 async function prune(connection: PostgresConnection, table: string): Promise<void> {
   await connection.query(
-    `DELETE FROM ${table} WHERE id IN (SELECT id FROM ${table} WHERE expires < now() LIMIT ${10 * pruneEvery} FOR UPDATE SKIP LOCKED)`,
+    `DELETE FROM ${table} WHERE id IN
+      (SELECT id FROM ${table} WHERE expires < now() LIMIT ${10 * pruneEvery} FOR UPDATE SKIP LOCKED)`,
   );
 }
 
@@ -237,8 +240,7 @@ async function commit(connection: PostgresConnection, table: string, id: string,
     error === undefined ? null : JSON.stringify(error),
     body ?? null,
   ]);
-  if (rowCount !== 1)
-    throw new TypeError("A handler has rolled back context.transaction, which is for the server to end");
+  if (rowCount !== 1) throw new TypeError("A handler rolled back context.transaction, which only the server may end");
   await connection.query("COMMIT");
 }
 
@@ -267,14 +269,14 @@ function unlessConflict(error: unknown): false {
  * Transient SQLSTATEs: lost connections, transaction conflicts, resource limits, lock timeouts, shutdowns, transaction
  * timeouts, and a standby that is not promoted yet.
  */
-const passing = /^(08|40|53|55|57|25006|25P0[34])/;
+const transient = /^(08|40|53|55|57|25006|25P0[34])/;
 
 /** Maps transient database errors to `unavailable`. Permanent errors, such as a missing privilege, are only logged. */
 function explained(error: unknown): unknown {
   if (isRpcError(error) || error instanceof TypeError) return error;
   const { severity, code = "" } = error as { readonly severity?: string; readonly code?: string };
   if (code === "55P03") return unavailable("The same call is still running elsewhere");
-  if (severity !== undefined && !passing.test(code)) return error;
+  if (severity !== undefined && !transient.test(code)) return error;
   return unavailable("The database of the reply store does not answer", error);
 }
 

@@ -3,7 +3,7 @@ import { emitWarning } from "@pipit/core/internal";
 import type { ServerListenOptions, ServerOptions } from "./options.ts";
 
 /** Timeout for registering one service, in milliseconds. Far longer than joining a gossip cluster (3 s by default). */
-const registerPatienceMs = 30_000;
+const registerTimeoutMs = 30_000;
 
 /** Arguments of {@link registerServices}. */
 export interface RegistrationRequest {
@@ -53,12 +53,12 @@ function portOf(advertise: ServerListenOptions["advertise"]): number | undefined
   return advertise?.port === 0 ? undefined : advertise?.port;
 }
 
-/** Waits for a lease for at most {@link registerPatienceMs}. A lease that arrives later is released. */
+/** Waits for a lease for at most {@link registerTimeoutMs}. A lease that arrives later is released. */
 function inTime(answer: Promise<Lease>, clock: Clock, service: string): Promise<Lease> {
   return new Promise((resolve, reject) => {
-    const cancel = clock.after(registerPatienceMs, () => {
-      const text = `Cannot announce ${service}: option registry has not answered register() for ${registerPatienceMs} ms`;
-      reject(new RpcError("unavailable", `${text}; see whether it is up and can be reached, then listen again`));
+    const cancel = clock.after(registerTimeoutMs, () => {
+      const text = `Cannot announce ${service}: registry.register() timed out after ${registerTimeoutMs} ms`;
+      reject(new RpcError("unavailable", `${text}; check that the registry is reachable, then listen again`));
       answer.then((lease) => lease.release()).catch(emitWarning);
     });
     answer.then(resolve, reject).finally(cancel);

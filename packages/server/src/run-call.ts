@@ -4,7 +4,7 @@ import { endStream, endWithReply, endWith } from "./call/end-call.ts";
 import { intercept, resultOf } from "./call/interceptor-chain.ts";
 import { ReplyPump } from "./call/reply-pump.ts";
 import { beginHandler } from "./call/claimed-call.ts";
-import { unrun } from "./call/handler-error.ts";
+import { asUnhandled } from "./call/handler-error.ts";
 import { type OnceEnd, type OnceHost, runOnce } from "./once/run-once.ts";
 import { ValidatedRequests, validateRequest, type ValidRequest } from "./validation/validate-request.ts";
 import type { Call } from "./call/call.ts";
@@ -57,7 +57,7 @@ function validateAndRun(call: Call, once: OnceEnd | undefined, validator: Valida
 
 /** Ends a call before any interceptor or handler has run. */
 function rejectRequest(call: Call, once: OnceEnd | undefined, error: unknown): void {
-  endWithError(call, once, unrun(call.core.judge(call, error)));
+  endWithError(call, once, asUnhandled(call.core.judge(call, error)));
 }
 
 function runWithInput(call: Call, once: OnceEnd | undefined, input: unknown): void {

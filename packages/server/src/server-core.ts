@@ -36,13 +36,13 @@ import { callerScope } from "./once/caller-scope.ts";
 import { memoryReplyStore } from "./once/memory-reply-store.ts";
 import type { ReplyStore } from "./once/reply-store.ts";
 import type { OnceHost } from "./once/run-once.ts";
-import { type Overload, OverloadWatch } from "./admission/overload-detector.ts";
+import { type Overload, OverloadDetector } from "./admission/overload-detector.ts";
 import { QueuedCall } from "./admission/queued-call.ts";
 import { runCall } from "./run-call.ts";
 import type { CallHost } from "./call/call-host.ts";
 import type { Call } from "./call/call.ts";
 import { ServerCall } from "./call/server-call.ts";
-import { beginWatch, endWatch, tellWatch } from "./call/observe-call.ts";
+import { beginObserving, endObserving, reportToObserver } from "./call/observe-call.ts";
 
 /** Counters of a server since its creation. */
 export interface ServerCounts {
@@ -52,7 +52,7 @@ export interface ServerCounts {
   deadlinesExceeded: number;
 }
 
-/** One call in this many is timed, for {@link OverloadWatch}. A power of two. */
+/** One call in this many is timed, for {@link OverloadDetector}. A power of two. */
 const timedEvery = 64;
 
 /** How long a rejection error is reused for other calls, in milliseconds. */
@@ -73,7 +73,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly #access: AccessControl | undefined;
   readonly #admission: Admission<QueuedCall>;
   readonly #delay: LoopDelayMeter;
-  readonly #overload = new OverloadWatch();
+  readonly #overload = new OverloadDetector();
   readonly #observers: Observers;
   readonly #refusals = new Map<string, { readonly error: RpcError; readonly untilMs: number }>();
   /**
@@ -114,7 +114,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
         call.scope.runInAsyncScope(admit, undefined, call);
       },
       onEvicted: (queued) =>
-        this.#refuse(queued.leave(), "it gave way to a call that matters more, or of a caller with fewer"),
+        this.#refuse(queued.leave(), "evicted from the queue by a more critical call or a less busy client"),
     });
   }
 
@@ -161,7 +161,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   #begin(call: ServerCall): void {
     const observer = this.#observers.current;
     if (observer === undefined) this.#enter(call);
-    else beginWatch(call, observer, () => this.#enter(call));
+    else beginObserving(call, observer, () => this.#enter(call));
   }
 
   #enter(call: ServerCall): void {
@@ -180,7 +180,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   release(call: Call): void {
     if (call.releasedEarly) return;
     call.onHandlerEnd();
-    tellEnd(call);
+    reportEnd(call);
     if (call.failedWith !== undefined) this.counts.failed++;
     const { arrivedAtMs, entry } = call;
     if (arrivedAtMs !== undefined && entry.isPlain) this.#overload.ended(this.clock.now() - arrivedAtMs);
@@ -218,13 +218,13 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   judge(call: Call, thrown: unknown): RpcError {
     const { reply, unexpected, id } = judgeHandlerError(thrown, () => this.createId());
     // Handlers commonly throw after a cancellation or at the deadline, which a nested call may hit first.
-    if (unexpected && call.cancelled === undefined && !ranOut(call, thrown)) this.reportError(call, thrown, id);
+    if (unexpected && call.cancelled === undefined && !isOwnDeadline(call, thrown)) this.reportError(call, thrown, id);
     return reply;
   }
 
   reportError(call: Call, error: unknown, id: string): void {
     const { onError } = this.options;
-    if (call.observed !== undefined) tellWatch(call, error, id);
+    if (call.observed !== undefined) reportToObserver(call, error, id);
     if (onError === undefined) printHandlerError(error, methodPath(call.method), id);
     else call.run(() => callListener(() => onError(error, { method: call.method, id, peer: call.peer })));
   }
@@ -239,20 +239,20 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     const decision: Decision = this.#admission.enter(queued);
     if (decision === "wait") queued.wait();
     else if (decision === "run") this.#admit(call);
-    else this.#refuse(call, decision === "full" ? "its queue is full" : "the wait would be longer than the time left");
+    else this.#refuse(call, decision === "full" ? "the queue is full" : "the predicted queue time is too long");
   }
 
   /** A queued call was cancelled, or has waited too long. */
   #leaveQueue(queued: QueuedCall): void {
     this.#admission.leave(queued);
-    if (queued.call.open) this.#refuse(queued.call, "the wait for a place took too long");
-    else tellEnd(queued.call);
+    if (queued.call.open) this.#refuse(queued.call, "timed out in the server's queue (maxQueueWaitMs)");
+    else reportEnd(queued.call);
   }
 
   #refuse(call: Call, why: string): void {
     this.counts.refused++;
     call.refuse(this.#refusal(why));
-    tellEnd(call);
+    reportEnd(call);
   }
 
   /** The error for shed calls. Cached briefly, since under overload new stack traces would be most of the work. */
@@ -263,7 +263,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     const retryAfterMs = this.#admission.retryAfterMs();
     const error = new RpcError(
       "resource_exhausted",
-      `The server is at its limit of calls (maxConcurrentCalls): ${why}`,
+      `The server is at its concurrency limit (maxConcurrentCalls): ${why}`,
       { retryAfterMs },
     );
     this.#refusals.set(why, { error, untilMs: nowMs + refusalLifeMs });
@@ -275,8 +275,8 @@ function publishStart(call: Call): void {
   callStart.publish({ call, method: call.method, peer: call.peer, attempt: call.attempt });
 }
 
-function tellEnd(call: Call): void {
-  if (call.observed !== undefined) endWatch(call);
+function reportEnd(call: Call): void {
+  if (call.observed !== undefined) endObserving(call);
   if (callEnd.hasSubscribers) publishEnd(call);
 }
 
@@ -290,14 +290,14 @@ function failUnknown(incoming: IncomingCall): void {
   incoming.refuse(new RpcError("unimplemented", `No method ${methodPath(incoming.method)} here`));
 }
 
-function overloadText({ expired, places }: Overload, limit: number): string {
+function overloadText({ expired, slots }: Overload, limit: number): string {
   return (
-    `Most calls run out of time while their handlers work: ${expired} in the last seconds. If the handlers wait for something scarce, such as ` +
-    `database connections, let no more of them run than it can serve: createServer({ maxConcurrentCalls: ${places} }) would be about right, ` +
-    `and it is ${limit} now`
+    `Most calls time out while their handlers run: ${expired} in the last seconds. If the handlers queue for a ` +
+    `scarce resource, such as database connections, lower the concurrency limit from ${limit}: ` +
+    `createServer({ maxConcurrentCalls: ${slots} }) would be about right`
   );
 }
 
-function ranOut(call: Call, thrown: unknown): boolean {
+function isOwnDeadline(call: Call, thrown: unknown): boolean {
   return isRpcError(thrown) && thrown.code === "deadline_exceeded" && call.remainingMs() === 0;
 }

@@ -45,7 +45,7 @@ test("a server that waits for running calls says so after two seconds", async (t
   await clock.advance(1);
   const told = write.mock.calls.map(({ arguments: [text] }) => String(text)).join("");
   write.mock.restore();
-  assert.match(told, /waits for its running calls \(3\), for at most 5000 ms\. Another signal ends/);
+  assert.match(told, /Waiting up to 5000 ms for 3 running calls\. Another signal ends/);
 });
 
 test("if the process still runs two seconds after the server has closed, stderr says what keeps it alive, and what to do", async (t) => {
@@ -60,5 +60,5 @@ test("if the process still runs two seconds after the server has closed, stderr 
   await clock.advance(1);
   const told = write.mock.calls.map(({ arguments: [text] }) => String(text)).join("");
   write.mock.restore();
-  assert.match(told, /goes on: open are \w+.*onClosed: \(\) => registry\.close\(\)/);
+  assert.match(told, /keep the process alive: \w+.*onClosed: \(\) => registry\.close\(\)/);
 });

@@ -18,7 +18,7 @@ export interface ShutdownOptions extends CloseOptions {
 const optionNames: OptionNames<ShutdownOptions> = { graceMs: 1, signals: 1, onClosed: 1, clock: 1 };
 
 /** Delay before a slow shutdown is explained on stderr, in milliseconds. */
-const silentMs = 2000;
+const explainAfterMs = 2000;
 
 /** The exit codes that shells report for a process killed by these signals. */
 const exitCodes: Readonly<Record<Signal, number>> = { SIGTERM: 143, SIGINT: 130 };
@@ -39,14 +39,16 @@ export function shutdownOnSignals(server: Server, options: ShutdownOptions = {})
   const close = (): void => scope.runInAsyncScope(closeNow);
   const closeNow = (): void => {
     stop();
-    for (const signal of signals) letEndProcess(signal);
-    const endSilence = clock.after(silentMs, () => tellWhatRuns(server, graceMs), { background: true });
-    const closed = server.close({ graceMs }).finally(endSilence).then(onClosed);
+    for (const signal of signals) exitOnNext(signal);
+    const cancelExplanation = clock.after(explainAfterMs, () => printRunningCalls(server, graceMs), {
+      background: true,
+    });
+    const closed = server.close({ graceMs }).finally(cancelExplanation).then(onClosed);
     closed.then(
       () => {
         // The IPC channel of a forked process (PM2, `node:cluster`) would keep it alive forever.
         process.channel?.unref();
-        clock.after(silentMs, tellWhatIsOpen, { background: true });
+        clock.after(explainAfterMs, printOpenResources, { background: true });
       },
       (error: unknown) => {
         process.stderr.write(
@@ -61,24 +63,24 @@ export function shutdownOnSignals(server: Server, options: ShutdownOptions = {})
 }
 
 /** Makes the next signal exit the process. That is the default, unless there is a listener or the process is PID 1. */
-function letEndProcess(signal: Signal): void {
+function exitOnNext(signal: Signal): void {
   if (process.pid === 1 || process.listenerCount(signal) > 0)
     process.once(signal, () => process.exit(exitCodes[signal]));
 }
 
-function tellWhatRuns(server: Server, graceMs: number): void {
+function printRunningCalls(server: Server, graceMs: number): void {
   const { inFlight } = server.stats();
   if (inFlight === 0) return;
   process.stderr.write(
-    `The server waits for its running calls (${inFlight}), for at most ${graceMs} ms. Another signal ends the process at once\n`,
+    `Waiting up to ${graceMs} ms for ${inFlight} running calls. Another signal ends the process at once\n`,
   );
 }
 
 /** Runs on a background timer, so only if something else keeps the process alive. */
-function tellWhatIsOpen(): void {
+function printOpenResources(): void {
   const open = [...new Set(process.getActiveResourcesInfo())].join(", ");
   process.stderr.write(
-    `The server has closed, but the process goes on: open are ${open}. ` +
-      "Close what they belong to in onClosed, such as onClosed: () => registry.close()\n",
+    `The server has closed, but these resources keep the process alive: ${open}. ` +
+      "Close them in onClosed, such as onClosed: () => registry.close()\n",
   );
 }

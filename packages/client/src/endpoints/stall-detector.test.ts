@@ -12,21 +12,21 @@ function silentAt(checks: string, ping: () => boolean = () => true): number | un
   return undefined;
 }
 
-test("a server is silent at the fifth look in a row at which calls wait and nothing has come, once it was asked", () => {
+test("a pinged connection with open calls is stalled at the fifth consecutive check without data", () => {
   assert.equal(silentAt("....."), 5);
   assert.equal(silentAt("....!....."), 10);
   assert.equal(silentAt("....-....."), 10, "an idle connection is not silent");
   assert.equal(silentAt("....!....!...."), undefined);
 });
 
-test("a server that may not be asked is never silent: it may be slow", () => {
+test("a connection that cannot be pinged is never stalled: its server may be slow", () => {
   assert.equal(
     silentAt(".".repeat(100), () => false),
     undefined,
   );
 });
 
-test("a server is asked once in each silence, and that it answers is enough", () => {
+test("a quiet server is pinged once, and its answer is enough", () => {
   let asked = 0;
   silentAt("..!..!.!.", () => (asked++, true));
   assert.equal(asked, 2);

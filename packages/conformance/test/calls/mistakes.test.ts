@@ -292,7 +292,7 @@ test("the log says what is wrong with the data of a declared error", async () =>
     },
   });
   assert.equal((await failure(probe.declared({ text: "" }))).code, "internal");
-  assert.match(String(told[0]), /"notFound" do not encode: \$\.id: expected u32, got string "x"$/);
+  assert.match(String(told[0]), /"notFound" cannot be encoded: \$\.id: expected u32, got string "x"$/);
   await close();
 });
 
@@ -313,7 +313,7 @@ test("so it does of a once call, whose later attempts get the same answer", asyn
   const paid = calls.service(Paid, { idempotencyKey: "a" });
   const errors = [await failure(paid.pay({ text: "" })), await failure(paid.pay({ text: "" }))];
   assert.deepEqual([errors.map(({ code }) => code), told.length], [["internal", "internal"], 1]);
-  assert.match(String(told[0]), /"broke" do not encode: \$\.cents: expected u32, got string "x"$/);
+  assert.match(String(told[0]), /"broke" cannot be encoded: \$\.cents: expected u32, got string "x"$/);
   await calls.close();
   await made.close();
 });

@@ -325,7 +325,10 @@ holdsEverywhere((it) => {
     const expected = [...texts, "server"].map((text) => `${text} ${run}`);
     // Of the options of a call, which are not observers, each is told.
     assert.equal(warnings.filter((text) => text === `of the call ${run}`).length, 8);
-    assert.deepEqual([...new Set(warnings)].filter((text) => !text.includes("promise of a watch")).sort(), expected);
+    assert.deepEqual(
+      [...new Set(warnings)].filter((text) => !text.includes("An observer returned a promise")).sort(),
+      expected,
+    );
   });
 
   it("a watch whose run fails, or forgets to return something, changes no result", async (world) => {

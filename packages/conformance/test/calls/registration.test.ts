@@ -116,7 +116,7 @@ test("listen rejects after 30 s if the registry does not answer, and releases a 
   const refused = failure(server.listen({ transport: memory() }));
   const { code, message } = await clock.runUntil(refused, { withinMs: 31_000 });
   assert.equal(code, "unavailable");
-  assert.match(message, /Cannot announce laws\.Probe: option registry has not answered register\(\) for 30000 ms/u);
+  assert.match(message, /Cannot announce laws\.Probe: registry\.register\(\) timed out after 30000 ms/u);
   assert.deepEqual(server.stats().addresses, []);
   gate.resolve();
   await clock.runUntil(server.close());

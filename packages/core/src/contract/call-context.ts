@@ -1,39 +1,39 @@
 import { asyncHooks, type AsyncStorage } from "../runtime/system-runtime.ts";
 
 /**
- * What a running call passes on to the calls that its handler makes: deadline, cancellation, trace, retries left, criticality. The handler
- * needs no code for that.
+ * The state that a running call propagates automatically to its handler's nested calls: deadline, cancellation, trace
+ * context, retry budget and criticality.
  */
 export interface CallContext {
-  /** When the call must have ended, on the process's monotonic clock; Infinity if there is no deadline. */
+  /** The deadline, on the process's monotonic clock; Infinity if there is none. */
   readonly deadlineMs: number;
-  /** Fires when the call is cancelled, timed out or its connection is lost. */
+  /** Aborts when the call is cancelled, times out or loses its connection. */
   readonly signal: AbortSignal;
   /** W3C trace context (`traceparent`), when the caller sent a well-formed one. */
   readonly traceparent: string | undefined;
   readonly criticality: 0 | 1 | 2;
-  /** Retries left for nested calls. Each borrows some and gives back what it did not use. */
+  /** The remaining retry budget. Each nested call takes a part, and returns what it does not use. */
   readonly retries: RetryPurse;
   /**
-   * Whether the call and its handler have ended: what the handler has started and left running, such as a timer, makes calls of its own from then
-   * on. Contexts that are not made by a server may lack it.
+   * Whether the call and its handler have ended. Work that the handler left running, such as a timer, then makes
+   * independent calls. Optional for user-made contexts.
    */
   readonly ended?: boolean | undefined;
   /**
-   * Tells `dependent` when this call is cancelled; at once if it already is. Does the same as a listener on {@link signal} at a tenth of
-   * the cost. Contexts that are not made by a server may lack both methods.
+   * Notifies `dependent` when this call is cancelled, or at once if it already is. Like a listener on {@link signal},
+   * at a tenth of the cost. Both methods are optional for user-made contexts.
    */
   addDependent?(dependent: CallDependent): void;
   removeDependent?(dependent: CallDependent): void;
 }
 
-/** A call that was made inside the handler of another one, its parent. */
+/** A nested call: a call made inside the handler of its parent call. */
 export interface CallDependent {
   /** The parent was cancelled, timed out or lost its connection. */
   onParentCancelled(reason: unknown): void;
 }
 
-/** How many retries a call and those nested in it may still use. */
+/** The retry budget of a call and its nested calls. */
 export interface RetryPurse {
   left: number;
 }
@@ -43,33 +43,33 @@ interface Slot {
 }
 
 /**
- * The only global of Pipit: two copies of the package in one process must see the same current call. The storage is made on first use, so
- * that servers whose handlers make no calls do not pay for it.
+ * A global, because two copies of Pipit in one process must see the same current call. The storage is created on first
+ * use, so that servers without nested calls do not pay for it.
  */
 const key: unique symbol = Symbol.for("pipit.context.1") as never;
 const globals = globalThis as { [key]?: Slot };
 
-/** The global's value, read once, since reading a global is slow compared with the rest of what is done here per call. */
+/** Caches the global, since reading it on every call is measurably slow. */
 let known: Slot | undefined;
 
 function slot(): Slot {
   return (known ??= globals[key] ??= {});
 }
 
-/** The context of the call that this code runs for, or undefined outside of any handler. */
+/** The context of the call whose handler is running, or undefined outside of any handler. */
 export function currentContext(): CallContext | undefined {
   return storage().getStore();
 }
 
-/** The context that a call made now inherits from: `given`, or else the current one. None if that call has ended. */
+/** The parent context for a new call: `given`, or else the current context. Undefined if that call has ended. */
 export function callingContext(given: CallContext | undefined): CallContext | undefined {
   const context = given ?? storage().getStore();
   return context?.ended === true ? undefined : context;
 }
 
 /**
- * Runs `fn` outside of the current call: calls made in it have their own deadlines, and are not cancelled with the one that the handler serves. For
- * work that several callers wait for, of whom the first may give up.
+ * Runs `fn` without a parent call, so that its calls inherit neither deadline nor cancellation. Use it for shared work
+ * that must continue if the first caller cancels.
  *
  * @example
  * ```ts
@@ -80,14 +80,14 @@ export function detached<T>(fn: () => T): T {
   return runInContext(undefined, fn);
 }
 
-/** From now on, {@link runInContext} makes a context current. Called when a client is created. */
+/** Turns on context propagation by {@link runInContext}. Called when a client is created. */
 export function enableContext(): void {
   storage();
 }
 
 /**
- * Runs `fn` with `context` as the current one, or with none if it is undefined. Just runs it if contexts are not enabled. Needed wherever a
- * function of the user is called from an event: sockets and timers keep the context in which they were made, which is that of any call.
+ * Runs `fn` with `context` as the current call context, if propagation is enabled. Needed wherever an event calls a
+ * user function, since sockets and timers keep the context of whichever call created them.
  */
 export function runInContext<T>(context: CallContext | undefined, fn: () => T): T {
   const { storage: active } = slot();
@@ -95,15 +95,15 @@ export function runInContext<T>(context: CallContext | undefined, fn: () => T): 
 }
 
 /**
- * Whether this code runs for another call than `own`, which may be none. Something may go on with a call where another one has ended, such as a queue, and that
- * one's deadline, cancel and trace are not this one's.
+ * Whether the current context belongs to a call other than `own`. That happens when, for example, a queue resumes one
+ * call from another call's completion.
  */
 export function runsForOther(own: CallContext | undefined): boolean {
   const current = slot().storage?.getStore();
   return current !== undefined && current !== own;
 }
 
-/** Whether {@link runInContext} does anything. */
+/** Whether context propagation is enabled. */
 export function contextEnabled(): boolean {
   return slot().storage !== undefined;
 }

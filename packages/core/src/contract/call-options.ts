@@ -3,12 +3,12 @@ import type { CallContext } from "./call-context.ts";
 import type { Metadata, MetadataInit } from "../errors/metadata.ts";
 import type { RpcError } from "../errors/rpc-error.ts";
 
-/** Which calls an overloaded server drops first: `sheddable` ones, then `default` ones. */
+/** Priority for load shedding: an overloaded server drops `sheddable` calls first, then `default` calls. */
 export type Criticality = "sheddable" | "default" | "critical";
 
-/** What {@link CallOptions.onEnd} gets. */
+/** The argument of {@link CallOptions.onEnd}. */
 export interface CallEnd {
-  /** Metadata that came before the first reply, if any. They and the trailers are those of the attempt that decided the call's result. */
+  /** The response headers, if any. Like `trailers`, they come from the attempt that decided the result. */
   readonly metadata: Metadata | undefined;
   readonly trailers: Metadata | undefined;
   readonly record: CallRecord;
@@ -16,39 +16,37 @@ export interface CallEnd {
   readonly error?: RpcError | undefined;
 }
 
-/** Options of one call. They win over those of `client.service`, of the method, and of the client, in this order. */
+/** Options of one call. They override, in this order, those of `client.service`, the contract and the client. */
 export interface CallOptions {
-  /** Longest time that the whole call may take, in milliseconds. Default 10 s. Never more than the calling handler has left. */
+  /** Timeout of the whole call, in milliseconds. Default 10 s. Capped by the parent call's deadline. */
   readonly timeoutMs?: number | undefined;
   /** Cancels the call: it rejects with `cancelled` and `cause: signal.reason`. */
   readonly signal?: AbortSignal | undefined;
   /** Sent with the call: lower-case names, at most 8 KiB in all. */
   readonly metadata?: MetadataInit | undefined;
   /**
-   * Key of a `once` call. A later call with the same key gets the same reply or error, and does not run again, if it reaches the same server or
-   * all share a reply store. At most 256 bytes;
-   * over gRPC, Latin-1 without line breaks. Default: 128 random bits.
+   * Key of a `once` call. A later call with the same key gets the stored reply or error, if it reaches the same server
+   * or the servers share a reply store. At most 256 bytes; over gRPC, Latin-1 without line breaks. Default: 128 random
+   * bits.
    */
   readonly idempotencyKey?: string | undefined;
   /** For balancer policies that hash: equal keys go to the same endpoint, calls without a key to any. */
   readonly hashKey?: string | undefined;
-  /** Inherited by nested calls. Default: that of the calling handler's call, or `"default"`. */
+  /** Priority for load shedding. Default: the parent call's, or `"default"`. */
   readonly criticality?: Criticality | undefined;
-  /** The context of the handler that this call is made for. Needed only where {@link currentContext} does not find it. */
+  /** The parent call's context. Needed only where {@link currentContext} does not find it. */
   readonly context?: CallContext | undefined;
   /**
-   * Wait until the deadline for an endpoint that can be reached, instead of failing with `unavailable`. Default: only for one that was lost in the last
-   * 30 s, since it may be restarting.
+   * Waits until the deadline for a reachable endpoint, instead of failing with `unavailable`. Default: waits only for
+   * an endpoint that was lost in the last 30 s, since it may be restarting.
    */
   readonly waitForReady?: boolean | undefined;
   /**
-   * For streams of replies of which only the newest count, such as prices: how many of them wait for a slow reader, who never gets older ones.
-   * Default: all wait, and the server waits for the reader.
+   * Keeps only this many of the newest replies for a slow reader, and drops older ones. For streams such as prices.
+   * Default: nothing is dropped, and a slow reader applies backpressure.
    */
   readonly newest?: number | undefined;
-  /**
-   * Called once, with the first metadata that come before a reply. If the call is retried, `onEnd` has those of the attempt that answered.
-   */
+  /** Called once, with the first response headers. After a retry, `onEnd` has the headers of the final attempt. */
   readonly onMetadata?: ((metadata: Metadata) => void) | undefined;
   /** Called once, after success or failure, however many attempts there were. Cannot change the result. */
   readonly onEnd?: ((end: CallEnd) => void) | undefined;

@@ -1,16 +1,16 @@
-import { describeValue } from "../support/check-options.ts";
+import { checkedInteger } from "../support/check-options.ts";
 import { checkedNewest } from "../support/newest.ts";
 
-/** A stream for sources that push values, where a generator does not fit: events, sockets, subscriptions. */
+/** An async iterable for push sources that cannot be generators: events, sockets, subscriptions. */
 export interface Channel<T> extends AsyncIterable<T> {
   /**
-   * Resolves when there is room for more. A caller that does not await it keeps in memory what a slow reader has not taken. Rejects when the
-   * reader has left or the channel is closed.
+   * Queues a value, and resolves when the channel has capacity again. Not awaiting it defeats backpressure. Rejects if
+   * the reader has stopped or the channel is closed.
    */
   send(value: T): Promise<void>;
   /** Ends the stream after the values that were sent. May be called again. */
   close(): void;
-  /** Ends the reader's loop with an error, after what was sent. */
+  /** Makes the reader's loop throw `error`, after the queued values. */
   fail(error: unknown): void;
 }
 
@@ -18,7 +18,7 @@ export interface Channel<T> extends AsyncIterable<T> {
 export interface ChannelOptions {
   /** Values held before `send` waits. Default 16; 0 means that `send` waits until the value is taken. */
   readonly capacity?: number | undefined;
-  /** Holds only so many of the newest values, for a slow reader who wants no old ones. Older ones are dropped, and `send` never waits. */
+  /** Keeps only this many of the newest values for a slow reader. Older values are dropped, and `send` never waits. */
   readonly newest?: number | undefined;
 }
 
@@ -26,16 +26,13 @@ export interface ChannelOptions {
 const defaultCapacity = 16;
 
 /**
- * A bounded queue between one producer and one consumer. Leaving the consumer's loop early rejects waiting and later
- * sends.
+ * Creates a bounded queue between one producer and one consumer. If the consumer stops early, pending and later sends
+ * reject.
  *
- * @throws RangeError when `capacity` is negative or not whole
+ * @throws RangeError if `capacity` is not a non-negative integer
  */
 export function channel<T>(options: ChannelOptions = {}): Channel<T> {
-  const capacity = options.capacity ?? defaultCapacity;
-  if (!Number.isInteger(capacity) || capacity < 0) {
-    throw new RangeError(`Option capacity: expected a whole number from 0, got ${describeValue(capacity)}`);
-  }
+  const capacity = checkedInteger("capacity", options.capacity ?? defaultCapacity, 0);
   const newest = options.newest === undefined ? Infinity : checkedNewest(options.newest);
   return new BoundedChannel<T>(newest === Infinity ? capacity : Infinity, newest);
 }
@@ -70,7 +67,7 @@ class BoundedChannel<T> implements Channel<T> {
   }
 
   send(value: T): Promise<void> {
-    if (this.#end !== undefined) return heardOrNot(Promise.reject(sendRefusal(this.#end)));
+    if (this.#end !== undefined) return markHandled(Promise.reject(sendRefusal(this.#end)));
     const taker = this.#takers.shift();
     if (taker !== undefined) {
       taker.resolve({ value, done: false });
@@ -79,7 +76,7 @@ class BoundedChannel<T> implements Channel<T> {
     this.#values.push(value);
     if (this.#values.length > this.#newest) this.#values.shift();
     if (this.#values.length <= this.#capacity) return Promise.resolve();
-    return heardOrNot(new Promise((resolve, reject) => this.#senders.push({ resolve, reject })));
+    return markHandled(new Promise((resolve, reject) => this.#senders.push({ resolve, reject })));
   }
 
   close(): void {
@@ -91,7 +88,7 @@ class BoundedChannel<T> implements Channel<T> {
   }
 
   [Symbol.asyncIterator](): AsyncIterator<T> {
-    if (this.#iterated) throw new TypeError("A channel can be iterated once");
+    if (this.#iterated) throw new TypeError("A channel can be iterated only once");
     this.#iterated = true;
     return { next: () => this.#next(), return: () => this.#leave() };
   }
@@ -128,8 +125,8 @@ class BoundedChannel<T> implements Channel<T> {
   }
 }
 
-/** The same promise; a listener that awaits none, and outlives its reader, must not end the process. */
-function heardOrNot(sent: Promise<void>): Promise<void> {
+/** Marks the promise as handled, so that a sender that does not await it cannot crash the process. */
+function markHandled(sent: Promise<void>): Promise<void> {
   sent.catch(() => undefined);
   return sent;
 }

@@ -14,17 +14,18 @@ export type MethodKind = "unary" | "server_stream" | "client_stream" | "bidi" | 
  * - `safe`: it only reads.
  * - `idempotent`: running it again does no harm, even after later calls. A plain "set" or "delete" does not qualify: a
  *   delayed attempt can undo a later write. Give such a method a version to compare and set, or declare it `once`.
- * - `once`: the server keeps the reply under a key, and answers a retry with it instead of running again. For unary methods.
+ * - `once`: the server keeps the reply under a key, and answers a retry with it instead of running again. For unary
+ *   methods.
  */
 export type Idempotency = "none" | "safe" | "idempotent" | "once";
 
-/** Most declared errors of one method. */
+/** Maximum number of declared errors per method. */
 export const maxDeclaredErrors = 256;
 
 /** Declared errors: each name with the codec of its data. */
 export type Errors = Readonly<Record<string, MessageSource>>;
 
-/** What describes a message: a codec of `@pipit/codec`, or any synchronous Standard Schema (Zod, Valibot, ArkType). */
+/** A message type: a codec of `@pipit/codec`, or any synchronous Standard Schema (Zod, Valibot, ArkType). */
 export type MessageSource =
   | { readonly "~types": { readonly output: unknown; readonly input: unknown } }
   | StandardSchemaV1;
@@ -38,24 +39,24 @@ export interface MethodOptions<E> {
   /** Default timeout of a call, in milliseconds. Default: the client's, which is 10 s. */
   readonly timeoutMs?: number | undefined;
   /**
-   * Whether to compress requests, replies and items of 1 KiB and more, if the peer supports it; never metadata or errors. Worth it for
-   * repetitive text on slow connections. Do not use it for messages that contain both a secret and text that an attacker can choose: the
-   * compressed size can reveal the secret (the BREACH attack). Default false.
+   * Whether to compress requests, replies and items of 1 KiB and more, if the peer supports it; never metadata or
+   * errors. Worth it for repetitive text on slow connections. Do not use it for messages that contain both a secret and
+   * text that an attacker can choose: the compressed size can reveal the secret (the BREACH attack). Default false.
    */
   readonly compress?: boolean | undefined;
   /**
-   * For streams of replies of which only the newest count, such as prices: how many of them wait for a slow reader, who never gets older ones.
-   * Default: all wait, and the server waits for the reader.
+   * Keeps only this many of the newest replies for a slow reader, and drops older ones. For streams such as prices.
+   * Default: nothing is dropped, and a slow reader applies backpressure.
    */
   readonly newest?: number | undefined;
 }
 
-/** In place of a codec, for values that nothing checks: they are sent as CBOR. Exists only as a type. */
+/** The message type of unvalidated values, which are sent as CBOR. Exists only as a type. */
 export interface AnyValue<T> {
   readonly "~types": { readonly output: T; readonly input: Input<T> };
 }
 
-/** A method of a contract. Made by {@link unary} and its siblings; {@link service} gives it its names. */
+/** A method of a contract. Created by {@link unary} and its siblings, and named by {@link service}. */
 export interface MethodDef<K extends MethodKind, Q, S, E> {
   readonly kind: K;
   /** Full name of the service; empty until the method is passed to `service`. */
@@ -98,9 +99,9 @@ export type Oneway<Req> = MethodDef<"oneway", AnyValue<Req>, AnyValue<void>, {}>
 /** Declared errors by the types of their data. */
 export type ErrorsOf<E> = { readonly [N in keyof E]: AnyValue<E[N]> };
 
-/** A value, now or later. `Promise` is named so that the compiler says which field is wrong, and not that two `then` differ. */
+/** A value or a promise of it. Lists `Promise` so that compiler errors name the wrong field, not `then`. */
 export type Awaitable<T> = T | Promise<T> | PromiseLike<T>;
-/** What a streaming side produces: anything that can be iterated. */
+/** The messages of a stream: any sync or async iterable. */
 export type Items<T> = Iterable<T> | AsyncIterable<T>;
 
 interface HandlerOf<Q, S, E, X> {
@@ -111,11 +112,17 @@ interface HandlerOf<Q, S, E, X> {
   oneway(request: Infer<Q>, context: Context<E> & X): Awaitable<void>;
 }
 
-/** The function that serves a method: `Handler<typeof Greeter.methods.sayHello>`. `X` extends the context: `{ user: Account }`. */
+/**
+ * The function that serves a method: `Handler<typeof Greeter.methods.sayHello>`. `X` extends the context: `{ user:
+ * Account }`.
+ */
 export type Handler<M, X = unknown> =
   M extends MethodDef<infer K, infer Q, infer S, infer E> ? HandlerOf<Q, S, E, X>[K] : never;
 
-/** The handlers of a service, one per method: `Implementation<typeof Greeter>`. `X` extends the context: `{ user: Account }`. */
+/**
+ * The handlers of a service, one per method: `Implementation<typeof Greeter>`. `X` extends the context: `{ user:
+ * Account }`.
+ */
 export type Implementation<S extends Service, X = unknown> = {
   readonly [N in keyof S["methods"]]: Handler<S["methods"][N], X>;
 };
@@ -134,7 +141,7 @@ type CallOfMethod<M> = M extends MethodDef<infer K, infer Q, infer S, infer _E> 
 /** The typed proxy of a service: `Client<typeof Greeter>`. */
 export type Client<S extends Service> = { readonly [N in keyof S["methods"]]: CallOfMethod<S["methods"][N]> };
 
-/** Builds a method of kind `K`: with codecs, or without any for values that nothing checks. */
+/** Builds a method of kind `K`, with codecs, or without them for unvalidated values. */
 export interface MethodMaker<K extends MethodKind> {
   <Q extends MessageSource, S extends MessageSource, const E extends Errors = {}>(
     request: Q,
@@ -158,7 +165,10 @@ export const serverStream: MethodMaker<"server_stream"> = maker("server_stream")
 export const clientStream: MethodMaker<"client_stream"> = maker("client_stream");
 /** A stream each way. */
 export const bidi: MethodMaker<"bidi"> = maker("bidi");
-/** One request and no reply. The call settles when the request is written to the socket; whether it arrives is not known. */
+/**
+ * One request and no reply. The call settles when the request is written to the socket; whether it arrives is not
+ * known.
+ */
 export const oneway: OnewayMaker = (first?: unknown, options?: MethodOptions<{}>) =>
   (isMessageSource(first) ? methodOf("oneway", first, undefined, options) : untyped("oneway", first, options)) as never;
 
@@ -166,21 +176,21 @@ const methodOptionNames = { idempotency: 1, errors: 1, timeoutMs: 1, compress: 1
   MethodOptions<{}>
 >;
 
-/** Names that JavaScript looks for in any object (`await` looks for `then`, `JSON.stringify` for `toJSON`), and would find in the proxy. */
+/** Names that JavaScript looks up on any object (`then` for `await`, `toJSON`), so a service proxy cannot have them. */
 const refusedNames = new Set(["then", "catch", "finally", "constructor", "prototype", "__proto__", "toJSON"]);
 
 /**
  * Builds a contract.
  *
  * @param name full name of the service, such as `helloworld.Greeter`, 1 to 255 characters
- * @throws TypeError for an empty name, a value that is no method, or a method name that a proxy cannot have
+ * @throws TypeError for an invalid name, a value that is not a method, or a reserved method name
  */
 export function service<const M extends Methods>(name: string, methods: M): Service<M> {
   if (typeof name !== "string" || name.length === 0 || name.length > 255) {
     throw new TypeError(`Service name: expected a string of 1 to 255 characters, got ${describeValue(name)}`);
   }
   if (typeof methods !== "object" || methods === null) {
-    throw new TypeError(`Methods of service "${name}": expected an object of them, got ${describeValue(methods)}`);
+    throw new TypeError(`Methods of service "${name}": expected an object of methods, got ${describeValue(methods)}`);
   }
   const named: Record<string, Method> = Object.create(null) as Record<string, Method>;
   for (const key of Object.keys(methods)) {
@@ -189,9 +199,8 @@ export function service<const M extends Methods>(name: string, methods: M): Serv
       throw new TypeError(`Method name ${JSON.stringify(key)} of service "${name}" cannot be used; choose another`);
     }
     if (typeof method !== "object" || method === null || typeof method.kind !== "string") {
-      throw new TypeError(
-        `Method "${key}" of service "${name}": expected unary(…), serverStream(…), clientStream(…), bidi(…) or oneway(…)`,
-      );
+      const makers = "unary(…), serverStream(…), clientStream(…), bidi(…) or oneway(…)";
+      throw new TypeError(`Method "${key}" of service "${name}": expected ${makers}`);
     }
     named[key] = Object.freeze({ ...method, service: name, name: key });
   }
@@ -203,7 +212,7 @@ function maker<K extends MethodKind>(kind: K): MethodMaker<K> {
     isMessageSource(first) ? methodOf(kind, first, second, third) : untyped(kind, first, second)) as MethodMaker<K>;
 }
 
-/** A method for values that nothing checks. Refuses a first argument that was meant to be a codec and is none. */
+/** Builds a method for unvalidated values. Rejects a first argument that was meant to be a codec. */
 function untyped(kind: MethodKind, options: unknown, second: unknown): Method {
   if (second !== undefined) {
     throw new TypeError(
@@ -233,7 +242,7 @@ function methodOf(kind: MethodKind, request: unknown, response: unknown, options
   if (newest !== undefined && kind !== "server_stream" && kind !== "bidi") {
     throw new TypeError(`Option newest: expected on a method with a stream of replies, got ${kind}`);
   }
-  // What a peer does not accept would end the connection, and with it the calls of other methods.
+  // Exceeding the peer's limits would close the connection, failing the calls of other methods too.
   const declared = Object.entries(errors);
   if (declared.length > maxDeclaredErrors) {
     throw new RangeError(`Option errors: expected at most ${maxDeclaredErrors} errors, got ${declared.length}`);

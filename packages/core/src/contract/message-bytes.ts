@@ -3,14 +3,13 @@ import type { Method } from "./contract.ts";
 import { RpcError } from "../errors/rpc-error.ts";
 import { decodeMessage, type MessageType, typesOf } from "./message-type.ts";
 
-/** Which message of a method is meant: its request, its reply, or the data of a declared error. */
+/** Selects a message of a method: its request, its reply, or the data of a declared error. */
 export type MessagePart = "request" | "response" | { readonly error: string };
 
 /**
- * Encodes a message of a method as it is sent: for a request that is kept until it can be sent, or a reply that is kept for
- * a repeated call.
+ * Encodes a message in the native format, for a request that is sent later or a reply that is stored.
  *
- * @throws RpcError `invalid_argument` that says where in the value the problem is
+ * @throws RpcError `invalid_argument` with the path of the invalid value
  */
 export function encodeMessage(method: Method, part: MessagePart, value: unknown): Uint8Array {
   try {
@@ -25,13 +24,13 @@ export function encodeMessage(method: Method, part: MessagePart, value: unknown)
 /**
  * Decodes bytes from {@link encodeMessage}.
  *
- * @throws RpcError `internal` when they are no message of this method
+ * @throws RpcError `internal` if the bytes are not a valid message of this method
  */
 export function decodeMessageBytes(method: Method, part: MessagePart, bytes: Uint8Array): unknown {
   // The message was validated before, so a Standard Schema need not run again.
   const { codec } = typeOf(method, part);
   const type: MessageType = { codec, schema: undefined, longBytes: 0, validate: undefined };
-  return decodeMessage(codec, type, new Reader(bytes), "internal", "Kept message");
+  return decodeMessage(codec, type, new Reader(bytes), "internal", "Stored message");
 }
 
 function typeOf(method: Method, part: MessagePart): MessageType {

@@ -13,12 +13,15 @@ import { RpcError } from "../errors/rpc-error.ts";
 import { isPrintableError } from "../support/user-function.ts";
 import { describeIssues, isCodec } from "./validator.ts";
 
-/** How this side encodes and decodes one kind of message of a method: its requests, its replies, or the data of an error. */
+/**
+ * How this side encodes and decodes one kind of message of a method: its requests, its replies, or the data of an
+ * error.
+ */
 export interface MessageType {
   readonly codec: Codec<unknown, unknown>;
-  /** The schema that the peer is told; undefined if the message may be any value. */
+  /** The schema that is sent to the peer; undefined if the message may be any value. */
   readonly schema: Schema | undefined;
-  /** Size of the last message of this type that was encoded as a long one; 0 if there was none. */
+  /** Size of the last large message of this type that was encoded; 0 if there was none. */
   longBytes: number;
   /** Validates a decoded value and returns what the receiver gets. Set only if the contract has a Standard Schema. */
   readonly validate: ((value: unknown) => unknown) | undefined;
@@ -49,7 +52,10 @@ export function typesOf(method: Method): MethodTypes {
   return types;
 }
 
-/** The type of a message that has a codec. A class, since V8 is slow with all properties of an object literal that has getters. */
+/**
+ * The type of a message that has a codec. A class, since V8 is slow with all properties of an object literal that has
+ * getters.
+ */
 class CodecType implements MessageType {
   readonly codec: Codec<unknown, unknown>;
   longBytes = 0;
@@ -65,7 +71,7 @@ class CodecType implements MessageType {
   }
 }
 
-/** Whether functions of the user validate what the server sends: its replies, and the data of declared errors. */
+/** Whether user-supplied schemas validate the method's replies or the data of its declared errors. */
 export function validatesReplies({ response, errors }: Method): boolean {
   return [response, ...Object.values(errors)].some((source) => isValidated(source as MessageSource | undefined));
 }
@@ -90,25 +96,25 @@ function validated(schema: StandardSchemaV1, value: unknown): unknown {
 }
 
 /** Messages shorter than this are always copied. */
-const leastViewBytes = 4096;
+const minViewBytes = 4096;
 const asView = { views: true } as const;
 
 /**
- * Whether a long message is alone in its buffer, but for a head of `headBytes`. If it is only bytes, a view of it then keeps no more memory alive than
- * a copy would, and a program may transfer it to another thread without emptying other messages.
+ * Whether a large message fills its buffer, except for a header of `headBytes`. A view of it then retains no more
+ * memory than a copy, and can be transferred to another thread without detaching other messages.
  *
  * Only the size is checked: a transport must copy a borrowed chunk that would pass this test before it decodes it.
  */
 export function ownsBuffer({ bytes, pos, end }: Reader, headBytes: number): boolean {
   const size = end - pos;
-  return size >= leastViewBytes && bytes.buffer.byteLength - size <= headBytes;
+  return size >= minViewBytes && bytes.buffer.byteLength - size <= headBytes;
 }
 
 /**
- * Decodes the message that the reader is set to.
+ * Decodes the message at the reader's position.
  *
- * @param code that of the error when the message cannot be decoded
- * @param what begins the error's message, such as "Request"
+ * @param code status code of a decoding error
+ * @param what prefix of the error message, such as "Request"
  * @throws RpcError
  */
 export function decodeMessage(
@@ -127,7 +133,7 @@ export function decodeMessage(
   }
 }
 
-/** The error for a message that does not decode. What a validator threw may be confidential: it is only the cause. */
+/** The error for an undecodable message. A validator's exception may be confidential, so it is only the `cause`. */
 export function notDecoded(error: unknown, code: "invalid_argument" | "internal", what: string): RpcError {
   if (!isPrintableError(error)) return new RpcError("internal", `${what} could not be validated`, { cause: error });
   if (error instanceof CodecError || error instanceof RpcError) {

@@ -1,11 +1,9 @@
 /**
- * The status codes of a failed call: gRPC's sixteen, as lower_snake strings. Whether a retry can help is said per code;
- * whether one is *allowed* depends on the method and on {@link RpcError.handled}.
- *
- * They stand in the order of their numbers on the wire, which are gRPC's: 1 … 16.
+ * The status codes of a failed call: gRPC's sixteen, as lower_snake strings, in the order of their numbers 1 … 16. Each
+ * says whether a retry can help. Whether a retry is allowed depends on the method and {@link RpcError.handled}.
  */
 export const Code = {
-  /** The caller gave up. No retry. */
+  /** The caller cancelled the call. No retry. */
   cancelled: "cancelled",
   /** An error of unknown kind, usually from another system. No retry. */
   unknown: "unknown",
@@ -13,11 +11,11 @@ export const Code = {
   invalidArgument: "invalid_argument",
   /** The deadline passed; the call may still have run. No retry: no time is left. */
   deadlineExceeded: "deadline_exceeded",
-  /** What was asked for does not exist. No retry. */
+  /** The requested entity does not exist. No retry. */
   notFound: "not_found",
-  /** What was to be created exists already. No retry. */
+  /** The entity to create already exists. No retry. */
   alreadyExists: "already_exists",
-  /** The caller is known, and is not allowed to do this. No retry. */
+  /** The caller is authenticated, but not authorized. No retry. */
   permissionDenied: "permission_denied",
   /** A limit, quota or queue is full. A retry can help when the peer says after how long. */
   resourceExhausted: "resource_exhausted",
@@ -25,24 +23,24 @@ export const Code = {
   failedPrecondition: "failed_precondition",
   /** A conflict with another call. Not retried as it is, but the caller can read the new state and try again. */
   aborted: "aborted",
-  /** Past the end of what there is. No retry. */
+  /** The operation went past the valid range. No retry. */
   outOfRange: "out_of_range",
   /** No such service or method here. A retry can help at another instance while a new version rolls out. */
   unimplemented: "unimplemented",
-  /** A bug at the other end. No retry. */
+  /** A bug in the peer. No retry. */
   internal: "internal",
   /** The server cannot be reached, or takes no calls now. A retry can help. */
   unavailable: "unavailable",
   /** Data was lost or damaged for good. No retry. */
   dataLoss: "data_loss",
-  /** The caller is not known. No retry with the same credentials. */
+  /** The caller has no valid credentials. No retry with the same credentials. */
   unauthenticated: "unauthenticated",
 } as const;
 
 /** A status code: `"deadline_exceeded"`, `"unavailable"`, … */
 export type Code = (typeof Code)[keyof typeof Code];
 
-/** Whether a call that did not run for this reason may run at another server, or later. For any other one all servers would answer the same. */
+/** Whether a call rejected with this code may succeed later or on another server. */
 export function isTemporary(code: Code): boolean {
   return code === "unavailable" || code === "resource_exhausted";
 }

@@ -32,7 +32,10 @@ test("metadata that were sent keep what they have, and copies of them can be cha
     seal(sent);
     const copy = new Metadata(sent).set("two", "2");
     assert.deepEqual([isSealed(sent), isSealed(copy), copy.size], [true, false, before.length + 1]);
-    assert.throws(() => sent.set("one", "changed"), /Cannot change metadata "one": they went out with the first reply/);
+    assert.throws(
+      () => sent.set("one", "changed"),
+      /Cannot change metadata "one": it was already sent with the first reply/,
+    );
     if (sent.has("one")) assert.throws(() => sent.delete("one"), /Cannot change metadata "one"/);
     assert.deepEqual([...sent], before);
   }

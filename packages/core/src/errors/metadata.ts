@@ -1,7 +1,7 @@
-/** What {@link Metadata} can be made from. */
+/** Initial entries of {@link Metadata}. */
 export type MetadataInit = Metadata | Readonly<Record<string, string | Uint8Array>>;
 
-/** Largest size of metadata on the wire, in bytes. They stay in memory for the whole call, so a peer must not send too many. */
+/** Maximum size of metadata on the wire, in bytes. Limited because it stays in memory for the whole call. */
 export const maxMetadataBytes = 8192;
 
 /** Characters that header names of other systems accept too; lower case, so that there is only one spelling. */
@@ -11,7 +11,7 @@ const utf8 = new TextEncoder();
 
 type MetadataState = "own" | "shared" | "sealed";
 
-/** The way of the functions in this file to a private field. */
+/** Accessors that give this file's functions the private `#state`. */
 let stateOf: (metadata: Metadata) => MetadataState;
 let setState: (metadata: Metadata, state: MetadataState) => void;
 
@@ -20,14 +20,14 @@ let setState: (metadata: Metadata, state: MetadataState) => void;
  * string or bytes; one value per name. At most {@link maxMetadataBytes} together, checked when it is sent.
  */
 export class Metadata implements Iterable<[string, string | Uint8Array]> {
-  /** Most calls have none, and many objects for them. */
+  /** Allocated on first use, since most `Metadata` objects stay empty. */
   #entries: Map<string, string | Uint8Array> | undefined = undefined;
-  /** Whether a copy has the same entries, so that whoever changes them first takes their own, or nobody may change them any more. */
+  /** `shared` entries are copied on write. `sealed` metadata was sent, and is immutable. */
   #state: MetadataState = "own";
 
   /** @throws TypeError for a bad name or value */
   constructor(init?: MetadataInit) {
-    // Apart, so that the engine joins this with the many places that make empty ones.
+    // A separate method, so that V8 inlines the constructor where empty metadata is created.
     if (init !== undefined) this.#take(init);
   }
 
@@ -79,10 +79,10 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     return this.has(name) && this.#own(name).delete(name);
   }
 
-  /** The entries, of which that one is to be changed. */
+  /** Returns the entries for changing `name`, copying them first if they are shared. */
   #own(name: string): Map<string, string | Uint8Array> {
     if (this.#state === "sealed") {
-      throw new Error(`Cannot change metadata "${name}": they went out with the first reply`);
+      throw new Error(`Cannot change metadata "${name}": it was already sent with the first reply`);
     }
     if (this.#state === "shared" || this.#entries === undefined) {
       this.#entries = new Map(this.#entries);
@@ -125,14 +125,14 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   }
 }
 
-// What `console.log` prints. Without it, metadata look empty there, since their entries are private.
+// Custom `console.log` output. Metadata would otherwise look empty, since its entries are private.
 Object.defineProperty(Metadata.prototype, Symbol.for("nodejs.util.inspect.custom"), {
   value(this: Metadata): string {
     return `Metadata { names: [${this.toJSON().names.join(", ")}] }`;
   },
 });
 
-/** Says that these metadata were sent: from now on, to change them throws. */
+/** Marks metadata as sent: changing it afterwards throws. */
 export function seal(metadata: Metadata): void {
   setState(metadata, "sealed");
 }
@@ -142,7 +142,7 @@ export function isSealed(metadata: Metadata): boolean {
   return stateOf(metadata) === "sealed";
 }
 
-/** As a varint says it: of metadata that can be sent, one byte or two. */
+/** A size plus its varint length prefix, which takes one or two bytes within the metadata limit. */
 function withLength(bytes: number): number {
   return bytes + (bytes < 128 ? 1 : 2);
 }

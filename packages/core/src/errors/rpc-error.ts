@@ -26,7 +26,7 @@ export interface RpcErrorOptions {
   readonly retryAfterMs?: number | undefined;
 }
 
-/** Properties that an error has only if they are known, since logs print all that there are. */
+/** Properties that are set only if known, since loggers print every property. */
 const details = [
   "error",
   "data",
@@ -45,8 +45,8 @@ const brand: symbol = Symbol.for("@pipit/protocol.RpcError");
 const copiedFromCall: symbol = Symbol.for("@pipit/protocol.RpcError.copiedFromCall");
 
 /**
- * The error of a failed call. For the caller it has the details of the call: target, service, method, attempt, time. A handler throws one
- * to answer with a code. `instanceof` and {@link isRpcError} also work for errors of another copy of this package.
+ * The error of a failed call. On the client it carries the call's target, service, method, attempt and duration. A
+ * handler throws it to answer with a status code. `instanceof` and {@link isRpcError} work across copies of Pipit.
  *
  * @example
  * ```ts
@@ -71,7 +71,7 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
   declare readonly elapsedMs: number | undefined;
   /** Whether the handler ran. The call is retried only if this is `"no"` or the method's idempotency allows it. */
   declare readonly handled: Handled | undefined;
-  /** What happened to the call: endpoints tried and why, waits. */
+  /** The call's history: its attempts, waits and retry decisions. */
   declare readonly record: CallRecord | undefined;
   declare readonly retryAfterMs: number | undefined;
 
@@ -84,13 +84,13 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
     Object.defineProperty(this, brand, { value: true });
   }
 
-  /** Makes an `RpcError` of anything that was thrown: returns one as it is, and wraps anything else with `code`. */
+  /** Converts any thrown value: returns an `RpcError` unchanged, and wraps anything else with `code`. */
   static from(thrown: unknown, code: Code = Code.internal): RpcError {
     if (isRpcError(thrown)) return thrown;
     return new RpcError(code, messageOf(thrown), { cause: thrown });
   }
 
-  /** A copy of the error with another message and more details; those that `options` leaves out stay. */
+  /** Copies the error with a new message and more details. Details missing from `options` are kept. */
   static with(error: RpcError, message: string, options: RpcErrorOptions): RpcError {
     const copy = new RpcError(error.code, message, { ...options, ...kept(error, options) });
     if (options.handled === undefined && isFromCall(error))

@@ -5,11 +5,13 @@ import { RpcError } from "../errors/rpc-error.ts";
 
 interface RequestBase {
   readonly method: Method;
-  /** The request's metadata. Interceptors may change them before they call `next`, or pass on others. */
+  /** The request metadata. An interceptor may change or replace it before calling `next`. */
   readonly metadata: Metadata;
-  /** Fires when the call is cancelled. An interceptor of a client may pass on another one, to cancel it; to a handler, that of its call counts. */
+  /**
+   * Aborts when the call is cancelled. A client interceptor may pass on its own signal; on a server that has no effect.
+   */
   readonly signal: AbortSignal;
-  /** On a server with `identify`: the user that it returned. Passing on another one does not change `context.user`. */
+  /** On a server with `identify`: the authenticated user. Replacing it does not change `context.user`. */
   readonly user?: unknown;
 }
 
@@ -28,13 +30,13 @@ export interface StreamInterceptorRequest extends RequestBase {
 export type InterceptorRequest = UnaryInterceptorRequest | StreamInterceptorRequest;
 
 interface ReplyBase {
-  /** Sent before the first reply. */
+  /** Response headers, sent before the first reply. */
   readonly metadata: Metadata;
-  /** Sent with the end; complete once the reply or its stream has ended. */
+  /** Trailers, complete once the reply or its stream has ended. */
   readonly trailers: Metadata;
   /**
-   * How the call that `next` made has ended. Its `record` says which servers it went to, how often, and how long each took. Only in clients, and for streams
-   * once their end has come. The error of a failed call has the same as `record`.
+   * How the call made by `next` ended, with the endpoint and duration of each attempt in its `record`. Only on clients,
+   * and for streams only after their end. A failed call's error has the same `record`.
    */
   readonly end?: CallEnd | undefined;
 }
@@ -54,7 +56,7 @@ export interface StreamInterceptorReply extends ReplyBase {
 export type InterceptorReply = UnaryInterceptorReply | StreamInterceptorReply;
 
 /**
- * Refuses what is no request or reply, such as the undefined of an interceptor that forgot its `return`.
+ * Validates an interceptor's request or reply, which catches a forgotten `return`.
  *
  * @throws RpcError `internal` that says what was expected
  */
@@ -71,8 +73,8 @@ export function assertInterceptor(part: "request" | "reply", given: InterceptorR
 export type Next = (request: InterceptorRequest) => Promise<InterceptorReply>;
 
 /**
- * Wraps calls on either side. The first one given to `use` is outermost; on the client it wraps the whole call, retries
- * included. `X` extends the request on a server with `identify`: `{ user: Account }`.
+ * Middleware around the calls of a client or server. The first interceptor given to `use` is outermost; on a client it
+ * wraps the whole call, retries included. `X` extends the request on a server with `identify`: `{ user: Account }`.
  *
  * @example
  * ```ts
@@ -85,7 +87,7 @@ export type Next = (request: InterceptorRequest) => Promise<InterceptorReply>;
  */
 export type Interceptor<X = unknown> = (request: InterceptorRequest & X, next: Next) => Promise<InterceptorReply>;
 
-/** Returns a longer copy of the list, so that running calls keep theirs. @throws TypeError unless it is a function */
+/** Appends to a copy, so that running calls keep their list. @throws TypeError if `interceptor` is not a function */
 export function addInterceptor(list: readonly Interceptor[], interceptor: Interceptor): readonly Interceptor[] {
   if (typeof interceptor === "function") return [...list, interceptor];
   throw new TypeError(`Interceptor: expected a function, got ${typeof interceptor}`);

@@ -3,39 +3,39 @@ import { syncResult } from "../support/user-function.ts";
 
 type AnyIterator = AsyncIterator<unknown> | Iterator<unknown>;
 
-/** What a stream of Node has beside its iterator. */
+/** The members of a Node stream that are used besides its iterator. */
 interface NodeStream extends AsyncIterable<unknown> {
   on(event: "error", listener: (error: unknown) => void): unknown;
   destroy(): unknown;
 }
 
 /**
- * Takes charge of a source that is read later, or never. A stream of Node, such as a file that is missing, tells its failure by an event, which
- * ends the process if nobody listens; and its iterator listens only once it has been asked for an item.
+ * Adds an `error` listener to a Node stream that is read later or never. Its iterator listens only after the first
+ * read, and an unhandled `error` event, as for a missing file, would crash the process.
  *
- * @param onError called when a stream of Node fails, also before it is read. Its iterator throws the same error
+ * @param onError called when the stream fails, even before it is read. Its iterator throws the same error
  */
 export function guardSource(source: unknown, onError: (error: unknown) => void = ignore): void {
   if (isNodeStream(source)) source.on("error", onError);
 }
 
-/** @throws TypeError that begins with `wanted`, when `source` cannot be iterated */
+/** @throws TypeError with the message prefix `wanted` if `source` is not iterable */
 export function assertIterable(source: unknown, wanted: string): asserts source is Items<unknown> {
   const items = source as Partial<AsyncIterable<unknown> & Iterable<unknown>> | null | undefined;
   if (typeof items?.[Symbol.asyncIterator] === "function" || typeof items?.[Symbol.iterator] === "function") return;
   throw new TypeError(`${wanted} an Iterable or AsyncIterable, got ${source === null ? "null" : typeof source}`);
 }
 
-/** The iterator of a source. Its `return()` closes a stream of Node also if nothing was read from it. */
+/** The iterator of a source. Its `return()` destroys a Node stream even if nothing was read. */
 export function iterateSource(source: Items<unknown>): AnyIterator {
-  // A string is iterable too, and `in` does not take it.
+  // A string is iterable too, but the `in` operator throws for it.
   const items = source as Partial<AsyncIterable<unknown>> & Iterable<unknown>;
   const iterator = syncResult("[Symbol.asyncIterator]()", items[Symbol.asyncIterator]?.());
   if (iterator === undefined) return syncResult("[Symbol.iterator]()", items[Symbol.iterator]());
   return isNodeStream(source) ? new ClosingIterator(source, iterator) : iterator;
 }
 
-/** Node's iterator of a stream is a generator, which does nothing at its `return()` if it was never asked for an item. */
+/** A Node stream's iterator is a generator, whose `return()` does nothing before the first `next()`. */
 class ClosingIterator implements AsyncIterator<unknown> {
   readonly #stream: NodeStream;
   readonly #items: AsyncIterator<unknown>;

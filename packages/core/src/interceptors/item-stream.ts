@@ -1,15 +1,15 @@
 import { checkedNewest } from "../support/newest.ts";
 import { rejectCall } from "../errors/reject-call.ts";
 
-/** What an {@link ItemStream} reports to: the call that it belongs to. */
+/** Receives the events of an {@link ItemStream}. Implemented by the stream's call. */
 export interface ItemStreamOwner {
   /** The reader asked for the first item. */
   onStarted?(): void;
-  /** The reader asked for an item, and none waits. */
+  /** The reader asked for an item while the queue is empty. */
   onWanted?(): void;
-  /** An item was read, or dropped because the reader has left: the sender can get credit for its bytes. */
+  /** An item was read or dropped, so its bytes can be returned to the flow control window. */
   onConsumed(bytes: number): void;
-  /** The reader left before the end. Called at most once, and not after the end. */
+  /** The reader stopped before the end. Called at most once, and not after the end. */
   onLeft(): void;
 }
 
@@ -17,13 +17,12 @@ type Taker<T> = (result: IteratorResult<T, undefined> | Promise<never>) => void;
 
 type End = { readonly type: "closed" } | { readonly type: "failed"; readonly error: unknown };
 
-/** How many read items stay at the front of the queue before it is cut, and at least half of it: to cut copies the rest. */
+/** The queue is compacted when this many items, and at least half of it, are read. Compacting copies the rest. */
 const cutAfter = 64;
 
 /**
- * A queue of received items, from a connection that pushes them to one reader with a `for await` loop. It has no bound of its
- * own: the sender's credit bounds it, which is renewed as items are read. When the call ends, items that wait can still be read,
- * but no longer count.
+ * A queue of received items, pushed by a connection and read by one `for await` loop. Only flow control bounds it: the
+ * sender's window is replenished as items are read. Queued items stay readable after the call has ended.
  */
 export class ItemStream<T> implements AsyncIterableIterator<T> {
   readonly #owner: ItemStreamOwner;
@@ -39,19 +38,19 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
   #aborted = false;
   readonly #newest: number;
 
-  /** Called once: when the stream has ended and no item waits any more. */
+  /** Called once, when the stream has ended and its queue is empty. */
   whenRead: (() => void) | undefined = undefined;
 
   /**
-   * @param newest how many items wait for a slow reader; older ones are dropped
-   * @throws RangeError unless that is a whole number from 1, or Infinity
+   * @param newest most items queued for a slow reader; older items are dropped
+   * @throws RangeError unless `newest` is a positive integer or Infinity
    */
   constructor(owner: ItemStreamOwner, newest: number = Infinity) {
     this.#owner = owner;
     this.#newest = checkedNewest(newest);
   }
 
-  /** How many items wait to be read. */
+  /** Number of queued items. */
   get waiting(): number {
     return this.#items.length - this.#taken;
   }
@@ -77,17 +76,17 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
     taker({ value: item, done: false });
   }
 
-  /** Ends the stream after the items that wait. */
+  /** Ends the stream after the queued items. */
   close(): void {
     this.#finish({ type: "closed" });
   }
 
-  /** Ends the reader's loop with an error, after the items that wait. */
+  /** Makes the reader's loop throw `error` after the queued items. */
   fail(error: unknown): void {
     this.#finish({ type: "failed", error });
   }
 
-  /** Ends the reader's loop with an error at once, and drops the items that wait, also if the stream has ended after them. */
+  /** Makes the reader's loop throw `error` at once, dropping queued items, even if the stream has already ended. */
   abort(error: unknown): void {
     if (this.#over || (this.#end !== undefined && this.waiting === 0)) return;
     this.#aborted = true;
@@ -102,7 +101,7 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
   }
 
   [Symbol.asyncIterator](): this {
-    if (this.#over) throw new TypeError("A stream can be iterated once");
+    if (this.#over) throw new TypeError("A stream can be iterated only once");
     return this;
   }
 
@@ -151,7 +150,7 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
     return Promise.resolve({ value: undefined, done: true });
   }
 
-  /** Takes the oldest item that waits. */
+  /** Removes and returns the oldest queued item. */
   #shift(): T {
     const value = this.#items[this.#taken] as T;
     const bytes = this.#sizes[this.#taken] as number;
@@ -159,11 +158,11 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
     if (this.#taken === this.#items.length || (this.#taken >= cutAfter && this.#taken * 2 >= this.#items.length))
       this.#cut();
     this.#owner.onConsumed(bytes);
-    this.#tellRead();
+    this.#notifyRead();
     return value;
   }
 
-  #tellRead(): void {
+  #notifyRead(): void {
     const { whenRead } = this;
     if (whenRead === undefined || this.#end === undefined || this.waiting > 0) return;
     this.whenRead = undefined;
@@ -183,6 +182,6 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
     this.#sizes = [];
     this.#taken = 0;
     if (bytes > 0) this.#owner.onConsumed(bytes);
-    this.#tellRead();
+    this.#notifyRead();
   }
 }

@@ -5,10 +5,9 @@ import type { Method } from "../contract/contract.ts";
 import type { RpcError } from "../errors/rpc-error.ts";
 
 /**
- * Watches calls, for tracing and metrics, at a fraction of the cost of interceptors. Option `observer` of clients and servers; {@link observeProcess}
- * gives one to all of a process. It cannot change the result of a call: what it throws becomes a warning of the process.
- *
- * Each call gets a watch of its own, so its start and its end belong together.
+ * Observes calls for tracing and metrics, far more cheaply than an interceptor. Pass it as the `observer` option of a
+ * client or server, or to {@link observeProcess}. It cannot change a call's result; its errors become process warnings.
+ * Its methods return an object with the hooks for one call.
  *
  * @example
  * ```ts
@@ -21,56 +20,55 @@ import type { RpcError } from "../errors/rpc-error.ts";
  * ```
  */
 export interface Observer {
-  /**
-   * A client begins a call, which may take several attempts. Runs where the call is made, in the caller's async context. Returns nothing for a call
-   * that need not be watched.
-   */
+  /** Called in the caller's async context when a client starts a call. Return `undefined` to ignore the call. */
   clientCall?(call: ObservedCall): ClientCallWatch | undefined;
-  /** An attempt of a call has arrived at a server. Returns nothing for one that need not be watched. */
+  /** Called when an attempt of a call arrives at a server. Return `undefined` to ignore it. */
   serverCall?(call: Context): ServerCallWatch | undefined;
 }
 
-/** A call of a client, as it is now. Valid until {@link ClientCallWatch.onEnd} returns. */
+/** A live view of a client call. Valid until {@link ClientCallWatch.onEnd} returns. */
 export interface ObservedCall {
   readonly method: Method;
   /** The client's target: an address, a list of them, or the name of the service. */
   readonly target: string;
-  /** Name of the client's wire protocol: `pipit`, `grpc`, `thrift`, `dubbo`, or `tri` for Dubbo's Triple. */
+  /** The client's protocol: `pipit`, `grpc`, `thrift`, `dubbo`, or `tri` for Dubbo's Triple. */
   readonly protocol: string;
-  /** Full name of the method where that protocol spells it differently: `shop.Shop/GetPrice` over gRPC, for `getPrice` of the contract. */
+  /** The protocol's full method name, if it differs from the contract's: `shop.Shop/GetPrice` for `getPrice`. */
   readonly wireName: string | undefined;
-  /** Where its latest attempt went, as `host:port`; undefined before the first. */
+  /** Address of the latest attempt, as `host:port`; undefined before the first attempt. */
   readonly endpoint: string | undefined;
   /** Number of its latest attempt or hedge, from 1; 0 before the first. */
   readonly attempt: number;
-  /** Since its start, in milliseconds. */
+  /** Milliseconds since the call started. */
   readonly elapsedMs: number;
-  /** All attempts, waits and hedges. Made when it is read, which costs as much as a tenth of a small call. */
+  /** All attempts, waits and hedges. Built on each read, which costs a tenth of a small call. */
   readonly record: CallRecord;
 }
 
-/** What an {@link Observer} wants of one call of a client. */
+/** An {@link Observer}'s hooks and additions for one client call. */
 export interface ClientCallWatch {
-  /** The W3C trace context that each attempt sends. Default: that of the call whose handler makes this one. */
+  /** The W3C trace context that each attempt sends. Default: the parent call's. */
   readonly traceparent?: string | undefined;
-  /** Sent beside the caller's metadata, which win. An entry with which they are more than 4 KiB, or do not fit, is left out. */
+  /**
+   * Extra request metadata; the caller's entries take precedence. Entries beyond 4 KiB or the size limit are dropped.
+   */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
-  /** The call has ended, after all its attempts. `error` is what its caller gets. Runs in any async context. */
+  /** Called when the call has ended, after all attempts, with the caller's error. Runs in any async context. */
   onEnd?(call: ObservedCall, error: RpcError | undefined): void;
 }
 
-/** What an {@link Observer} wants of one call at a server. */
+/** An {@link Observer}'s hooks for one server call. */
 export interface ServerCallWatch {
   /**
-   * Runs a function of the call, and returns what it returns: interceptors, the handler, and later each step of its generator. For an async context
-   * in which all of them run, such as that of the active span.
+   * Wraps the interceptors, the handler and each step of its generator, for example to activate a span. Must call `fn`
+   * and return its result.
    */
   run?<T>(fn: () => T): T;
   /** The handler failed unexpectedly, with `error`. The caller gets only the `id`. */
   onError?(error: unknown, id: string): void;
   /**
-   * The call was answered, refused or cancelled: the last that this is told of it. After a cancel its handler may still run. `code` is absent after success.
-   * Runs in any async context.
+   * Called last, when the call was answered, rejected or cancelled. A cancelled handler may still be running. `code` is
+   * absent on success. Runs in any async context.
    */
   onEnd?(call: Context, code: Code | undefined): void;
 }

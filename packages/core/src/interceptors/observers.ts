@@ -17,7 +17,7 @@ export class Observers {
     this.#own = own;
   }
 
-  /** One observer for all of them; undefined if there is none, as for most clients and servers. */
+  /** All observers combined into one; undefined if there are none. */
   get current(): Observer | undefined {
     const { observers } = this.#shared;
     if (observers !== this.#seen) {
@@ -28,7 +28,7 @@ export class Observers {
   }
 }
 
-/** Asks the observer for a watch. */
+/** Gets the observer's hooks for a client call. An error becomes a warning. */
 export function watchClientCall(observer: Observer, call: ObservedCall): ClientCallWatch | undefined {
   try {
     return checked(observer.clientCall?.(call));
@@ -37,7 +37,7 @@ export function watchClientCall(observer: Observer, call: ObservedCall): ClientC
   }
 }
 
-/** Asks the observer for a watch. */
+/** Gets the observer's hooks for a server call. An error becomes a warning. */
 export function watchServerCall(observer: Observer, call: Context): ServerCallWatch | undefined {
   try {
     return checked(observer.serverCall?.(call));
@@ -46,16 +46,16 @@ export function watchServerCall(observer: Observer, call: Context): ServerCallWa
   }
 }
 
-/** Refuses the promise of an async function, which would watch nothing. */
+/** Rejects a promise, since the hooks of an async observer method would never be called. */
 function checked<T extends object>(watch: T | undefined): T | undefined {
   if (!isThenable(watch)) return watch;
   warnIfRejected(watch);
-  throw new TypeError("An observer returned a promise of a watch: clientCall and serverCall cannot be async");
+  throw new TypeError("An observer returned a promise: clientCall and serverCall cannot be async");
 }
 
 /**
- * Runs a function of a call as its watch wants it. It runs once and its result counts, whatever `run` does: an observer's mistake must not disturb the
- * call, and still less end the process.
+ * Runs `fn` inside the observer's `run` hook. `fn` runs exactly once and its result is returned even if the hook
+ * misbehaves, since an observer's bug must not affect the call.
  */
 export function runWatched<T>(watch: ServerCallWatch, fn: () => T): T {
   let end: "value" | "error" | undefined;
@@ -82,12 +82,12 @@ export function runWatched<T>(watch: ServerCallWatch, fn: () => T): T {
   return step();
 }
 
-/** Takes what a function of the user returned that need not return anything. If that is a promise, its rejection becomes a warning, as an error would. */
+/** If a user function returned a promise, turns its rejection into a warning. */
 export function warnIfRejected(returned: unknown): void {
   if (isThenable(returned)) Promise.resolve(returned).catch(warn);
 }
 
-/** Tells a watch, if there is one, that its call has ended. */
+/** Calls an observer's `onEnd` hook, if there is one. */
 export function tellWatchEnd<C, E>(
   watch: { onEnd?(call: C, outcome: E): void } | undefined,
   call: C,
@@ -100,13 +100,13 @@ export function tellWatchEnd<C, E>(
   }
 }
 
-/** Most different warnings of {@link warn}. */
+/** Most distinct warnings that {@link warn} emits. */
 const maxWarnings = 100;
 const warnings = new Set<string>();
 
 /**
- * An observer's mistake must not disturb the call that it watches. It becomes a warning of the process, once: an observer that fails does so for each call,
- * and to write thousands of warnings a second would keep the process from its work.
+ * Emits an observer's error as a process warning, once per message. A broken observer fails on every call, and
+ * thousands of warnings a second would overload the process.
  */
 export function warn(error: unknown): undefined {
   const text = messageOf(error);
@@ -124,7 +124,7 @@ function together(observers: readonly Observer[]): Observer | undefined {
       return {
         traceparent: watches.find(({ traceparent }) => traceparent !== undefined)?.traceparent,
         metadata: Object.assign({}, ...watches.map(({ metadata }) => metadata)) as Record<string, string>,
-        onEnd: (ended, error) => tellAll(watches, (watch) => watch.onEnd?.(ended, error)),
+        onEnd: (ended, error) => notifyAll(watches, (watch) => watch.onEnd?.(ended, error)),
       };
     },
     serverCall(call) {
@@ -136,17 +136,17 @@ function together(observers: readonly Observer[]): Observer | undefined {
             (inner, watch) => (watch.run === undefined ? inner : () => runWatched(watch, inner)),
             fn,
           )(),
-        onError: (error, id) => tellAll(watches, (watch) => watch.onError?.(error, id)),
-        onEnd: (ended, code) => tellAll(watches, (watch) => watch.onEnd?.(ended, code)),
+        onError: (error, id) => notifyAll(watches, (watch) => watch.onError?.(error, id)),
+        onEnd: (ended, code) => notifyAll(watches, (watch) => watch.onEnd?.(ended, code)),
       };
     },
   };
 }
 
-function tellAll<T>(watches: readonly T[], tell: (watch: T) => unknown): void {
+function notifyAll<T>(watches: readonly T[], notify: (watch: T) => unknown): void {
   for (const watch of watches) {
     try {
-      warnIfRejected(tell(watch));
+      warnIfRejected(notify(watch));
     } catch (error) {
       warn(error);
     }

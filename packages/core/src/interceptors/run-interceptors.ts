@@ -6,11 +6,10 @@ import { ItemStream } from "./item-stream.ts";
 import { ScopedItems } from "./scoped-items.ts";
 
 /**
- * Runs a request through the interceptors, the first one outermost, and then `last`, which runs the call.
+ * Runs a request through the interceptors, first outermost, and then `last`, which makes the call.
  *
- * @param interceptors at least one
- * @param streams whether requests or replies are a stream. A stream that an interceptor passes on or returns runs in that interceptor's async
- *   context, whoever reads it
+ * @param interceptors must not be empty
+ * @param streams whether the call streams. A stream that an interceptor creates runs in its async context
  */
 export function runInterceptors(
   interceptors: readonly Interceptor[],
@@ -36,7 +35,7 @@ function runFrom(
   return runOne(interceptors[index] as Interceptor, request, next);
 }
 
-/** Gives a promise also for an interceptor that throws at once, or that is plain JavaScript and returns none: whoever calls `next()` awaits it. */
+/** Always returns a promise, even if the interceptor throws synchronously or returns a plain value. */
 const runPlain: RunOne = (interceptor, request, next) => {
   try {
     return Promise.resolve(interceptor(request, next));
@@ -50,14 +49,14 @@ const runScoped: RunOne = async (interceptor, request, next) => {
   let given: InterceptorReply | undefined;
   const reply = await interceptor(request, async (passed) => (given = await next(ownItems(passed, keepScope()))));
   const isCopy = given !== undefined && given !== reply && (reply as InterceptorReply | undefined)?.streaming === true;
-  return ownItems(isCopy ? withLateParts(reply, () => given as InterceptorReply) : reply, scope);
+  return ownItems(isCopy ? withLateMetadata(reply, () => given as InterceptorReply) : reply, scope);
 };
 
 /**
- * A reply that an interceptor has made of what `next()` gave, such as `{ ...reply, messages }`. What comes with the stream or at its end was not there yet, so it
- * is read from the latest that `next()` gave.
+ * Fixes up a copied reply, such as `{ ...reply, messages }`. Metadata, trailers and `end` had not arrived when it was
+ * copied, so they are read from the latest result of `next()`.
  */
-function withLateParts(reply: InterceptorReply, given: () => InterceptorReply): InterceptorReply {
+function withLateMetadata(reply: InterceptorReply, given: () => InterceptorReply): InterceptorReply {
   const members: Record<string, PropertyDescriptor> = Object.getOwnPropertyDescriptors(reply);
   for (const name of ["metadata", "trailers", "end"] as const) {
     const own = members[name];
@@ -76,9 +75,9 @@ function isMissing(part: Metadata | CallEnd | undefined): boolean {
   return part === undefined || ("size" in part && part.size === 0);
 }
 
-/** The same request or reply, with the interceptor's own stream, if it has made one, in its scope. */
+/** Binds a stream that the interceptor created to its async context. Returns other requests and replies unchanged. */
 function ownItems<T extends InterceptorRequest | InterceptorReply>(part: T, scope: AsyncScope): T {
-  // An interceptor of plain JavaScript may have given anything; who gets it says so.
+  // An untyped interceptor may return anything. The receiver validates it.
   const items = (part as { readonly messages?: Partial<AsyncIterable<unknown>> } | undefined)?.messages;
   if (typeof items?.[Symbol.asyncIterator] !== "function") return part;
   if (items instanceof ItemStream || items instanceof ScopedItems) return part;

@@ -2,7 +2,7 @@ import { type AsyncScope, keepScope } from "../support/async-scope.ts";
 
 type AnyIterator = AsyncIterator<unknown> | Iterator<unknown>;
 
-/** A stream whose source runs in the async context in which this was made, whoever reads it: a generator's code belongs to whom it was made by. */
+/** An async iterable whose source runs in the async context of its creator, not of its reader. */
 export class ScopedItems implements AsyncIterable<unknown> {
   readonly #open: () => AnyIterator;
   readonly #scope: AsyncScope;

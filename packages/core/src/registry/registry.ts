@@ -1,6 +1,4 @@
-/**
- * One running copy of a service, as it was registered. The object never changes: after an update, the next snapshot has a new one.
- */
+/** One registered, running copy of a service. Immutable: after an update, the next snapshot has a new object. */
 export interface Instance {
   /** Id of the process that serves. Unique within a service. A process uses the same id for all its services. */
   readonly id: string;
@@ -20,13 +18,11 @@ export interface Instance {
   readonly version: string;
   /** Other information for callers. Not secret. */
   readonly metadata: Readonly<Record<string, string>>;
-  /** What its port speaks, such as `pipit` and `grpc`. Absent if that is not known: clients then try it. */
+  /** The protocols of its port, such as `pipit` and `grpc`. If absent, clients try the instance with any protocol. */
   readonly protocols?: readonly string[] | undefined;
 }
 
-/**
- * An {@link Instance} for {@link Registry.register}. Fields that have a default may be absent.
- */
+/** An {@link Instance} for {@link Registry.register}. Fields that have a default may be absent. */
 export interface Registration {
   /** See {@link Instance.id}. */
   readonly id: string;
@@ -50,7 +46,10 @@ export interface Registration {
   readonly protocols?: readonly string[] | undefined;
 }
 
-/** Changes for {@link Lease.update}. Fields that are absent or `undefined` stay as they are; `metadata` is replaced as a whole. */
+/**
+ * Changes for {@link Lease.update}. Fields that are absent or `undefined` stay as they are; `metadata` is replaced as a
+ * whole.
+ */
 export interface InstanceUpdate {
   /** See {@link Instance.weight}. */
   readonly weight?: number | undefined;
@@ -68,8 +67,8 @@ export interface InstanceUpdate {
  * - `up`: it takes calls.
  * - `suspect`: it may be dead. To be used only if no instance is `up`.
  * - `draining`: it completes its calls and takes no new ones.
- * - `stale`: it disappeared together with most of its service. It is kept for a while, since the fault may be on this side. To be used only
- *   as a last resort.
+ * - `stale`: it disappeared together with most of its service. It is kept for a while, since the fault may be on this
+ *   side. To be used only as a last resort.
  *
  * A snapshot does not contain instances that are gone.
  */
@@ -81,7 +80,7 @@ export interface InstanceView extends Instance {
   readonly state: InstanceState;
 }
 
-/** All that is known of a service at one moment. Frozen, and shared by all readers. */
+/** The known instances of a service at one moment. Frozen, and shared by all readers. */
 export interface Snapshot {
   /** Rises with each change of the service. Revisions of two registry objects cannot be compared. */
   readonly revision: number;
@@ -124,48 +123,47 @@ export interface WatchOptions {
 export type Evidence = "refused" | "reset" | "timeout";
 
 /**
- * Knows which processes serve what, and where. The same tests check all implementations.
+ * Service discovery: registers instances, and resolves service names to instances.
  *
- * Whoever created a registry closes it. A client or server that is given one never does.
+ * The creator of a registry must close it. Clients and servers never do.
  */
 export interface Registry {
   /**
    * Registers an instance until its lease ends.
    *
-   * If the service and id are registered already, a newer generation replaces the older one; an equal or older one is refused.
+   * If the service and id are registered already, a newer generation replaces the older one; an equal or older one is
+   * refused.
    *
    * @throws TypeError or RangeError if a field is malformed or too large.
    * @throws Error if the registry is closed, full or read-only, or the instance is registered already.
    */
   register(instance: Registration): Promise<Lease>;
   /**
-   * Follows a service. Each iterator starts with its first `next()`, independent of others.
+   * Subscribes to a service's snapshots. Each iterator is independent, and starts with its first `next()`.
    *
-   * The first snapshot comes at once, also if there are no instances (with DNS, gossip and registry servers it waits for an answer). Then there is one
-   * for each change, with a higher revision. A reader that is slower than the changes gets only the newest one. The iteration ends with
-   * `break`, with `signal`, or when the registry closes.
-   *
-   * Call `next()` only after the previous one has settled; otherwise it rejects.
+   * The first snapshot is immediate, even if empty; DNS, gossip and registry servers first wait for an answer. Each
+   * change then yields a higher revision, and a slow reader gets only the newest. The iteration ends with `break`,
+   * `signal`, or the registry's `close`. Concurrent calls of `next()` reject.
    *
    * @throws Error if the registry is closed or has too many open iterators.
    */
   watch(service: string, options?: WatchOptions): AsyncIterable<Snapshot>;
   /**
-   * The current snapshot of a service: the first one that `watch` would give.
+   * The current snapshot of a service, which `watch` would yield first.
    *
-   * @throws Error if the registry is closed; with DNS and registry servers also if there is no answer, and no earlier one is known.
+   * @throws Error if the registry is closed, or if DNS or a registry server fails and no snapshot is cached.
    */
   list(service: string): Promise<Snapshot>;
   /** Ends all leases and iterators. May be called again. */
   close(): Promise<void>;
   /**
-   * Tells the registry that a connection to an instance has failed. A gossip registry then probes the member at once, and relies only on
-   * the result of that. A DNS registry looks the name up again. Other registries do not have this method.
+   * Reports a failed connection to an instance, as a hint. A gossip registry then probes the member, and a DNS registry
+   * resolves the name again. Other registries omit this method.
    */
   report?(instanceId: string, evidence: Evidence): void;
   /**
-   * Why it may know no instance of a service, such as a server that does not answer. The errors of calls quote it. `undefined` if nothing is in
-   * its way; registries that depend on nothing do not have this method.
+   * Explains why no instance of a service may be known, such as an unreachable registry server, or returns `undefined`.
+   * Call errors quote the text. Registries without external dependencies omit this method.
    */
   obstacle?(service: string): string | undefined;
 }

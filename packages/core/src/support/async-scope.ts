@@ -4,14 +4,14 @@ export type { AsyncScope };
 
 const { AsyncResource } = asyncHooks;
 
-/** Keeps the present async context. Not `AsyncLocalStorage.snapshot()`, which takes a hundred times as long in Node 20. */
+/** Captures the current async context. `AsyncLocalStorage.snapshot()` is a hundred times slower in Node 20. */
 export function keepScope(): AsyncScope {
   return new AsyncResource("PIPIT");
 }
 
 /**
- * Returns a function that makes scopes which begin as `home` is. What one of them enters by `AsyncLocalStorage.enterWith` is not in the others, nor
- * in `home`. They cost a tenth of a scope that is kept.
+ * Returns a factory of child scopes of `home`. A store set by `AsyncLocalStorage.enterWith` in one scope is not visible
+ * in the others or in `home`. A child scope costs a tenth of {@link keepScope}.
  */
 export function scopesFrom(home: AsyncScope): () => AsyncScope {
   if (!storesInResource) return () => home;
@@ -22,8 +22,8 @@ export function scopesFrom(home: AsyncScope): () => AsyncScope {
 }
 
 /**
- * Before Node 24, a store that is entered becomes a property of the `AsyncResource` that runs, and stays there: so each scope is an object of its own,
- * with `home` as its prototype. Later versions, Bun and Deno forget it when `runInAsyncScope` returns.
+ * Before Node 24, `enterWith` stores a property on the running `AsyncResource`, so each scope must be a separate object
+ * that inherits from `home`. Later versions, Bun and Deno discard the store when `runInAsyncScope` returns.
  */
 const storesInResource =
   Number.parseInt(runtimeVersions["node"] ?? "", 10) < 24 && !("bun" in runtimeVersions || "deno" in runtimeVersions);

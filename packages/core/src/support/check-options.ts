@@ -1,13 +1,13 @@
-/** The names of all options of `T`: with `{ host: 1, port: 1 } satisfies OptionNames<…>` the compiler checks that none is missing. */
+/** All option names of `T`. `{ host: 1, port: 1 } satisfies OptionNames<…>` checks that none is missing. */
 export type OptionNames<T> = Readonly<Record<keyof T, 1>>;
 
 /**
- * Refuses unknown options, and values that are no objects, as in `server.listen(50051)`. Without this a misspelled option would silently
- * have its default. Types do not catch that in plain JavaScript, nor for an object that was made elsewhere.
+ * Rejects unknown options and non-objects, as in `server.listen(50051)`. A misspelled option would otherwise be ignored
+ * silently, which types do not always catch.
  *
- * @param where the function and option that they belong to, such as `createClient({ connection })`
- * @param elsewhere options that belong to another function, with the text that says where
- * @throws TypeError that names the option and lists the known ones
+ * @param where names the options in errors, such as `createClient({ connection })`
+ * @param elsewhere hints for options that belong to another function
+ * @throws TypeError that names the option and lists the known options
  */
 export function checkOptions(
   where: string,
@@ -34,7 +34,7 @@ export function describeValue(value: unknown): string {
 }
 
 /**
- * Refuses an option that lacks the method it must have, such as `transport: tcp` in place of `tcp()`.
+ * Checks that an option has the given method, which catches `transport: tcp` instead of `tcp()`.
  *
  * @throws TypeError that says what was expected
  */

@@ -14,9 +14,9 @@ export function isThenable(value: unknown): value is PromiseLike<unknown> {
 }
 
 /**
- * Refuses what the `next()` of an iterator gave and is no result, as a loop over it would.
+ * Checks the result of an iterator's `next()`, as a `for` loop would.
  *
- * @throws TypeError that says what was wanted
+ * @throws TypeError if the result is not an object
  */
 export function assertStep(step: unknown): void {
   if (typeof step === "object" && step !== null) return;

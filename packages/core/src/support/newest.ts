@@ -1,6 +1,6 @@
 import { describeValue } from "./check-options.ts";
 
-/** The option `newest` of streams. @throws RangeError unless it is a whole number from 1, or Infinity */
+/** Checks the `newest` option. @throws RangeError unless it is a positive integer or Infinity */
 export function checkedNewest(newest: number): number {
   if ((Number.isInteger(newest) && newest >= 1) || newest === Infinity) return newest;
   throw new RangeError(`Option newest: expected a whole number of items from 1, got ${describeValue(newest)}`);

@@ -1,6 +1,6 @@
 /**
- * Makes an error without the lines of its stack, which take most of the time. For errors that begin in this library: its lines tell the user nothing,
- * and those of a failed call are replaced by the caller's (`reject-call.ts`). Thousands of calls may fail in one moment.
+ * Creates an error without a stack trace, which is most of its cost when thousands of calls fail at once. Library
+ * frames do not help users, and a failed call gets the caller's stack anyway (`reject-call.ts`).
  */
 export function untraced<T>(make: () => T): T {
   const stackTraceLimit: unknown = Reflect.get(Error, "stackTraceLimit");

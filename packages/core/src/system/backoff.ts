@@ -1,12 +1,14 @@
 import { type Random, uniform } from "./random.ts";
 
-/** How long to stay away after failures. */
+/** Exponential backoff between connection attempts. */
 export interface BackoffOptions {
   /** Wait after the first failure, in milliseconds. Default 1,000. */
   readonly baseMs?: number | undefined;
   /** Growth per further failure. Default 1.6. */
   readonly factor?: number | undefined;
-  /** Share by which each wait varies at random, either way, so that clients do not reconnect in step. Default 0.2. */
+  /**
+   * Random variation of each delay, as a fraction either way, so that clients do not reconnect in step. Default 0.2.
+   */
   readonly jitter?: number | undefined;
   /** Longest wait, in milliseconds, before jitter. Default 120,000. */
   readonly maxMs?: number | undefined;
@@ -30,8 +32,8 @@ export function backoffMs(failures: number, options: Required<BackoffOptions>, r
 }
 
 /**
- * Wait before retry number `retry` of a call, in milliseconds: uniform in 0 … `base · 2^(retry − 1)`, at most `max` ("full
- * jitter"): callers that failed together do not come back together.
+ * Delay before retry number `retry`, in milliseconds, with full jitter: uniform in 0 … min(`maxMs`, `baseMs` · 2^(retry
+ * − 1)).
  */
 export function retryDelayMs(retry: number, options: { baseMs: number; maxMs: number }, random: Random): number {
   let ceilingMs = options.baseMs;

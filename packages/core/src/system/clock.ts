@@ -5,14 +5,19 @@ export interface TimerOptions {
 }
 
 /**
- * The source of time. Everything that waits takes a clock as an argument, so that tests and simulations can control time. The default is
- * {@link systemClock}.
+ * The source of time. Everything that waits takes a clock as an argument, so that tests and simulations can control
+ * time. The default is {@link systemClock}.
  */
 export interface Clock {
   /** Milliseconds on a monotonic scale of unknown origin; may have a fraction. */
   now(): number;
-  /** Calls `fn` once, no earlier than `delayMs` from now. Returns a function that cancels it, which may be called again. */
+  /**
+   * Calls `fn` once, no earlier than `delayMs` from now. Returns a function that cancels it, which may be called again.
+   */
   after(delayMs: number, fn: () => void, options?: TimerOptions): () => void;
-  /** Calls `fn` once at the end of this turn of the event loop, after the promise callbacks that are due. Used to flush output. */
+  /**
+   * Calls `fn` once at the end of this turn of the event loop, after the promise callbacks that are due. Used to flush
+   * output.
+   */
   soon(fn: () => void): void;
 }

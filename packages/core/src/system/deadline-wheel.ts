@@ -1,19 +1,20 @@
 import type { Clock } from "./clock.ts";
 
 /*
- * A hierarchical timing wheel (Varghese and Lauck, 1987): three rings of 256 slots, of 1 ms, 256 ms and 65.5 s each. An entry is put into
- * the innermost ring that reaches its deadline; when time reaches a slot of an outer ring, its entries move inwards. Adding and removing
- * are O(1): the slots are intrusive linked lists, whose links are fields of the entries, so nothing is allocated.
+ * A hierarchical timing wheel (Varghese and Lauck, 1987): three rings of 256 slots, of 1 ms, 256 ms and 65.5 s each. An
+ * entry is put into the innermost ring that reaches its deadline; when time reaches a slot of an outer ring, its
+ * entries move inwards. Adding and removing are O(1): the slots are intrusive linked lists, whose links are fields of
+ * the entries, so nothing is allocated.
  *
- * One timer serves all entries. It is set for the next slot that has any, and is not changed when an entry is removed: under load
- * thousands of calls begin and end between two firings.
+ * One timer serves all entries. It is set for the next slot that has any, and is not changed when an entry is removed:
+ * under load thousands of calls begin and end between two firings.
  */
 
 /** Something with a deadline, such as a call. The `wheel…` fields belong to the wheel while the entry is in it. */
 export interface WheelEntry {
-  /** The moment at which {@link onDeadline} is due, on the wheel's clock. */
+  /** When {@link onDeadline} is due, on the wheel's clock. */
   readonly deadlineMs: number;
-  /** The slot that the entry is in; undefined if it is in none, and at first. */
+  /** The entry's current slot; undefined while it is not in the wheel. */
   wheelSlot: WheelSlot | undefined;
   wheelNext: WheelEntry | undefined;
   wheelPrevious: WheelEntry | undefined;
@@ -28,20 +29,28 @@ export interface WheelSlot {
 
 const slotCount = 256;
 const slotMask = slotCount - 1;
-/** Ticks (milliseconds) per slot, by ring. Ticks are divided by these and not shifted, since after 25 days they have more than 31 bits. */
+/**
+ * Ticks (milliseconds) per slot, by ring. Ticks are divided by these and not shifted, since after 25 days they have
+ * more than 31 bits.
+ */
 const slotTicks = [1, slotCount, slotCount * slotCount] as const;
 const outermost = slotTicks.length - 1;
-/** How far the outermost ring reaches, in ticks: about 4.6 hours. Entries with later deadlines wait in its last slot. */
+/**
+ * How far the outermost ring reaches, in ticks: about 4.6 hours. Entries with later deadlines wait in its last slot.
+ */
 const horizonTicks = (slotCount - 1) * slotTicks[2];
 /** Longest delay of a timer, in milliseconds: the 32-bit limit of most systems. */
 const maxDelayMs = 0x7fff_ffff;
 /** If the timer is later than this, in milliseconds, the process was stalled. */
 const stallMs = 10;
-/** Wait after a stall, in milliseconds, since on a busy machine the kernel needs time too to deliver what came meanwhile. */
+/**
+ * Wait after a stall, in milliseconds, since on a busy machine the kernel needs time too to deliver what came
+ * meanwhile.
+ */
 const stallGraceMs = 5;
 
-/** Most entries that expire in one turn of the event loop. Thousands may have the same deadline, and what each leads to takes some microseconds. */
-const mostPerTurn = 128;
+/** Most entries that expire per event loop turn. Thousands may share a deadline, and each takes microseconds. */
+const maxPerTurn = 128;
 
 /** Options of {@link DeadlineWheel}. */
 export interface DeadlineWheelOptions {
@@ -49,10 +58,11 @@ export interface DeadlineWheelOptions {
 }
 
 /**
- * Deadlines of many calls with one timer, to 1 ms and never early. The timer does not keep the process alive.
+ * A timer wheel that tracks many deadlines with one timer, to 1 ms and never early. The timer does not keep the process
+ * alive.
  *
- * Entries expire one turn of the event loop after the timer has fired, or a little later if the timer itself was late. After a stall the
- * event loop runs timers before it reads sockets, and a reply that is unread in a socket must still win.
+ * Entries expire one event loop turn after the timer fires, or slightly later if it fired late. Timers run before
+ * socket reads, and a reply that is already in a socket must win over the deadline.
  */
 export class DeadlineWheel {
   readonly #clock: Clock;
@@ -69,7 +79,10 @@ export class DeadlineWheel {
   #dueMs = 0;
   #disarm: (() => void) | undefined;
   #size = 0;
-  /** Deadline, slot and tick of the newest entry. The next one often has the same deadline, and then goes to the same slot. */
+  /**
+   * Deadline, slot and tick of the newest entry. The next one often has the same deadline, and then goes to the same
+   * slot.
+   */
   #lastMs = Number.NaN;
   #lastSlot: WheelSlot = { first: undefined };
   #lastTick = 0;
@@ -86,8 +99,9 @@ export class DeadlineWheel {
   }
 
   /**
-   * Adds an entry. Does nothing for a deadline of Infinity; one in the past expires soon, but not before this returns. Reads the clock only
-   * if the timer must be set. So the wheel may be behind the real time, and put the entry into an outer ring, from where it moves inwards.
+   * Adds an entry. Does nothing for a deadline of Infinity; one in the past expires soon, but not before this returns.
+   * Reads the clock only if the timer must be set. So the wheel may be behind the real time, and put the entry into an
+   * outer ring, from where it moves inwards.
    */
   add(entry: WheelEntry): void {
     if (entry.wheelSlot !== undefined) this.remove(entry);
@@ -121,7 +135,10 @@ export class DeadlineWheel {
     return entries;
   }
 
-  /** Stops the timer and removes all entries without `onDeadline`. Calls `forgotten` with each. The wheel can be used again. */
+  /**
+   * Stops the timer and removes all entries without `onDeadline`. Calls `forgotten` with each. The wheel can be used
+   * again.
+   */
   clear(forgotten?: (entry: WheelEntry) => void): void {
     this.#disarm?.();
     this.#disarm = undefined;
@@ -163,11 +180,11 @@ export class DeadlineWheel {
     const lateMs = this.#clock.now() - this.#dueMs;
     // So that `add` sets no timer until then.
     this.#armedTick = Number.NEGATIVE_INFINITY;
-    if (lateMs < stallMs) this.#judgeNextTurn();
-    else this.#disarm = this.#clock.after(stallGraceMs, () => this.#judgeNextTurn(), { background: true });
+    if (lateMs < stallMs) this.#advanceNextTurn();
+    else this.#disarm = this.#clock.after(stallGraceMs, () => this.#advanceNextTurn(), { background: true });
   }
 
-  #judgeNextTurn(): void {
+  #advanceNextTurn(): void {
     this.#disarm = this.#clock.after(0, () => this.#advance(), { background: true });
   }
 
@@ -175,8 +192,8 @@ export class DeadlineWheel {
     this.#disarm = undefined;
     this.#armedTick = Number.POSITIVE_INFINITY;
     const target = Math.floor(this.#clock.now() - this.#originMs);
-    this.#expiring = mostPerTurn;
-    // The last turn may have left some at its tick.
+    this.#expiring = maxPerTurn;
+    // The previous turn may have left entries at this tick.
     this.#expire();
     while (this.#size > 0 && this.#expiring > 0) {
       const next = this.#nextTick();
@@ -186,7 +203,7 @@ export class DeadlineWheel {
     }
     if (this.#expiring === 0) {
       this.#armedTick = Number.NEGATIVE_INFINITY;
-      return this.#judgeNextTurn();
+      return this.#advanceNextTurn();
     }
     this.#moveTo(Math.max(this.#tick, target));
     if (this.#size === 0) return;
@@ -255,8 +272,8 @@ function slotIndex(level: number, tick: number): number {
 }
 
 /**
- * Adds the entry as the second of the list. As the first it would be stored in the slot, an old object, and V8's write barrier has extra
- * work for each old object that gets a reference to a young one.
+ * Adds the entry as the second of the list. As the first it would be stored in the slot, an old object, and V8's write
+ * barrier has extra work for each old object that gets a reference to a young one.
  */
 function link(slot: WheelSlot, entry: WheelEntry): void {
   const { first } = slot;

@@ -1,6 +1,6 @@
 /**
- * The source of randomness, for jitter, choices, ids, salts, keys and trace ids. Passed in as an argument, so that a run can be repeated
- * with its seed. The default is {@link systemRandom}.
+ * The source of randomness, for jitter, choices, ids, salts, keys and trace ids. Passed in as an argument, so that a
+ * run can be repeated with its seed. The default is {@link systemRandom}.
  */
 export interface Random {
   /** A whole number, uniform in 0 … 2^32 − 1. */

@@ -8,19 +8,19 @@ const { clearImmediate, clearTimeout, nextTick, now, setImmediate, setTimeout } 
 const maxTimerMs = 0x7fff_ffff;
 
 /**
- * The async context of no call. Timers in the background serve many calls, and set themselves again: in the context of the call that was there first, they
- * would keep for ever what an `AsyncLocalStorage` has for it, such as its request.
+ * An async context without a call. Background timers are shared and re-arm themselves, so in a call's context they
+ * would retain its `AsyncLocalStorage` stores forever.
  */
-const nobody = keepScope();
+const noCallScope = keepScope();
 
 /**
- * The process's monotonic clock and timers. `after(0)` uses `setImmediate`: called from a timer, it runs after sockets were read, which
- * `setTimeout(fn, 0)` does not guarantee. Fake timers of test tools do not change it.
+ * The process's monotonic clock and timers. `after(0)` uses `setImmediate`: called from a timer, it runs after sockets
+ * were read, which `setTimeout(fn, 0)` does not guarantee. Fake timers of test tools do not change it.
  */
 export const systemClock: Clock = {
   now,
   after(delayMs, fn, options) {
-    if (options?.background === true) return nobody.runInAsyncScope(after, undefined, delayMs, fn, options);
+    if (options?.background === true) return noCallScope.runInAsyncScope(after, undefined, delayMs, fn, options);
     return after(delayMs, fn, options);
   },
   soon: (fn) => nextTick(fn),
@@ -28,7 +28,8 @@ export const systemClock: Clock = {
 
 function after(delayMs: number, fn: () => void, options: TimerOptions | undefined): () => void {
   if (delayMs <= 0) {
-    // Not `unref`ed even for `background`, since Bun drops such immediates. This keeps the process alive for one turn at most.
+    // Not `unref`ed even for `background`, since Bun drops such immediates. This keeps the process alive for one turn
+    // at most.
     const immediate = setImmediate(fn);
     return () => clearImmediate(immediate);
   }
@@ -38,7 +39,7 @@ function after(delayMs: number, fn: () => void, options: TimerOptions | undefine
   return () => clearTimeout(timer);
 }
 
-/** Waits longer than one timer can, by several in a row. */
+/** Chains timers for a delay beyond the limit of one timer. */
 function afterMany(delayMs: number, fn: () => void, options: TimerOptions | undefined): () => void {
   let cancel = (): void => {};
   const rest = (): void => {

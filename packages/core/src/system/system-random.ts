@@ -1,6 +1,8 @@
 import type { Random } from "./random.ts";
 
-/** How many 32-bit numbers are drawn from the system at once, since one system call costs as much as drawing a hundred. */
+/**
+ * How many 32-bit numbers are drawn from the system at once, since one system call costs as much as drawing a hundred.
+ */
 const poolWords = 256;
 
 /** The system's cryptographic randomness, from the global `crypto`, since `node:crypto` takes longer to load. */

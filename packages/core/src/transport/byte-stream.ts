@@ -1,6 +1,6 @@
 import type { Clock } from "../system/clock.ts";
 
-/** The peer, as far as the byte stream knows it. */
+/** The remote end of a byte stream. */
 export interface StreamPeer {
   /** `host:port`, `[v6]:port` or `unix:/path`. */
   readonly address: string;
@@ -48,8 +48,8 @@ export interface ByteStreamHandler {
 }
 
 /**
- * An ordered, reliable stream of bytes between two ends: the seam below the session. TCP, TLS, Unix sockets and the
- * simulated network provide it.
+ * An ordered, reliable, bidirectional byte stream, on which protocols run. TCP, TLS, Unix sockets and the simulated
+ * network implement it.
  */
 export interface ByteStream {
   readonly peer: StreamPeer;
@@ -74,7 +74,10 @@ export interface ByteStream {
   /** Stops reading. The peer can go on writing until the buffers are full. */
   pause(): void;
   resume(): void;
-  /** As for Node's sockets: after `unref` the stream does not keep the process alive, until `ref`. Absent if it never does. */
+  /**
+   * As for Node's sockets: after `unref` the stream does not keep the process alive, until `ref`. Absent if it never
+   * does.
+   */
   ref?(): void;
   unref?(): void;
 }
@@ -101,15 +104,15 @@ export interface ListenAddress {
 /** Options of {@link ByteTransport.listen}. */
 export interface ByteListenOptions {
   /**
-   * Most streams open at once, including those whose handshake is under way; further ones are closed at once. Default: no bound. Transports
-   * that cannot be reached from outside the process may ignore it.
+   * Most streams open at once, including those whose handshake is under way; further ones are closed at once. Default:
+   * no bound. Transports that cannot be reached from outside the process may ignore it.
    */
   readonly maxStreams?: number | undefined;
   /** Protocols to offer in the TLS handshake (ALPN). Clients that want none of them are served all the same. */
   readonly alpn?: readonly string[] | undefined;
 }
 
-/** A listening end. */
+/** A listening socket that accepts byte streams. */
 export interface ByteListener {
   /** Where it listens, with the port that the system chose: `host:port`, `[v6]:port` or `unix:/path`. */
   readonly address: string;

@@ -1,53 +1,56 @@
 import { checkOptions, describeValue } from "../support/check-options.ts";
 
-/** Bounds of one connection that every wire has. In brackets: what happens when it is exceeded. */
+/** Connection limits that every protocol has. Brackets show the consequence of exceeding a limit. */
 export interface ConnectionLimits {
   /** Largest message, encoded, in bytes [resource_exhausted]. Default 4 MiB. */
   readonly maxMessageBytes: number;
   /** Calls open at once on a connection [refused: resource_exhausted]. Default 4,096; at most 1,048,576. */
   readonly maxStreams: number;
-  /** Longest wait for the peer's preface, for `authenticate`, and for the rest of a frame that has begun, in milliseconds. Default 10 s. */
+  /**
+   * Longest wait for the peer's preface, for `authenticate`, and for the rest of a frame that has begun, in
+   * milliseconds. Default 10 s.
+   */
   readonly handshakeTimeoutMs: number;
-  /** Silence after which a ping is sent while calls are open, in milliseconds. Default 10 s. */
+  /** Keepalive: idle time before a ping is sent while calls are open, in milliseconds. Default 10 s. */
   readonly keepaliveMs: number;
   /** Longest wait for the answer to a ping, in milliseconds. Default 5 s. */
   readonly keepaliveTimeoutMs: number;
 }
 
 /**
- * These and the bounds of Pipit's own wire. `docs/limits.md` names the abuse that each one stops. Another wire uses those that it has a meaning
- * for, and takes the rest as options of its own.
+ * {@link ConnectionLimits} plus the limits of the native protocol; `docs/limits.md` explains each. Other protocols use
+ * those that apply to them, and have their own options for the rest.
  */
 export interface SessionLimits extends ConnectionLimits {
-  /** Bytes of unfinished messages held for a connection [refused: resource_exhausted]. Default 16 MiB. */
+  /** Bytes of partly received messages per connection [refused: resource_exhausted]. Default 16 MiB. */
   readonly maxReassemblyBytes: number;
-  /** The same for all connections of the process [refused: resource_exhausted]. Default 256 MiB. */
+  /** Bytes of partly received messages in the whole process [refused: resource_exhausted]. Default 256 MiB. */
   readonly maxProcessReassemblyBytes: number;
-  /** Credit for unconsumed items of one stream, in bytes. Default 256 KiB, and never less. */
+  /** Initial flow control window of a stream, in bytes. Default 256 KiB, and never less. */
   readonly streamWindowBytes: number;
-  /** Largest credit that a stream grows to on a path with high bandwidth and delay, in bytes. Default 16 MiB. */
+  /** Largest flow control window that a stream grows to on a high-latency path, in bytes. Default 16 MiB. */
   readonly maxStreamWindowBytes: number;
-  /** Credit for unconsumed items of all streams of a connection, in bytes. Default 32 MiB, and never less than 1 MiB. */
+  /** Flow control window of a connection, in bytes. Default 32 MiB, and never less than 1 MiB. */
   readonly connectionWindowBytes: number;
   /**
-   * Unread items that all connections of the process may hold, in bytes. From half of it on, windows stop growing. Past it, a new item
-   * ends its stream if its connection holds more than one `streamWindowBytes` [resource_exhausted]. Default 256 MiB.
+   * Bytes of unread stream items in the whole process. Windows stop growing at half of it. Beyond it, a new item fails
+   * its stream if its connection holds more than `streamWindowBytes` [resource_exhausted]. Default 256 MiB.
    */
   readonly maxProcessUnreadBytes: number;
-  /** Bytes that may wait for a peer that does not read; past it, reading from that peer is paused. Default 16 MiB, at least 64 KiB. */
+  /** Unsent bytes for a slow peer; beyond it, reading from that peer pauses. Default 16 MiB, at least 64 KiB. */
   readonly maxUnsentBytes: number;
   /** Methods bound on a connection [connection closed]. Default 1,024. */
   readonly maxBindings: number;
   /**
-   * Bytes of the schemas bound on a connection that differ from this side's own [binding refused: resource_exhausted]. Equal ones count
-   * once. Default 1 MiB.
+   * Bytes of distinct peer schemas per connection that differ from the local ones [binding refused:
+   * resource_exhausted]. Default 1 MiB.
    */
   readonly maxForeignSchemaBytes: number;
-  /** Cancelled calls whose terminal frame the server still owes [connection closed]. Default 16,384. */
+  /** Cancellations that the server has not acknowledged with a terminal frame [connection closed]. Default 16,384. */
   readonly maxOwedEnds: number;
   /**
-   * Control frames (ping, cancel, window, bind) read for each call received, each item received or sent, and each second, beyond 10,000
-   * [connection closed]. Default 100.
+   * Control frames (ping, cancel, window, bind) read for each call received, each item received or sent, and each
+   * second, beyond 10,000 [connection closed]. Default 100.
    */
   readonly maxControlFramesPerCall: number;
 }
@@ -73,10 +76,10 @@ export const defaultLimits: SessionLimits = {
 };
 
 /**
- * Fills in the defaults.
+ * Applies the default limits.
  *
  * @throws TypeError for an unknown limit
- * @throws RangeError for one that is not a number, or less than 0
+ * @throws RangeError for a limit that is not a non-negative number
  */
 export function resolveLimits(where: string, given: Partial<SessionLimits> | undefined): SessionLimits {
   if (given === undefined) return defaultLimits;

@@ -10,8 +10,8 @@ import type { SessionLimits } from "./limits.ts";
 import type { Wire } from "./wire.ts";
 
 /*
- * The interface between client or server and the wire protocol: calls with values, not bytes. Pipit's own protocol is one transport; gRPC's
- * or Thrift's could be others. A client uses `Transport.connect`, a server `Transport.listen`.
+ * The interface between a client or server and a protocol, in terms of calls and values rather than bytes. The native
+ * protocol, gRPC, Thrift and Dubbo implement it. A client uses `Transport.connect`, a server `Transport.listen`.
  *
  * Events are method calls on the object that was passed in, which needs no emitter, closure or promise per call.
  */
@@ -19,22 +19,22 @@ import type { Wire } from "./wire.ts";
 /** Connects to servers, and listens for clients. */
 export interface Transport {
   readonly name: string;
-  /** What it takes to share a port with other transports: the byte streams that it would listen with, and its protocol. */
+  /** For port sharing: the byte transport that it listens with. `wire` is the server side of its protocol. */
   readonly streams?: ByteTransport | undefined;
   readonly wire?: Wire | undefined;
   /**
-   * Opens a connection. If its `available` is true, calls can be started before `onReady`, and the transport queues them. Network errors
-   * are not thrown but reported by `onClosed`.
+   * Opens a connection. If its `available` is true, calls can be started before `onReady`, and the transport queues
+   * them. Network errors are not thrown but reported by `onClosed`.
    */
   connect(address: string, options: ConnectOptions): ClientConnection;
   /**
-   * Encodes the request of a call that cannot be sent yet, so that later changes to the caller's object do not change what is sent. The bytes come
-   * back as {@link OutgoingCall.requestBytes}, and nobody else reads them. Default: Pipit's own encoding.
+   * Encodes the request of a deferred call, so that later changes to the caller's object are not sent. The bytes come
+   * back as {@link OutgoingCall.requestBytes}, and are opaque to the client. Default: the native encoding.
    *
-   * @throws RpcError `invalid_argument` when the request does not encode
+   * @throws RpcError `invalid_argument` if the request cannot be encoded
    */
   encodeRequest?(method: Method, request: unknown): Uint8Array;
-  /** The full name of a method where the protocol spells it differently: `shop.Shop/GetPrice` for `getPrice`. Default: that of the contract. */
+  /** The protocol's full method name, if it differs from the contract's: `shop.Shop/GetPrice` for `getPrice`. */
   wireName?(method: Method): string | undefined;
   /**
    * Whether the protocol can carry this metadata entry. The client asks before it adds an observer's metadata, such as
@@ -45,7 +45,7 @@ export interface Transport {
   listen(where: ListenAddress, options: ListenOptions): Promise<Listener>;
 }
 
-/** Options that both ends have. */
+/** Options common to clients and servers. */
 export interface EndOptions {
   readonly clock: Clock;
   readonly random: Random;
@@ -67,11 +67,17 @@ export interface ConnectionHandler {
   onReady(): void;
   /** The server reports its load. At most every 100 ms. */
   onLoad(load: LoadReport): void;
-  /** A full connection takes calls again, though no call has just ended: the server has freed the slot of a cancelled one. Or it is {@link ClientConnection.isNarrow}. */
+  /**
+   * Called when a full connection has capacity again although no call ended, as when the server acknowledges a
+   * cancellation. Also called when {@link ClientConnection.isNarrow} becomes true.
+   */
   onRoom?(): void;
   /** The server drains: start no more calls here. Those that it did not accept fail with `handled: "no"`. */
   onDraining(): void;
-  /** The connection is closed, and every call on it has ended. Called exactly once, last. `error` is undefined if we closed it. */
+  /**
+   * The connection is closed, and every call on it has ended. Called exactly once, last. `error` is undefined if we
+   * closed it.
+   */
   onClosed(error: RpcError | undefined): void;
 }
 
@@ -93,17 +99,17 @@ export interface ServerIdentity {
 export interface ClientConnection {
   readonly address: string;
   readonly state: "connecting" | "ready" | "draining" | "closed";
-  /** Undefined until the server has told it, and for ever where the wire does not tell it: a `once` call is then never sent again. */
+  /** The server's identity, once it is received. If the protocol has none, `once` calls are never resent. */
   readonly server: ServerIdentity | undefined;
   /** Undefined until it is known. Credentials are only sent to a peer that is `secure` or `local`. */
   readonly peer: StreamPeer | undefined;
-  /** Whether the server has sent anything. Needed only where it does not tell its identity. */
+  /** Whether the server has sent any data. Needed only if the protocol has no server identity. */
   readonly heard?: boolean | undefined;
-  /** When the server last sent anything, on the clock of {@link ConnectOptions}. Default: only answered calls show that it lives. */
+  /** When data last arrived, on the clock of {@link ConnectOptions}. Default: only replies count as activity. */
   readonly receivedAtMs?: number | undefined;
   /**
-   * Asks the server for a sign of life, which it gives also while its handlers are busy, and which changes {@link receivedAtMs}. Returns false if
-   * it must not be asked now. Where a wire has no such question, a silence must last longer until calls that may run twice are sent elsewhere as well.
+   * Sends a ping, whose answer updates {@link receivedAtMs} even while handlers are busy. Returns false if no ping may
+   * be sent now. Without this method, the client takes longer to detect a stall and hedge idempotent calls.
    */
   ping?(): boolean;
   /** Calls that have not ended. */
@@ -111,14 +117,15 @@ export interface ClientConnection {
   /** Whether one more call may be started now. */
   readonly available: boolean;
   /**
-   * Whether the server has let this connection carry fewer calls than the client's `limits.maxStreams`, and it carries them all: then the client opens
-   * another one beside it. Call {@link ConnectionHandler.onRoom} when it has become so without a new call. Default: calls wait for room.
+   * Whether the connection is at the server's max concurrent streams, and that is below `limits.maxStreams`. The client
+   * then opens another connection. Call {@link ConnectionHandler.onRoom} if this becomes true without a new call.
+   * Default: calls wait for capacity.
    */
   readonly isNarrow?: boolean | undefined;
   /**
-   * Starts a call: the request is encoded before this returns. Events follow, never from inside `start`.
+   * Starts a call, encoding its request synchronously. Events are never delivered from inside `start`.
    *
-   * @throws RpcError `invalid_argument` when the request does not encode; nothing was sent then
+   * @throws RpcError `invalid_argument` if the request cannot be encoded; nothing was sent then
    */
   start(call: OutgoingCall): OutgoingStream;
   /** Starts no more calls, lets the open ones end, then closes. */
@@ -128,53 +135,56 @@ export interface ClientConnection {
 }
 
 /**
- * One attempt of a call: what the connection needs to send it, and the methods that it reports events to. Exactly one of `onReply` and
- * `onFailure` is called, once, unless the call is cancelled.
+ * One attempt of a call: the data to send, and the callbacks for its events. Exactly one of `onReply` and `onFailure`
+ * is called, once, unless the call is cancelled.
  */
 export interface OutgoingCall {
   readonly method: Method;
   /** The one request message; unused by streams of requests. */
   readonly request: unknown;
-  /** The encoded request, from `encodeRequest` or `takeRequestBytes` of the same transport, which is sent instead of encoding `request`. */
+  /**
+   * The encoded request, from `encodeRequest` or `takeRequestBytes` of the same transport, which is sent instead of
+   * encoding `request`.
+   */
   requestBytes: Uint8Array | undefined;
-  /** Time until the call must have ended, in milliseconds; Infinity if there is no deadline. Read when the request is written. */
+  /** Milliseconds until the deadline; Infinity if there is none. Read when the request is written. */
   readonly leftMs: number;
   readonly metadata: Metadata | undefined;
   readonly idempotencyKey: string | undefined;
-  /** From 1. */
+  /** Number of the attempt, from 1. */
   readonly attempt: number;
-  /** Retries lent to the server for nested calls. */
+  /** Retry budget delegated to the server for its nested calls. */
   readonly retriesLent: number;
   /** 0 sheddable, 1 default, 2 critical. */
   readonly criticality: 0 | 1 | 2;
   readonly traceparent: string | undefined;
   /**
-   * Where the call was made, if functions of the caller validate what the server sends: replies and the data of declared errors are then
-   * decoded there. Undefined for all other calls.
+   * The caller's async context, if user-supplied schemas validate the replies or error data. Decode them in this scope.
+   * Undefined for all other calls.
    */
   readonly validatorScope?: AsyncScope | undefined;
 
   /**
-   * The handler started (streaming kinds only). Must be called, since the client sends no request item before, and gives a call up that no server
-   * accepts. A wire that does not tell calls it as soon as the call is sent; from the first item on the call is then never sent elsewhere.
+   * The server accepted a streaming call. Required: the client sends no request item before it, and times out without
+   * it. If the protocol has no such event, call it once the call is sent; the call is not retried after its first item.
    */
   onAccepted(): void;
-  /** Metadata came before the first reply. */
+  /** Response headers arrived. */
   onMetadata(metadata: Metadata): void;
-  /** One reply of a stream came. Call `release` with `bytes` when it is consumed. */
+  /** A streamed reply arrived. The client calls `release` with `bytes` when it is consumed. */
   onItem(item: unknown, bytes: number): void;
-  /** There is room for more request items. */
+  /** Flow control allows more request items. */
   onWritable(): void;
   /**
-   * The call succeeded. `reply` is undefined for streams of replies, and `retriesReturned` where the wire does not tell it: then all that were
-   * lent are back.
+   * The call succeeded. `reply` is undefined for reply streams. Pass `undefined` as `retriesReturned` if the protocol
+   * does not report the remaining retry budget; the whole budget is then returned to the caller.
    */
   onReply(reply: unknown, trailers: Metadata | undefined, retriesReturned: number | undefined): void;
   /** The call failed. */
   onFailure(failure: CallFailure): void;
 }
 
-/** How a call failed, as the connection knows it. */
+/** A failed attempt, as reported by the connection. */
 export interface CallFailure {
   /** Code, message, declared error, data, trailers; `handled` says whether it may have run. */
   readonly error: RpcError;
@@ -183,27 +193,27 @@ export interface CallFailure {
    * also `unimplemented`: the client then tries other servers for `safe` and `idempotent` methods.
    */
   readonly handled: Handled;
-  /** The server refused it before any interceptor or handler saw it, so it may be sent elsewhere at no cost. */
+  /** The server rejected the call before any interceptor or handler saw it, so it can be retried transparently. */
   readonly refused: boolean;
-  /** It was refused only since the server did not know the method's schemas, which it is told when the call is sent there again. */
+  /** The server rejected the call only because it lacked the method's schemas, which a retry there will include. */
   readonly rebinds?: boolean | undefined;
-  /** How many of the call's `retriesLent` are back: all of them where the wire does not tell it. */
+  /** The unused part of `retriesLent`. Pass all of it if the protocol does not report the remaining retry budget. */
   readonly retriesReturned: number;
 }
 
 /** The caller's handle on a started call. */
 export interface OutgoingStream {
-  /** Whether there is room for another request item. If not, `onWritable` follows. */
+  /** Whether flow control allows another request item. If not, `onWritable` follows. */
   readonly writable: boolean;
   /**
    * Sends a request item.
    *
-   * @throws RpcError `invalid_argument` when it does not encode; the call is still open
+   * @throws RpcError `invalid_argument` if it cannot be encoded; the call is still open
    */
   send(item: unknown): void;
-  /** No more request items. */
+  /** Half-closes the stream: no more request items follow. */
   endInput(): void;
-  /** Gives the server credit for consumed reply items. */
+  /** Returns the bytes of consumed reply items to the flow control window. */
   release(bytes: number): void;
   /** Cancels the call at the server. No more events come. May be called again. */
   cancel(): void;
@@ -226,11 +236,14 @@ export interface CallAcceptor {
    * the server runs those itself.
    */
   lookup(service: string, method: string): Method | undefined;
-  /** All services that users added, for wires with names of their own, health checks or reflection. */
+  /** All user services, for protocols with their own method names, health checks or reflection. */
   services?(): readonly Service[];
-  /** A peer connected. Returns its identity, which every context of its calls gets. A throw or rejection refuses the connection. */
+  /**
+   * A peer connected. Returns its identity, which every context of its calls gets. A throw or rejection refuses the
+   * connection.
+   */
   authenticate?(peer: StreamPeer): unknown;
-  /** {@link authenticate} threw `error` or did not answer in time. The peer is not told why. */
+  /** Called when {@link authenticate} threw `error` or timed out. The reason is not sent to the peer. */
   onTurnedAway?(peer: StreamPeer, error: unknown): void;
   /** A call arrived. Its message is not decoded yet. End it exactly once, by `reply`, `end`, `fail` or `refuse`. */
   onCall(call: IncomingCall): void;
@@ -240,7 +253,7 @@ export interface CallAcceptor {
   load(): LoadReport | undefined;
 }
 
-/** A listening end. */
+/** A listening server socket and its connections. */
 export interface Listener {
   /** `host:port`, `[v6]:port` or `unix:/path`. */
   readonly address: string;
@@ -248,13 +261,16 @@ export interface Listener {
   readonly port: number;
   /** Open connections. */
   readonly connections: number;
-  /** Accepts no more connections, sends a go-away on the open ones, and refuses later calls. Resolves when all are closed. */
+  /**
+   * Accepts no more connections, sends a go-away on the open ones, and refuses later calls. Resolves when all are
+   * closed.
+   */
   drain(): Promise<void>;
   /** Closes all connections: open calls fail with `unavailable` for their callers. */
   destroy(): void;
 }
 
-/** The connection that calls come from: one object for all of its calls, where the acceptor can count without a look-up. */
+/** Per-connection state shared by its calls, in which the acceptor counts them without a lookup. */
 export interface CallSource {
   /** How many of its calls are running. Only the acceptor changes it. */
   running: number;
@@ -262,18 +278,18 @@ export interface CallSource {
 
 /** Events of one call at the server. */
 export interface IncomingHandler {
-  /** One request item came. Call `release` with `bytes` when it is consumed. */
+  /** A request item arrived. The server calls `release` with `bytes` when it is consumed. */
   onItem(item: unknown, bytes: number): void;
   onInputEnd(): void;
-  /** There is room for more reply items. */
+  /** Flow control allows more reply items. */
   onWritable(): void;
   /** The caller has cancelled the call, or the connection is closed. */
   onCancel(reason: RpcError): void;
 }
 
 /**
- * Implements a method that belongs to a protocol, such as gRPC's reflection. The server runs it like any handler: with its
- * limits, access checks, interceptors, deadline and error handling.
+ * Implements a method that belongs to a protocol, such as gRPC's reflection. The server runs it like any handler: with
+ * its limits, access checks, interceptors, deadline and error handling.
  */
 export interface BuiltInMethod {
   /** A handler for the kind of {@link IncomingCall.method}. */
@@ -292,16 +308,16 @@ export interface IncomingCall {
   readonly peer: StreamPeer;
   readonly source: CallSource;
   readonly identity: unknown;
-  /** When the call must have ended, on the server's clock; Infinity if there is no deadline. */
+  /** The deadline, on the server's clock; Infinity if there is none. */
   readonly deadlineMs: number;
   readonly metadata: Metadata | undefined;
   readonly idempotencyKey: string | undefined;
   readonly attempt: number;
   readonly retriesLent: number;
   readonly criticality: 0 | 1 | 2;
-  /** Valid, as W3C defines it; undefined if the caller sent none, or a malformed one. */
+  /** A valid W3C `traceparent`; undefined if it is missing or malformed. */
   readonly traceparent: string | undefined;
-  /** Name of the protocol that it came by, as in {@link Wire.protocol}. Default: `pipit`. */
+  /** Name of the call's protocol, as in {@link Wire.protocol}. Default: `pipit`. */
   readonly protocol?: string | undefined;
   /** As {@link Transport.wireName}. */
   readonly wireName?: string | undefined;
@@ -312,17 +328,16 @@ export interface IncomingCall {
    */
   readonly requestBytes: Uint8Array;
   /**
-   * Tells apart requests of `once` calls that use the same key: text that is equal for equal requests. By default
-   * two requests are equal if their `requestBytes` or their decoded values are.
+   * Identifies the request of a `once` call: equal requests must have equal digests. By default two requests are equal
+   * if their `requestBytes` or their decoded values are.
    */
   readonly requestDigest?: string | undefined;
   /** Whether the call has not ended. */
   readonly open: boolean;
   /**
-   * Decodes the one request message. Can be called once, since it releases the bytes.
+   * Decodes the single request message. Can be called only once, since it releases the bytes.
    *
-   * @throws RpcError `invalid_argument` that says where in the message the problem is. Any other error is this side's fault, and the caller
-   *   gets `internal`
+   * @throws RpcError `invalid_argument` with the path of the invalid value. Other errors are reported as `internal`
    */
   decodeRequest(): unknown;
   /**
@@ -332,21 +347,21 @@ export interface IncomingCall {
   roundTrip?(part: "response" | { readonly error: string }, message: unknown): unknown;
   /** Gets the later events of the call. Set it before `onCall` returns, if there can be any. */
   handler: IncomingHandler | undefined;
-  /** Tells the caller of a stream that the handler starts. The caller may send its first item only then. */
+  /** Notifies the caller of a stream that the handler starts. The caller sends its first item only afterwards. */
   accept(): void;
   sendMetadata(metadata: Metadata): void;
-  /** Whether there is room for another reply item. If not, `onWritable` follows. */
+  /** Whether flow control allows another reply item. If not, `onWritable` follows. */
   readonly writable: boolean;
-  /** Sends a reply item. @throws RpcError `internal` when it does not encode */
+  /** Sends a reply item. @throws RpcError `internal` if it cannot be encoded */
   send(item: unknown): void;
-  /** Gives the caller credit for consumed request items. */
+  /** Returns the bytes of consumed request items to the flow control window. */
   release(bytes: number): void;
-  /** Ends with the one reply. @throws RpcError `internal` when it does not encode; the call is still open */
+  /** Ends the call with a single reply. @throws RpcError `internal` if encoding fails; the call then stays open */
   reply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void;
   /** Ends a stream of replies. */
   end(trailers: Metadata | undefined, retriesReturned: number): void;
-  /** Ends with an error. @throws RpcError `internal` when the data of a declared one do not encode; the call is still open */
+  /** Fails the call. @throws RpcError `internal` if declared error data cannot be encoded; the call then stays open */
   fail(error: RpcError, trailers: Metadata | undefined, retriesReturned: number): void;
-  /** Ends it before any interceptor, store or handler saw it, so that the client may send it elsewhere at no cost. */
+  /** Rejects the call before any interceptor, store or handler saw it, so that the client can retry transparently. */
   refuse(error: RpcError): void;
 }

@@ -2,28 +2,30 @@ import type { ByteStream } from "./byte-stream.ts";
 import type { RpcError } from "../errors/rpc-error.ts";
 import type { CallAcceptor, ListenOptions } from "./transport.ts";
 
-/** The server's end of a wire protocol over byte streams. With it, a {@link Transport} can share a port with others. */
+/** The server side of a protocol over byte streams. It lets a {@link Transport} share a port with other transports. */
 export interface Wire {
   /** Name of the protocol, as registries know it: `pipit`, `grpc`, `thrift`. */
   readonly protocol: string;
-  /** Names of the protocol in TLS (ALPN). A client that asks for one of them gets this wire, whatever it sends first. */
+  /**
+   * The protocol's ALPN names. A TLS client that negotiates one of them gets this protocol, whatever it sends first.
+   */
   readonly alpn?: readonly string[] | undefined;
-  /** Whether it answers peers that speak something else, and health probes over HTTP, by itself. Default: the port does that. */
+  /** Whether this protocol itself answers unknown protocols and HTTP health probes. Default: the port does. */
   readonly answersStrangers?: boolean | undefined;
   /**
-   * How long a client may say nothing after it has connected, in milliseconds, for protocols whose clients connect long before they call. Default:
-   * `limits.handshakeTimeoutMs`.
+   * How long a new connection may stay idle before its first byte, in milliseconds. For protocols whose clients connect
+   * long before they call. Default: `limits.handshakeTimeoutMs`.
    */
   readonly silenceMs?: number | undefined;
-  /** Sent to peers that speak none of the port's protocols, so that they can say what it speaks. Default: the port closes without a word. */
+  /** Sent to a peer that uses none of the port's protocols, so that it can report the mismatch. Default: nothing. */
   readonly greeting?: Uint8Array | undefined;
-  /** Called before the port opens. Throws if the protocol cannot serve what the server has, with an error that says why. */
+  /** Called before the port opens. Throws a descriptive error if the protocol cannot serve the server's services. */
   prepare?(acceptor: CallAcceptor): void;
-  /** Whether a connection that begins with these bytes speaks this protocol; undefined if it takes more of them to tell. */
+  /** Whether a connection that begins with these bytes uses this protocol; undefined if more bytes are needed. */
   recognises(first: Uint8Array): boolean | undefined;
   /**
-   * A wire that serves these protocols and its own on the same connections; undefined if it cannot. It is asked when they have the same name in TLS, since
-   * only their requests tell them apart then. Default: they cannot share a port.
+   * Combines this protocol with others of the same ALPN name, which can be distinguished only per request. Returns
+   * undefined if that is not possible. Default: such protocols cannot share a port.
    */
   join?(others: readonly Wire[]): Wire | undefined;
   /** Serves a connection. It must call `stream.start` before it returns, and `onGone` once the stream is closed. */
@@ -41,9 +43,9 @@ export interface ServeOptions extends ListenOptions {
 /** A connection that a {@link Wire} serves. */
 export interface WireConnection {
   /**
-   * Takes no more calls, and closes when the running ones have ended.
+   * Stops accepting calls, and closes when the running calls have ended.
    *
-   * @param why the error of calls that come later. Default: the server is shutting down
+   * @param why the error for later calls. Default: the server is shutting down
    */
   drain(why?: RpcError): void;
   /** Closes now: open calls fail with `unavailable` for their callers. */

@@ -3,7 +3,7 @@ import { isThenable, methodPath, printWarning } from "@pipit/core/internal";
 import { awaitHook } from "../call/await-hook.ts";
 import type { Call } from "../call/call.ts";
 import { endWith } from "../call/end-call.ts";
-import { unrun } from "../call/handler-error.ts";
+import { asUnhandled } from "../call/handler-error.ts";
 import type { ServerOptions } from "../options.ts";
 import { type IdentifyRequest, userId } from "./user.ts";
 
@@ -36,7 +36,7 @@ export class AccessControl {
     const check = (builtIn?.isPublic === true ? this.#publicChecks : this.#checks)[index];
     if (check === undefined || !call.open) return this.#run(call);
     const method = builtIn?.authorizeAs ?? own;
-    const reject = (thrown: unknown): void => endWith(call, unrun(check.toError(call, thrown)));
+    const reject = (thrown: unknown): void => endWith(call, asUnhandled(check.toError(call, thrown)));
     const proceed = (result: unknown): void => {
       try {
         check.accept(call, result, method);

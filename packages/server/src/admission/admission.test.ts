@@ -78,7 +78,7 @@ test("a call whose predicted wait is longer than its time left is refused at onc
   assert.ok(admission.retryAfterMs() >= 1000);
 });
 
-test("the prediction includes the running time: with six places and calls of 300 ms, one is free every 50 ms", () => {
+test("the prediction includes the running time: with six slots and calls of 300 ms, one is free every 50 ms", () => {
   const { admission, call, set, free } = rig({ max: 6, queue: 100, waitMs: 10_000 });
   for (let index = 0; index < 30; index++) admission.enter(call(`c${index}`));
   for (let at = 50; at <= 1000; at += 50) {
@@ -163,7 +163,7 @@ test("two connections with 4,096 endless calls each leave a share for others at 
   }
 });
 
-test("places that become free go to connections with fewer calls, until all have about the same number", () => {
+test("slots that become free go to connections with fewer calls, until all have about the same number", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = seededRandom(seed);
     const { arrive, end } = crowd({ max: 200 });
@@ -178,7 +178,7 @@ test("places that become free go to connections with fewer calls, until all have
       arrive(ending);
     }
     const held = sources.map((source) => source.running);
-    // With 5 places free each may have 32, with 6 it may have 46, with 7 it may have 62.
+    // With 5 slots free each may have 32, with 6 it may have 46, with 7 it may have 62.
     assert.ok(Math.max(...held) - Math.min(...held) < 16 && Math.min(...held) >= 42, `seed ${seed}: ${held.join()}`);
   }
 });

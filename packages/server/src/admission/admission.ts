@@ -40,7 +40,7 @@ export interface AdmissionOptions<W extends Waiting> {
 }
 
 /** Smallest weight of a new sample in the moving average of the interval: it then covers about the last 50. */
-const leastWeight = 0.02;
+const minWeight = 0.02;
 /** Minimum weight of the next sample after the queue was empty, since the average may be stale. */
 const freshWeight = 0.1;
 /** Assumed running time, as a multiple of the mean. With the mean itself, about half of the calls would be late. */
@@ -51,9 +51,8 @@ export class Admission<W extends Waiting> {
   readonly #options: AdmissionOptions<W>;
   /** By criticality. */
   readonly #lanes: readonly [WaitingLane<W>, WaitingLane<W>, WaitingLane<W>];
-  readonly #mayRun = (source: CallSource): boolean =>
-    mayTake(source.running, this.#places - this.#running, this.#places);
-  readonly #places: number;
+  readonly #mayRun = (source: CallSource): boolean => mayTake(source.running, this.#slots - this.#running, this.#slots);
+  readonly #slots: number;
   #running = 0;
   #queued = 0;
   /** When a slot was last freed while calls were queued. */
@@ -65,7 +64,7 @@ export class Admission<W extends Waiting> {
 
   constructor(options: AdmissionOptions<W>) {
     this.#options = options;
-    this.#places = options.maxConcurrentCalls;
+    this.#slots = options.maxConcurrentCalls;
     this.#lanes = [new WaitingLane(), new WaitingLane(), new WaitingLane()];
   }
 
@@ -147,7 +146,7 @@ export class Admission<W extends Waiting> {
   #evictFor({ criticality, source }: W): boolean {
     for (let lane = 0; lane <= criticality; lane++) {
       const waiting = this.#lanes[lane as 0 | 1 | 2];
-      const victim = waiting.youngestOfMost(lane < criticality ? 1 : waiting.countOf(source) + 2);
+      const victim = waiting.newestOfLargest(lane < criticality ? 1 : waiting.countOf(source) + 2);
       if (victim === undefined) continue;
       this.leave(victim);
       this.#options.onEvicted(victim);
@@ -173,7 +172,7 @@ export class Admission<W extends Waiting> {
       const sample = now - this.#lastFreeMs;
       this.#intervalMs += this.#weight * (sample - this.#intervalMs);
       // Weights 1, 1/2, 1/3 … give the plain mean at first.
-      this.#weight = Math.max(leastWeight, this.#weight / (1 + this.#weight));
+      this.#weight = Math.max(minWeight, this.#weight / (1 + this.#weight));
     }
     this.#lastFreeMs = now;
   }

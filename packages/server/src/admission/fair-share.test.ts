@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { mayTake } from "./fair-share.ts";
 
-/** How many places a new connection gets if it takes all that it may. */
+/** How many slots a new connection gets if it takes all that it may. */
 function take(free: number, total: number): number {
   let held = 0;
   while (mayTake(held, free - held, total)) held++;
   return held;
 }
 
-/** How many places each connection gets if they come one after the other, take all that they may, and return none. */
+/** How many slots each connection gets if they come one after the other, take all that they may, and return none. */
 function inTurn(total: number, holders: number): number[] {
   let free = total;
   return Array.from({ length: holders }, () => {
@@ -19,7 +19,7 @@ function inTurn(total: number, holders: number): number[] {
   });
 }
 
-/** How many places each connection gets if they take turns until none may take more. */
+/** How many slots each connection gets if they take turns until none may take more. */
 function together(total: number, holders: number): number[] {
   const held = Array.from({ length: holders }, () => 0);
   let free = total;
@@ -35,7 +35,7 @@ function together(total: number, holders: number): number[] {
   return held;
 }
 
-test("a single connection gets 94 % of the places, and all if there are at most 16", () => {
+test("a single connection gets 94 % of the slots, and all if there are at most 16", () => {
   const table = [1, 6, 16, 17, 60, 100, 8192].map((total) => take(total, total));
   assert.deepEqual(table, [1, 6, 16, 16, 57, 94, 7696]);
 });
@@ -47,7 +47,7 @@ test("a connection that takes all that it may leaves something for later ones", 
   assert.deepEqual(inTurn(100, 3), [94, 5, 1]);
 });
 
-test("k connections that take turns get equally many places, and leave about 1 / (16 √k) free, of which a new one gets much", () => {
+test("k connections that take turns get equally many slots, and leave about 1 / (16 √k) free, of which a new one gets much", () => {
   for (const total of [100, 1000, 8192]) {
     for (let holders = 1; holders <= Math.sqrt(total); holders++) {
       const held = together(total, holders);
@@ -62,7 +62,7 @@ test("k connections that take turns get equally many places, and leave about 1 /
   }
 });
 
-test("a connection may take a place whenever one with more places may", () => {
+test("a connection may take a place whenever one with more slots may", () => {
   for (let held = 1; held < 200; held++) {
     for (let free = 0; free < 200; free++) assert.ok(mayTake(held - 1, free, 200) || !mayTake(held, free, 200));
   }

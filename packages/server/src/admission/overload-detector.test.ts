@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Overload, OverloadWatch } from "./overload-detector.ts";
+import { type Overload, OverloadDetector } from "./overload-detector.ts";
 
 interface Load {
   readonly perSecond: number;
@@ -11,7 +11,7 @@ interface Load {
 
 /** Lets `perSecond` handlers end and as many deadlines pass as `expiredPerSecond` says, for `seconds`. Returns what was told, and when. */
 function run(
-  watch: OverloadWatch,
+  watch: OverloadDetector,
   { perSecond, expiredPerSecond, fromMs = 0, running = 5000 }: Load,
   seconds: number,
 ): [number, Overload][] {
@@ -24,8 +24,8 @@ function run(
   return told;
 }
 
-function calm(elapsedMs: number): OverloadWatch {
-  const watch = new OverloadWatch();
+function calm(elapsedMs: number): OverloadDetector {
+  const watch = new OverloadDetector();
   for (let count = 0; count < 100; count++) watch.ended(elapsedMs);
   // They wait for each other now.
   for (let count = 0; count < 100; count++) watch.ended(100 * elapsedMs);
@@ -34,7 +34,7 @@ function calm(elapsedMs: number): OverloadWatch {
 
 test("when most calls run out of time, the watch tells once how many handlers can work at once", () => {
   const told = run(calm(20), { perSecond: 500, expiredPerSecond: 1000 }, 60);
-  assert.deepEqual(told, [[5000, { expired: 5001, places: 10 }]]);
+  assert.deepEqual(told, [[5000, { expired: 5001, slots: 10 }]]);
 });
 
 test("it tells so again after ten minutes", () => {
@@ -50,6 +50,6 @@ test("few calls that run out of time are no overload", () => {
 
 test("long polls that end by their deadlines are none", () => {
   assert.deepEqual(run(calm(10_000), { perSecond: 500, expiredPerSecond: 500, running: 5000 }, 60), []);
-  assert.deepEqual(run(new OverloadWatch(), { perSecond: 0, expiredPerSecond: 500 }, 60), []);
+  assert.deepEqual(run(new OverloadDetector(), { perSecond: 0, expiredPerSecond: 500 }, 60), []);
   assert.deepEqual(run(calm(20), { perSecond: 0, expiredPerSecond: 500 }, 60), []);
 });

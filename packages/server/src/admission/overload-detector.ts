@@ -1,27 +1,27 @@
 /** Time over which calls are counted, in milliseconds. */
 const windowMs = 5_000;
 /** Fewer expired calls per window do not count as overload. */
-const leastExpired = 20;
+const minExpired = 20;
 /** Minimum time between two warnings, in milliseconds. */
 const quietMs = 600_000;
 /** Number of handler durations averaged per block. */
 const blockSize = 16;
 
-/** An overload that {@link OverloadWatch} has detected. */
+/** An overload that {@link OverloadDetector} has detected. */
 export interface Overload {
   /** Calls whose deadline passed while their handlers ran, in the last seconds. */
   readonly expired: number;
   /** Estimate of how many handlers the server can run at once. */
-  readonly places: number;
+  readonly slots: number;
 }
 
 /**
  * Detects that handlers queue for a scarce resource, such as database connections, so that most calls time out.
  * Suggests a concurrency limit by Little's law: the completion rate times the duration of an uncontended handler.
  */
-export class OverloadWatch {
+export class OverloadDetector {
   /** Mean time of a handler in the fastest block so far. */
-  #calmMs = Number.POSITIVE_INFINITY;
+  #uncontendedMs = Number.POSITIVE_INFINITY;
   #blockMs = 0;
   #blockCount = 0;
   #sinceMs = Number.NEGATIVE_INFINITY;
@@ -33,7 +33,7 @@ export class OverloadWatch {
   ended(elapsedMs: number): void {
     this.#blockMs += elapsedMs;
     if (++this.#blockCount < blockSize) return;
-    this.#calmMs = Math.min(this.#calmMs, this.#blockMs / blockSize);
+    this.#uncontendedMs = Math.min(this.#uncontendedMs, this.#blockMs / blockSize);
     this.#blockMs = 0;
     this.#blockCount = 0;
   }
@@ -52,12 +52,12 @@ export class OverloadWatch {
     if (elapsedMs < windowMs || elapsedMs > 2 * windowMs) return undefined;
     const [expired, ended] = [this.#expired, endedCount - this.#endedBefore];
     this.#begin(nowMs, endedCount);
-    const places = Math.round((ended / elapsedMs) * this.#calmMs);
-    const isOverload = expired >= leastExpired && 2 * expired >= ended && places >= 1;
+    const slots = Math.round((ended / elapsedMs) * this.#uncontendedMs);
+    const isOverload = expired >= minExpired && 2 * expired >= ended && slots >= 1;
     // If concurrency is not far above the estimate, as in long polling, the handlers wait for something else.
-    if (!isOverload || running <= 2 * places || nowMs < this.#quietUntilMs) return undefined;
+    if (!isOverload || running <= 2 * slots || nowMs < this.#quietUntilMs) return undefined;
     this.#quietUntilMs = nowMs + quietMs;
-    return { expired, places };
+    return { expired, slots };
   }
 
   #begin(nowMs: number, endedCount: number): void {

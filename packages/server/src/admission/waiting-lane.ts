@@ -56,12 +56,12 @@ export class WaitingLane<W extends FromSource> {
     return undefined;
   }
 
-  /** The newest call of the source with the most calls, if that source has at least `leastCount`. */
-  youngestOfMost(leastCount: number): W | undefined {
+  /** The newest call of the source with the most calls, if that source has at least `minCount`. */
+  newestOfLargest(minCount: number): W | undefined {
     // Each source has at least one call, which bounds the largest count and often avoids the scan.
-    if (this.#size - this.#bySource.size + 1 < leastCount) return undefined;
+    if (this.#size - this.#bySource.size + 1 < minCount) return undefined;
     let most: Set<W> | undefined;
-    for (const calls of this.#bySource.values()) if (calls.size > (most?.size ?? leastCount - 1)) most = calls;
+    for (const calls of this.#bySource.values()) if (calls.size > (most?.size ?? minCount - 1)) most = calls;
     return most === undefined ? undefined : Array.from(most).at(-1);
   }
 }

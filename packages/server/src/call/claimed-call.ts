@@ -13,7 +13,7 @@ export interface ClaimedCall {
  */
 export function beginHandler(claimed: ClaimedCall): void {
   if (claimed.state === "released") {
-    throw new RpcError("cancelled", "The once call was turned away before; its handler does not run any more");
+    throw new RpcError("cancelled", "The once call was already rejected, so its handler cannot run");
   }
   claimed.state = "handled";
 }

@@ -33,20 +33,20 @@ export function judgeHandlerError(
   }
   const id = createId();
   if (isRpcError(thrown)) {
-    const text = `A call made for this one failed: ${thrown.service}/${thrown.method} with ${thrown.code}, id ${id}`;
+    const text = `A nested call failed: ${thrown.service}/${thrown.method} with ${thrown.code}, id ${id}`;
     return { reply: new RpcError(thrown.code, text), unexpected: true, id };
   }
   return { reply: new RpcError("internal", `The handler failed, id ${id}`), unexpected: true, id };
 }
 
 /** Copies an error with `handled: "no"`, for a call that fails before any interceptor or handler ran. */
-export function unrun(error: RpcError): RpcError {
+export function asUnhandled(error: RpcError): RpcError {
   return untraced(() => RpcError.with(error, error.message, { handled: "no" }));
 }
 
 /** The error to log when the data of a declared error cannot be encoded, which is a handler bug. */
 export function unsendable({ error }: RpcError, cause: unknown): Error {
-  return new Error(`Data of the declared error "${error}" do not encode: ${messageOf(cause)}`, { cause });
+  return new Error(`Data of the declared error "${error}" cannot be encoded: ${messageOf(cause)}`, { cause });
 }
 
 /** The default `onError`: prints a line with method and id, and the stack, to stderr. */

@@ -28,7 +28,7 @@ test("a service that is handled twice, an unknown method, and a handler that is 
   assert.throws(() => table.add(Echo, {}), /"test.Echo" twice/);
   assert.throws(
     () => new HandlerTable().add(Echo, { sya: () => "" }),
-    /"sya" is no method of service "test.Echo", which has say, ask/,
+    /"sya" is not a method of service "test.Echo", which has say, ask/,
   );
   assert.throws(() => new HandlerTable().add(Echo, { say: 3 }), /expected a function, got number/);
 });

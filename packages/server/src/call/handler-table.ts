@@ -43,9 +43,8 @@ export class HandlerTable {
   add(contract: Service, implementation: object): void {
     assertContract(contract);
     if (typeof implementation !== "object" || implementation === null) {
-      throw new TypeError(
-        `Handlers of service "${contract.name}": expected an object or a class instance, got ${describeValue(implementation)}`,
-      );
+      const got = describeValue(implementation);
+      throw new TypeError(`Handlers of service "${contract.name}": expected an object or a class instance, got ${got}`);
     }
     if (this.#services.has(contract.name)) {
       throw new TypeError(`Cannot handle service "${contract.name}" twice on one server`);
@@ -104,6 +103,6 @@ function assertNoExtra(contract: Service, implementation: object): void {
   for (const key of Object.keys(implementation)) {
     if (Object.hasOwn(contract.methods, key)) continue;
     const known = Object.keys(contract.methods).join(", ");
-    throw new TypeError(`Handler "${key}" is no method of service "${contract.name}", which has ${known}`);
+    throw new TypeError(`Handler "${key}" is not a method of service "${contract.name}", which has ${known}`);
   }
 }

@@ -5,23 +5,23 @@ import type { Call } from "./call.ts";
 /**
  * Notifies the observer of a new call, then calls `next`. The call's functions then run in the observer's `run` hook.
  */
-export function beginWatch(call: Call, observer: Observer, next: () => void): void {
+export function beginObserving(call: Call, observer: Observer, next: () => void): void {
   const watch = watchServerCall(observer, call);
   call.observed = watch;
   if (watch?.run === undefined) return next();
-  call.scope = new WatchedScope(call.scope, watch);
+  call.scope = new ObservedScope(call.scope, watch);
   runWatched(watch, next);
 }
 
 /** Notifies the observer that the call has ended for its caller. A cancelled handler may still be running. */
-export function endWatch(call: Call): void {
+export function endObserving(call: Call): void {
   const watch = call.observed;
   call.observed = undefined;
   tellWatchEnd(watch, call, call.failedWith);
 }
 
 /** Reports a handler's unexpected error to the observer. The caller gets only the id. */
-export function tellWatch(call: Call, error: unknown, id: string): void {
+export function reportToObserver(call: Call, error: unknown, id: string): void {
   try {
     warnIfRejected(call.observed?.onError?.(error, id));
   } catch (thrown) {
@@ -30,7 +30,7 @@ export function tellWatch(call: Call, error: unknown, id: string): void {
 }
 
 /** The async context of a call, wrapped in the observer's `run` hook. */
-class WatchedScope implements AsyncScope {
+class ObservedScope implements AsyncScope {
   readonly #scope: AsyncScope;
   readonly #watch: ServerCallWatch;
 

@@ -9,7 +9,7 @@ const Feed = service("pump.Feed", { items: serverStream<string, number>() });
 const cancelled = new RpcError("cancelled", "The caller cancelled the call");
 
 /** Cancels a call whose iterator has a `next()` under way. Gives how many calls held a place then, and once `next()` has ended by `end`. */
-async function placesHeld(
+async function slotsHeld(
   back: (() => unknown) | undefined,
   end: (settle: PromiseWithEnds) => void,
 ): Promise<[meanwhile: number, afterwards: number]> {
@@ -47,11 +47,11 @@ test("a cancelled call whose iterator has no return() counts as running until it
     ({ resolve }) => resolve({ value: undefined, done: true }),
     ({ reject }) => reject(new Error("no more")),
   ];
-  for (const end of ends) assert.deepEqual(await placesHeld(undefined, end), [1, 0]);
+  for (const end of ends) assert.deepEqual(await slotsHeld(undefined, end), [1, 0]);
 });
 
 test("a cancelled call whose iterator has a return() counts as running until this has settled", async () => {
   const stays = (): void => undefined;
-  assert.deepEqual(await placesHeld(() => ({ value: undefined, done: true }), stays), [0, 0]);
-  assert.deepEqual(await placesHeld(() => new Promise(() => undefined), stays), [1, 1]);
+  assert.deepEqual(await slotsHeld(() => ({ value: undefined, done: true }), stays), [0, 0]);
+  assert.deepEqual(await slotsHeld(() => new Promise(() => undefined), stays), [1, 1]);
 });

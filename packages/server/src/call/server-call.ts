@@ -29,7 +29,7 @@ import { unsendable } from "./handler-error.ts";
 import type { HandlerEntry } from "./handler-table.ts";
 import { CancelState, ContextState, RunState } from "./call-state.ts";
 import type { ClaimedCall } from "./claimed-call.ts";
-import { endWatch } from "./observe-call.ts";
+import { endObserving } from "./observe-call.ts";
 
 /**
  * A cancellation within this many milliseconds of the deadline counts as the deadline. The caller's timer started
@@ -273,7 +273,7 @@ export class ServerCall implements Call {
   sendMetadata(): void {
     const metadata = this.#context?.replyMetadata;
     if (metadata === undefined || isSealed(metadata)) return;
-    if (metadata.size > 0) this.incoming.sendMetadata(fitting("Reply metadata", metadata));
+    if (metadata.size > 0) this.incoming.sendMetadata(checkedSize("Reply metadata", metadata));
     seal(metadata);
   }
 
@@ -320,7 +320,7 @@ export class ServerCall implements Call {
     state.reason = reason;
     this.fail(reason);
     this.failedWith = code;
-    if (this.observed !== undefined) endWatch(this);
+    if (this.observed !== undefined) endObserving(this);
     const { controller } = state;
     if (controller !== undefined) this.run(() => controller.abort(reason));
     this.#run?.requests?.abort(reason);
@@ -368,7 +368,7 @@ export class ServerCall implements Call {
   /** The trailers to send; undefined if there are none. @throws RpcError when they are too long */
   #sentTrailers(): Metadata | undefined {
     const trailers = this.#context?.trailers;
-    return trailers === undefined || trailers.size === 0 ? undefined : fitting("Trailers", trailers);
+    return trailers === undefined || trailers.size === 0 ? undefined : checkedSize("Trailers", trailers);
   }
 
   // Events from the connection and the deadline wheel.
@@ -421,7 +421,7 @@ function trailersWith({ metadata }: RpcError, trailers: Metadata | undefined): M
   return [all, trailers].find((each) => each !== undefined && each.byteLength <= maxMetadataBytes);
 }
 
-function fitting(what: string, metadata: Metadata): Metadata {
+function checkedSize(what: string, metadata: Metadata): Metadata {
   const { byteLength } = metadata;
   if (byteLength <= maxMetadataBytes) return metadata;
   throw new RpcError("internal", `${what} of ${byteLength} bytes: at most ${maxMetadataBytes} can be sent`);

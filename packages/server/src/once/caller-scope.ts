@@ -37,7 +37,7 @@ function connectionScope({ peer, incoming }: Call): string {
   if (peer.identity === undefined || peer.identity === "") return "";
   throw new RpcError(
     "failed_precondition",
-    "A once call needs to know its caller: the identity is no string, set option callerKey of the server",
+    "Cannot scope the once call's key: the peer identity is not a string. Set the server option callerKey",
   );
 }
 
@@ -48,5 +48,5 @@ function connectionScope({ peer, incoming }: Call): string {
 function checked(name: string): string {
   ignoreRejection(name);
   if (typeof name === "string" || !/^(undefined|null|\{\}|\[\])$/.test(JSON.stringify(name))) return name;
-  throw new TypeError(`Option callerKey gave ${describeValue(name)} for a caller, where a string is expected`);
+  throw new TypeError(`Option callerKey returned ${describeValue(name)}, expected a string`);
 }

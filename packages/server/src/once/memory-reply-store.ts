@@ -80,7 +80,7 @@ interface Unread {
 const droppedReply: StoredReply = {
   type: "error",
   code: "data_loss",
-  message: "The call has run, but its reply was dropped to make room for others",
+  message: "The call has run, but its reply was evicted from the reply store",
 };
 
 /** A later attempt of a running call, which waits for its reply. */
@@ -141,7 +141,7 @@ class MemoryReplyStore implements ReplyStore {
     }
     const share = this.#shares.get(owner) ?? { owner, entries: 0, bytes: 0 };
     const weightBytes = entryOverheadBytes + 2 * key.length;
-    if (!this.#makeRoom(share, weightBytes, now)) return { type: "full", retryAfterMs: this.#untilExpiry(now) };
+    if (!this.#makeSpace(share, weightBytes, now)) return { type: "full", retryAfterMs: this.#untilExpiry(now) };
     const claimed: Running = { share, requestDigest, valueDigest, weightBytes, waiting: [] };
     this.#running.set(key, claimed);
     this.#charge(share, 1, weightBytes);
@@ -180,7 +180,7 @@ class MemoryReplyStore implements ReplyStore {
   #release(key: string, { share, weightBytes, waiting }: Running): void {
     this.#running.delete(key);
     this.#charge(share, -1, -weightBytes);
-    const error = new RpcError("unavailable", "The sending that was waited for was turned away before its handler ran");
+    const error = new RpcError("unavailable", "An earlier attempt with this key was rejected before its handler ran");
     for (const { reject } of waiting.splice(0)) reject(error);
   }
 
@@ -196,7 +196,7 @@ class MemoryReplyStore implements ReplyStore {
   }
 
   /** Whether the caller may add an entry. Drops old replies if necessary. */
-  #makeRoom(share: Share, weightBytes: number, now: number): boolean {
+  #makeSpace(share: Share, weightBytes: number, now: number): boolean {
     const freeEntries = this.#maxEntries - this.#running.size - this.#finished.size;
     if (!mayTake(share.entries, freeEntries, this.#maxEntries)) return false;
     while (!mayTake(share.bytes, this.#maxBytes - this.#bytes, this.#maxBytes, weightBytes)) {
@@ -237,7 +237,7 @@ function ownCopy(reply: StoredReply): StoredReply {
 function waitFor({ waiting }: Running): ReplyClaim {
   // Rejects the oldest, which is the most likely to have ended already.
   if (waiting.length >= maxWaiting) {
-    const text = `More than ${maxWaiting} sendings wait for one once call`;
+    const text = `More than ${maxWaiting} attempts are waiting for the same once call`;
     waiting.shift()?.reject(new RpcError("resource_exhausted", text, { retryAfterMs: waitAgainMs }));
   }
   return { type: "running", reply: new Promise((resolve, reject) => waiting.push({ resolve, reject })) };

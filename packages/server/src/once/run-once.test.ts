@@ -99,7 +99,7 @@ test("callers whom callerKey does not name are refused, and get no reply of each
     assert.deepEqual([place().error?.code, server.stats().inFlight], ["internal", 0]);
   }
   assert.equal(reported.length, 5);
-  assert.match(reported[0] ?? "", /Option callerKey gave undefined/);
+  assert.match(reported[0] ?? "", /Option callerKey returned undefined/);
   for (name of ["ada", "bob", 7, 8, { id: 7 }, { id: 8 }]) assert.equal(place().replied, `for ${JSON.stringify(name)}`);
   await server.close();
 });

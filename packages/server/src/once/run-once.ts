@@ -135,7 +135,7 @@ function followClaim(call: Call, claim: ReplyClaim, run: (end: OnceEnd) => void)
       const { retryAfterMs } = claim;
       endWith(
         call,
-        new RpcError("resource_exhausted", "The reply store has no room for this caller; the call did not run", {
+        new RpcError("resource_exhausted", "The reply store is full for this caller; the call did not run", {
           retryAfterMs,
           handled: "no",
         }),
@@ -156,7 +156,7 @@ function followClaim(call: Call, claim: ReplyClaim, run: (end: OnceEnd) => void)
 
 /** An untyped store may return anything. That must fail the call without crashing the server or leaking its slot. */
 function noClaim(answer: unknown): TypeError {
-  return new TypeError(`Option replyStore: claim() gave ${describeValue(answer)}, which is no answer to a claim`);
+  return new TypeError(`Option replyStore: claim() returned ${describeValue(answer)}, expected a ReplyClaim`);
 }
 
 /** Creates the {@link OnceEnd} of a claim. If storing the reply fails, the caller gets that error instead. */

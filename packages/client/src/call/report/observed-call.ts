@@ -86,13 +86,13 @@ export function beginObserving(call: Call, observer: Observer | undefined): void
 function addMetadata(call: Call, given: Readonly<Record<string, string>>): void {
   try {
     const own = call.rare?.ownMetadata ?? new Metadata();
-    const room = Math.min(maxMetadataBytes / 2, maxMetadataBytes - own.byteLength);
+    const maxBytes = Math.min(maxMetadataBytes / 2, maxMetadataBytes - own.byteLength);
     const added = new Metadata();
     for (const [name, value] of Object.entries(given)) {
       if (own.has(name) || !call.core.canSendMetadata(name, value)) continue;
       added.set(name, value);
       // Skip only this entry, so that large baggage does not displace the trace state.
-      if (added.byteLength > room) added.delete(name);
+      if (added.byteLength > maxBytes) added.delete(name);
     }
     if (added.size === 0) return;
     for (const [name, value] of own) added.set(name, value);
