@@ -83,7 +83,7 @@ export interface Server<X = unknown> extends AsyncDisposable {
 export function createServer<U = unknown>(
   options: ServerOptions<U> = {},
 ): Server<unknown extends U ? unknown : { readonly user: U }> {
-  return new PipitServer(options) as never;
+  return new PipitServer(options);
 }
 
 class PipitServer implements Server {
