@@ -24,8 +24,8 @@ export { assemble } from "./formats/assemble.ts";
 export { budgetFor, budgetPerByte } from "./formats/budget.ts";
 export { CompilingCodec, type CompilingOptions } from "./formats/compiling-codec.ts";
 export { itemsOf, toContainer, type TypedArrayName } from "./formats/containers.ts";
-export { type CompiledDecoder, compileDecoderProgram } from "./formats/decoder-program.ts";
-export { type CompiledEncoder, compileEncoderProgram } from "./formats/encoder-program.ts";
+export { type CompiledDecoder, compileDecoderProgram } from "./formats/decoder-source.ts";
+export { type CompiledEncoder, compileEncoderProgram } from "./formats/encoder-source.ts";
 export { findName, findNumber, numberOf, tablesOf } from "./formats/enums.ts";
 export { contractRanges, isBigintType, isOutside, type Range, type ScalarType } from "./formats/integers.ts";
 export {
@@ -38,7 +38,7 @@ export {
   type MemberBase,
   refuseOtherClass,
 } from "./formats/members.ts";
-export { isPlainName, Source } from "./formats/source.ts";
+export { isPlainName, Source } from "./engine/source.ts";
 export { asciiWriter, lengthPrefixedWriters, varintReader } from "./formats/text-and-varints.ts";
 export { writeText } from "./formats/text.ts";
 export {

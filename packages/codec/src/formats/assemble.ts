@@ -1,6 +1,6 @@
 import { defineOwn } from "../engine/own-properties.ts";
 import { mayBeLeftOut, type MemberBase } from "./members.ts";
-import { isPlainName, type Source } from "./source.ts";
+import { isPlainName, type Source } from "../engine/source.ts";
 
 /** Adds the statements that put a value together of its members in `f0`, `f1` …, and returns the expression for it. */
 export function assemble(source: Source, form: "object" | "tuple" | "value", members: readonly MemberBase[]): string {

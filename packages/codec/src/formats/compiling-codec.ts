@@ -5,8 +5,8 @@ import { assertBytes } from "../engine/values.ts";
 import { mayCompile } from "../engine/compile.ts";
 import { Slabs } from "../bytes/slabs.ts";
 import { toCodecError } from "../bytes/fault.ts";
-import type { CompiledDecoder } from "./decoder-program.ts";
-import type { CompiledEncoder } from "./encoder-program.ts";
+import type { CompiledDecoder } from "./decoder-source.ts";
+import type { CompiledEncoder } from "./encoder-source.ts";
 
 /**
  * How many messages of a type are encoded, and how many decoded, before code is compiled for it. To compile a type takes as long as to

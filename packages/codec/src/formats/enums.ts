@@ -1,5 +1,5 @@
 import { expected } from "../bytes/fault.ts";
-import type { Source } from "./source.ts";
+import type { Source } from "../engine/source.ts";
 
 /** The strings of an enumeration, each with its number on the wire. */
 export interface EnumChoices {

@@ -2,7 +2,7 @@
 import { readLatin1, readUtf8 } from "../bytes/text-encodings.ts";
 import { viewOf } from "../bytes/reader.ts";
 import { readTiny, writeTextAt } from "./text.ts";
-import type { Source } from "./source.ts";
+import type { Source } from "../engine/source.ts";
 
 /** `U(p)` reads an integer in base 128: returns its lower 32 bits, and leaves the upper ones in `H` and the position after it in `P`. */
 export const varintReader: string = `function U(p){

@@ -1,7 +1,7 @@
 /** What both ways to encode and decode need to know of the members of a struct. */
 import { fieldSegment, tablesOf } from "@pipit/codec/internal";
 import type { EnumPlan, MemberPlan, StructPlan } from "../../match/plan.ts";
-import { remember } from "./remember.ts";
+import { remember } from "./memoize.ts";
 
 /** A member, and its place in the plan. */
 export interface Placed {

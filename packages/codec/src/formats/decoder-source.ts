@@ -1,6 +1,6 @@
 import { viewOf } from "../bytes/reader.ts";
 import { budgetFor } from "./budget.ts";
-import type { Source } from "./source.ts";
+import type { Source } from "../engine/source.ts";
 import { textReader } from "./text-and-varints.ts";
 
 /**

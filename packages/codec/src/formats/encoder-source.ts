@@ -1,5 +1,5 @@
 import type { Writer } from "../bytes/writer.ts";
-import type { Source } from "./source.ts";
+import type { Source } from "../engine/source.ts";
 
 /** Writes a message at `writer.pos`, which moves only on success. Throws a meaningless value for any error. */
 export type CompiledEncoder = (writer: Writer, value: unknown) => void;
