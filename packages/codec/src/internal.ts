@@ -3,55 +3,59 @@
  * not for users: any release may change them.
  */
 export { classNameOf, describeValue, fieldSegment } from "./bytes/codec-error.ts";
-export { quotedNames } from "./engine/choices.ts";
 export { mayCompile } from "./engine/compile.ts";
-export { newRecord, objectMaker } from "./engine/fast-objects.ts";
+export { newRecord } from "./engine/fast-objects.ts";
 export { expected, expectedNumber, fail, failTruncated, toCodecError, withSegment } from "./bytes/fault.ts";
-export { defineOwn, getOwn, setOwn } from "./engine/own-properties.ts";
+export { getOwn, setOwn } from "./engine/own-properties.ts";
 export { viewOf } from "./bytes/reader.ts";
 export { maxDepth } from "./engine/state.ts";
 export { Slabs } from "./bytes/slabs.ts";
 export { allocate, appendBytes } from "./bytes/writer.ts";
 export { readLatin1, readUtf8, writeUtf8 } from "./bytes/text-encodings.ts";
 export { readUuid, toUuid, writeUuid } from "./kinds/uuid.ts";
-export { assertBytes, copyBytes, isBytes, mapPairs, recordPairs, setElements, toMs } from "./engine/values.ts";
+export {
+  copyBytes,
+  isBytes,
+  mapPairs,
+  maxDateMs,
+  recordPairs,
+  setElements,
+  toDate,
+  toMs,
+} from "./engine/values.ts";
 export { childrenOf, type TypeGraph, typeGraphOf } from "./engine/schema.ts";
 export { AsyncSchemaError, requireSync, runSchema, runSchemas, type Validation } from "./engine/run-schema.ts";
 export { type Checks, issuePath } from "./kinds/checked.ts";
 
 // Shared by the Protobuf and Thrift codecs.
-export { assemble } from "./formats/assemble.ts";
-export { budgetFor, budgetPerByte } from "./formats/budget.ts";
+export { budgetPerByte } from "./formats/budget.ts";
 export { CompilingCodec, type CompilingOptions } from "./formats/compiling-codec.ts";
 export { itemsOf, toContainer, type TypedArrayName } from "./formats/containers.ts";
-export { type CompiledDecoder, compileDecoderProgram } from "./formats/decoder-source.ts";
-export { type CompiledEncoder, compileEncoderProgram } from "./formats/encoder-source.ts";
-export { findName, findNumber, numberOf, tablesOf } from "./formats/enums.ts";
-export { contractRanges, isBigintType, isOutside, type Range, type ScalarType } from "./formats/integers.ts";
+export { type CompiledDecoder, DecoderSource } from "./formats/decoder-source.ts";
+export { type CompiledEncoder, EncoderSource } from "./formats/encoder-source.ts";
+export { numberOf, tablesOf } from "./formats/enums.ts";
+export { MessageInput } from "./formats/input.ts";
 export {
-  absentValue,
-  caseOf,
-  isAbsent,
-  mayBeLeftOut,
-  mayBeNull,
-  mayBeUndefined,
-  type MemberBase,
-  refuseOtherClass,
-} from "./formats/members.ts";
-export { isPlainName, Source } from "./engine/source.ts";
+  contractRanges,
+  integerChecker,
+  integerJoiner,
+  isBigintType,
+  isOutside,
+  type Range,
+  type ScalarType,
+} from "./formats/integers.ts";
+export { absentValue, caseOf, isAbsent, mayBeLeftOut, type MemberBase, MemberLayout } from "./formats/members.ts";
+export { enterValue, MessageOutput } from "./formats/output.ts";
 export { asciiWriter, lengthPrefixedWriters, varintReader } from "./formats/text-and-varints.ts";
-export { writeText } from "./formats/text.ts";
 export {
   highHalf,
-  highHalfOfBigint,
-  lowHalfOfBigint,
+  lowHalf,
   maxVarintBytes,
-  toBigint,
-  toNumber,
+  withUnzigzag,
   writeInteger,
   writeVarint32,
   writeVarint64,
   writeZigzag,
   writeZigzagHalves,
 } from "./formats/varint.ts";
-export { type MaybeChecked, withValidation } from "./formats/with-validation.ts";
+export { type MaybeChecked, validatingDecoder, withValidation } from "./formats/with-validation.ts";

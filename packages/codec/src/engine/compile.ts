@@ -5,6 +5,7 @@
 import { Generator } from "./generator.ts";
 import type { Plan } from "./plan.ts";
 import { viewOf } from "../bytes/reader.ts";
+import { programOf } from "./source.ts";
 import { minFreeValues, freeValuesPerByte } from "./state.ts";
 import { writeText } from "../bytes/text.ts";
 import { readLatin1 } from "../bytes/text-encodings.ts";
@@ -36,7 +37,7 @@ export type Factory = (externals: readonly unknown[]) => Compiled;
  * {@link Compiled}.
  */
 export function generate({ node, hasText }: Plan): Program {
-  const externals: unknown[] = [];
+  const externals = new Map<unknown, string>();
   const encoder = new Generator(true, externals);
   const writeStatements = encoder.capture(() => {
     encoder.reserved = encoder.maxBytes(node) + Math.ceil(node.headBits / 8);
@@ -47,8 +48,7 @@ export function generate({ node, hasText }: Plan): Program {
   const readStatements = decoder.capture(() => decoder.line(`const v=${decoder.decodeWithHead(node)};`));
   const encode = encoderSource(encoder, writeStatements, hasText);
   const decode = decoderSource(decoder, readStatements, hasText);
-  const names = externals.map((_, i) => `x${i}`).join();
-  return { source: `"use strict";\nconst [${names}]=x,bad=()=>{throw 0};\n${encode}${decode}`, externals };
+  return { source: programOf(encoder, encode + decode), externals: [...externals.keys()] };
 }
 
 /*
@@ -162,7 +162,7 @@ E=end;B=bytes;${needsView ? `V=view||${g.external(viewOf)}(B);` : ""}views=copy;
 const d=0;
 Q=${minFreeValues}+${freeValuesPerByte}*(E-p);
 try{
-${g.startStatements}${hasText ? openTextSource(g) : ""}${code.includes("I.") ? "I.bytes=B;I.view=V;I.end=E;" : ""}
+${g.prologue}${hasText ? openTextSource(g) : ""}${code.includes("I.") ? "I.bytes=B;I.view=V;I.end=E;" : ""}
 ${body}if(p!==E)bad();
 ${hasText ? "if(t!==te)bad();" : ""}return v;
 }finally{B=V=I.bytes=I.view=0;${hasText ? "if(wide)W.closeWide();" : ""}}

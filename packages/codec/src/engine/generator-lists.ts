@@ -44,7 +44,7 @@ export function genEncodeRows(g: Generator, nodes: readonly Node[], lists: reado
     // If this adds nothing, the row reserves all that it writes, and then what is still to be written around the list.
     if (g.reserved > outer) g.reserve(0);
     const body = g.capture(() => genEncodeRow(g, nodes, lists, i, heads, rowBits));
-    const text = g.textVariable;
+    const text = g.textName;
     const addsText = /\bt\+=|,S\)/.test(body);
     g.line(addsText ? `${body}if(${text}.length>${textPieceLength})${text}=F(${text});` : body);
   });
@@ -90,7 +90,7 @@ export function genDecodeRows(
   const minBits = minElementBits(nodes);
   if (minBits === 0) g.line(`if((Q-=${n})<0)bad();`);
   else {
-    g.atStart("R=8*(E-p);");
+    g.addPrologue("R=8*(E-p);");
     g.line(`if(!(${n}*${minBits}<=(E-p)*8&&(R-=${n}*${minBits})>=0))bad();`);
   }
   const rowBits = headBitsOf(nodes);

@@ -43,8 +43,8 @@
  * Reads past the end of `B` are not checked one by one: they leave `p` past `E`, which is checked once, at the end of
  * the message. Counts are checked before memory is taken for them.
  */
-import type { Field } from "./members.ts";
 import type { Node } from "./node.ts";
+import { Source } from "./source.ts";
 import { maxDepth, writeVarint } from "./state.ts";
 
 /** Nodes that are used at least this often become functions. */
@@ -54,12 +54,9 @@ const functionUses = 2;
  * Collects the text of an encoder or a decoder. Parameters and results of type `string`, such as `v` and `head`, are
  * expressions of that text.
  */
-export class Generator {
-  /** Values that the text refers to. */
-  declare readonly externals: unknown[];
-  readonly functions: string[] = [];
+export class Generator extends Source {
   /** Statements that a decoder runs at the start of each message. */
-  startStatements = "";
+  prologue = "";
   /** How many strings the schema has, each with a mark in `M`. */
   stringCount = 0;
   /**
@@ -70,60 +67,22 @@ export class Generator {
   readonly #isEncoder: boolean;
   readonly #functionNames = new Map<Node, string>();
   /** The variable that narrow text is added to. */
-  textVariable: "t" | "S.t" = "t";
-  #code = "";
-  #nameCount = 0;
+  textName: "t" | "S.t" = "t";
 
-  constructor(isEncoder: boolean, externals: unknown[]) {
-    this.#isEncoder = isEncoder;
+  constructor(isEncoder: boolean, externals: Map<unknown, string>) {
+    super();
     this.externals = externals;
-  }
-
-  /** A variable name not used before. */
-  newName(): string {
-    return `_${(this.#nameCount++).toString(36)}`;
+    this.#isEncoder = isEncoder;
   }
 
   /** Adds a statement that the decoder runs at the start of each message, unless it is there already. */
-  atStart(statement: string): void {
-    if (!this.startStatements.includes(statement)) this.startStatements += statement;
-  }
-
-  line(text: string): void {
-    this.#code += `${text}\n`;
-  }
-
-  /**
-   * Declares a constant for an expression and returns its name. An expression that is a name already is returned as it
-   * is.
-   */
-  bind(expression: string): string {
-    if (/^\w+$/.test(expression)) return expression;
-    const name = this.newName();
-    this.line(`const ${name}=${expression};`);
-    return name;
+  addPrologue(statement: string): void {
+    if (!this.prologue.includes(statement)) this.prologue += statement;
   }
 
   /** A string as source text. */
   quote(text: string): string {
     return JSON.stringify(text).replace(/[\u2028\u2029<]/g, (c) => `\\u{${c.charCodeAt(0).toString(16)}}`);
-  }
-
-  /** Adds a value to the externals, and returns its name in the text. */
-  external(value: unknown): string {
-    const { externals } = this;
-    if (!externals.includes(value)) externals.push(value);
-    return `x${externals.indexOf(value)}`;
-  }
-
-  /** Returns the statements that `emit` adds, instead of adding them. */
-  capture(emit: () => void): string {
-    const before = this.#code;
-    this.#code = "";
-    emit();
-    const captured = this.#code;
-    this.#code = before;
-    return captured;
   }
 
   /** Adds `header{…}` with the statements of `emit`, or nothing if there are none. */
@@ -142,10 +101,6 @@ export class Generator {
     return this.#isFunction(node) ? 0 : (node.genMaxBytes?.(this) ?? node.maxBytes);
   }
 
-  maxBytesOfFields(fields: readonly Field[]): number {
-    return fields.reduce((sum, { node }) => sum + this.maxBytes(node), 0);
-  }
-
   /** The expression for the head of the value `v`. */
   headOf(node: Node, v: string): string {
     return node.headBits > 0 && node.genHead !== undefined ? node.genHead(this, v) : "0";
@@ -155,7 +110,7 @@ export class Generator {
   encode(node: Node, v: string, head: string): void {
     if (!this.#isFunction(node)) return node.genEncode(this, v, head);
     const call = `p=${this.#functionFor(node)}(${v},p,${head},d,S);`;
-    this.line(this.textVariable === "S.t" ? call : `S.t=t;${call}t=S.t;`);
+    this.line(this.textName === "S.t" ? call : `S.t=t;${call}t=S.t;`);
     this.reserve(0);
   }
 
@@ -192,8 +147,8 @@ export class Generator {
     if (known !== undefined) return known;
     const name = this.newName();
     this.#functionNames.set(node, name);
-    const { reserved, textVariable } = this;
-    this.textVariable = "S.t";
+    const { reserved, textName } = this;
+    this.textName = "S.t";
     let result = "p";
     const body = this.capture(() => {
       if (node.recursive) this.line(`if(++d>${maxDepth})bad();`);
@@ -207,7 +162,7 @@ export class Generator {
       }
     });
     this.reserved = reserved;
-    this.textVariable = textVariable;
+    this.textName = textName;
     this.functions.push(`function ${name}(${this.#isEncoder ? "v,p,h,d,S" : "p,h,d"}){\n${body}return ${result};}`);
     return name;
   }

@@ -112,7 +112,7 @@ export function membersNode(
     headOf: () => 0,
     genMaxBytes(g) {
       const { bits } = prepared ?? prepare();
-      return Math.ceil(bits / 8) + g.maxBytesOfFields(getFields());
+      return getFields().reduce((sum, { node }) => sum + g.maxBytes(node), Math.ceil(bits / 8));
     },
     encode(out, value) {
       check(value);

@@ -1,57 +1,57 @@
 /**
- * Collects the source text of generated code. Nothing that comes from a contract, a `.proto` file or a message gets into the text, but for
- * names of properties that are plain identifiers: all else is *externals*, values that are passed in as a list.
+ * Builds the source text of a generated function. Functions, tables and other values are not written into the text:
+ * they are *externals*, which are passed in as the list `x`.
  */
 export class Source {
-  readonly #externals = new Map<unknown, string>();
-  #lines: string[] = [];
+  /** The variable name of each external. */
+  externals: Map<unknown, string> = new Map();
+  /** The finished helper functions. */
+  readonly functions: string[] = [];
+  #code = "";
   #nameCount = 0;
 
-  /** Adds statements. */
-  line(text: string): void {
-    this.#lines.push(text);
-  }
-
-  /** A variable name not used before. */
-  name(): string {
+  /** Returns an unused variable name. */
+  newName(): string {
     return `_${(this.#nameCount++).toString(36)}`;
   }
 
-  /** Declares a constant for an expression, and returns its name. */
+  /** Emits statements. */
+  line(text: string): void {
+    this.#code += `${text}\n`;
+  }
+
+  /** Declares a constant for an expression and returns its name. A plain name is returned unchanged. */
   bind(expression: string): string {
-    const name = this.name();
+    if (/^\w+$/.test(expression)) return expression;
+    const name = this.newName();
     this.line(`const ${name}=${expression};`);
     return name;
   }
 
-  /** Adds a value to the externals, and returns its name in the text. */
+  /** Registers an external and returns its variable name. */
   external(value: unknown): string {
-    let name = this.#externals.get(value);
-    if (name === undefined) {
-      name = `x${this.#externals.size}`;
-      this.#externals.set(value, name);
-    }
-    return name;
+    const { externals } = this;
+    if (!externals.has(value)) externals.set(value, `x${externals.size}`);
+    return externals.get(value) as string;
   }
 
-  /** Runs a program: the body of a function that is given the externals, and returns the result of that. */
-  run<T>(body: string): T {
-    const program = `"use strict";const [${[...this.#externals.values()].join()}]=x,bad=()=>{throw 0};\n${body}`;
-    return (new Function("x", program) as (externals: readonly unknown[]) => T)([...this.#externals.keys()]);
-  }
-
-  /** Returns the statements that `emit` adds, instead of adding them. */
+  /** Runs `emit` and returns its statements instead of emitting them. */
   capture(emit: () => void): string {
-    const before = this.#lines;
-    this.#lines = [];
+    const before = this.#code;
+    this.#code = "";
     emit();
-    const text = this.#lines.join("\n");
-    this.#lines = before;
-    return text;
+    const captured = this.#code;
+    this.#code = before;
+    return captured;
   }
 }
 
-/** Whether a property can be written as `object.name`, and belongs to no object unless it is set. */
-export function isPlainName(name: string): boolean {
-  return /^[A-Za-z_$][\w$]*$/.test(name) && !(name in Object.prototype);
+/** Prefixes `body` with the declarations of the externals and of `bad()`, which falls back to the interpreter. */
+export function programOf({ externals }: Source, body: string): string {
+  return `"use strict";\nconst [${[...externals.values()].join()}]=x,bad=()=>{throw 0};\n${body}`;
+}
+
+/** Compiles `body` as a function body, runs it, and returns its result. */
+export function runProgram<T>(source: Source, body: string): T {
+  return (new Function("x", programOf(source, body)) as (externals: unknown[]) => T)([...source.externals.keys()]);
 }

@@ -5,7 +5,7 @@ import { refuseLoneSurrogates, wellFormed } from "../bytes/text-encodings.ts";
 import { writeVarint } from "./state.ts";
 
 /** How far from 1970 a `Date` can be, in milliseconds. */
-const maxDateMs = 8.64e15;
+export const maxDateMs = 8.64e15;
 
 /**
  * Writes a safe integer in zigzag form: 0, -1, 1, -2 … become 0, 1, 2, 3 …, in base 128. Takes at most 9 bytes. Zigzag

@@ -1,6 +1,12 @@
 import { viewOf } from "../bytes/reader.ts";
+import { defineOwn } from "../engine/own-properties.ts";
+import { runProgram, Source } from "../engine/source.ts";
+import { copyBytes } from "../engine/values.ts";
+import { toUuid } from "../kinds/uuid.ts";
 import { budgetFor } from "./budget.ts";
-import type { Source } from "../engine/source.ts";
+import { type ListContainer, toContainer } from "./containers.ts";
+import { type EnumChoices, tablesOf } from "./enums.ts";
+import { absentValue, isPlainName, mayBeLeftOut, type MemberBase, type MessageForm } from "./members.ts";
 import { textReader } from "./text-and-varints.ts";
 
 /**
@@ -15,43 +21,6 @@ export type CompiledDecoder = (
   views: boolean,
 ) => unknown;
 
-/** The parts of a decoder that are generated. */
-export interface DecoderParts {
-  readonly source: Source;
-  /** One for each type of message. */
-  readonly functions: readonly string[];
-  /** Whether absent members may get a default. */
-  readonly usesDefaults: boolean;
-}
-
-/**
- * Compiles a decoder.
- *
- * @param helpers functions that the format needs, beside the one that reads text
- * @param body statements that read the message between `p` and `end` into `v`
- */
-export function compileDecoderProgram(
-  { source, functions, usesDefaults }: DecoderParts,
-  helpers: string,
-  body: string,
-): CompiledDecoder {
-  const [usesBudget, usesView] = ["Q-=", "V.get"].map((use) => functions.some((text) => text.includes(use)));
-  const [view, budget] = [viewOf, budgetFor].map((one) => source.external(one));
-  return source.run(
-    `var B,V,H=0,P=0,Q=0,E=0,G=0,views=false;
-${helpers}
-${textReader(source)}
-${functions.join("\n")}
-function read(bytes,given,p,end,copy){
-B=bytes;V=given${usesView ? `||${view}(B)` : ""};E=end;views=copy;sb=k=0;${usesBudget ? `Q=${budget}(end-p);` : ""}
-${body}
-B=V=0;
-return v;
-}
-${usesDefaults ? guardedRead : "return read;"}`,
-  );
-}
-
 /** Functions that make defaults are the user's, and may decode with this very codec. The inner message is then interpreted. */
 const guardedRead = `let busy=0;
 return function(bytes,given,p,end,copy){
@@ -59,3 +28,113 @@ if(busy)bad();
 busy=1;
 try{return read(bytes,given,p,end,copy);}finally{busy=0;}
 };`;
+
+/** Enums whose numbers are all below this limit look up their names in an array, others in a `Map`. */
+const maxTableSize = 256;
+
+/**
+ * The format-independent parts of a generated decoder. The only input that reaches the source text is property names
+ * that are plain identifiers; everything else is an external. Variables in the generated code:
+ *
+ * | name | meaning |
+ * |---|---|
+ * | `bad()` | bails out. The interpreter then decodes the whole message again and reports the error |
+ * | `B`, `V`, `E` | the bytes, their `DataView`, and the end of the input |
+ * | `p`, `d` | the byte position, and the nesting depth (1 for the outermost message) |
+ * | `P` | the position after the value that a function has just read |
+ * | `f0`, `f1` … | the decoded value of each member, `undefined` if it was absent |
+ * | `T(p,n)` | reads a string of `n` bytes |
+ * | `Q` | the remaining memory budget: see `budget.ts` |
+ * | `views` | whether byte strings are views of the input |
+ *
+ * Decoders expect fields in ascending order, as nearly all writers send them: each case falls through if the next field
+ * is its successor, and goes back to the `switch` otherwise. Single reads are not bounds-checked: an overrun leaves `p`
+ * past the end, which is checked once per message. Lengths and counts are checked immediately.
+ */
+export class DecoderSource extends Source {
+  /** Whether any member has a default, which is user code. */
+  #usesDefaults = false;
+
+  /** The expression for the `n` bytes at `p`, as a string, a UUID or a byte string. */
+  contentOf(type: "string" | "uuid" | "bytes", n: string): string {
+    if (type === "bytes") return `views?B.subarray(p,p+${n}):${this.external(copyBytes)}(B,p,${n})`;
+    return type === "uuid" ? `${this.external(toUuid)}(T(p,${n}))` : `T(p,${n})`;
+  }
+
+  /** The expression that converts the array `items` to the contract's container. */
+  containerOf(container: ListContainer, items: string): string {
+    return `${this.external((all: unknown[]) => toContainer(container, all))}(${items})`;
+  }
+
+  /** The statement that adds an entry to a `Map` or a record. */
+  setEntry(container: "record" | "map", map: string, k: string, x: string): string {
+    if (container === "map") return `${map}.set(${k},${x});`;
+    return `if(${k}==="__proto__")${this.external(defineOwn)}(${map},${k},${x});else ${map}[${k}]=${x};`;
+  }
+
+  /** The statement that assigns the value of an absent member to `f`. */
+  setAbsent(member: MemberBase, f: string): string {
+    return `${f}=${this.external(() => absentValue(member))}();`;
+  }
+
+  /** Emits the lookup of the enum number `n`, and returns the variable that holds its name, or `undefined`. */
+  bindEnumName(plan: EnumChoices, n: string): string {
+    const { names } = tablesOf(plan);
+    const isSmall = [...names.keys()].every((number) => number >= 0 && number < maxTableSize);
+    const table: (string | undefined)[] = [];
+    if (isSmall) for (const [number, name] of names) table[number] = name;
+    const x = this.newName();
+    this.line(`let ${x}=${isSmall ? `${this.external(table)}[${n}]` : `${this.external(names)}.get(${n}|0)`};`);
+    return x;
+  }
+
+  /** Emits the statements that build a message from `f0`, `f1` …, and returns the expression for it. */
+  assemble(form: MessageForm, members: readonly MemberBase[]): string {
+    this.#usesDefaults ||= members.some(({ makeDefault }) => makeDefault !== undefined);
+    if (form === "value") return "f0";
+    if (form === "tuple") return `[${members.map((_, i) => `f${i}`).join()}]`;
+    const key = (name: string): string => (isPlainName(name) ? name : `[${this.external(name)}]`);
+    const literal = (list: readonly MemberBase[]): string =>
+      `{${list.map(({ name }, i) => `${key(name)}:f${i}`).join()}}`;
+    const first = members.findIndex(mayBeLeftOut);
+    if (first < 0) return literal(members);
+    const o = this.newName();
+    // Use a single literal if all members are present: V8 stores properties that are added later out of object.
+    const all = members.flatMap((member, i) => (mayBeLeftOut(member) ? [`f${i}!==undefined`] : [])).join("&&");
+    this.line(`let ${o};if(${all})${o}=${literal(members)};else{${o}=${literal(members.slice(0, first))};`);
+    members.slice(first).forEach((member, k) => {
+      const f = `f${first + k}`;
+      const { name } = member;
+      const set = isPlainName(name)
+        ? `${o}.${name}=${f};`
+        : `${this.external(defineOwn)}(${o},${this.external(name)},${f});`;
+      this.line(mayBeLeftOut(member) ? `if(${f}!==undefined)${set}` : set);
+    });
+    this.line("}");
+    return o;
+  }
+
+  /**
+   * @param helpers the format's helper functions
+   * @param body statements that read the message between `p` and `end` into `v`
+   */
+  compile(helpers: string, body: string): CompiledDecoder {
+    const { functions } = this;
+    const [usesBudget, usesView] = ["Q-=", "V.get"].map((use) => functions.some((text) => text.includes(use)));
+    const [view, budget] = [viewOf, budgetFor].map((value) => this.external(value));
+    return runProgram(
+      this,
+      `var B,V,H=0,P=0,Q=0,E=0,G=0,views=false;
+${helpers}
+${textReader(this)}
+${functions.join("\n")}
+function read(bytes,given,p,end,copy){
+B=bytes;V=given${usesView ? `||${view}(B)` : ""};E=end;views=copy;sb=k=0;${usesBudget ? `Q=${budget}(end-p);` : ""}
+${body}
+B=V=0;
+return v;
+}
+${this.#usesDefaults ? guardedRead : "return read;"}`,
+    );
+  }
+}

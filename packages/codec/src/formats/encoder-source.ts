@@ -1,32 +1,122 @@
 import type { Writer } from "../bytes/writer.ts";
-import type { Source } from "../engine/source.ts";
+import { getOwn } from "../engine/own-properties.ts";
+import { runProgram, Source } from "../engine/source.ts";
+import { maxDepth } from "../engine/state.ts";
+import { isBytes, mapPairs, recordPairs } from "../engine/values.ts";
+import { toUuid } from "../kinds/uuid.ts";
+import { itemsOf, type ListContainer } from "./containers.ts";
+import { type EnumChoices, tablesOf } from "./enums.ts";
+import { assertPlainObject, isPlainName, mayBeUndefined, type MemberBase, type MessageForm } from "./members.ts";
 
 /** Writes a message at `writer.pos`, which moves only on success. Throws a meaningless value for any error. */
 export type CompiledEncoder = (writer: Writer, value: unknown) => void;
 
-/** The parts of an encoder that are generated. */
-export interface EncoderParts {
-  readonly source: Source;
-  /** One for each type of message. */
-  readonly functions: readonly string[];
-}
+/** Enums with up to this many names use a chain of comparisons, which is faster than a `Map`. */
+const maxCompared = 8;
 
 /**
- * Compiles an encoder.
+ * The format-independent parts of a generated encoder. The only input that reaches the source text is property names
+ * that are plain identifiers; everything else is an external. Variables in the generated code:
  *
- * @param helpers functions that the format needs
- * @param write the expression that writes the message `v` at `p`, and returns the position after it
+ * | name | meaning |
+ * |---|---|
+ * | `bad()` | bails out. The interpreter then encodes the whole message again and reports the error |
+ * | `v`, `p`, `d` | the value, the byte position, and the nesting depth (1 for the outermost message) |
+ * | `w`; `B`, `V`, `L` | the `Writer`; its bytes, their `DataView` and their length |
+ * | `busy` | set while encoding, so that a nested `encode` (from a getter) bails out |
+ * | `G(p,n)` | reserves `n` bytes at `p`, and reloads `B`, `V` and `L` |
+ * | `Z(p,s,r)`, `Y(p,b,r)` | format helpers: write a length-prefixed string or bytes, and reserve `r` more bytes |
+ *
+ * Each function reserves the maximum size of its fixed-size fields on entry. Strings, lists and nested messages reserve
+ * their own size, and then renew that reservation.
  */
-export function compileEncoderProgram(
-  { source, functions }: EncoderParts,
-  helpers: string,
-  write: string,
-): CompiledEncoder {
-  return source.run(
-    `var w,B,V,L,busy=0;
+export class EncoderSource extends Source {
+  /** The number of bytes that the current function reserves on entry. */
+  reserved = 0;
+  readonly #names = new Map<object, string>();
+
+  /** Returns the name of the function `(v,p,d)` for a message type. `emit` generates its body, on first use. */
+  functionFor(plan: object, reserved: number, emit: () => void): string {
+    const known = this.#names.get(plan);
+    if (known !== undefined) return known;
+    const name = this.newName();
+    this.#names.set(plan, name);
+    const outer = this.reserved;
+    this.reserved = reserved;
+    const body = this.capture(emit);
+    this.functions.push(`function ${name}(v,p,d){\nif(d>${maxDepth})bad();${this.reserve()}\n${body}return p;\n}`);
+    this.reserved = outer;
+    return name;
+  }
+
+  /** The statement that renews the current function's reservation. */
+  reserve(): string {
+    return `if(p+${this.reserved}>L)G(p,${this.reserved});`;
+  }
+
+  /** Emits the type check of the message `v`, and returns a variable for each member value. */
+  bindMembers(form: MessageForm, members: readonly MemberBase[]): readonly string[] {
+    if (form === "value") return ["v"];
+    if (form === "tuple") {
+      this.line(`if(!Array.isArray(v)||v.length!==${members.length})bad();`);
+      return members.map((_, i) => this.bind(`v[${i}]`));
+    }
+    this.line('if(typeof v!=="object"||v===null)bad();');
+    const values = members.map(({ name }) =>
+      this.bind(isPlainName(name) ? `v.${name}` : `${this.external(getOwn)}(v,${this.external(name)})`),
+    );
+    if (members.every(mayBeUndefined))
+      this.line(`if(!(${[...values, 0].join("||")}))${this.external(assertPlainObject)}(v);`);
+    return values;
+  }
+
+  /** Emits the type check of the list `v`, and returns the variable that holds its items. */
+  bindItems(container: ListContainer, v: string): string {
+    if (container !== "array") return this.bind(`${this.external((list: unknown) => itemsOf(container, list))}(${v})`);
+    this.line(`if(!Array.isArray(${v}))bad();`);
+    return v;
+  }
+
+  /** Emits the type check of the map `v`, and returns the variables that hold its keys and its values. */
+  bindEntries(container: "record" | "map", v: string): [keys: string, values: string] {
+    const pairs = this.bind(`${this.external(container === "record" ? recordPairs : mapPairs)}(${v})`);
+    return [this.bind(`${pairs}[0]`), this.bind(`${pairs}[1]`)];
+  }
+
+  /** Emits the lookup of the enum name `v`, and returns the variable that holds its number. Unknown names bail out. */
+  bindEnumNumber(plan: EnumChoices, v: string): string {
+    const { numbers } = tablesOf(plan);
+    if (numbers.size > maxCompared) {
+      const n = this.bind(`${this.external(numbers)}.get(${v})`);
+      this.line(`if(${n}===undefined)bad();`);
+      return n;
+    }
+    const choices = [...numbers].map(([name, number]) => `${v}===${this.external(name)}?${number}:`);
+    return this.bind(`${choices.join("")}bad()`);
+  }
+
+  /** Emits the statements that check and write a string. */
+  writeString(v: string, isUuid: boolean): void {
+    if (isUuid) this.line(`p=Z(p,${this.external(toUuid)}(${v}),${this.reserved});`);
+    else this.line(`if(typeof ${v}!=="string")bad();p=Z(p,${v},${this.reserved});`);
+  }
+
+  /** Emits the statements that check and write a byte string. */
+  writeBytes(v: string): void {
+    this.line(`if(!${this.external(isBytes)}(${v}))bad();p=Y(p,${v},${this.reserved});`);
+  }
+
+  /**
+   * @param helpers the format's helper functions
+   * @param write an expression that writes the message `v` at `p`, and evaluates to the end position
+   */
+  compile(helpers: string, write: string): CompiledEncoder {
+    return runProgram(
+      this,
+      `var w,B,V,L,busy=0;
 function G(p,n){w.pos=p;w.reserve(n);B=w.bytes;V=w.view;L=B.length;}
 ${helpers}
-${functions.join("\n")}
+${this.functions.join("\n")}
 return function(writer,v){
 if(busy)bad();
 busy=1;
@@ -37,5 +127,6 @@ if(B!==w.bytes||!B.length){B=w.bytes;V=w.view;L=B.length;}
 p=${write};
 }finally{w.pos=p;busy=0;if(L>65536)w=B=V=0;}
 };`,
-  );
+    );
+  }
 }

@@ -1,3 +1,6 @@
+import { expected, expectedNumber, fail } from "../bytes/fault.ts";
+import { toBigint, toNumber } from "./varint.ts";
+
 /** Types of a contract that a scalar can have. `integer` is for 64-bit integers without a contract: a bigint past 2^53, else a number. */
 export type ScalarType =
   | "bool"
@@ -66,4 +69,35 @@ export function isOutside(type: ScalarType, v: string): string {
     default:
       return `(${v}|0)!==${v}&&!Number.isSafeInteger(${v})`;
   }
+}
+
+/** Returns a function that checks a value against both its contract type and the range of its IDL type. */
+export function integerChecker(
+  type: ScalarType,
+  wireRange: Range,
+  wireName: string,
+): (value: unknown) => number | bigint {
+  const [min, max] = contractRanges[type] as Range;
+  const [wireMin, wireMax] = wireRange;
+  const isBigint = isBigintType(type);
+  return (value) => {
+    if (typeof value !== "number" && typeof value !== "bigint") expected(type, value);
+    if (type !== "integer" && (typeof value === "bigint") !== isBigint) expected(type, value);
+    if (typeof value === "number" && !Number.isSafeInteger(value)) expectedNumber(type, value);
+    if (value < min || value > max) expectedNumber(type, value);
+    if (value < wireMin || value > wireMax) expectedNumber(wireName, value);
+    return value;
+  };
+}
+
+/** Returns a function that joins two 32-bit halves into a value of the contract type, and checks its range. */
+export function integerJoiner(type: ScalarType, isSigned: boolean): (low: number, high: number) => number | bigint {
+  const [min, max] = contractRanges[type] as Range;
+  const isBigint = isBigintType(type);
+  return (low, high) => {
+    let value: number | bigint = isBigint ? toBigint(low, high, isSigned) : toNumber(low, high, isSigned);
+    if (type === "integer" && !Number.isSafeInteger(value)) value = toBigint(low, high, isSigned);
+    if (value < min || value > max) fail("range", `expected ${type}, got ${toBigint(low, high, isSigned)}`);
+    return value;
+  };
 }

@@ -1,5 +1,7 @@
-import { classNameOf } from "../bytes/codec-error.ts";
+import { classNameOf, fieldSegment } from "../bytes/codec-error.ts";
 import { expected, fail } from "../bytes/fault.ts";
+import { objectMaker } from "../engine/fast-objects.ts";
+import { defineOwn, getOwn } from "../engine/own-properties.ts";
 
 /** What all members have. */
 export interface MemberBase {
@@ -22,17 +24,12 @@ export interface MemberBase {
 /** Whether the contract allows to leave out `value`. */
 export function isAbsent(plan: MemberBase, value: unknown): boolean {
   if (value === undefined) return mayBeUndefined(plan);
-  return value === null && mayBeNull(plan);
+  return value === null && (plan.absent === "null" || plan.mayBeOmitted === true);
 }
 
 /** Whether `undefined` leaves the member out, or stands for its default. */
 export function mayBeUndefined({ absent, makeDefault, mayBeOmitted }: MemberBase): boolean {
   return absent === "undefined" || makeDefault !== undefined || mayBeOmitted === true;
-}
-
-/** Whether `null` leaves the member out. */
-export function mayBeNull({ absent, mayBeOmitted }: MemberBase): boolean {
-  return absent === "null" || mayBeOmitted === true;
 }
 
 /** What the contract has for a member that is absent, where its absence has no value of its own. */
@@ -57,6 +54,72 @@ export function caseOf<C>(cases: ReadonlyMap<string, C>, value: unknown): C {
 }
 
 /** Refuses a list, `Map` or date in place of an object whose members may all be absent: its contents would be lost. */
-export function refuseOtherClass(value: unknown): void {
+export function assertPlainObject(value: unknown): void {
   if (classNameOf(value) !== "Object") expected("object", value);
+}
+
+/** Whether `object.name` is valid syntax and is not inherited from `Object.prototype`. */
+export function isPlainName(name: string): boolean {
+  return /^[A-Za-z_$][\w$]*$/.test(name) && !(name in Object.prototype);
+}
+
+/** How the contract represents a message. `value` is the bare value of its only member. */
+export type MessageForm = "object" | "tuple" | "value" | "union";
+
+/** Splits a contract value into its member values, and builds it from them. Used by the interpreters. */
+export class MemberLayout {
+  readonly #form: MessageForm;
+  readonly #members: readonly MemberBase[];
+  /** For each member, whether `Object.prototype` has a property of that name, such as `toString`. */
+  readonly #inherited: readonly boolean[];
+  readonly #createObject = objectMaker();
+
+  constructor({ form, members }: { readonly form: MessageForm; readonly members: readonly MemberBase[] }) {
+    this.#form = form;
+    this.#members = members;
+    this.#inherited = members.map(({ name }) => name in Object.prototype);
+  }
+
+  /** Returns the member values, in declaration order. */
+  split(value: unknown): readonly unknown[] {
+    const members = this.#members;
+    if (this.#form === "value") return [value];
+    if (this.#form === "tuple") {
+      if (!Array.isArray(value) || value.length !== members.length) expected(`tuple of ${members.length}`, value);
+      return value;
+    }
+    if (typeof value !== "object" || value === null) expected("object", value);
+    const object = value as Record<string, unknown>;
+    const parts: unknown[] = [];
+    let isEmpty = true;
+    for (let i = 0; i < members.length; i++) {
+      const { name } = members[i] as MemberBase;
+      const part = this.#inherited[i] ? getOwn(object, name) : object[name];
+      if (part !== undefined) isEmpty = false;
+      parts.push(part);
+    }
+    if (isEmpty) assertPlainObject(value);
+    return parts;
+  }
+
+  /** The inverse of {@link split}. */
+  assemble(parts: unknown[]): unknown {
+    if (this.#form === "value") return parts[0];
+    if (this.#form === "tuple") return parts;
+    const object = this.#createObject() as Record<string, unknown>;
+    for (let i = 0; i < parts.length; i++) {
+      const member = this.#members[i] as MemberBase;
+      if (parts[i] === undefined && mayBeLeftOut(member)) continue;
+      if (this.#inherited[i]) defineOwn(object, member.name, parts[i]);
+      else object[member.name] = parts[i];
+    }
+    return object;
+  }
+
+  /** The error path segment of member `i`. */
+  segmentOf(i: number): string {
+    if (this.#form === "value") return "";
+    if (this.#form === "union") return ".value";
+    return this.#form === "tuple" ? `[${i}]` : fieldSegment((this.#members[i] as MemberBase).name);
+  }
 }

@@ -1,14 +1,6 @@
 /** Text as Protobuf has it: UTF-8, each string by itself, between numbers and lengths. */
-import type { Writer } from "../bytes/writer.ts";
 import { readUtf8, writeUtf8 } from "../bytes/text-encodings.ts";
-import { maxVarintBytes, writeVarint32 } from "./varint.ts";
-
-/** Writes a string with its length. */
-export function writeText(writer: Writer, text: string): void {
-  // No character takes more than three bytes for each of its units.
-  writer.reserve(text.length * 3 + maxVarintBytes);
-  writer.pos = writeTextAt(writer.bytes, writer.pos, text);
-}
+import { writeVarint32 } from "./varint.ts";
 
 /**
  * Writes a string with its length, and returns the position after it. A lone half of a surrogate pair becomes U+FFFD, as in JSON and in

@@ -51,23 +51,28 @@ export function writeZigzagHalves(bytes: Uint8Array, start: number, low: number,
   return writeVarint64(bytes, start, (low << 1) ^ sign, ((high << 1) | (low >>> 31)) ^ sign);
 }
 
-/** The upper 32 bits of an integer within ±(2^53-1). The lower ones are `value | 0`. */
-export function highHalf(value: number): number {
-  return Math.floor(value / 2 ** 32) | 0;
-}
-
 const halves = /* @__PURE__ */ new DataView(/* @__PURE__ */ new ArrayBuffer(8));
 
-/** The upper 32 bits of a bigint of 64 bits. */
-export function highHalfOfBigint(value: bigint): number {
+/** The upper 32 bits of a safe integer or a 64-bit bigint. */
+export function highHalf(value: number | bigint): number {
+  if (typeof value === "number") return Math.floor(value / 2 ** 32) | 0;
   halves.setBigInt64(0, value);
   return halves.getInt32(0);
 }
 
-/** The lower 32 bits of a bigint of 64 bits. */
-export function lowHalfOfBigint(value: bigint): number {
+/** The lower 32 bits of a safe integer or a 64-bit bigint. */
+export function lowHalf(value: number | bigint): number {
+  if (typeof value === "number") return value | 0;
   halves.setBigInt64(0, value);
   return halves.getInt32(4);
+}
+
+/** Wraps `join` so that it takes the halves of a zigzag-encoded integer. */
+export function withUnzigzag<T>(join: (low: number, high: number) => T): (low: number, high: number) => T {
+  return (low, high) => {
+    const sign = -(low & 1);
+    return join(((low >>> 1) | (high << 31)) ^ sign, (high >>> 1) ^ sign);
+  };
 }
 
 /** The bigint of two halves, signed or not. */

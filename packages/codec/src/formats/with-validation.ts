@@ -12,14 +12,18 @@ export interface MaybeChecked {
 
 /** Adds the validation of a checked codec, or of a Standard Schema, to what is decoded. */
 export function withValidation(codec: MaybeChecked, messages: MessageCodec): MessageCodec {
-  if (codec["~def"] === undefined) {
-    return checked(messages as unknown as CodecOf<Types>, codec as unknown as StandardSchemaV1);
-  }
-  const decoder = codec["~wrapDecoder"]?.(messages) ?? messages;
+  if (codec["~def"] === undefined) return validatingDecoder(codec, messages) as MessageCodec;
+  const decoder = validatingDecoder(codec, messages);
   return {
     encode: (value, options) => messages.encode(value, options),
     decode: (bytes, options) => decoder.decode(bytes, options),
     encodeTo: (writer, value) => messages.encodeTo(writer, value),
     decodeFrom: (reader, options) => decoder.decodeFrom(reader, options),
   };
+}
+
+/** Wraps `decoder` in the validation of a checked codec or a Standard Schema. Returns it unchanged for other codecs. */
+export function validatingDecoder(codec: MaybeChecked, decoder: Decoder<unknown>): Decoder<unknown> {
+  if (codec["~def"] !== undefined) return codec["~wrapDecoder"]?.(decoder) ?? decoder;
+  return checked(decoder as unknown as CodecOf<Types>, codec as unknown as StandardSchemaV1);
 }

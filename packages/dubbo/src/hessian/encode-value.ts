@@ -1,6 +1,7 @@
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
 import {
   classNameOf,
+  enterValue,
   expected,
   expectedNumber,
   fail,
@@ -8,7 +9,6 @@ import {
   getOwn,
   isBytes,
   mapPairs,
-  maxDepth,
   recordPairs,
   setElements,
   toMs,
@@ -31,7 +31,7 @@ const setClass = "java.util.HashSet";
  */
 export class ValueEncoder {
   readonly #to: HessianWriter;
-  readonly #around: unknown[] = [];
+  readonly #ancestors: unknown[] = [];
 
   constructor(to: HessianWriter) {
     this.#to = to;
@@ -43,17 +43,9 @@ export class ValueEncoder {
     if (schema.type === "nullable") return value === null ? this.#to.null() : this.write(schema.of, value);
     if (schema.type === "enumeration") return this.#choice(schema, value);
     if (schema.type === "typedArray") return this.#typedArray(schema.of, value);
-    this.#enter(value);
+    enterValue(this.#ancestors, value);
     this.#composite(schema, value);
-    this.#around.pop();
-  }
-
-  #enter(value: unknown): void {
-    if (this.#around.length >= maxDepth) {
-      if (this.#around.includes(value)) fail("cycle", "the value contains itself");
-      fail("depth", `nested deeper than ${maxDepth}`);
-    }
-    this.#around.push(value);
+    this.#ancestors.pop();
   }
 
   #leaf(type: LeafType, value: unknown): void {
@@ -258,12 +250,12 @@ export class ValueEncoder {
     const name = classNameOf(value);
     if (name === "Date") return this.#to.date(toMs(value));
     if (Object.hasOwn(arrayTypes, name)) return this.#typedArray(name, value);
-    this.#enter(value);
+    enterValue(this.#ancestors, value);
     if (Array.isArray(value)) this.#items(value, "any");
     else if (name === "Set") this.#items(setElements(value) as unknown[], "any", setClass);
     else if (name === "Map") this.#pairs(...mapPairs(value), "any", "any");
     else this.#pairs(...recordPairs(value), "any", "any");
-    this.#around.pop();
+    this.#ancestors.pop();
   }
 }
 

@@ -1,13 +1,19 @@
-import { fail, failTruncated, fieldSegment, maxDepth, toCodecError, viewOf, withSegment } from "@pipit/codec/internal";
+import {
+  fail,
+  failTruncated,
+  fieldSegment,
+  maxDepth,
+  toCodecError,
+  toDate,
+  viewOf,
+  withSegment,
+} from "@pipit/codec/internal";
 import { readAscii, readUnits } from "./hessian-text.ts";
 import { JavaClass, type JavaContainer, JavaList, JavaMap, JavaObject } from "./java-values.ts";
 import { recallClass, rememberClass } from "./known-classes.ts";
 
 /** Most objects, lists and maps in one message. Each takes some 100 bytes of memory, and may be a single byte in the message. */
 export const maxContainers = 500_000;
-
-/** Furthest date from 1970 that JavaScript has, in milliseconds. */
-const maxDateMs = 8.64e15;
 
 /** Ends a map, and a list whose length was not known. */
 const endByte = 0x5a;
@@ -318,10 +324,6 @@ export function readWhole(from: HessianReader): unknown {
 /** The part of a path for a field or a key. */
 function segmentOf(key: unknown): string {
   return typeof key === "string" ? fieldSegment(key) : `[${typeof key === "number" ? key : "…"}]`;
-}
-
-function toDate(ms: number): Date {
-  return Math.abs(ms) <= maxDateMs ? new Date(ms) : fail("range", "date past the range of Date");
 }
 
 /** A number if that is exact, else a bigint. */

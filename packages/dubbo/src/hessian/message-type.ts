@@ -1,26 +1,10 @@
-import {
-  checked,
-  type CodecOf,
-  type Decoder,
-  type Reader,
-  type Schema,
-  type StandardSchemaV1,
-  type Types,
-  type Writer,
-} from "@pipit/codec";
-import { toCodecError, type TypeGraph, typeGraphOf } from "@pipit/codec/internal";
+import type { Decoder, Reader, Schema, Writer } from "@pipit/codec";
+import { type MaybeChecked, toCodecError, type TypeGraph, typeGraphOf, validatingDecoder } from "@pipit/codec/internal";
 import { ValueDecoder } from "./decode-value.ts";
 import { ValueEncoder } from "./encode-value.ts";
 import { HessianReader, readWhole } from "./hessian-reader.ts";
 import { HessianWriter } from "./hessian-writer.ts";
 import type { SchemaOf } from "./schema-of.ts";
-
-/** What codecs have, and Standard Schemas lack. */
-interface MaybeCodec {
-  readonly "~def"?: object;
-  /** Adds the validation of a checked codec to another decoder. */
-  readonly "~wrapDecoder"?: (decoder: Decoder<unknown>) => Decoder<unknown>;
-}
 
 /** A value as Java has sent it, from a message of so many bytes. */
 interface Sent {
@@ -30,13 +14,13 @@ interface Sent {
 
 /** Writes values of one type of a contract, and makes them of what Java has sent. */
 export class MessageType {
-  readonly #source: MaybeCodec | undefined;
+  readonly #source: MaybeChecked | undefined;
   #known: TypeGraph | undefined;
   #decoder: Decoder<unknown> | undefined;
 
   /** @param source a codec, a Standard Schema, or undefined for any value */
   constructor(source: unknown) {
-    this.#source = source as MaybeCodec | undefined;
+    this.#source = source as MaybeChecked | undefined;
   }
 
   /** Found out at first use, since it calls getters of the contract. */
@@ -105,9 +89,6 @@ export class MessageType {
       }
     };
     const decoder = { decode, decodeFrom: decode };
-    const source = this.#source;
-    if (source === undefined) return decoder;
-    if (source["~def"] !== undefined) return source["~wrapDecoder"]?.(decoder) ?? decoder;
-    return checked(decoder as unknown as CodecOf<Types>, source as unknown as StandardSchemaV1);
+    return this.#source === undefined ? decoder : validatingDecoder(this.#source, decoder);
   }
 }

@@ -121,7 +121,7 @@ export class BinaryOutput extends Output {
     writer.pos += 8;
   }
 
-  text(value: string): void {
+  override text(value: string): void {
     const { writer } = this;
     // No character takes more than three bytes for each of its units.
     writer.reserve(4 + value.length * 3);

@@ -2,14 +2,7 @@
  * The compact protocol: integers in base 128, the lowest 7 bits first, and numbers of fields as the difference to the one before. Signed integers
  * are in zigzag form: 0, -1, 1, -2 … become 0, 1, 2, 3 ….
  */
-import {
-  fail,
-  failTruncated,
-  maxVarintBytes,
-  writeText,
-  writeVarint32,
-  writeZigzagHalves,
-} from "@pipit/codec/internal";
+import { fail, failTruncated, maxVarintBytes, writeZigzagHalves } from "@pipit/codec/internal";
 import { Input } from "./input.ts";
 import { Output } from "./output.ts";
 import { compactFalse, compactTrue, fromCompact, leastBytes, toCompact, WireType } from "./wire-type.ts";
@@ -50,13 +43,13 @@ export class CompactInput extends Input {
   }
 
   integer(type: typeof WireType.i16 | typeof WireType.i32): number {
-    this.#varint();
+    this.varint();
     const value = (this.low >>> 1) ^ -(this.low & 1);
     return type === WireType.i16 ? (value << 16) >> 16 : value;
   }
 
   i64(): void {
-    this.#varint();
+    this.varint();
     const sign = -(this.low & 1);
     this.low = ((this.low >>> 1) | (this.high << 31)) ^ sign;
     this.high = (this.high >>> 1) ^ sign;
@@ -89,24 +82,9 @@ export class CompactInput extends Input {
 
   /** Reads a length or a count: an integer of 32 bits without a sign. */
   #size(): number {
-    this.#varint();
+    this.varint();
     if (this.high !== 0 || this.low < 0) fail("malformed", "a length of more than 2^31");
     return this.low;
-  }
-
-  /** Reads an integer into `low` and `high`. */
-  #varint(): void {
-    this.low = 0;
-    this.high = 0;
-    for (let shift = 0; shift < 70; shift += 7) {
-      const byte = this.bytes[this.take(1)] as number;
-      const bits = byte & 127;
-      if (shift < 32) this.low |= bits << shift;
-      if (shift > 32) this.high |= bits << (shift - 32);
-      else if (shift === 28) this.high |= bits >> 4;
-      if (byte < 128) return;
-    }
-    fail("malformed", "integer of more than 10 bytes");
   }
 }
 
@@ -155,7 +133,7 @@ export class CompactOutput extends Output {
   }
 
   i32(value: number): void {
-    this.#varint(((value << 1) ^ (value >> 31)) >>> 0);
+    this.varint(((value << 1) ^ (value >> 31)) >>> 0);
   }
 
   i64(low: number, high: number): void {
@@ -171,27 +149,17 @@ export class CompactOutput extends Output {
     writer.pos += 8;
   }
 
-  text(value: string): void {
-    writeText(this.writer, value);
-  }
-
   length(bytes: number): void {
-    this.#varint(bytes);
+    this.varint(bytes);
   }
 
   list(type: WireType, count: number): void {
     this.i8((Math.min(count, 15) << 4) | toCompact(type));
-    if (count >= 15) this.#varint(count);
+    if (count >= 15) this.varint(count);
   }
 
   map(key: WireType, value: WireType, count: number): void {
-    this.#varint(count);
+    this.varint(count);
     if (count > 0) this.i8((toCompact(key) << 4) | toCompact(value));
-  }
-
-  #varint(value: number): void {
-    const { writer } = this;
-    writer.reserve(maxVarintBytes);
-    writer.pos = writeVarint32(writer.bytes, writer.pos, value);
   }
 }

@@ -1,39 +1,18 @@
-import { budgetFor, fail, failTruncated, maxDepth, viewOf } from "@pipit/codec/internal";
+import { fail, failTruncated, MessageInput } from "@pipit/codec/internal";
 import { WireType } from "./wire-type.ts";
 
 /**
  * Reads values one after the other from `bytes[pos … end)`. What all protocols have in common: bounds on every length, count and depth, checked
  * before memory is taken.
  */
-export abstract class Input {
-  declare readonly bytes: Uint8Array;
-  declare readonly view: DataView;
-  declare pos: number;
-  declare readonly end: number;
-  /** Whether values of the type `binary` are views of the input. */
-  declare readonly views: boolean;
+export abstract class Input extends MessageInput {
   /** The last field that {@link nextField} found. */
   fieldType: WireType = WireType.stop;
   fieldId = 0;
-  /** The halves of the last `i64`. */
-  low = 0;
-  high = 0;
   /** The types and the number of elements of the last list, set or map. */
   keyType: WireType = WireType.stop;
   itemType: WireType = WireType.stop;
   count = 0;
-  #depth = 0;
-  /** What the message may still take in memory beyond its own size. */
-  #budget: number;
-
-  constructor(bytes: Uint8Array, start: number, end: number, views = false) {
-    this.bytes = bytes;
-    this.view = viewOf(bytes);
-    this.pos = start;
-    this.end = end;
-    this.views = views;
-    this.#budget = budgetFor(end - start);
-  }
 
   /** Fewest bytes that a value of each type takes. */
   protected abstract readonly leastBytes: readonly number[];
@@ -50,8 +29,6 @@ export abstract class Input {
   /** Reads into {@link low} and {@link high}. */
   abstract i64(): void;
   abstract double(): number;
-  /** The length of text or bytes, which are there. */
-  abstract length(): number;
   /** Reads the head of a list or a set. */
   abstract list(): void;
   abstract map(): void;
@@ -60,32 +37,9 @@ export abstract class Input {
     return this.view.getInt8(this.take(1));
   }
 
-  /** Skips `count` bytes, and returns the position where they begin. */
-  take(count: number): number {
-    const start = this.pos;
-    if (count < 0 || count > this.end - start) failTruncated();
-    this.pos = start + count;
-    return start;
-  }
-
   /** Refuses bytes that are left over. */
   finish(): void {
     if (this.pos !== this.end) fail("trailing", `${this.end - this.pos} bytes are left over`);
-  }
-
-  /** Goes one level deeper, into a struct. */
-  enter(): void {
-    if (++this.#depth > maxDepth) fail("depth", `nested deeper than ${maxDepth}`);
-  }
-
-  /** Something takes so many machine words in memory beyond its bytes. */
-  charge(words: number): void {
-    this.#budget -= words;
-    if (this.#budget < 0) fail("limit", "the message would take much more memory than its size");
-  }
-
-  leave(): void {
-    this.#depth--;
   }
 
   /** Refuses a container whose elements cannot all be there. An empty one may name any types. */

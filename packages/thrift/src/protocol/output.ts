@@ -1,17 +1,8 @@
-import type { Writer } from "@pipit/codec";
-import { fail, maxDepth } from "@pipit/codec/internal";
+import { MessageOutput } from "@pipit/codec/internal";
 import type { WireType } from "./wire-type.ts";
 
 /** Writes values one after the other. What all protocols have in common. */
-export abstract class Output {
-  declare readonly writer: Writer;
-  /** The structs around the current one. If it is among them, it is a cycle, and not only too deep. */
-  readonly #ancestors: unknown[] = [];
-
-  constructor(writer: Writer) {
-    this.writer = writer;
-  }
-
+export abstract class Output extends MessageOutput {
   /** Begins a struct. Give what it returns to {@link endStruct}. */
   abstract beginStruct(): number;
   abstract endStruct(outer: number): void;
@@ -24,8 +15,6 @@ export abstract class Output {
   /** Writes an `i64` of its halves. */
   abstract i64(low: number, high: number): void;
   abstract double(value: number): void;
-  /** Writes text as UTF-8, with its length. */
-  abstract text(value: string): void;
   /** Writes the length of bytes that follow. */
   abstract length(bytes: number): void;
   abstract list(type: WireType, count: number): void;
@@ -34,25 +23,5 @@ export abstract class Output {
   i8(value: number): void {
     this.writer.reserve(1);
     this.writer.bytes[this.writer.pos++] = value;
-  }
-
-  bytes(value: Uint8Array): void {
-    const { writer } = this;
-    writer.reserve(value.length);
-    writer.bytes.set(value, writer.pos);
-    writer.pos += value.length;
-  }
-
-  /** Goes one level deeper, into the struct `value`. */
-  enter(value: unknown): void {
-    if (this.#ancestors.length >= maxDepth) {
-      if (this.#ancestors.includes(value)) fail("cycle", "the value contains itself");
-      fail("depth", `nested deeper than ${maxDepth}`);
-    }
-    this.#ancestors.push(value);
-  }
-
-  leave(): void {
-    this.#ancestors.pop();
   }
 }

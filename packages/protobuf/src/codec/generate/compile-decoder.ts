@@ -1,4 +1,4 @@
-import { type CompiledDecoder, compileDecoderProgram, maxDepth, varintReader } from "@pipit/codec/internal";
+import { type CompiledDecoder, maxDepth, varintReader } from "@pipit/codec/internal";
 import type { ValuePlan } from "../../match/plan.ts";
 import { DecoderGenerator } from "./decoder-generator.ts";
 
@@ -9,7 +9,7 @@ export function compileDecoder(plan: ValuePlan): CompiledDecoder {
   const body = generator.source.capture(() => {
     result = generator.message(plan, "p", "end", "1");
   });
-  return compileDecoderProgram(generator, varintReader + skipFunction, `${body}\nconst v=${result};`);
+  return generator.source.compile(varintReader + skipFunction, `${body}\nconst v=${result};`);
 }
 
 const skipFunction = `

@@ -1,4 +1,4 @@
-import { type CompiledEncoder, compileEncoderProgram, lengthPrefixedWriters } from "@pipit/codec/internal";
+import { type CompiledEncoder, lengthPrefixedWriters } from "@pipit/codec/internal";
 import type { ValuePlan } from "../../match/plan.ts";
 import { insertLength } from "../wire/output.ts";
 import { EncoderGenerator } from "./encoder-generator.ts";
@@ -14,5 +14,5 @@ function write(v,p){
 ${body}
 return p;
 }`;
-  return compileEncoderProgram(generator, helpers, "write(v,p)");
+  return source.compile(helpers, "write(v,p)");
 }

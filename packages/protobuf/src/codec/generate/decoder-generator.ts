@@ -1,41 +1,17 @@
 /**
- * Generates the functions of a decoder: one for each type of message. `compile-decoder.ts` puts the program around them. Names in its text:
+ * Generates a Protobuf decoder, with one function per message type. Besides the variables of `DecoderSource`:
  *
- * | name | what it is |
+ * | name | meaning |
  * |---|---|
- * | `x0`, `x1` … | externals: see `source.ts` |
- * | `bad()` | gives up. The interpreter then repeats the whole message, and says what is wrong with it |
- * | `p`, `e`, `d` | the position in the bytes, the end of the message, and how many messages there are around it, with itself |
- * | `t`, `f0`, `f1` … | the tag of the current field; what was read of each member, `undefined` if it was absent |
- * | `B`, `V` | the bytes, and their `DataView` |
+ * | `e`, `t` | the end of the current message, and the tag of the current field |
  * | `G` | the position after the last group |
- * | `U(p)` | reads an integer; returns its lower 32 bits, and leaves the upper ones in `H` and the position after it in `P` |
+ * | `U(p)` | reads a varint: returns the lower 32 bits, and leaves the upper bits in `H` |
  * | `K(p,t)` | skips the value of an unknown field, and returns the position after it |
- * | `T(p,n)` | reads a string |
- * | `Q` | what the message may still cost: see `costs.ts` |
- * | `views` | whether `bytes` values are views of the input |
  *
- * A decoder expects the fields in the order of their numbers, as all writers send them: each looks whether the next tag is that of the next
- * field, and only else the `switch` finds the right one. Reads past the end are not checked one by one: they leave `p` past `e`, which is
- * checked once, at the end of the message. Lengths are checked at once.
- *
- * What only few writers send is left to the interpreter: a message in several pieces, a group where the `.proto` has none, or the other way round, a
- * field of a map that is absent twice.
+ * Rare encodings fall back to the interpreter: a message split over several fields, a group where the `.proto` declares
+ * a length-delimited message or the reverse, and a map entry with a repeated key or value field.
  */
-import {
-  absentValue,
-  assemble,
-  copyBytes,
-  defineOwn,
-  findName,
-  isBigintType,
-  isOutside,
-  maxDepth,
-  mayBeLeftOut,
-  Source,
-  toContainer,
-  toUuid,
-} from "@pipit/codec/internal";
+import { DecoderSource, isBigintType, isOutside, maxDepth, mayBeLeftOut } from "@pipit/codec/internal";
 import type {
   CasePlan,
   EnumPlan,
@@ -57,10 +33,7 @@ import { Wire, tagOf, wireTypeOf } from "../wire/wire-type.ts";
 
 /** Collects the functions that read the messages of a plan. */
 export class DecoderGenerator {
-  readonly source: Source = new Source();
-  readonly functions: string[] = [];
-  /** Whether absent members may get a default. */
-  usesDefaults = false;
+  readonly source: DecoderSource = new DecoderSource();
   readonly #names = new Map<MessagePlan, Map<number, string>>();
   readonly #nodeOf = createNodes();
 
@@ -81,7 +54,7 @@ export class DecoderGenerator {
     const known = names.get(group);
     if (known !== undefined) return known;
     const { source } = this;
-    const name = source.name();
+    const name = source.newName();
     this.#names.set(plan, names.set(group, name));
     const cost = costOf(plan);
     let result = "";
@@ -89,9 +62,8 @@ export class DecoderGenerator {
       this.#fields(plan, group);
       result = this.#assemble(plan);
     });
-    this.functions.push(
-      `function ${name}(p,e,d){\nif(d>${maxDepth}${cost > 0 ? `||(Q-=${cost})<0` : ""})bad();\n${body}\nreturn ${result};\n}`,
-    );
+    const guard = `if(d>${maxDepth}${cost > 0 ? `||(Q-=${cost})<0` : ""})bad();`;
+    source.functions.push(`function ${name}(p,e,d){\n${guard}\n${body}return ${result};\n}`);
     return name;
   }
 
@@ -194,7 +166,7 @@ export class DecoderGenerator {
       isRepeated: true,
       read: () => {
         const z = source.bind(`p+${this.#length()}`);
-        const [k, x] = [source.name(), source.name()];
+        const [k, x] = [source.newName(), source.newName()];
         source.line(`let ${k},${x};`);
         for (const [i, plan, variable] of [
           [1, key, k],
@@ -206,15 +178,14 @@ export class DecoderGenerator {
           source.line(`}else ${this.#zero(plan) === undefined ? "bad();" : `${variable}=${this.#zero(plan)};`}`);
         }
         source.line(`if(p!==${z})bad();`);
-        if (container === "map") source.line(`${f}.set(${k},${x});`);
-        else source.line(`if(${k}==="__proto__")${source.external(defineOwn)}(${f},${k},${x});else ${f}[${k}]=${x};`);
+        source.line(source.setEntry(container, f, k, x));
       },
     };
   }
 
   /** Adds the statements that read a length and check it, and returns the variable that holds it. */
   #length(): string {
-    const n = this.source.name();
+    const n = this.source.newName();
     this.source.line(`let ${n}=B[p++];if(${n}>127){${n}=U(p-1);p=P;if(H!==0)bad();}if(!(${n}<=e-p))bad();`);
     return n;
   }
@@ -244,7 +215,7 @@ export class DecoderGenerator {
   #enum(plan: EnumPlan): string {
     const { source } = this;
     const n = this.#varint();
-    const x = findName(source, plan, n);
+    const x = source.bindEnumName(plan, n);
     if (mayBeUnknown(plan)) return x;
     const other = plan.fallback === undefined ? (plan.isOpen ? `${n}|0` : "bad()") : source.external(plan.fallback);
     source.line(`if(${x}===undefined)${x}=${other};`);
@@ -253,7 +224,7 @@ export class DecoderGenerator {
 
   /** Adds the statements that read an integer of 32 bits, and returns the variable that holds it. */
   #varint(): string {
-    const n = this.source.name();
+    const n = this.source.newName();
     this.source.line(`let ${n}=B[p++];if(${n}>127){${n}=U(p-1);p=P;}`);
     return n;
   }
@@ -263,7 +234,7 @@ export class DecoderGenerator {
     const { wire, type } = plan;
     switch (wire) {
       case "bool": {
-        const n = source.name();
+        const n = source.newName();
         source.line(`let ${n}=B[p++];if(${n}>127){${n}=U(p-1)|H;p=P;}`);
         return `${n}!==0`;
       }
@@ -276,10 +247,7 @@ export class DecoderGenerator {
       case "string":
       case "bytes": {
         const n = this.#length();
-        const text = type === "uuid" ? `${source.external(toUuid)}(T(p,${n}))` : `T(p,${n})`;
-        const x = source.bind(
-          wire === "string" ? text : `views?B.subarray(p,p+${n}):${source.external(copyBytes)}(B,p,${n})`,
-        );
+        const x = source.bind(source.contentOf(wire === "string" && type === "uuid" ? type : wire, n));
         source.line(`p+=${n};`);
         return x;
       }
@@ -293,7 +261,7 @@ export class DecoderGenerator {
     const { wire, type } = plan;
     const { form, is64, isSigned } = wireIntegers[wire] as WireInteger;
     const isNumber = !isBigintType(type) && type !== "integer";
-    const x = source.name();
+    const x = source.newName();
     if (is64) {
       const join = source.external(joinHalves(plan));
       if (form === "fixed64") {
@@ -340,32 +308,29 @@ export class DecoderGenerator {
 
   /** Adds the statements that deal with absent members, and returns the expression for the value of the message. */
   #assemble({ form, members }: MessagePlan): string {
-    const { source } = this;
     members.forEach((member, i) => this.#finish(member, `f${i}`));
-    return assemble(source, form, members);
+    return this.source.assemble(form, members);
   }
 
   /** Gives a member its value if it was absent, and lists their final form. */
   #finish(member: MemberPlan, f: string): void {
     const { source } = this;
     const { absent, makeDefault } = member;
-    if (makeDefault !== undefined) this.usesDefaults = true;
-    const whenAbsent = (): string => `${f}=${source.external(() => absentValue(member))}();`;
+
     if (member.kind === "list" || member.kind === "map") {
       const isKept = absent === "refused" || makeDefault !== undefined;
       if (!isKept) {
         const isEmpty = member.kind === "list" ? `${f}.length===0` : isEmptyMap(member, f);
-        source.line(`if(${isEmpty})${whenAbsent()}else{`);
+        source.line(`if(${isEmpty})${source.setAbsent(member, f)}else{`);
       }
       if (member.kind === "list" && member.container !== "array") {
-        const { container } = member;
-        source.line(`${f}=${source.external((items: unknown[]) => toContainer(container, items))}(${f});`);
+        source.line(`${f}=${source.containerOf(member.container, f)};`);
       }
       if (!isKept) source.line("}");
     } else if (member.kind === "field" && isZeroIfAbsent(member)) {
       if (this.#zero(member.value) !== undefined) return;
       source.line(`if(${f}===undefined)${f}=${source.external(this.#nodeOf(member.value).zero)}();`);
-    } else if (!mayBeLeftOut(member)) source.line(`if(${f}===undefined)${whenAbsent()}`);
+    } else if (!mayBeLeftOut(member)) source.line(`if(${f}===undefined)${source.setAbsent(member, f)}`);
   }
 }
 

@@ -1,37 +1,14 @@
 /**
- * Generates the functions of an encoder: one for each type of message. `compile-encoder.ts` puts the program around them. Names in its text:
+ * Generates a Protobuf encoder, with one function per message type. Besides the variables of `EncoderSource`:
  *
- * | name | what it is |
- * |---|---|
- * | `x0`, `x1` … | externals: see `source.ts` |
- * | `bad()` | gives up. The interpreter then repeats the whole message, and says what is wrong with it |
- * | `v`, `p`, `d` | the value, the position in the bytes, and how many messages there are around it, with itself |
- * | `w`; `B`, `V`, `L` | the `Writer`; its bytes, their `DataView` and their length |
- * | `busy` | whether a message is written: an `encode` inside another, in a getter, gives up |
- * | `G(p,n)` | makes room for `n` bytes at `p`, and takes `B`, `V` and `L` from the writer again |
- * | `U(p,n)` | writes an integer from 0 to 2^32-1 |
- * | `Z(p,s,r)`, `Y(p,b,r)` | write a string and bytes with their lengths, and leave room for `r` more bytes |
- * | `M(q,p)` | writes the length of what is between `q` and `p` at `q`, where one byte was left free for it |
- *
- * Each function reserves what its fields take at most, except for texts, lists and messages. These reserve what they take, and again that
- * of the fields that follow.
+ * - `U(p,n)` writes an integer from 0 to 2^32-1 as a varint
+ * - `M(q,p)` writes the length of the bytes between `q` and `p` at `q`, where one byte was reserved for it
  */
 import {
-  findNumber,
-  getOwn,
-  isBytes,
+  EncoderSource,
+  isAbsent,
   isOutside,
-  isPlainName,
-  itemsOf,
-  mapPairs,
-  maxDepth,
   maxVarintBytes,
-  mayBeNull,
-  mayBeUndefined,
-  recordPairs,
-  refuseOtherClass,
-  Source,
-  toUuid,
   writeInteger,
   writeVarint32,
   writeZigzag,
@@ -52,11 +29,7 @@ import { Wire, tagOf, wireTypeOf } from "../wire/wire-type.ts";
 
 /** Collects the functions that write the messages of a plan. */
 export class EncoderGenerator {
-  readonly source: Source = new Source();
-  readonly functions: string[] = [];
-  readonly #names = new Map<MessagePlan, string>();
-  /** What the fields of the current message take at most: see above. */
-  #room = 0;
+  readonly source: EncoderSource = new EncoderSource();
 
   /** Writes the fields of the message `v`. */
   messageFields(plan: ValuePlan, v: string, depth: string): void {
@@ -69,35 +42,11 @@ export class EncoderGenerator {
   }
 
   #functionOf(plan: MessagePlan): string {
-    const known = this.#names.get(plan);
-    if (known !== undefined) return known;
-    const { source } = this;
-    const name = source.name();
-    this.#names.set(plan, name);
-    const outer = this.#room;
-    this.#room = roomOf(plan);
-    const body = source.capture(() => this.#members(plan));
-    this.functions.push(
-      `function ${name}(v,p,d){\nif(d>${maxDepth})bad();if(p+${this.#room}>L)G(p,${this.#room});\n${body}\nreturn p;\n}`,
-    );
-    this.#room = outer;
-    return name;
+    return this.source.functionFor(plan, maxBytesOf(plan), () => this.#members(plan));
   }
 
   #members({ form, members }: MessagePlan): void {
-    const { source } = this;
-    let values = ["v"];
-    if (form === "tuple") {
-      source.line(`if(!Array.isArray(v)||v.length!==${members.length})bad();`);
-      values = members.map((_, i) => source.bind(`v[${i}]`));
-    } else if (form === "object") {
-      source.line('if(typeof v!=="object"||v===null)bad();');
-      values = members.map(({ name }) =>
-        source.bind(isPlainName(name) ? `v.${name}` : `${source.external(getOwn)}(v,${source.external(name)})`),
-      );
-      if (members.every(mayBeUndefined))
-        source.line(`if(!(${[...values, 0].join("||")}))${source.external(refuseOtherClass)}(v);`);
-    }
+    const values = this.source.bindMembers(form, members);
     members
       .map((member, i) => [firstNumber(member), member, values[i] as string] as const)
       .sort(([a], [b]) => a - b)
@@ -113,8 +62,8 @@ export class EncoderGenerator {
     if (makeDefault !== undefined && isImplicit)
       value = source.bind(`${v}===undefined?${source.external(makeDefault)}():${v}`);
     else if (!isFieldOf(member, "required")) {
-      if (mayBeUndefined(member)) conditions.push(`${v}!==undefined`);
-      if (mayBeNull(member)) conditions.push(`${v}!==null`);
+      if (isAbsent(member, undefined)) conditions.push(`${v}!==undefined`);
+      if (isAbsent(member, null)) conditions.push(`${v}!==null`);
     }
     const body = source.capture(() => {
       if (member.kind === "field") this.#field(member, value);
@@ -134,7 +83,7 @@ export class EncoderGenerator {
       this.#tagged(number, value, v);
       source.line("}");
     } else if (value.kind === "enum") {
-      const n = findNumber(this.source, value, v);
+      const n = source.bindEnumNumber(value, v);
       source.line(`if(${n}!==0){${tag(number, Wire.varint)}${this.#signed(n)}}`);
     } else this.#tagged(number, value, v);
   }
@@ -149,22 +98,17 @@ export class EncoderGenerator {
     }
     source.line(tag(number, Wire.groupStart));
     this.messageFields(value, v, "d+1");
-    source.line(`${this.#again()}${tag(number, Wire.groupEnd)}`);
-  }
-
-  /** Reserves again what the fields that follow take at most. */
-  #again(): string {
-    return `if(p+${this.#room}>L)G(p,${this.#room});`;
+    source.line(`${source.reserve()}${tag(number, Wire.groupEnd)}`);
   }
 
   /** Writes a value, with its length if it has one. */
   #value(plan: ValuePlan, v: string): void {
     const { source } = this;
     if (plan.kind === "scalar") return this.#scalar(plan, v);
-    if (plan.kind === "enum") return source.line(this.#signed(findNumber(this.source, plan, v)));
+    if (plan.kind === "enum") return source.line(this.#signed(source.bindEnumNumber(plan, v)));
     const q = source.bind("p++");
     this.messageFields(plan, v, "d+1");
-    source.line(`${this.#again()}p=M(${q},p);`);
+    source.line(`${source.reserve()}p=M(${q},p);`);
   }
 
   /** The statement that writes an integer of 32 bits as a varint. */
@@ -182,10 +126,9 @@ export class EncoderGenerator {
       case "float":
         return source.line(`if(typeof ${v}!=="number")bad();V.setFloat32(p,${v},true);p+=4;`);
       case "string":
-        if (type === "uuid") return source.line(`p=Z(p,${source.external(toUuid)}(${v}),${this.#room});`);
-        return source.line(`if(typeof ${v}!=="string")bad();p=Z(p,${v},${this.#room});`);
+        return source.writeString(v, type === "uuid");
       case "bytes":
-        return source.line(`if(!${source.external(isBytes)}(${v}))bad();p=Y(p,${v},${this.#room});`);
+        return source.writeBytes(v);
       default:
         return this.#integer(wire, type, v);
     }
@@ -227,23 +170,21 @@ export class EncoderGenerator {
 
   #list({ number, value, packed, delimited, container }: ListPlan, v: string): void {
     const { source } = this;
-    let items = v;
-    if (container === "array") source.line(`if(!Array.isArray(${v}))bad();`);
-    else items = source.bind(`${source.external((given: unknown) => itemsOf(container, given))}(${v})`);
+    const items = source.bindItems(container, v);
     const n = source.bind(`${items}.length`);
-    const i = source.name();
+    const i = source.newName();
     const loop = `for(let ${i}=0;${i}<${n};${i}++){`;
     const size = fixedSize(value);
     if (!packed || wireTypeOf(value) === Wire.delimited) {
       source.line(loop);
       const item = source.bind(`${items}[${i}]`);
       this.#tagged(number, value, item, delimited);
-      source.line(`${this.#again()}}`);
+      source.line(`${source.reserve()}}`);
       return;
     }
     source.line(`if(${n}>0){`);
     if (size > 0) {
-      source.line(`if(p+${n}*${size}+${this.#room}>L)G(p,${n}*${size}+${this.#room});`);
+      source.line(`if(p+${n}*${size}+${source.reserved}>L)G(p,${n}*${size}+${source.reserved});`);
       source.line(`${tag(number, Wire.delimited)}p=U(p,${n}*${size});${loop}`);
       this.#value(value, source.bind(`${items}[${i}]`));
       source.line("}");
@@ -252,22 +193,20 @@ export class EncoderGenerator {
       const q = source.bind("p++");
       source.line(loop);
       this.#value(value, source.bind(`${items}[${i}]`));
-      source.line(`${this.#again()}}p=M(${q},p);`);
+      source.line(`${source.reserve()}}p=M(${q},p);`);
     }
-    source.line(`${this.#again()}}`);
+    source.line(`${source.reserve()}}`);
   }
 
   #map({ number, key, value, container }: MapPlan, v: string): void {
     const { source } = this;
-    const pairs = source.bind(`${source.external(container === "record" ? recordPairs : mapPairs)}(${v})`);
-    const keys = source.bind(`${pairs}[0]`);
-    const values = source.bind(`${pairs}[1]`);
-    const i = source.name();
+    const [keys, values] = source.bindEntries(container, v);
+    const i = source.newName();
     source.line(`for(let ${i}=0;${i}<${keys}.length;${i}++){${tag(number, Wire.delimited)}`);
     const q = source.bind("p++");
     this.#tagged(1, key, source.bind(`${keys}[${i}]`));
     this.#tagged(2, value, source.bind(`${values}[${i}]`));
-    source.line(`${this.#again()}p=M(${q},p);${this.#again()}}`);
+    source.line(`${source.reserve()}p=M(${q},p);${source.reserve()}}`);
   }
 
   #oneof({ cases }: OneofPlan, v: string): void {
@@ -300,7 +239,7 @@ function tag(number: number, wire: Wire): string {
 }
 
 /** Most bytes that the fields of a message take, without those that reserve memory themselves. */
-function roomOf({ members }: MessagePlan): number {
+function maxBytesOf({ members }: MessagePlan): number {
   // A tag has up to 5 bytes, an integer 10, and a length 5 when it is inserted.
   const most = 20;
   const fields = members.reduce((sum, member) => sum + (member.kind === "map" ? 3 : 1), 1);

@@ -1,17 +1,14 @@
 import {
   contractRanges,
-  expected,
-  expectedNumber,
-  fail,
   highHalf,
-  highHalfOfBigint,
+  integerChecker,
+  integerJoiner,
   isBigintType,
-  lowHalfOfBigint,
+  lowHalf,
   maxVarintBytes,
   type Range,
   type ScalarType,
-  toBigint,
-  toNumber,
+  withUnzigzag,
   writeVarint64,
   writeZigzagHalves,
 } from "@pipit/codec/internal";
@@ -63,11 +60,7 @@ export function writeBigint(
 export function joinHalves(plan: ScalarPlan): (low: number, high: number) => number | bigint {
   const { join } = integerParts(plan);
   const { form } = wireIntegers[plan.wire] as WireInteger;
-  if (form !== "zigzag") return join;
-  return (low, high) => {
-    const sign = -(low & 1);
-    return join(((low >>> 1) | (high << 31)) ^ sign, (high >>> 1) ^ sign);
-  };
+  return form === "zigzag" ? withUnzigzag(join) : join;
 }
 
 /** The node of an integer. Values outside the range of either type are refused, in both directions. */
@@ -103,36 +96,18 @@ interface IntegerParts {
 
 function integerParts({ wire, type }: ScalarPlan): IntegerParts {
   const { range, form, isSigned, is64 } = wireIntegers[wire] as WireInteger;
-  const [least, greatest] = contractRanges[type] as Range;
-  const [wireLeast, wireGreatest] = range;
-  const isBigint = isBigintType(type);
-  const check = (value: unknown): number | bigint => {
-    if (typeof value !== "number" && typeof value !== "bigint") expected(type, value);
-    if (type !== "integer" && (typeof value === "bigint") !== isBigint) expected(type, value);
-    if (typeof value === "number" && !Number.isSafeInteger(value)) expectedNumber(type, value);
-    if (value < least || value > greatest) expectedNumber(type, value);
-    if (value < wireLeast || value > wireGreatest) expectedNumber(`${wire}, as the .proto has it`, value);
-    return value;
-  };
   return {
     form,
-    check,
+    check: integerChecker(type, range, `${wire}, as the .proto has it`),
+    join: integerJoiner(type, isSigned),
     put(bytes, view, start, value) {
-      const low = typeof value === "bigint" ? lowHalfOfBigint(value) : value | 0;
-      const high = typeof value === "bigint" ? highHalfOfBigint(value) : highHalf(value);
+      const low = lowHalf(value);
+      const high = highHalf(value);
       if (form === "varint") return writeVarint64(bytes, start, low, high);
       if (form === "zigzag") return writeZigzagHalves(bytes, start, low, high);
       view.setInt32(start, low, true);
       if (is64) view.setInt32(start + 4, high, true);
       return start + (is64 ? 8 : 4);
-    },
-    join(low, high) {
-      let value: number | bigint = isBigint ? toBigint(low, high, isSigned) : toNumber(low, high, isSigned);
-      if (type === "integer" && !Number.isSafeInteger(value)) value = toBigint(low, high, isSigned);
-      if (value < least || value > greatest) {
-        fail("range", `expected ${type}, got ${toBigint(low, high, isSigned)}`);
-      }
-      return value;
     },
   };
 }

@@ -1,14 +1,4 @@
-import {
-  defineOwn,
-  expected,
-  fail,
-  fieldSegment,
-  getOwn,
-  mayBeLeftOut,
-  objectMaker,
-  refuseOtherClass,
-  withSegment,
-} from "@pipit/codec/internal";
+import { fail, MemberLayout, withSegment } from "@pipit/codec/internal";
 import type { MemberPlan, MessagePlan } from "../../match/plan.ts";
 import { costOf } from "../wire/costs.ts";
 import { fieldNode, oneofNode } from "./fields.ts";
@@ -30,9 +20,7 @@ interface Members {
   /** In the order of their numbers, as they are written. */
   readonly sorted: readonly Placed[];
   readonly byNumber: ReadonlyMap<number, Placed>;
-  /** Whether an object without the property has one of this name all the same, as `toString`. */
-  readonly inherited: readonly boolean[];
-  readonly createObject: () => object;
+  readonly layout: MemberLayout;
 }
 
 /** The node of a message. Its members are built at its first use, as a message may contain itself. */
@@ -42,7 +30,7 @@ export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
     writeFields(out, value) {
       built ??= buildMembers(plan, nodeOf);
       out.enter(value);
-      const parts = partsOf(plan, built, value);
+      const parts = built.layout.split(value);
       let at = 0;
       try {
         for (const { i, node } of built.sorted) {
@@ -50,23 +38,24 @@ export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
           node.write(out, parts[i]);
         }
       } catch (error) {
-        throw withSegment(error, segmentOf(plan, at));
+        throw withSegment(error, built.layout.segmentOf(at));
       }
       out.leave();
     },
     readPieces(from, pieces) {
       built ??= buildMembers(plan, nodeOf);
-      from.enter(costOf(plan));
+      from.enter();
+      from.charge(costOf(plan));
       const { pos, end } = from;
       const slots: unknown[] = [];
       for (let i = 0; i < plan.members.length; i++) slots.push(undefined);
       for (let k = 0; k < pieces.length; k += 2) {
         from.pos = pieces[k] as number;
         from.end = pieces[k + 1] as number;
-        while (from.pos < from.end) readField(from, plan, built, slots);
+        while (from.pos < from.end) readField(from, built, slots);
       }
-      finishMembers(from, plan, built, slots);
-      const value = assemble(plan, built, slots);
+      finishMembers(from, built, slots);
+      const value = built.layout.assemble(slots);
       from.pos = pos;
       from.end = end;
       from.leave();
@@ -91,15 +80,14 @@ export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
   };
 }
 
-function buildMembers({ members }: MessagePlan, nodeOf: NodeOf): Members {
-  const all = members.map((member) => memberNode(member, nodeOf));
+function buildMembers(plan: MessagePlan, nodeOf: NodeOf): Members {
+  const all = plan.members.map((member) => memberNode(member, nodeOf));
   const placed = all.map((node, i): Placed => ({ i, node }));
   return {
     all,
     sorted: [...placed].sort((a, b) => Math.min(...a.node.numbers) - Math.min(...b.node.numbers)),
     byNumber: new Map(placed.flatMap((one) => one.node.numbers.map((number) => [number, one] as const))),
-    inherited: members.map(({ name }) => name in Object.prototype),
-    createObject: objectMaker(),
+    layout: new MemberLayout(plan),
   };
 }
 
@@ -116,7 +104,7 @@ function memberNode(plan: MemberPlan, nodeOf: NodeOf): MemberNode {
   }
 }
 
-function readField(from: Input, plan: MessagePlan, { byNumber }: Members, slots: unknown[]): void {
+function readField(from: Input, { byNumber, layout }: Members, slots: unknown[]): void {
   const tag = from.tag();
   const member = byNumber.get(tag >>> 3);
   if (member === undefined) return from.skip(tag);
@@ -126,57 +114,16 @@ function readField(from: Input, plan: MessagePlan, { byNumber }: Members, slots:
     from.pos = pos;
     from.skip(tag);
   } catch (error) {
-    throw withSegment(error, segmentOf(plan, member.i));
+    throw withSegment(error, layout.segmentOf(member.i));
   }
-}
-
-/** The values of the members, in the order of the plan. */
-function partsOf({ form, members }: MessagePlan, { inherited }: Members, value: unknown): readonly unknown[] {
-  if (form === "value") return [value];
-  if (form === "tuple") {
-    if (!Array.isArray(value) || value.length !== members.length) expected(`tuple of ${members.length}`, value);
-    return value;
-  }
-  if (typeof value !== "object" || value === null) expected("object", value);
-  const object = value as Record<string, unknown>;
-  const parts: unknown[] = [];
-  let isEmpty = true;
-  for (let i = 0; i < members.length; i++) {
-    const { name } = members[i] as MemberPlan;
-    const part = inherited[i] ? getOwn(object, name) : object[name];
-    if (part !== undefined) isEmpty = false;
-    parts.push(part);
-  }
-  if (isEmpty) refuseOtherClass(value);
-  return parts;
 }
 
 /** Puts the value of each member in the place of what was read of it. */
-function finishMembers(from: Input, plan: MessagePlan, { all }: Members, slots: unknown[]): void {
+function finishMembers(from: Input, { all, layout }: Members, slots: unknown[]): void {
   let i = 0;
   try {
     for (; i < all.length; i++) slots[i] = (all[i] as MemberNode).finish(from, slots[i]);
   } catch (error) {
-    throw withSegment(error, segmentOf(plan, i));
+    throw withSegment(error, layout.segmentOf(i));
   }
-}
-
-/** Makes the value of a message from those of its members. */
-function assemble({ form, members }: MessagePlan, { createObject, inherited }: Members, parts: unknown[]): unknown {
-  if (form === "value") return parts[0];
-  if (form === "tuple") return parts;
-  const object = createObject() as Record<string, unknown>;
-  for (let i = 0; i < members.length; i++) {
-    const member = members[i] as MemberPlan;
-    if (parts[i] === undefined && mayBeLeftOut(member)) continue;
-    if (inherited[i]) defineOwn(object, member.name, parts[i]);
-    else object[member.name] = parts[i];
-  }
-  return object;
-}
-
-/** The part of an error's path for a member. */
-function segmentOf({ form, members }: MessagePlan, i: number): string {
-  if (form === "value") return "";
-  return form === "tuple" ? `[${i}]` : fieldSegment((members[i] as MemberPlan).name);
 }

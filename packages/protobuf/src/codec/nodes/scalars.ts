@@ -1,15 +1,12 @@
 import {
-  copyBytes,
   expected,
   fail,
   highHalf,
   isBytes,
   maxVarintBytes,
   numberOf,
-  readUtf8,
   tablesOf,
   toUuid,
-  writeText,
   writeVarint64,
 } from "@pipit/codec/internal";
 import type { EnumPlan, ScalarPlan } from "../../match/plan.ts";
@@ -83,13 +80,9 @@ const stringNode: ValueNode = {
   wire: Wire.delimited,
   write(out, value) {
     if (typeof value !== "string") expected("string", value);
-    writeText(out.writer, value);
+    out.text(value);
   },
-  read(from) {
-    const size = from.length();
-    const start = from.take(size);
-    return readUtf8(from.bytes, start, start + size);
-  },
+  read: (from) => from.string(),
   isZero: (value) => value === "",
   zero: () => "",
 };
@@ -100,7 +93,7 @@ const lenientNode: ValueNode = {
   read(from) {
     const { pos } = from;
     try {
-      return stringNode.read(from);
+      return from.string();
     } catch {
       from.pos = pos;
       const size = from.length();
@@ -112,8 +105,8 @@ const lenientNode: ValueNode = {
 
 const uuidNode: ValueNode = {
   wire: Wire.delimited,
-  write: (out, value) => writeText(out.writer, toUuid(value)),
-  read: (from) => toUuid(stringNode.read(from)),
+  write: (out, value) => out.text(toUuid(value)),
+  read: (from) => toUuid(from.string()),
   isZero: () => false,
   zero: () => toUuid(""),
 };
@@ -122,17 +115,10 @@ const bytesNode: ValueNode = {
   wire: Wire.delimited,
   write(out, value) {
     if (!isBytes(value)) expected("bytes", value);
-    const { writer } = out;
     out.varint(value.length);
-    writer.reserve(value.length);
-    writer.bytes.set(value, writer.pos);
-    writer.pos += value.length;
+    out.bytes(value);
   },
-  read(from) {
-    const size = from.length();
-    const start = from.take(size);
-    return from.views ? from.bytes.subarray(start, start + size) : copyBytes(from.bytes, start, size);
-  },
+  read: (from) => from.byteString(),
   isZero: (value) => isBytes(value) && value.length === 0,
   zero: () => new Uint8Array(0),
 };

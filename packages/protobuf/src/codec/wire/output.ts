@@ -1,40 +1,7 @@
-import type { Writer } from "@pipit/codec";
-import { fail, maxDepth, maxVarintBytes, writeVarint32 } from "@pipit/codec/internal";
+import { maxVarintBytes, MessageOutput, writeVarint32 } from "@pipit/codec/internal";
 
 /** One message that is written. */
-export class Output {
-  declare readonly writer: Writer;
-  /** The messages around the current one. If it is among them, it is a cycle, and not only too deep. */
-  readonly #ancestors: unknown[] = [];
-
-  constructor(writer: Writer) {
-    this.writer = writer;
-  }
-
-  /** Goes one level deeper, into the message `value`. */
-  enter(value: unknown): void {
-    if (this.#ancestors.length >= maxDepth) {
-      if (this.#ancestors.includes(value)) fail("cycle", "the value contains itself");
-      fail("depth", `nested deeper than ${maxDepth}`);
-    }
-    this.#ancestors.push(value);
-  }
-
-  leave(): void {
-    this.#ancestors.pop();
-  }
-
-  /** Writes an integer from 0 to 2^32-1, such as a tag or a length. */
-  varint(value: number): void {
-    const { writer } = this;
-    if (value < 128 && writer.pos < writer.bytes.length) {
-      writer.bytes[writer.pos++] = value;
-      return;
-    }
-    writer.reserve(maxVarintBytes);
-    writer.pos = writeVarint32(writer.bytes, writer.pos, value);
-  }
-
+export class Output extends MessageOutput {
   /** Begins a part with a length, and returns where it begins, for {@link end}. */
   begin(): number {
     this.writer.reserve(1);

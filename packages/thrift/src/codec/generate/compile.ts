@@ -1,9 +1,4 @@
-import {
-  type CompiledDecoder,
-  compileDecoderProgram,
-  type CompiledEncoder,
-  compileEncoderProgram,
-} from "@pipit/codec/internal";
+import type { CompiledDecoder, CompiledEncoder } from "@pipit/codec/internal";
 import type { StructPlan } from "../../match/plan.ts";
 import type { Protocol } from "../../protocol/protocol.ts";
 import { fromCompact, type WireType } from "../../protocol/wire-type.ts";
@@ -19,7 +14,7 @@ export function compileEncoder({ name }: Protocol, plan: StructPlan): CompiledEn
   const dialect = dialects[name];
   const generator = new EncoderGenerator(dialect);
   const write = generator.functionOf(plan);
-  return compileEncoderProgram(generator, dialect.encoderFunctions(generator.source), `${write}(v,p,1)`);
+  return generator.source.compile(dialect.encoderFunctions(generator.source), `${write}(v,p,1)`);
 }
 
 /** Compiles the decoder of a struct. */
@@ -33,5 +28,5 @@ export function compileDecoder(protocol: Protocol, plan: StructPlan): CompiledDe
   const dialect = dialects[protocol.name];
   const generator = new DecoderGenerator(dialect, skip);
   const readStruct = generator.functionOf(plan);
-  return compileDecoderProgram(generator, dialect.decoderFunctions, `const v=${readStruct}(p,1);\nif(P!==end)bad();`);
+  return generator.source.compile(dialect.decoderFunctions, `const v=${readStruct}(p,1);\nif(P!==end)bad();`);
 }

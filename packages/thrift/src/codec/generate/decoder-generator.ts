@@ -1,35 +1,6 @@
-/**
- * Generates the functions of a decoder: one for each struct. `compile.ts` puts the program around them. Names in its text beside those of
- * `dialect.ts`:
- *
- * | name | what it is |
- * |---|---|
- * | `d` | how many structs there are around the current one, with itself |
- * | `f0`, `f1` … | what was read of each member, `undefined` if it was absent |
- * | `E` | the end of the message |
- * | `T(p,n)` | reads text |
- * | `Q` | what the message may still take in memory beyond its own size |
- * | `views` | whether `binary` values are views of the input |
- *
- * A decoder expects the fields in the order of their numbers, as nearly all writers send them: each looks whether the next field is the one that
- * follows, and only else the `switch` finds the right one. Reads past the end are not checked one by one: they leave `p` past `E`, which is
- * checked once, at the end of the message. Lengths and counts are checked at once.
- */
-import {
-  absentValue,
-  assemble,
-  copyBytes,
-  defineOwn,
-  findName,
-  Source,
-  isOutside,
-  maxDepth,
-  mayBeLeftOut,
-  readUuid,
-  toContainer,
-  toUuid,
-} from "@pipit/codec/internal";
-import type { EnumPlan, ListPlan, MapPlan, MemberPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
+/** Generates a Thrift decoder, with one function per struct. `DecoderSource` and `Dialect` list the variables. */
+import { DecoderSource, isOutside, maxDepth, mayBeLeftOut, readUuid, withUnzigzag } from "@pipit/codec/internal";
+import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { leastBytes, type WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isPlain } from "../values/integers.ts";
 import { costOf, inOrder, tableCost } from "../values/members.ts";
@@ -37,10 +8,7 @@ import { type Dialect, isShort } from "./dialect.ts";
 
 /** Collects the functions that read the structs of a plan. */
 export class DecoderGenerator {
-  readonly source: Source = new Source();
-  readonly functions: string[] = [];
-  /** Whether absent members may get a default. */
-  usesDefaults = false;
+  readonly source: DecoderSource = new DecoderSource();
   readonly #dialect: Dialect;
   /** Skips a value of a type, given as the protocol writes it. */
   readonly #skip: string;
@@ -56,7 +24,7 @@ export class DecoderGenerator {
     const known = this.#names.get(plan);
     if (known !== undefined) return known;
     const { source } = this;
-    const name = source.name();
+    const name = source.newName();
     this.#names.set(plan, name);
     const cost = costOf(plan);
     let result = "";
@@ -64,7 +32,7 @@ export class DecoderGenerator {
       this.#fields(plan);
       result = this.#assemble(plan);
     });
-    this.functions.push(
+    source.functions.push(
       `function ${name}(p,d){\nif(d>${maxDepth})bad();${charge(cost)}\n${body}\nP=p;return ${result};\n}`,
     );
     return name;
@@ -118,9 +86,9 @@ export class DecoderGenerator {
 
   #enum(plan: EnumPlan): string {
     const { source } = this;
-    const n = source.name();
+    const n = source.newName();
     source.line(this.#dialect.readInteger("i32", n));
-    const x = findName(source, plan, n);
+    const x = source.bindEnumName(plan, n);
     const fallback = plan.fallback === undefined ? "bad()" : `${x}=${source.external(plan.fallback)}`;
     source.line(`if(${x}===undefined)${fallback};`);
     return x;
@@ -130,7 +98,7 @@ export class DecoderGenerator {
     const { source } = this;
     const dialect = this.#dialect;
     const { wire, type } = plan;
-    const x = source.name();
+    const x = source.newName();
     switch (wire) {
       case "bool":
         source.line(`const ${x}=${dialect.readBool};`);
@@ -143,11 +111,10 @@ export class DecoderGenerator {
         return x;
       case "string":
       case "binary": {
-        const n = source.name();
+        const n = source.newName();
         source.line(`${dialect.readLength(n)}if(!(${n}>=0&&${n}<=E-p))bad();`);
-        const text = type === "uuid" ? `${source.external(toUuid)}(T(p,${n}))` : `T(p,${n})`;
-        const bytes = `views?B.subarray(p,p+${n}):${source.external(copyBytes)}(B,p,${n})`;
-        source.line(`const ${x}=${wire === "string" ? text : bytes};p+=${n};`);
+        const content = source.contentOf(wire === "binary" ? "bytes" : type === "uuid" ? type : wire, n);
+        source.line(`const ${x}=${content};p+=${n};`);
         return x;
       }
       default:
@@ -158,46 +125,40 @@ export class DecoderGenerator {
   #integer(plan: ScalarPlan, x: string): string {
     const { source } = this;
     const { wire, type } = plan;
+    const convert = fromHalves(plan);
     if (!isShort(wire)) {
-      const isCompact = this.#dialect.name === "compact";
-      const join = source.external((low: number, high: number) => {
-        if (!isCompact) return fromHalves(plan, low, high);
-        const sign = -(low & 1);
-        return fromHalves(plan, ((low >>> 1) | (high << 31)) ^ sign, (high >>> 1) ^ sign);
-      });
+      const join = source.external(this.#dialect.name === "compact" ? withUnzigzag(convert) : convert);
       source.line(this.#dialect.readLong(x, join, isPlain(type) || type === "integer"));
       if (isPlain(type) && type !== "int") source.line(`if(${isOutside(type, x)})bad();`);
       return x;
     }
     source.line(this.#dialect.readInteger(wire, x));
     if (type === wire || type === "int" || type === "integer") return x;
-    if (!isPlain(type)) return `${source.external((value: number) => fromHalves(plan, value, value >> 31))}(${x})`;
+    if (!isPlain(type)) return `${source.external((value: number) => convert(value, value >> 31))}(${x})`;
     source.line(`if(${isOutside(type, x)})bad();`);
     return x;
   }
 
   #list({ item, container }: ListPlan): string {
     const { source } = this;
-    const [n, i, items] = [source.name(), source.name(), source.name()];
+    const [n, i, items] = [source.newName(), source.newName(), source.newName()];
     source.line(this.#dialect.readListHead(wireTypeOf(item), n));
     source.line(`${this.#checkCount(n, wireTypeOf(item))}${charge(container === "array" ? 0 : tableCost)}`);
     source.line(`const ${items}=[];for(let ${i}=0;${i}<${n};${i}++){`);
     source.line(`${items}.push(${this.#value(item)});}`);
-    if (container === "array") return items;
-    return source.bind(`${source.external((all: unknown[]) => toContainer(container, all))}(${items})`);
+    return container === "array" ? items : source.bind(source.containerOf(container, items));
   }
 
   #map({ key, value, container }: MapPlan): string {
     const { source } = this;
-    const [n, i, map] = [source.name(), source.name(), source.name()];
+    const [n, i, map] = [source.newName(), source.newName(), source.newName()];
     const [keyType, valueType] = [wireTypeOf(key), wireTypeOf(value)];
     source.line(this.#dialect.readMapHead(keyType, valueType, n));
     source.line(`${this.#checkCount(n, keyType, valueType)}${charge(container === "record" ? 0 : tableCost)}`);
     source.line(`const ${map}=${container === "map" ? "new Map()" : "{}"};for(let ${i}=0;${i}<${n};${i}++){`);
     const k = source.bind(this.#value(key));
     const x = source.bind(this.#value(value));
-    if (container === "map") source.line(`${map}.set(${k},${x});}`);
-    else source.line(`if(${k}==="__proto__")${source.external(defineOwn)}(${map},${k},${x});else ${map}[${k}]=${x};}`);
+    source.line(`${source.setEntry(container, map, k, x)}}`);
     return map;
   }
 
@@ -214,16 +175,10 @@ export class DecoderGenerator {
       source.line("if(u===undefined)bad();");
       return "{type:u,value:f0}";
     }
-    members.forEach((member, i) => this.#finish(member, `f${i}`));
-    return assemble(source, form, members);
-  }
-
-  /** Gives a member its value if it was absent. */
-  #finish(member: MemberPlan, f: string): void {
-    if (member.makeDefault !== undefined) this.usesDefaults = true;
-    if (!mayBeLeftOut(member)) {
-      this.source.line(`if(${f}===undefined)${f}=${this.source.external(() => absentValue(member))}();`);
-    }
+    members.forEach((member, i) => {
+      if (!mayBeLeftOut(member)) source.line(`if(f${i}===undefined)${source.setAbsent(member, `f${i}`)}`);
+    });
+    return source.assemble(form, members);
   }
 }
 

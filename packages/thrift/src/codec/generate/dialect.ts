@@ -1,4 +1,4 @@
-import type { Source } from "@pipit/codec/internal";
+import type { EncoderSource } from "@pipit/codec/internal";
 import type { ScalarPlan } from "../../match/plan.ts";
 import type { WireType } from "../../protocol/wire-type.ts";
 
@@ -7,7 +7,7 @@ import type { WireType } from "../../protocol/wire-type.ts";
  *
  * | name | what it is |
  * |---|---|
- * | `x0`, `x1` … | externals, which is all that comes from a contract or a `.thrift`: see `Source` |
+ * | `x0`, `x1` … | externals, which is all that comes from a contract or a `.thrift`: see `EncoderSource` |
  * | `bad()` | gives up. The interpreter then repeats the whole message, and says what is wrong with it |
  * | `B`, `V`, `p` | the bytes, their `DataView`, and the position in them |
  * | `l` | writing: the number of the field before |
@@ -17,7 +17,7 @@ import type { WireType } from "../../protocol/wire-type.ts";
 export interface Dialect {
   readonly name: "binary" | "compact";
   /** Functions for the encoder, which has `G`, `B`, `V` and `L`. Among them `Z(p,s,r)` and `Y(p,b,r)`: text and bytes with their lengths. */
-  encoderFunctions(source: Source): string;
+  encoderFunctions(source: EncoderSource): string;
   /** Writes the head of a field. `last`: the field before; undefined if that is known only as `l`. */
   writeField(id: number, type: WireType, last: number | undefined): string;
   writeBoolField(id: number, v: string, last: number | undefined): string;
@@ -26,7 +26,7 @@ export interface Dialect {
   /** Writes the integer `v`, which fits into 32 bits. */
   writeInteger(wire: "i8" | "i16" | "i32", v: string): string;
   /** Writes the safe integer `v` as an `i64`. */
-  writeLong(source: Source, v: string): string;
+  writeLong(source: EncoderSource, v: string): string;
   /** Writes the halves of an `i64` for generated code. Returns the position after them. */
   putHalves(bytes: Uint8Array, view: DataView, start: number, low: number, high: number): number;
   writeDouble(v: string): string;

@@ -1,35 +1,8 @@
-/**
- * Generates the functions of an encoder: one for each struct. `compile.ts` puts the program around them. Names in its text beside those of
- * `dialect.ts`:
- *
- * | name | what it is |
- * |---|---|
- * | `v`, `d` | the value, and how many structs there are around it, with itself |
- * | `w`, `L` | the `Writer`, and the length of its bytes |
- * | `G(p,n)` | makes room for `n` bytes at `p`, and takes `B`, `V` and `L` from the writer again |
- *
- * Each function reserves what its fields take at most, except for texts, containers and structs. These reserve what they take, and again that
- * of the fields that follow.
- */
-import {
-  findNumber,
-  Source,
-  getOwn,
-  isAbsent,
-  isBytes,
-  isOutside,
-  isPlainName,
-  itemsOf,
-  mapPairs,
-  maxDepth,
-  recordPairs,
-  refuseOtherClass,
-  toUuid,
-  writeUuid,
-} from "@pipit/codec/internal";
+/** Generates a Thrift encoder, with one function per struct. `EncoderSource` and `Dialect` list the variables. */
+import { EncoderSource, highHalf, isAbsent, isOutside, lowHalf, writeUuid } from "@pipit/codec/internal";
 import type { ListPlan, MapPlan, MemberPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
-import { isPlain, lowHalf, toWireInteger, upperHalf } from "../values/integers.ts";
+import { isPlain, toWireInteger } from "../values/integers.ts";
 import { inOrder } from "../values/members.ts";
 import { type Dialect, isShort } from "./dialect.ts";
 
@@ -38,12 +11,8 @@ const mostFieldBytes = 20;
 
 /** Collects the functions that write the structs of a plan. */
 export class EncoderGenerator {
-  readonly source: Source = new Source();
-  readonly functions: string[] = [];
+  readonly source: EncoderSource = new EncoderSource();
   readonly #dialect: Dialect;
-  readonly #names = new Map<StructPlan, string>();
-  /** What the fields of the current struct take at most: see above. */
-  #room = 0;
 
   constructor(dialect: Dialect) {
     this.#dialect = dialect;
@@ -51,19 +20,11 @@ export class EncoderGenerator {
 
   /** The name of the function that writes a struct. */
   functionOf(plan: StructPlan): string {
-    const known = this.#names.get(plan);
-    if (known !== undefined) return known;
-    const { source } = this;
-    const name = source.name();
-    this.#names.set(plan, name);
-    const outer = this.#room;
-    this.#room = (plan.members.length + 1) * mostFieldBytes;
-    const body = source.capture(() => (plan.form === "union" ? this.#cases(plan) : this.#members(plan)));
-    this.functions.push(
-      `function ${name}(v,p,d){\nif(d>${maxDepth})bad();if(p+${this.#room}>L)G(p,${this.#room});\n${body}\nB[p++]=0;return p;\n}`,
-    );
-    this.#room = outer;
-    return name;
+    return this.source.functionFor(plan, (plan.members.length + 1) * mostFieldBytes, () => {
+      if (plan.form === "union") this.#cases(plan);
+      else this.#members(plan);
+      this.source.line("B[p++]=0;");
+    });
   }
 
   #cases({ members }: StructPlan): void {
@@ -79,7 +40,7 @@ export class EncoderGenerator {
 
   #members(plan: StructPlan): void {
     const { source } = this;
-    const values = this.#partsOf(plan);
+    const values = source.bindMembers(plan.form, plan.members);
     // The field before the next one, as long as it is sure to be there.
     let last: number | undefined = 0;
     const isSure = plan.members.every((member) => !isAbsent(member, undefined) && !isAbsent(member, null));
@@ -99,23 +60,6 @@ export class EncoderGenerator {
     }
   }
 
-  /** Binds the values of the members to constants. */
-  #partsOf({ form, members }: StructPlan): readonly string[] {
-    const { source } = this;
-    if (form === "value") return ["v"];
-    if (form === "tuple") {
-      source.line(`if(!Array.isArray(v)||v.length!==${members.length})bad();`);
-      return members.map((_, i) => source.bind(`v[${i}]`));
-    }
-    source.line('if(typeof v!=="object"||v===null)bad();');
-    const values = members.map(({ name }) =>
-      source.bind(isPlainName(name) ? `v.${name}` : `${source.external(getOwn)}(v,${source.external(name)})`),
-    );
-    if (members.every((member) => isAbsent(member, undefined)))
-      source.line(`if(!(${[...values, 0].join("||")}))${source.external(refuseOtherClass)}(v);`);
-    return values;
-  }
-
   #field({ id, value }: MemberPlan, v: string, last: number | undefined): void {
     const { source } = this;
     const type = wireTypeOf(value);
@@ -126,19 +70,14 @@ export class EncoderGenerator {
     this.#value(value, v);
   }
 
-  /** Reserves again what the fields that follow take at most. */
-  #again(): string {
-    return `if(p+${this.#room}>L)G(p,${this.#room});`;
-  }
-
   #value(plan: ValuePlan, v: string): void {
     switch (plan.kind) {
       case "scalar":
         return this.#scalar(plan, v);
       case "enum":
-        return this.source.line(this.#dialect.writeInteger("i32", findNumber(this.source, plan, v)));
+        return this.source.line(this.#dialect.writeInteger("i32", this.source.bindEnumNumber(plan, v)));
       case "struct":
-        return this.source.line(`p=${this.functionOf(plan)}(${v},p,d+1);${this.#again()}`);
+        return this.source.line(`p=${this.functionOf(plan)}(${v},p,d+1);${this.source.reserve()}`);
       case "list":
         return this.#list(plan, v);
       case "map":
@@ -156,10 +95,9 @@ export class EncoderGenerator {
         source.line(`if(typeof ${v}!=="number")bad();`);
         return source.line(this.#dialect.writeDouble(type === "f32" ? `Math.fround(${v})` : v));
       case "string":
-        if (type === "uuid") return source.line(`p=Z(p,${source.external(toUuid)}(${v}),${this.#room});`);
-        return source.line(`if(typeof ${v}!=="string")bad();p=Z(p,${v},${this.#room});`);
+        return source.writeString(v, type === "uuid");
       case "binary":
-        return source.line(`if(!${source.external(isBytes)}(${v}))bad();p=Y(p,${v},${this.#room});`);
+        return source.writeBytes(v);
       case "uuid":
         return source.line(`p=${source.external(writeUuid)}(B,p,${v});`);
       default:
@@ -171,10 +109,11 @@ export class EncoderGenerator {
     const { source } = this;
     const { wire, type } = plan;
     const dialect = this.#dialect;
+    const check = toWireInteger(plan);
     if (isPlain(type)) source.line(`if(${isOutside(type, v)})bad();`);
     if (isShort(wire)) {
       if (!isPlain(type)) {
-        const toWire = source.external((value: unknown) => Number(toWireInteger(plan, value)));
+        const toWire = source.external((value: unknown) => Number(check(value)));
         return source.line(dialect.writeInteger(wire, source.bind(`${toWire}(${v})`)));
       }
       if (type !== wire) source.line(`if(${isOutside(wire, v)})bad();`);
@@ -182,35 +121,34 @@ export class EncoderGenerator {
     }
     if (isPlain(type)) return source.line(dialect.writeLong(source, v));
     const put = (bytes: Uint8Array, view: DataView, start: number, value: unknown): number => {
-      const number = toWireInteger(plan, value);
-      return dialect.putHalves(bytes, view, start, lowHalf(number), upperHalf(number));
+      const number = check(value);
+      return dialect.putHalves(bytes, view, start, lowHalf(number), highHalf(number));
     };
     source.line(`p=${source.external(put)}(B,V,p,${v});`);
   }
 
   #list({ item, container }: ListPlan, v: string): void {
     const { source } = this;
-    let items = v;
-    if (container === "array") source.line(`if(!Array.isArray(${v}))bad();`);
-    else items = source.bind(`${source.external((given: unknown) => itemsOf(container, given))}(${v})`);
+    const items = source.bindItems(container, v);
     const n = source.bind(`${items}.length`);
-    const i = source.name();
-    source.line(`${this.#dialect.writeListHead(wireTypeOf(item), n)}for(let ${i}=0;${i}<${n};${i}++){${this.#again()}`);
+    const i = source.newName();
+    source.line(
+      `${this.#dialect.writeListHead(wireTypeOf(item), n)}for(let ${i}=0;${i}<${n};${i}++){${source.reserve()}`,
+    );
     this.#value(item, source.bind(`${items}[${i}]`));
-    source.line(`}${this.#again()}`);
+    source.line(`}${source.reserve()}`);
   }
 
   #map({ key, value, container }: MapPlan, v: string): void {
     const { source } = this;
-    const pairs = source.bind(`${source.external(container === "record" ? recordPairs : mapPairs)}(${v})`);
-    const [keys, values] = [source.bind(`${pairs}[0]`), source.bind(`${pairs}[1]`)];
+    const [keys, values] = source.bindEntries(container, v);
     const n = source.bind(`${keys}.length`);
-    const i = source.name();
+    const i = source.newName();
     source.line(this.#dialect.writeMapHead(wireTypeOf(key), wireTypeOf(value), n));
-    source.line(`for(let ${i}=0;${i}<${n};${i}++){${this.#again()}`);
+    source.line(`for(let ${i}=0;${i}<${n};${i}++){${source.reserve()}`);
     this.#value(key, source.bind(`${keys}[${i}]`));
-    source.line(this.#again());
+    source.line(source.reserve());
     this.#value(value, source.bind(`${values}[${i}]`));
-    source.line(`}${this.#again()}`);
+    source.line(`}${source.reserve()}`);
   }
 }

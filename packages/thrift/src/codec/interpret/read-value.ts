@@ -1,11 +1,8 @@
 import {
   absentValue,
-  copyBytes,
   describeValue,
   fail,
-  mayBeLeftOut,
   newRecord,
-  readUtf8,
   readUuid,
   setOwn,
   toContainer,
@@ -16,7 +13,7 @@ import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } f
 import type { Input } from "../../protocol/input.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isInteger } from "../values/integers.ts";
-import { byId, costOf, enumTables, segmentOf, tableCost } from "../values/members.ts";
+import { byId, costOf, enumTables, layoutOf, tableCost } from "../values/members.ts";
 
 /** A field that the plan does not have. */
 const unknown = { member: undefined, index: -1 } as const;
@@ -41,7 +38,7 @@ export function readStruct(from: Input, plan: StructPlan): unknown {
         if (form === "union" && last >= 0) fail("malformed", "a union with more than one field");
         last = index;
       } catch (error) {
-        throw withSegment(error, segmentOf(plan, index));
+        throw withSegment(error, layoutOf(plan).segmentOf(index));
       }
     }
   }
@@ -59,22 +56,15 @@ function unionOf({ name, members }: StructPlan, index: number, parts: readonly u
 
 /** Makes the value of a struct from those of its members. */
 function assemble(plan: StructPlan, parts: unknown[]): unknown {
-  const { form, members } = plan;
-  members.forEach((member, i) => {
+  plan.members.forEach((member, i) => {
     if (parts[i] !== undefined) return;
     try {
       parts[i] = absentValue(member);
     } catch (error) {
-      throw withSegment(error, segmentOf(plan, i));
+      throw withSegment(error, layoutOf(plan).segmentOf(i));
     }
   });
-  if (form === "value") return parts[0];
-  if (form === "tuple") return parts;
-  const object: Record<string, unknown> = {};
-  members.forEach((member, i) => {
-    if (parts[i] !== undefined || !mayBeLeftOut(member)) setOwn(object, member.name, parts[i]);
-  });
-  return object;
+  return layoutOf(plan).assemble(parts);
 }
 
 function readValue(from: Input, plan: ValuePlan): unknown {
@@ -97,10 +87,10 @@ function readScalar(from: Input, plan: ScalarPlan): unknown {
   if (isInteger(wire)) {
     if (wire === "i64") {
       from.i64();
-      return fromHalves(plan, from.low, from.high);
+      return fromHalves(plan)(from.low, from.high);
     }
     const value = wire === "i8" ? from.i8() : from.integer(WireType[wire]);
-    return fromHalves(plan, value, value >> 31);
+    return fromHalves(plan)(value, value >> 31);
   }
   switch (wire) {
     case "bool":
@@ -111,15 +101,10 @@ function readScalar(from: Input, plan: ScalarPlan): unknown {
     }
     case "uuid":
       return readUuid(from.bytes, from.take(16));
-    default: {
-      const size = from.length();
-      const start = from.take(size);
-      if (wire === "binary") {
-        return from.views ? from.bytes.subarray(start, start + size) : copyBytes(from.bytes, start, size);
-      }
-      const text = readUtf8(from.bytes, start, start + size);
-      return type === "uuid" ? toUuid(text) : text;
-    }
+    case "binary":
+      return from.byteString();
+    default:
+      return type === "uuid" ? toUuid(from.string()) : from.string();
   }
 }
 

@@ -3,14 +3,14 @@ import {
   describeValue,
   expected,
   fail,
-  getOwn,
+  highHalf,
   isAbsent,
   isBytes,
   itemsOf,
+  lowHalf,
   mapPairs,
   numberOf,
   recordPairs,
-  refuseOtherClass,
   toUuid,
   withSegment,
   writeUuid,
@@ -18,8 +18,8 @@ import {
 import type { ListPlan, MapPlan, MemberPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import type { Output } from "../../protocol/output.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
-import { isInteger, lowHalf, toWireInteger, upperHalf } from "../values/integers.ts";
-import { byName, enumTables, inOrder, segmentOf } from "../values/members.ts";
+import { isInteger, toWireInteger } from "../values/integers.ts";
+import { byName, enumTables, inOrder, layoutOf } from "../values/members.ts";
 
 /** Writes a struct. */
 export function writeStruct(out: Output, plan: StructPlan, value: unknown): void {
@@ -27,12 +27,12 @@ export function writeStruct(out: Output, plan: StructPlan, value: unknown): void
   const outer = out.beginStruct();
   if (plan.form === "union") writeCase(out, plan, value);
   else {
-    const parts = partsOf(plan, value);
+    const parts = layoutOf(plan).split(value);
     for (const { member, index } of inOrder(plan)) {
       try {
         writeMember(out, member, parts[index]);
       } catch (error) {
-        throw withSegment(error, segmentOf(plan, index));
+        throw withSegment(error, layoutOf(plan).segmentOf(index));
       }
     }
   }
@@ -47,20 +47,6 @@ function writeCase(out: Output, plan: StructPlan, value: unknown): void {
   } catch (error) {
     throw withSegment(error, ".value");
   }
-}
-
-/** The values of the members, in the order of the plan. */
-function partsOf({ form, members }: StructPlan, value: unknown): readonly unknown[] {
-  if (form === "value") return [value];
-  if (form === "tuple") {
-    if (!Array.isArray(value) || value.length !== members.length) expected(`tuple of ${members.length}`, value);
-    return value;
-  }
-  if (typeof value !== "object" || value === null) expected("object", value);
-  const parts = members.map(({ name }) => getOwn(value as Record<string, unknown>, name));
-  // A list or a date in place of an object whose members may all be absent: its contents would be lost.
-  if (parts.every((part) => part === undefined)) refuseOtherClass(value);
-  return parts;
 }
 
 function writeMember(out: Output, member: MemberPlan, given: unknown): void {
@@ -98,8 +84,8 @@ function writeValue(out: Output, plan: ValuePlan, value: unknown): void {
 function writeScalar(out: Output, plan: ScalarPlan, value: unknown): void {
   const { wire, type } = plan;
   if (isInteger(wire)) {
-    const number = toWireInteger(plan, value);
-    if (wire === "i64") out.i64(lowHalf(number), upperHalf(number));
+    const number = toWireInteger(plan)(value);
+    if (wire === "i64") out.i64(lowHalf(number), highHalf(number));
     else out[wire](Number(number));
   } else if (wire === "bool") out.bool(toBool(value));
   else if (wire === "double") {

@@ -1,34 +1,21 @@
 import {
   contractRanges,
-  expected,
-  expectedNumber,
   fail,
-  highHalf,
-  highHalfOfBigint,
+  integerChecker,
+  integerJoiner,
   isBigintType,
-  lowHalfOfBigint,
-  toBigint,
+  maxDateMs,
+  type Range,
   toMs,
-  toNumber,
 } from "@pipit/codec/internal";
 import type { ScalarPlan, ScalarType } from "../../match/plan.ts";
-
-/** Least and greatest value of each integer of a `.thrift`. */
-const wireRanges: Readonly<Record<"i8" | "i16" | "i32" | "i64", readonly [number | bigint, number | bigint]>> = {
-  i8: [-128, 127],
-  i16: [-32_768, 32_767],
-  i32: [-(2 ** 31), 2 ** 31 - 1],
-  i64: [-(2n ** 63n), 2n ** 63n - 1n],
-};
+import { memoize } from "./memoize.ts";
 
 /** The integers of a `.thrift`. */
-export type WireInteger = keyof typeof wireRanges;
-
-/** How far from 1970 a `Date` can be, in milliseconds. */
-const maxDateMs = 8.64e15;
+export type WireInteger = "i8" | "i16" | "i32" | "i64";
 
 export function isInteger(wire: ScalarPlan["wire"]): wire is WireInteger {
-  return Object.hasOwn(wireRanges, wire);
+  return wire === "i8" || wire === "i16" || wire === "i32" || wire === "i64";
 }
 
 /** Whether all values of the type are safe integers, which generated code checks by itself. */
@@ -36,36 +23,22 @@ export function isPlain(type: ScalarType): type is Exclude<ScalarType, "date" | 
   return type !== "date" && type !== "integer" && !isBigintType(type);
 }
 
-/** The number that is sent for a value of the contract. Refuses what is no value of both types. */
-export function toWireInteger({ wire, type }: ScalarPlan, value: unknown): number | bigint {
-  if (type === "date") return toMs(value);
-  const [least, greatest] = contractRanges[type] as readonly [number | bigint, number | bigint];
-  if (typeof value !== "number" && typeof value !== "bigint") expected(type, value);
-  if (type !== "integer" && (typeof value === "bigint") !== isBigintType(type)) expected(type, value);
-  if (typeof value === "number" && !Number.isSafeInteger(value)) expectedNumber(type, value);
-  if (value < least || value > greatest) expectedNumber(type, value);
-  const [wireLeast, wireGreatest] = wireRanges[wire as WireInteger];
-  if (value < wireLeast || value > wireGreatest) expectedNumber(`${wire}, as the .thrift has it`, value);
-  return value;
-}
+/** Returns the function that converts a contract value to its wire integer, and checks the ranges of both types. */
+export const toWireInteger: (plan: ScalarPlan) => (value: unknown) => number | bigint = /* @__PURE__ */ memoize(
+  ({ wire, type }) =>
+    type === "date"
+      ? toMs
+      : integerChecker(type, contractRanges[wire as WireInteger] as Range, `${wire}, as the .thrift has it`),
+);
 
-/** The value of the contract for an integer with these halves. Refuses what is none. */
-export function fromHalves({ type }: ScalarPlan, low: number, high: number): unknown {
-  const ms = toNumber(low, high, true);
-  if (type === "date") {
-    return Math.abs(ms) <= maxDateMs ? new Date(ms) : fail("range", `expected date, got ${toBigint(low, high, true)}`);
-  }
-  const [least, greatest] = contractRanges[type] as readonly [number | bigint, number | bigint];
-  const isBig = isBigintType(type) || (type === "integer" && !Number.isSafeInteger(ms));
-  const value = isBig ? toBigint(low, high, true) : ms;
-  if (value < least || value > greatest) fail("range", `expected ${type}, got ${toBigint(low, high, true)}`);
-  return value;
-}
+/** Returns the function that converts the 32-bit halves of a wire integer to a contract value, and checks its range. */
+export const fromHalves: (plan: ScalarPlan) => (low: number, high: number) => unknown = /* @__PURE__ */ memoize(
+  ({ type }) => (type === "date" ? joinDate : integerJoiner(type, true)),
+);
 
-export function lowHalf(value: number | bigint): number {
-  return typeof value === "bigint" ? lowHalfOfBigint(value) : value | 0;
-}
+const joinMs = /* @__PURE__ */ integerJoiner("integer", true);
 
-export function upperHalf(value: number | bigint): number {
-  return typeof value === "bigint" ? highHalfOfBigint(value) : highHalf(value);
+function joinDate(low: number, high: number): Date {
+  const ms = joinMs(low, high);
+  return Math.abs(Number(ms)) <= maxDateMs ? new Date(Number(ms)) : fail("range", `expected date, got ${ms}`);
 }

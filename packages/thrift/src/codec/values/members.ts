@@ -1,7 +1,7 @@
 /** What both ways to encode and decode need to know of the members of a struct. */
-import { fieldSegment, tablesOf } from "@pipit/codec/internal";
+import { MemberLayout, tablesOf } from "@pipit/codec/internal";
 import type { EnumPlan, MemberPlan, StructPlan } from "../../match/plan.ts";
-import { remember } from "./memoize.ts";
+import { memoize } from "./memoize.ts";
 
 /** A member, and its place in the plan. */
 export interface Placed {
@@ -10,32 +10,28 @@ export interface Placed {
 }
 
 /** The members in the order in which they are written: that of their numbers. */
-export const inOrder: (plan: StructPlan) => readonly Placed[] = /* @__PURE__ */ remember(({ members }) =>
+export const inOrder: (plan: StructPlan) => readonly Placed[] = /* @__PURE__ */ memoize(({ members }) =>
   members.map((member, index) => ({ member, index })).sort((a, b) => a.member.id - b.member.id),
 );
 
 /** The members by their numbers. */
-export const byId: (plan: StructPlan) => ReadonlyMap<number, Placed> = /* @__PURE__ */ remember(
+export const byId: (plan: StructPlan) => ReadonlyMap<number, Placed> = /* @__PURE__ */ memoize(
   (plan) => new Map(inOrder(plan).map((placed) => [placed.member.id, placed])),
 );
 
 /** The members by their names. */
-export const byName: (plan: StructPlan) => ReadonlyMap<string, MemberPlan> = /* @__PURE__ */ remember(
+export const byName: (plan: StructPlan) => ReadonlyMap<string, MemberPlan> = /* @__PURE__ */ memoize(
   ({ members }) => new Map(members.map((member) => [member.name, member])),
 );
 
 /** The numbers of an enum by name, and the names by number. */
-export const enumTables: (plan: EnumPlan) => ReturnType<typeof tablesOf> = /* @__PURE__ */ remember(tablesOf);
+export const enumTables: (plan: EnumPlan) => ReturnType<typeof tablesOf> = /* @__PURE__ */ memoize(tablesOf);
 
-/** The part of an error's path for a member. */
-export function segmentOf({ form, members }: StructPlan, index: number): string {
-  if (form === "value") return "";
-  if (form === "union") return ".value";
-  return form === "tuple" ? `[${index}]` : fieldSegment((members[index] as MemberPlan).name);
-}
+/** Converts between a struct's contract value and its member values. */
+export const layoutOf: (plan: StructPlan) => MemberLayout = /* @__PURE__ */ memoize((plan) => new MemberLayout(plan));
 
 /** How many machine words a struct without any field takes, beyond an empty object: a struct of one byte may have many members. */
-export const costOf: (plan: StructPlan) => number = /* @__PURE__ */ remember(({ members }) =>
+export const costOf: (plan: StructPlan) => number = /* @__PURE__ */ memoize(({ members }) =>
   members.reduce((sum, { absent, makeDefault }) => {
     return sum + (makeDefault !== undefined ? 8 : absent === "null" ? 1 : 0);
   }, 0),

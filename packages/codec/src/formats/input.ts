@@ -1,0 +1,93 @@
+import { fail, failTruncated } from "../bytes/fault.ts";
+import { viewOf } from "../bytes/reader.ts";
+import { readUtf8 } from "../bytes/text-encodings.ts";
+import { maxDepth } from "../engine/state.ts";
+import { copyBytes } from "../engine/values.ts";
+import { budgetFor } from "./budget.ts";
+
+/** An interpreter's cursor over `bytes[pos … end)`. Enforces the bounds, the depth limit and the memory budget. */
+export abstract class MessageInput {
+  declare readonly bytes: Uint8Array;
+  declare readonly view: DataView;
+  declare pos: number;
+  declare end: number;
+  /** Whether byte strings are views of the input, not copies. */
+  declare readonly views: boolean;
+  /** The 32-bit halves of the last integer that was read. */
+  low = 0;
+  high = 0;
+  #depth = 0;
+  /** The remaining memory budget, in machine words. */
+  #budget: number;
+
+  constructor(bytes: Uint8Array, start: number, end: number, views = false) {
+    this.bytes = bytes;
+    this.view = viewOf(bytes);
+    this.pos = start;
+    this.end = end;
+    this.views = views;
+    this.#budget = budgetFor(end - start);
+  }
+
+  /** Reads a length prefix, and checks that the input has that many bytes left. */
+  abstract length(): number;
+
+  /** Enters a nested message. */
+  enter(): void {
+    if (++this.#depth > maxDepth) fail("depth", `nested deeper than ${maxDepth}`);
+  }
+
+  leave(): void {
+    this.#depth--;
+  }
+
+  /** Deducts `words` machine words from the memory budget. */
+  charge(words: number): void {
+    this.#budget -= words;
+    if (this.#budget < 0) fail("limit", "the message would take much more memory than its size");
+  }
+
+  /** Skips `count` bytes and returns their start position. */
+  take(count: number): number {
+    const start = this.pos;
+    if (count < 0 || count > this.end - start) failTruncated();
+    this.pos = start + count;
+    return start;
+  }
+
+  /** Reads a length-prefixed UTF-8 string. */
+  string(): string {
+    const start = this.take(this.length());
+    return readUtf8(this.bytes, start, this.pos);
+  }
+
+  /** Reads a length-prefixed byte string. */
+  byteString(): Uint8Array {
+    const start = this.take(this.length());
+    return this.views ? this.bytes.subarray(start, this.pos) : copyBytes(this.bytes, start, this.pos - start);
+  }
+
+  /** Reads a varint of up to 64 bits into `low` and `high`. Accepts non-minimal encodings. */
+  varint(): void {
+    const { pos } = this;
+    const first = this.bytes[pos] as number;
+    this.low = 0;
+    this.high = 0;
+    if (first < 128 && pos < this.end) {
+      this.low = first;
+      this.pos = pos + 1;
+    } else this.#longVarint();
+  }
+
+  #longVarint(): void {
+    for (let shift = 0; shift < 70; shift += 7) {
+      const byte = this.bytes[this.take(1)] as number;
+      const bits = byte & 127;
+      if (shift < 32) this.low |= bits << shift;
+      if (shift > 32) this.high |= bits << (shift - 32);
+      else if (shift === 28) this.high |= bits >> 4;
+      if (byte < 128) return;
+    }
+    fail("malformed", "integer of more than 10 bytes");
+  }
+}

@@ -1,0 +1,57 @@
+import { fail } from "../bytes/fault.ts";
+import { appendBytes, type Writer } from "../bytes/writer.ts";
+import { maxDepth } from "../engine/state.ts";
+import { writeTextAt } from "./text.ts";
+import { maxVarintBytes, writeVarint32 } from "./varint.ts";
+
+/** Pushes `value` on the stack of enclosing values. At the depth limit, reports either a cycle or excessive depth. */
+export function enterValue(ancestors: unknown[], value: unknown): void {
+  if (ancestors.length >= maxDepth) {
+    if (ancestors.includes(value)) fail("cycle", "the value contains itself");
+    fail("depth", `nested deeper than ${maxDepth}`);
+  }
+  ancestors.push(value);
+}
+
+/** An interpreter's state while it writes one message. */
+export class MessageOutput {
+  declare readonly writer: Writer;
+  readonly #ancestors: unknown[] = [];
+
+  constructor(writer: Writer) {
+    this.writer = writer;
+  }
+
+  /** Enters the nested message `value`. */
+  enter(value: unknown): void {
+    enterValue(this.#ancestors, value);
+  }
+
+  leave(): void {
+    this.#ancestors.pop();
+  }
+
+  /** Writes an integer from 0 to 2^32-1 as a varint. */
+  varint(value: number): void {
+    const { writer } = this;
+    if (value < 128 && writer.pos < writer.bytes.length) {
+      writer.bytes[writer.pos++] = value;
+      return;
+    }
+    writer.reserve(maxVarintBytes);
+    writer.pos = writeVarint32(writer.bytes, writer.pos, value);
+  }
+
+  /** Writes a varint length and the string as UTF-8. */
+  text(value: string): void {
+    const { writer } = this;
+    // A UTF-16 code unit takes at most three bytes in UTF-8.
+    writer.reserve(value.length * 3 + maxVarintBytes);
+    writer.pos = writeTextAt(writer.bytes, writer.pos, value);
+  }
+
+  /** Writes raw bytes, without a length. */
+  bytes(value: Uint8Array): void {
+    appendBytes(this.writer, value);
+  }
+}
