@@ -33,11 +33,11 @@ class Producer implements IncomingHandler {
   sentBytes = 0;
   readonly #call: IncomingCall;
   readonly #item = new Uint8Array(itemBytes).fill(7);
-  readonly #mostBytes: number;
+  readonly #maxBytes: number;
 
-  constructor(call: IncomingCall, mostBytes = Number.POSITIVE_INFINITY) {
+  constructor(call: IncomingCall, maxBytes = Number.POSITIVE_INFINITY) {
     this.#call = call;
-    this.#mostBytes = mostBytes;
+    this.#maxBytes = maxBytes;
     call.accept();
     call.handler = this;
     this.onWritable();
@@ -45,7 +45,7 @@ class Producer implements IncomingHandler {
 
   onWritable(): void {
     while (this.#call.open && this.#call.writable) {
-      if (this.sentBytes >= this.#mostBytes) return this.#call.end(undefined, 1);
+      if (this.sentBytes >= this.#maxBytes) return this.#call.end(undefined, 1);
       this.#call.send(this.#item);
       this.sentBytes += itemBytes;
     }
@@ -230,10 +230,10 @@ test("streams that fail while a long item is in flight take no credit from later
 });
 
 test("unread items of an ended stream no longer use credit, and reading them later does not return it twice", async () => {
-  let mostBytes = 3 * itemBytes;
+  let maxBytes = 3 * itemBytes;
   const pair = await wirePair({
     contract: Flow,
-    onCall: (call) => void new Producer(call, mostBytes),
+    onCall: (call) => void new Producer(call, maxBytes),
     clientLimits: { ...fewWindows, maxProcessUnreadBytes: 8 * mebibyte },
   });
   const start = (): { call: RecordedCall; stream: OutgoingStream } => {
@@ -248,7 +248,7 @@ test("unread items of an ended stream no longer use credit, and reading them lat
     // Half of the readers never read their items.
     for (const event of call.events) if (event.type === "item" && round % 2 === 0) stream.release(event.bytes);
   }
-  mostBytes = Number.POSITIVE_INFINITY;
+  maxBytes = Number.POSITIVE_INFINITY;
   const open = Array.from({ length: 10 }, start);
   await pair.clock.advance(1000);
   const held = open.reduce((sum, { call }) => sum + call.items.length * itemBytes, 0);

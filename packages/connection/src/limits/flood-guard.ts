@@ -9,14 +9,14 @@ const freeControlFrames = 10_000;
  * grows with the number of messages. Each second counts as a message, because keepalive pings on quiet streams.
  */
 export class FloodGuard {
-  readonly #mostPerWork: number;
+  readonly #maxPerMessage: number;
   #control = 0;
   #work = 0;
   /** When the first control frame arrived. */
   #sinceMs: number | undefined;
 
   constructor({ maxControlFramesPerCall }: Pick<SessionLimits, "maxControlFramesPerCall">) {
-    this.#mostPerWork = maxControlFramesPerCall;
+    this.#maxPerMessage = maxControlFramesPerCall;
   }
 
   /** Counts messages: each allows the peer more control frames. */
@@ -29,7 +29,7 @@ export class FloodGuard {
     this.#control++;
     this.#sinceMs ??= nowMs;
     const seconds = Math.floor((nowMs - this.#sinceMs) / 1000);
-    if (this.#control <= freeControlFrames + (this.#work + seconds) * this.#mostPerWork) return;
+    if (this.#control <= freeControlFrames + (this.#work + seconds) * this.#maxPerMessage) return;
     throw new ProtocolFault(`Control frame flood: ${this.#control} control frames for ${this.#work} messages`);
   }
 }

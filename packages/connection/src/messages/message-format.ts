@@ -11,7 +11,7 @@ export interface MessageFormat {
 }
 
 /** The largest array that a reader may reference after decoding, so that idle connections hold little memory. */
-const mostKeptBytes = 256 * 1024;
+const maxRetainedBytes = 256 * 1024;
 const noBytes = new Uint8Array(0);
 
 /** Sets a reader to `bytes[start … end)`. */
@@ -40,7 +40,7 @@ export function decodeWhole(
     if (error instanceof RpcError || (code !== "internal" && !(error instanceof CodecError))) throw error;
     throw notDecoded(error, code, code === "internal" ? "Reply" : "Request");
   } finally {
-    if (bytes.length > mostKeptBytes) reader.reset(noBytes);
+    if (bytes.length > maxRetainedBytes) reader.reset(noBytes);
   }
 }
 

@@ -83,7 +83,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
    */
   start(call: OutgoingCall): OutgoingStream {
     this.output.flushCallsEarly();
-    if (!this.available) throw noRoom(this.#openCalls);
+    if (!this.available) throw atCapacity(this.#openCalls);
     const binding = this.#bindings.of(call.method);
     const stream = new StreamAtClient(this, call, binding, this.#ids.take(), this.#requests.nextOrdinal);
     this.#openCalls++;
@@ -158,7 +158,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   }
 
   /** The server opens no calls. */
-  protected override get takenCount(): number {
+  protected override get acceptedCalls(): number {
     return 0;
   }
 
@@ -232,9 +232,9 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     this.#openCalls--;
     this.forget(stream);
     this.output.end(this.output.begin(FrameType.cancel, stream.id));
-    const owedEnds = this.#ids.count - this.#openCalls;
-    if (owedEnds > this.limits.maxOwedEnds)
-      this.fault(`The peer has not acknowledged ${owedEnds} cancellations (limits.maxOwedEnds)`);
+    const unacknowledged = this.#ids.count - this.#openCalls;
+    if (unacknowledged > this.limits.maxOwedEnds)
+      this.fault(`The peer has not acknowledged ${unacknowledged} cancellations (limits.maxOwedEnds)`);
     else this.#checkIdle();
   }
 
@@ -260,7 +260,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   }
 
   #readReply(stream: StreamAtClient, flags: number, reader: Reader): void {
-    if ((flags & Flag.fields) !== 0) this.stateOf(stream).replyHead = readReplyFields(reader);
+    if ((flags & Flag.fields) !== 0) this.stateOf(stream).replyHeader = readReplyFields(reader);
     const { hasOneReply, method } = stream.binding;
     if ((flags & Flag.message) === 0) {
       if (hasOneReply) throw misplaced("Reply without its message", method);
@@ -279,15 +279,15 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   }
 
   override refuseMessage(stream: StreamAtClient, error: RpcError): void {
-    this.#giveUp(stream, error);
+    this.#failAndCancel(stream, error);
   }
 
   override rejectMessage(stream: StreamAtClient, error: RpcError): void {
-    this.#giveUp(stream, error);
+    this.#failAndCancel(stream, error);
   }
 
   /** A rejected reply has been skipped completely, so the call's stream slot is free. */
-  override onPassed(stream: StreamAtClient): void {
+  override onSkipped(stream: StreamAtClient): void {
     if (this.isOpen(stream)) this.#retire(stream);
   }
 
@@ -320,13 +320,13 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
       if (binding.refusal !== undefined) throw binding.refusal;
       item = decodeReply(call, binding, reader);
     } catch (error) {
-      return this.#giveUp(stream, error as RpcError);
+      return this.#failAndCancel(stream, error as RpcError);
     }
     call.onItem(item, charge);
   }
 
   /** Fails and cancels a call whose reply or item cannot be decoded, or whose compressed request cannot be sent. */
-  #giveUp(stream: StreamAtClient, error: RpcError): void {
+  #failAndCancel(stream: StreamAtClient, error: RpcError): void {
     const { call } = stream;
     if (call === undefined) return;
     // If the request was never written, the server cannot have handled it.
@@ -373,7 +373,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
 
   #settleReply(stream: StreamAtClient, reply: unknown): void {
     const { apart, call } = stream;
-    const head = stream.state?.replyHead;
+    const head = stream.state?.replyHeader;
     const returned = retriesReturned(stream, head);
     this.#retire(stream);
     if (apart !== undefined) this.#recycle(stream, apart);
@@ -388,7 +388,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
 
   /** Fails a call whose reply cannot be decoded. */
   #settleUnread(stream: StreamAtClient, error: RpcError): void {
-    const returned = retriesReturned(stream, stream.state?.replyHead);
+    const returned = retriesReturned(stream, stream.state?.replyHeader);
     this.#settleFailure(stream, { error, handled: "yes", refused: false, retriesReturned: returned });
   }
 
@@ -411,7 +411,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
 
   /** The terminal frame has arrived: the stream slot may be reused, with a new generation. */
   #retire(stream: StreamAtClient): void {
-    if (stream.call === undefined) return this.#retireOwed(stream);
+    if (stream.call === undefined) return this.#retireCancelled(stream);
     stream.call = undefined;
     if (this.closed) return;
     this.#openCalls--;
@@ -419,7 +419,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   }
 
   /** Frees the slot of a call that had already ended for its caller, and reports the new capacity. */
-  #retireOwed(stream: StreamAtClient): void {
+  #retireCancelled(stream: StreamAtClient): void {
     if (this.closed) return;
     const wasFull = !this.available;
     this.#vacate(stream);
@@ -445,7 +445,7 @@ function retriesReturned({ retriesLent }: StreamAtClient, end: { readonly retrie
   return end === undefined ? retriesLent : Math.max(0, retriesLent - end.retriesUsed);
 }
 
-function noRoom(openCalls: number): RpcError {
+function atCapacity(openCalls: number): RpcError {
   return new RpcError("unavailable", `The connection is at max concurrent streams (${openCalls} open calls)`, {
     handled: "no",
   });

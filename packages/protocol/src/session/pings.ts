@@ -8,7 +8,7 @@ import { FrameType, pingBytes } from "./frames/wire.ts";
 export class Pings {
   readonly #output: Output;
   /** The last ping received while the peer was not reading. It is answered when the peer reads again. */
-  #owed: Uint8Array | undefined;
+  #deferred: Uint8Array | undefined;
 
   constructor(output: Output) {
     this.#output = output;
@@ -25,7 +25,7 @@ export class Pings {
     const output = this.#output;
     // Pongs must not pile up for a peer that pings but does not read: only the last ping is answered, later.
     if (output.behind) {
-      this.#owed = copyBytes(bytes, from, end - from);
+      this.#deferred = copyBytes(bytes, from, end - from);
       return;
     }
     const start = output.begin(FrameType.pong, 0);
@@ -37,9 +37,9 @@ export class Pings {
 
   /** The peer has resumed reading. */
   onRoom(): void {
-    const owed = this.#owed;
+    const owed = this.#deferred;
     if (owed === undefined) return;
-    this.#owed = undefined;
+    this.#deferred = undefined;
     this.answer(owed, 0, pingBytes);
   }
 }

@@ -131,11 +131,11 @@ export class RequestWriter {
   }
 
   #later(stream: StreamAtClient, call: OutgoingCall): () => FrameStart {
-    return () => this.#beginPacked(stream, call);
+    return () => this.#beginCompressed(stream, call);
   }
 
   /** Starts the frame of a compressed request. The call gets its ordinal only now, when its frame is written. */
-  #beginPacked(stream: StreamAtClient, call: OutgoingCall): FrameStart {
+  #beginCompressed(stream: StreamAtClient, call: OutgoingCall): FrameStart {
     const start = this.#begin(stream, call);
     stream.ordinal = ++this.#openedCount;
     this.#addToBatch(stream);

@@ -72,7 +72,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   goAway(why?: RpcError): void {
     if (this.closed || this.#bindings.leaving !== undefined) return;
     this.#bindings.leaving = why ?? new RpcError("unavailable", "The server is draining");
-    this.#bindings.takesOneway = why === undefined;
+    this.#bindings.acceptsOneway = why === undefined;
     this.writeGoAway(this.#bindings.leaving);
   }
 
@@ -102,7 +102,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     return this.peer.address;
   }
 
-  override get takenCount(): number {
+  override get acceptedCalls(): number {
     return this.#openedCount;
   }
 
@@ -166,7 +166,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
       const { method, types } = stream.binding;
       this.writeItem(stream, types.response, item, method.compress);
     } catch (error) {
-      throw ownFault(error);
+      throw asInternal(error);
     }
   }
 
@@ -198,7 +198,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     try {
       this.outgoing.write(stream, start, start + frameHeadBytes, types.response, message, again);
     } catch (error) {
-      throw ownFault(error);
+      throw asInternal(error);
     }
     // A getter of the message ended the call during encoding.
     if (stream.ended) return this.forget(stream);
@@ -243,7 +243,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     const stream = new StreamAtServer(this, streamId, bound as ServerBinding, this.receivedAtMs + leftMs);
     this.streams.add(stream);
     // Fast path: most requests are a message with a deadline and no other fields.
-    if (flags === (Flag.message | Flag.deadline) && !stream.streamsInput) this.#handOn(stream, reader);
+    if (flags === (Flag.message | Flag.deadline) && !stream.streamsInput) this.#dispatch(stream, reader);
     else this.#open(stream, flags, reader);
   }
 
@@ -259,11 +259,11 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
 
   override deliver(stream: StreamAtServer, message: Reader, charge: number): void {
     if (charge > 0) return this.#deliverItem(stream, message, charge);
-    this.#handOn(stream, message);
+    this.#dispatch(stream, message);
   }
 
   /** Passes a call to the acceptor once its request has arrived. The request is decoded after admission. */
-  #handOn(stream: StreamAtServer, { bytes, pos, end }: Reader): void {
+  #dispatch(stream: StreamAtServer, { bytes, pos, end }: Reader): void {
     stream.setRequest(bytes, pos, end);
     this.#acceptor.onCall(stream);
   }
@@ -277,7 +277,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   }
 
   /** Nothing to do: a call whose request was refused has ended already. */
-  override onPassed(): void {}
+  override onSkipped(): void {}
 
   #onInputEnd(stream: StreamAtServer | undefined): void {
     if (stream === undefined) return void this.lateFrames++;
@@ -413,7 +413,7 @@ function badSlot(streamId: number, maxStreams: number): ProtocolFault {
 const cancelled = new RpcError("cancelled", "The caller cancelled the call", { handled: "maybe" });
 
 /** Turns the codec's `invalid_argument` into `internal`: a reply that cannot be encoded is the server's fault. */
-function ownFault(error: unknown): unknown {
+function asInternal(error: unknown): unknown {
   if (!(error instanceof RpcError)) return error;
   const code = error.code === "invalid_argument" ? "internal" : error.code;
   return new RpcError(code, `Reply: ${error.message}`, { cause: error.cause, handled: "yes" });

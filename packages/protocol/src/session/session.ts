@@ -14,13 +14,13 @@ import {
   isSending,
   type MessageOwner,
   OutgoingMessages,
-  packingOf,
+  compressionOf,
 } from "./messages/outgoing-messages.ts";
 import { Output, type OutputHost } from "./output/output.ts";
 import type { SchemaPool } from "./bindings/foreign-schemas.ts";
 import { readMark } from "./flow/pace-mark.ts";
 import { Pings } from "./pings.ts";
-import { assertSpoken, decodePreface, encodePreface, matchMagic, type Preface } from "./frames/preface.ts";
+import { assertCommonVersion, decodePreface, encodePreface, matchMagic, type Preface } from "./frames/preface.ts";
 import { type SessionStream, StreamState, type Waiting } from "./messages/stream-state.ts";
 import { StreamTable } from "./stream-table.ts";
 import { firstSkippableType, FrameType, frameHeadBytes, keepalivePing, magic, measuringPing } from "./frames/wire.ts";
@@ -32,7 +32,7 @@ import { firstSkippableType, FrameType, frameHeadBytes, keepalivePing, magic, me
  */
 
 /** The largest chunk that the reader may reference after a read, so that idle connections hold little memory. */
-const mostKeptBytes = 4096;
+const maxRetainedBytes = 4096;
 const nothing = new Uint8Array(0);
 
 /** The connection that runs a session. */
@@ -130,7 +130,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     try {
       const rest = this.#magicRead < magic.length ? this.#readMagic(chunk) : chunk;
       if (rest.length > 0) this.#parser.push(rest, this, borrowed);
-      if (this.reader.bytes.length > mostKeptBytes) this.reader.reset(nothing);
+      if (this.reader.bytes.length > maxRetainedBytes) this.reader.reset(nothing);
     } catch (error) {
       if (!(error instanceof ProtocolFault)) throw error;
       this.fault(error.message);
@@ -213,13 +213,13 @@ export abstract class Session<S extends SessionStream = SessionStream>
   abstract deliver(stream: S, message: Reader, charge: number): void;
   abstract refuseMessage(stream: S, error: RpcError): void;
   abstract rejectMessage(stream: S, error: RpcError): void;
-  abstract onPassed(stream: S): void;
+  abstract onSkipped(stream: S): void;
   /** The stream can send items again. */
   protected abstract onWritable(stream: S): void;
   /** The peer's address, for error messages. */
   protected abstract get peerName(): string;
   /** The number of the peer's calls that were accepted, for the go-away frame. */
-  protected abstract get takenCount(): number;
+  protected abstract get acceptedCalls(): number;
   abstract onFlush(bytes: Uint8Array): boolean;
   abstract onFlushed(): void;
 
@@ -288,7 +288,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.#flow.spend(this.stateOf(stream), charge);
     if (!isSending(stream)) this.output.countItem(charge);
     else {
-      const packing = packingOf(stream);
+      const packing = compressionOf(stream);
       if (packing !== undefined) packing.charge = charge;
     }
     this.flood.countWork(1); // allows the peer the control frames that an item causes, such as credit
@@ -368,7 +368,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   /** Sends a go-away frame: no more of the peer's calls are accepted, for the given reason. */
   protected writeGoAway(error: RpcError): void {
     const start = this.output.begin(FrameType.goAway, 0);
-    writeGoAway(this.output.writer, this.takenCount, error);
+    writeGoAway(this.output.writer, this.acceptedCalls, error);
     this.output.end(start);
   }
 
@@ -394,7 +394,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   #readPreface(type: number, bytes: Uint8Array, start: number, end: number): void {
     if (type !== FrameType.preface) throw new ProtocolFault(`Frame of type ${type} before the preface`);
     const preface = decodePreface(bytes, start, end);
-    assertSpoken(preface);
+    assertCommonVersion(preface);
     this.peerPreface = preface;
     this.outgoing.onPreface(preface);
     this.#flow.onPeerWindows(preface.streamWindowBytes, preface.connectionWindowBytes);
@@ -423,11 +423,11 @@ export abstract class Session<S extends SessionStream = SessionStream>
     const { assembly } = state;
     if (assembly === undefined) {
       this.lateFrames++;
-      return this.#incoming.passPart(stream, state, end - start);
+      return this.#incoming.skipChunk(stream, state, end - start);
     }
     const { filled } = assembly;
     this.#chunkReads++;
-    this.#incoming.addPart(stream, state, assembly, bytes.subarray(start, end));
+    this.#incoming.addChunk(stream, state, assembly, bytes.subarray(start, end));
     // Allows the peer a few more control frames, such as its pace marks, per 64 KiB.
     this.flood.countWork((assembly.filled >>> 16) - (filled >>> 16));
   }

@@ -1,7 +1,7 @@
 import type { Reader } from "@pipit/codec";
 import type { CallSource, IncomingCall, IncomingHandler, Metadata, Method, RpcError, StreamPeer } from "@pipit/core";
 import { decodeMessage } from "@pipit/core/internal";
-import { plainHead, type RequestHead } from "./frames/request-head.ts";
+import { defaultHeader, type RequestHeader } from "./frames/request-head.ts";
 import type { ServerBinding } from "./bindings/server-bindings.ts";
 import type { SessionStream, StreamState } from "./messages/stream-state.ts";
 
@@ -33,7 +33,7 @@ export class StreamAtServer implements SessionStream, IncomingCall {
   handler: IncomingHandler | undefined = undefined;
   /** Whether the terminal frame was sent, or the connection has ended. */
   ended = false;
-  head: RequestHead = plainHead;
+  head: RequestHeader = defaultHeader;
   readonly #session: StreamAtServerOwner;
   #bytes: Uint8Array = noBytes;
   #start = 0;

@@ -25,7 +25,7 @@ interface Zlib {
 /** Size of the pieces in which zlib returns its output. */
 const pieceBytes = 64 * 1024;
 /** Smallest `chunkSize` that zlib accepts. */
-const leastPieceBytes = 64;
+const minPieceBytes = 64;
 
 /** The fastest level: a message is compressed for one transfer only. */
 const deflateLevel = 1;
@@ -46,7 +46,7 @@ export const systemCompression: Compression = {
   unpack(algorithm, packed, sizeBytes, done) {
     const options = {
       maxOutputLength: sizeBytes,
-      chunkSize: Math.max(leastPieceBytes, Math.min(sizeBytes, pieceBytes)),
+      chunkSize: Math.max(minPieceBytes, Math.min(sizeBytes, pieceBytes)),
     };
     void run(
       (zlib) => (algorithm === "zstd" ? zlib.zstdDecompress : zlib.inflate),

@@ -43,7 +43,8 @@ export class IdlFormats implements Formats {
     }
     const [method, other] = found;
     if (method === undefined || other === undefined) return method;
-    const text = `${name} is a function of ${method.service} and ${other.service}: the client must use TMultiplexedProtocol`;
+    const services = `${method.service} and ${other.service}`;
+    const text = `${name} is a function of ${services}: the client must use TMultiplexedProtocol`;
     throw new RpcError("unimplemented", text, { handled: "no" });
   }
 

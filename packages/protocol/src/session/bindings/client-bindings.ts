@@ -74,7 +74,7 @@ export class ClientBindings {
   /** Cached knowledge about the server; undefined until its preface gives its id and generation. */
   #server: ServerMemory | undefined;
   #replyBytes = 0;
-  #hasToldLimit = false;
+  #hasSentLimit = false;
 
   constructor(output: Output, { limits, schemas }: BindingOptions, confirmed: ConfirmedMethods) {
     this.#output = output;
@@ -144,7 +144,7 @@ export class ClientBindings {
       const text = `More than ${maxBindings} methods on one connection (limits.maxBindings)`;
       throw new RpcError("resource_exhausted", text, { handled: "no" });
     }
-    this.#tellLimit(wire);
+    this.#sendLimit(wire);
     const isKnown = this.#server?.methods.has(wire) === true;
     const start = this.#output.begin(FrameType.bind, 0);
     writeBind(this.#output.writer, {
@@ -178,12 +178,12 @@ export class ClientBindings {
   }
 
   /** Announces the client's schema limit before it can be reached. The server refuses methods that exceed it. */
-  #tellLimit({ response, errors }: WireMethod): void {
-    if (this.#hasToldLimit) return;
+  #sendLimit({ response, errors }: WireMethod): void {
+    if (this.#hasSentLimit) return;
     for (const schema of [response, ...errors.values()]) this.#replyBytes += schema?.bytes.length ?? 0;
     const { maxForeignSchemaBytes } = this.#limits;
     if (this.#replyBytes <= quietReplyBytes && maxForeignSchemaBytes === defaultLimits.maxForeignSchemaBytes) return;
-    this.#hasToldLimit = true;
+    this.#hasSentLimit = true;
     const start = this.#output.begin(FrameType.schemaLimit, 0);
     writeVarint(this.#output.writer, Math.min(maxForeignSchemaBytes, Number.MAX_SAFE_INTEGER));
     this.#output.end(start);

@@ -1,7 +1,7 @@
 import type { WireMethod } from "./wire-method.ts";
 
 /** The maximum number of servers to remember. The oldest is evicted first. */
-const mostServers = 1024;
+const maxServers = 1024;
 
 /** A client's knowledge of a server across connections, which lets it bind methods again by fingerprint alone. */
 export interface ServerMemory {
@@ -24,7 +24,7 @@ export class ConfirmedMethods {
       memory = { methods: new WeakSet(), needsRequests: false };
       this.#servers.set(server, memory);
       const [oldest] = this.#servers.keys();
-      if (this.#servers.size > mostServers && oldest !== undefined) this.#servers.delete(oldest);
+      if (this.#servers.size > maxServers && oldest !== undefined) this.#servers.delete(oldest);
     }
     return memory;
   }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ForeignSchemas, SchemaPool, ToldSchemas } from "./foreign-schemas.ts";
+import { ForeignSchemas, SchemaPool, SentSchemas } from "./foreign-schemas.ts";
 import { type KnownSchema, knownSchema } from "./known-schema.ts";
 
 /** A schema of 1,000 bytes; equal numbers give the same. */
@@ -35,7 +35,7 @@ test("equal schemas count once in the process, until the last connection that ha
 });
 
 test("a client that has not told its limit is told at most 256 KiB, with the schemas of each method counted", () => {
-  const told = new ToldSchemas();
+  const told = new SentSchemas();
   for (let method = 0; method < 262; method++) told.take([schema(1)]);
   assert.throws(() => told.take([schema(1)]), /takes at most 262144/u);
   told.onLimit(2000);

@@ -8,7 +8,7 @@ export interface BindingOptions {
 }
 
 /** The capacity of a {@link SchemaPool} in bytes: 16 times the default limit of a connection. */
-const mostProcessBytes = 16 * 1024 * 1024;
+const maxProcessBytes = 16 * 1024 * 1024;
 
 /** The distinct peer schemas that all connections of a process hold. */
 export class SchemaPool {
@@ -19,8 +19,8 @@ export class SchemaPool {
   /** @throws RpcError if the schemas exceed the pool's capacity; none is added then */
   add(schemas: Iterable<KnownSchema>): void {
     const total = this.#bytes + totalBytes([...schemas].filter((schema) => !this.#holders.has(schema)));
-    if (total > mostProcessBytes) {
-      const text = `Differing peer schemas of all connections take ${total} bytes; the limit is ${mostProcessBytes}`;
+    if (total > maxProcessBytes) {
+      const text = `Differing peer schemas of all connections take ${total} bytes; the limit is ${maxProcessBytes}`;
       throw new RpcError("resource_exhausted", text, { handled: "no" });
     }
     this.#bytes = total;
@@ -41,13 +41,13 @@ export class SchemaPool {
  * memory to keep. Equal schemas are stored once, and count once.
  */
 export class ForeignSchemas {
-  readonly #mostBytes: number;
+  readonly #maxBytes: number;
   readonly #pool: SchemaPool;
   readonly #counted = new Set<KnownSchema>();
   #bytes = 0;
 
-  constructor(mostBytes: number, pool: SchemaPool) {
-    this.#mostBytes = mostBytes;
+  constructor(maxBytes: number, pool: SchemaPool) {
+    this.#maxBytes = maxBytes;
     this.#pool = pool;
   }
 
@@ -55,8 +55,8 @@ export class ForeignSchemas {
   take(schemas: Iterable<KnownSchema>): void {
     const fresh = new Set([...schemas].filter((schema) => !this.#counted.has(schema)));
     const total = this.#bytes + totalBytes(fresh);
-    if (total > this.#mostBytes) {
-      const bound = `the limit is ${this.#mostBytes} per connection (limits.maxForeignSchemaBytes)`;
+    if (total > this.#maxBytes) {
+      const bound = `the limit is ${this.#maxBytes} per connection (limits.maxForeignSchemaBytes)`;
       const text = `Differing peer schemas take ${total} bytes; ${bound}`;
       throw new RpcError("resource_exhausted", text, { handled: "no" });
     }
@@ -73,29 +73,29 @@ export class ForeignSchemas {
 }
 
 /** The limit of a client that has announced none. Such a client counts equal schemas once per method. */
-const unsaidLimitBytes = 256 * 1024;
+const defaultLimitBytes = 256 * 1024;
 
 /**
  * Counts the schemas that a server has sent to its client, as the client counts them. A client cannot decode replies
  * whose schema it rejected, so such a method is refused before its handler runs (specification, "Binding").
  */
-export class ToldSchemas {
-  readonly #told = new Set<KnownSchema>();
+export class SentSchemas {
+  readonly #sentSchemas = new Set<KnownSchema>();
   #bytes = 0;
   /** The total in bytes if equal schemas are counted each time. */
   #repeatedBytes = 0;
-  #mostBytes: number | undefined;
+  #maxBytes: number | undefined;
 
   /** The client has announced its limit in bytes, and that it counts equal schemas once. */
-  onLimit(mostBytes: number): void {
-    this.#mostBytes = mostBytes;
+  onLimit(maxBytes: number): void {
+    this.#maxBytes = maxBytes;
   }
 
   /** @throws RpcError if these schemas would exceed the client's limit; none is counted then */
   take(schemas: readonly KnownSchema[]): void {
-    const bytes = this.#bytes + totalBytes(new Set(schemas.filter((schema) => !this.#told.has(schema))));
+    const bytes = this.#bytes + totalBytes(new Set(schemas.filter((schema) => !this.#sentSchemas.has(schema))));
     const repeatedBytes = this.#repeatedBytes + totalBytes(schemas);
-    const [total, most] = this.#mostBytes === undefined ? [repeatedBytes, unsaidLimitBytes] : [bytes, this.#mostBytes];
+    const [total, most] = this.#maxBytes === undefined ? [repeatedBytes, defaultLimitBytes] : [bytes, this.#maxBytes];
     if (total > most) {
       const bound = `${most} per connection (limits.maxForeignSchemaBytes)`;
       const text = `Server schemas that differ from the client's take ${total} bytes; the client's limit is ${bound}`;
@@ -103,7 +103,7 @@ export class ToldSchemas {
     }
     this.#bytes = bytes;
     this.#repeatedBytes = repeatedBytes;
-    for (const schema of schemas) this.#told.add(schema);
+    for (const schema of schemas) this.#sentSchemas.add(schema);
   }
 }
 

@@ -33,7 +33,7 @@ export function foreignSchemas(own: WireMethod, theirs: Partial<BindFrame> & Rep
 }
 
 /** The schemas that are sent to the peer in full, because the peer's differ. */
-export function toldSchemas({ response, errors }: ReplyDescriptions): KnownSchema[] {
+export function sentSchemas({ response, errors }: ReplyDescriptions): KnownSchema[] {
   return [response, ...errors.values()].flatMap((type) => (type.form === "schema" ? [type.schema] : []));
 }
 

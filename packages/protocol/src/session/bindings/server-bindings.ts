@@ -5,9 +5,9 @@ import { ProtocolFault } from "@pipit/connection/unstable";
 import { type BindFrame, readBind, type ReplyDescriptions, writeReplyDescriptions } from "./binding-frames.ts";
 import { readVarint, writeByte, writeVarint } from "../frames/bytes.ts";
 import { writeFailure } from "../frames/failure-frame.ts";
-import { type BindingOptions, ForeignSchemas, ToldSchemas } from "./foreign-schemas.ts";
+import { type BindingOptions, ForeignSchemas, SentSchemas } from "./foreign-schemas.ts";
 import type { Output } from "../output/output.ts";
-import { foreignSchemas, resolveAtServer, toldSchemas, UnknownFingerprint } from "./resolve-types.ts";
+import { foreignSchemas, resolveAtServer, sentSchemas, UnknownFingerprint } from "./resolve-types.ts";
 import { BindResult, FrameType, maxFrameBytes } from "../frames/wire.ts";
 import { wireMethodOf } from "./wire-method.ts";
 
@@ -31,12 +31,12 @@ export class ServerBindings {
   /** The error for new calls and bindings. Set once the connection accepts no more calls. */
   leaving: RpcError | undefined = undefined;
   /** Whether one-way calls are still accepted, since their callers may already treat them as done. */
-  takesOneway = false;
+  acceptsOneway = false;
   readonly #output: Output;
   readonly #acceptor: CallAcceptor;
   readonly #maxBindings: number;
   readonly #foreignSchemas: ForeignSchemas;
-  readonly #told = new ToldSchemas();
+  readonly #sentSchemas = new SentSchemas();
   readonly #byNumber = new Map<number, ServerBinding | RefusedBinding>();
   /** The most recently used binding. Consecutive calls often use the same method, and then skip the map. */
   #last: ServerBinding | RefusedBinding | undefined;
@@ -64,7 +64,7 @@ export class ServerBindings {
 
   /** The error for a call of this method; undefined if the call is accepted. */
   refusalOf(method: Method | undefined): RpcError | undefined {
-    return this.takesOneway && method?.kind === "oneway" ? undefined : this.leaving;
+    return this.acceptsOneway && method?.kind === "oneway" ? undefined : this.leaving;
   }
 
   /** Handles a bind frame: checks compatibility in both directions, and responds. @throws ProtocolFault */
@@ -102,7 +102,7 @@ export class ServerBindings {
 
   /** The client announces its limit for schemas, in bytes. */
   onSchemaLimit(reader: Reader): void {
-    this.#told.onLimit(readVarint(reader));
+    this.#sentSchemas.onLimit(readVarint(reader));
   }
 
   /** @throws RpcError when the method is refused @throws UnknownFingerprint */
@@ -116,7 +116,7 @@ export class ServerBindings {
     const own = wireMethodOf(method);
     this.#foreignSchemas.take(foreignSchemas(own, frame));
     const { requestDecoder, tell } = resolveAtServer(method, frame);
-    if (tell !== undefined) this.#told.take(toldSchemas(tell));
+    if (tell !== undefined) this.#sentSchemas.take(sentSchemas(tell));
     const types = typesOf(method);
     const binding = { refusal: undefined, method, types, requestDecoder, streamsInput: streamsInput(method) };
     return { binding, tell };

@@ -56,7 +56,7 @@ export class SessionServerConnection
   drain(why?: RpcError): void {
     if (this.#isDraining || this.isEnded) return;
     this.#isDraining = true;
-    this.#hasServed = this.session.takenCount > 0;
+    this.#hasServed = this.session.acceptedCalls > 0;
     this.session.goAway(why);
     this.#checkDrained();
   }

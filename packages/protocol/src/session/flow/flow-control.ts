@@ -35,11 +35,11 @@ export type FlowLimits = Pick<
 export class FlowControl {
   /** Initial receive window of each stream. */
   readonly streamWindowBytes: number;
-  readonly #mostStreamWindowBytes: number;
+  readonly #maxStreamWindowBytes: number;
   readonly #windowBytes: number;
   /** Bytes of items that were delivered and not yet consumed. */
   readonly #unread: HeldBytes;
-  readonly #mostUnreadBytes: number;
+  readonly #maxUnreadBytes: number;
   /** The initial send window of each stream. Not stored per stream, since streams may open before the preface. */
   #firstSendCredit: number = initialLimits.streamWindowBytes;
   #sendCredit: number = initialLimits.connectionWindowBytes;
@@ -50,9 +50,9 @@ export class FlowControl {
 
   constructor(limits: FlowLimits, pool: BytePool) {
     this.#unread = new HeldBytes(pool);
-    this.#mostUnreadBytes = limits.maxProcessUnreadBytes;
+    this.#maxUnreadBytes = limits.maxProcessUnreadBytes;
     this.streamWindowBytes = Math.max(initialLimits.streamWindowBytes, limits.streamWindowBytes);
-    this.#mostStreamWindowBytes = limits.maxStreamWindowBytes;
+    this.#maxStreamWindowBytes = limits.maxStreamWindowBytes;
     this.#windowBytes = Math.max(initialLimits.connectionWindowBytes, limits.connectionWindowBytes);
     this.#receiveCredit = this.#windowBytes;
   }
@@ -114,7 +114,7 @@ export class FlowControl {
 
   /** Whether the process is above `maxProcessUnreadBytes` and this connection holds more than one stream window. */
   get holdsTooMuch(): boolean {
-    return this.#unread.pool.heldBytes > this.#mostUnreadBytes && this.#unread.heldBytes > this.streamWindowBytes;
+    return this.#unread.pool.heldBytes > this.#maxUnreadBytes && this.#unread.heldBytes > this.streamWindowBytes;
   }
 
   /** The connection has ended: its unread bytes no longer count for the process. */
@@ -145,7 +145,7 @@ export class FlowControl {
   /** Auto-tunes the windows before {@link renew}. Returns whether to send a ping that measures the round trip. */
   measure(stream: StreamCredit, nowMs: number): boolean {
     if (!this.#mayGrow()) return false;
-    this.#growth ??= new WindowGrowth(this.streamWindowBytes, this.#mostStreamWindowBytes);
+    this.#growth ??= new WindowGrowth(this.streamWindowBytes, this.#maxStreamWindowBytes);
     return this.#growth.renew(stream, nowMs);
   }
 
@@ -167,7 +167,7 @@ export class FlowControl {
 
   /** Whether windows may grow: only while the process holds at most half of `maxProcessUnreadBytes`. */
   #mayGrow(): boolean {
-    return this.#unread.pool.heldBytes * 2 <= this.#mostUnreadBytes;
+    return this.#unread.pool.heldBytes * 2 <= this.#maxUnreadBytes;
   }
 
   /** Collects credit of the connection until it is a quarter of the window. Returns the credit to send, or 0. */

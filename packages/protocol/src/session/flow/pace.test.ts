@@ -15,16 +15,16 @@ interface Path {
 
 /** Sends as much as the pace allows over a path with this bandwidth and round trip. Returns the most bytes that were in flight. */
 function drive(pace: Pace, path: Path): number {
-  return measure(pace, path).mostBytes;
+  return measure(pace, path).maxBytes;
 }
 
 /** The same, with all bytes that were sent. */
-function measure(pace: Pace, path: Path): { readonly mostBytes: number; readonly sentBytes: number } {
+function measure(pace: Pace, path: Path): { readonly maxBytes: number; readonly sentBytes: number } {
   const marks: { number: number; atMs: number }[] = [];
   let freeAtMs = 0;
   let sentBytes = 0;
   let arrivedBytes = 0;
-  let mostBytes = 0;
+  let maxBytes = 0;
   const atOf = new Map<number, number>();
   const markIfDue = (nowMs: number): void => {
     if (!pace.isMarkDue) return;
@@ -47,18 +47,18 @@ function measure(pace: Pace, path: Path): { readonly mostBytes: number; readonly
       freeAtMs = Math.max(freeAtMs, nowMs) + part / path.bytesPerMs;
       markIfDue(nowMs);
     }
-    if (nowMs > path.ms / 2) mostBytes = Math.max(mostBytes, sentBytes - arrivedBytes);
+    if (nowMs > path.ms / 2) maxBytes = Math.max(maxBytes, sentBytes - arrivedBytes);
   }
-  return { mostBytes, sentBytes };
+  return { maxBytes, sentBytes };
 }
 
 test("the queue of bulk does not grow with time, and the path is still used", () => {
   // 100 Mbit/s for a minute. The bound used to double every ten seconds.
   for (const roundTripMs of [1, 40]) {
     const path = { bytesPerMs: 12_500, roundTripMs, ms: 60_000, small: true };
-    const { mostBytes, sentBytes } = measure(new Pace(), path);
+    const { maxBytes, sentBytes } = measure(new Pace(), path);
     const most = Math.max(256 * kibibyte, 2 * path.bytesPerMs * (roundTripMs + 11)) + 64 * kibibyte;
-    assert.ok(mostBytes <= most, `${mostBytes} bytes in flight at ${roundTripMs} ms, wanted ${most}`);
+    assert.ok(maxBytes <= most, `${maxBytes} bytes in flight at ${roundTripMs} ms, wanted ${most}`);
     assert.ok(sentBytes >= 0.95 * path.bytesPerMs * path.ms, `${sentBytes} bytes sent at ${roundTripMs} ms`);
   }
 });
@@ -115,9 +115,9 @@ test("without small messages, 4 MiB may be in flight", () => {
 
 test("at most 1 MiB is written at once without small messages, else 256 KiB", () => {
   const pace = new Pace();
-  assert.equal(pace.mostAtOnceBytes, mebibyte);
+  assert.equal(pace.maxWriteBytes, mebibyte);
   pace.small();
-  assert.equal(pace.mostAtOnceBytes, 256 * kibibyte);
+  assert.equal(pace.maxWriteBytes, 256 * kibibyte);
 });
 
 test("the first small message lowers the bound, and 64 MiB without one raise it again", () => {

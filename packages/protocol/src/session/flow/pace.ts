@@ -15,23 +15,23 @@
  */
 
 /** The minimum limit for bulk data in flight: a few chunks. */
-const leastBytes = 256 * 1024;
+const minBytes = 256 * 1024;
 
 /** The limit while there are no small messages: about the size of the kernel's buffers. */
 const aloneBytes = 4 * 1024 * 1024;
 
 /** The maximum size of one write, without and with concurrent small messages. */
-export const mostAtOnceAlone: number = 1024 * 1024;
-const mostAtOnceBeside = 256 * 1024;
+export const maxWriteBytesAlone: number = 1024 * 1024;
+const maxWriteBytesShared = 256 * 1024;
 
 /** After this much bulk data without a small message, none is expected. Tens of milliseconds on a fast path. */
 const recentBytes = 64 * 1024 * 1024;
 
 /** The maximum limit for bulk data in flight: 2 · 100 MB/s · 80 ms. */
-const mostBytes = 16 * 1024 * 1024;
+const maxBytes = 16 * 1024 * 1024;
 
 /** The minimum number of bytes between two marks. */
-const leastMarkBytes = 128 * 1024;
+const minMarkBytes = 128 * 1024;
 
 /** The maximum number of marks in flight when the limit is reached. */
 const marksPerWindow = 4;
@@ -46,7 +46,7 @@ const rateMemory = 0.9;
 const roundTripMemoryMs = 10_000;
 
 /** The minimum round trip in milliseconds, since a coarse clock may measure 0. Loopback takes about 0.02. */
-const leastRoundTripMs = 0.01;
+const minRoundTripMs = 0.01;
 
 /** A ping that was written after bulk data. */
 interface Mark {
@@ -73,7 +73,7 @@ export class Pace {
   /** Whether nothing is in flight: no mark is outstanding, and nothing was sent since the last acknowledgement. */
   #rests = true;
   /** The limit while small messages share the connection. */
-  #productBytes = leastBytes;
+  #productBytes = minBytes;
   /** `#sentBytes` when a small message was last sent. */
   #smallAtBytes = Number.NEGATIVE_INFINITY;
   #bytesPerMs = 0;
@@ -92,8 +92,8 @@ export class Pace {
   }
 
   /** The maximum size of one write, behind which a small message would have to wait. */
-  get mostAtOnceBytes(): number {
-    return this.isAlone ? mostAtOnceAlone : mostAtOnceBeside;
+  get maxWriteBytes(): number {
+    return this.isAlone ? maxWriteBytesAlone : maxWriteBytesShared;
   }
 
   /** Whether the connection carries only bulk: no small message was sent for a while. */
@@ -112,7 +112,7 @@ export class Pace {
   get isMarkDue(): boolean {
     const unmarkedBytes = this.#sentBytes - this.#markedBytes;
     if (this.#measures || (this.#empties && this.#marks.length === 0)) return unmarkedBytes > 0;
-    return unmarkedBytes >= Math.max(leastMarkBytes, this.#windowBytes() / marksPerWindow);
+    return unmarkedBytes >= Math.max(minMarkBytes, this.#windowBytes() / marksPerWindow);
   }
 
   /** Number of the last mark; {@link noMark} before the first. */
@@ -159,7 +159,7 @@ export class Pace {
     this.#marks.splice(0, index + 1);
     this.#arrivedBytes = mark.sentBytes;
     this.#arrivedAtMs = nowMs;
-    const tookMs = Math.max(leastRoundTripMs, nowMs - mark.madeAtMs);
+    const tookMs = Math.max(minRoundTripMs, nowMs - mark.madeAtMs);
     if (tookMs <= this.#roundTripMs || mark.isClean) {
       this.#roundTripMs = tookMs;
       this.#roundTripAtMs = nowMs;
@@ -168,10 +168,10 @@ export class Pace {
     this.#rests = this.#marks.length === 0 && !this.#empties;
     // Uses the time since the previous acknowledgement. In a long turn, the peer read these bytes long before the mark
     // was sent, so the mark's own round trip would overestimate the bandwidth several times.
-    const sample = (mark.sentBytes - mark.arrivedBytes) / Math.max(leastRoundTripMs, nowMs - mark.arrivedAtMs);
+    const sample = (mark.sentBytes - mark.arrivedBytes) / Math.max(minRoundTripMs, nowMs - mark.arrivedAtMs);
     this.#bytesPerMs = Math.max(sample, this.#bytesPerMs * rateMemory);
     const product = gain * this.#bytesPerMs * this.#roundTripMs;
-    this.#productBytes = Math.min(mostBytes, Math.max(leastBytes, Math.floor(product)));
+    this.#productBytes = Math.min(maxBytes, Math.max(minBytes, Math.floor(product)));
   }
 
   #isOld(nowMs: number): boolean {

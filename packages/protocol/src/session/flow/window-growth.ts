@@ -9,7 +9,7 @@
 const growthRoundTrips = 1;
 
 /** Round trips to measure before a window grows. One sample may be an outlier, and windows never shrink. */
-const leastMeasurements = 4;
+const minMeasurements = 4;
 
 /** Window renewals between two measurements of the round trip. */
 const renewalsPerPing = 16;
@@ -25,7 +25,7 @@ export interface RenewedWindow {
 export class WindowGrowth {
   /** The size that each stream's window gets when it is next renewed. */
   windowBytes: number;
-  readonly #mostBytes: number;
+  readonly #maxBytes: number;
   /** Shortest round trip measured, so that time in queues does not count; 0 before the first one. */
   #roundTripMs = 0;
   #measurements = 0;
@@ -33,19 +33,19 @@ export class WindowGrowth {
   #pingedAtMs: number | undefined;
   #renewals = 0;
 
-  constructor(windowBytes: number, mostBytes: number) {
+  constructor(windowBytes: number, maxBytes: number) {
     this.windowBytes = windowBytes;
-    this.#mostBytes = mostBytes;
+    this.#maxBytes = maxBytes;
   }
 
   /** Called before a half-used window is renewed. Returns whether to send a ping that measures the round trip. */
   renew(stream: RenewedWindow, nowMs: number): boolean {
-    if (this.windowBytes >= this.#mostBytes) return false;
+    if (this.windowBytes >= this.#maxBytes) return false;
     const sinceMs = nowMs - stream.renewedAtMs;
     stream.renewedAtMs = nowMs;
-    const isMeasured = this.#measurements >= leastMeasurements;
+    const isMeasured = this.#measurements >= minMeasurements;
     const isHeldUp = sinceMs < growthRoundTrips * this.#roundTripMs && stream.windowBytes === this.windowBytes;
-    if (isMeasured && isHeldUp) this.windowBytes = Math.min(this.#mostBytes, this.windowBytes * 2);
+    if (isMeasured && isHeldUp) this.windowBytes = Math.min(this.#maxBytes, this.windowBytes * 2);
     // If the last ping was not answered, another one is sent after a while.
     if (this.#renewals++ % renewalsPerPing > 0 && (isMeasured || this.#pingedAtMs !== undefined)) return false;
     this.#pingedAtMs = nowMs;

@@ -105,9 +105,9 @@ export function writeRaw(writer: Writer, bytes: Uint8Array): void {
 }
 
 /** Reads a block. Returns a view: copy it if it must outlive the frame. */
-export function readBlock(reader: Reader, mostBytes: number): Uint8Array {
+export function readBlock(reader: Reader, maxBytes: number): Uint8Array {
   const length = readVarint(reader);
-  if (length > mostBytes) throw new ProtocolFault(`Block of ${length} bytes exceeds the limit of ${mostBytes}`);
+  if (length > maxBytes) throw new ProtocolFault(`Block of ${length} bytes exceeds the limit of ${maxBytes}`);
   if (length > reader.end - reader.pos) throw new ProtocolFault("Frame ends inside a block");
   const block = reader.bytes.subarray(reader.pos, reader.pos + length);
   reader.pos += length;
@@ -118,8 +118,8 @@ export function writeText(writer: Writer, text: string): void {
   writeBlock(writer, utf8Encoder.encode(text));
 }
 
-export function readText(reader: Reader, mostBytes: number): string {
-  return decodeText(readBlock(reader, mostBytes));
+export function readText(reader: Reader, maxBytes: number): string {
+  return decodeText(readBlock(reader, maxBytes));
 }
 
 export function encodeText(text: string): Uint8Array {
@@ -134,11 +134,11 @@ export function decodeText(block: Uint8Array): string {
   }
 }
 
-/** Truncates text to `mostBytes` of UTF-8, so that an oversized error message can still be sent. */
-export function cutText(text: string, mostBytes: number): Uint8Array {
+/** Truncates text to `maxBytes` of UTF-8, so that an oversized error message can still be sent. */
+export function cutText(text: string, maxBytes: number): Uint8Array {
   const block = utf8Encoder.encode(text);
-  if (block.length <= mostBytes) return block;
-  let end = mostBytes;
+  if (block.length <= maxBytes) return block;
+  let end = maxBytes;
   while (end > 0 && ((block[end] ?? 0) & 0xc0) === 0x80) end--;
   return block.subarray(0, end);
 }

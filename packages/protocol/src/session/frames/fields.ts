@@ -23,9 +23,9 @@ export function endFields(writer: Writer): void {
 export function readFields(
   reader: Reader,
   each: (id: number, value: Uint8Array) => void,
-  mostBytes: number = maxFieldBytes,
+  maxBytes: number = maxFieldBytes,
 ): void {
-  for (let id = readByte(reader); id !== 0; id = readByte(reader)) each(id, readBlock(reader, mostBytes));
+  for (let id = readByte(reader); id !== 0; id = readByte(reader)) each(id, readBlock(reader, maxBytes));
 }
 
 /** A field whose value is a number. */

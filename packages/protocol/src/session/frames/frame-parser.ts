@@ -10,7 +10,7 @@ export interface FrameSink {
 }
 
 /** Borrowed frames of at least this size are copied one by one, so that the decoded value can refer to the copy. */
-const leastOwnBytes = 4096;
+const minSeparateCopyBytes = 4096;
 
 /** Reads one reassembled frame. Frames within one read take the loop in {@link FrameParser.push}. */
 const layout: FrameLayout<FrameSink> = {
@@ -24,25 +24,25 @@ const layout: FrameLayout<FrameSink> = {
 };
 
 /**
- * Cuts received bytes into frames. A frame that lies within one read is passed on without a copy; one that spans several reads is
- * assembled in a buffer. Chunk frames, parts of a long message anyway, are passed on in the pieces in which they come.
+ * Splits received bytes into frames. A frame within one read is passed on without a copy; a frame that spans reads is
+ * reassembled in a buffer. Chunk frames are passed on piecewise, since they are parts of a long message anyway.
  */
 export class FrameParser {
   readonly #assembler = new FrameAssembler(layout, allocate);
-  /** Stream id of the chunk frame that has come in part, and how many of its bytes are missing. */
+  /** The stream id of the partly received chunk frame, and the number of its missing bytes. */
   #chunkId = 0;
   #chunkLeft = 0;
 
-  /** Whether a part of a frame has come and the rest has not. */
+  /** Whether a frame is partly received. */
   get partial(): boolean {
     return this.#assembler.isPartial || this.#chunkLeft > 0;
   }
 
   /**
-   * Parses received bytes. If they are `borrowed`, their memory is reused after this returns: the sink then gets copies of the frames,
-   * except for chunks, whose bytes it must not keep.
+   * Parses received bytes. `borrowed` memory is reused after this method returns, so the sink then gets copies of the
+   * frames, except for chunks, whose bytes it must not keep.
    *
-   * @throws ProtocolFault for a length outside 5 … {@link maxFrameBytes}; the connection cannot go on then
+   * @throws ProtocolFault for a frame length outside 5 … {@link maxFrameBytes}; the connection must then close
    */
   push(bytes: Uint8Array, sink: FrameSink, borrowed = false): void {
     const end = bytes.length;
@@ -56,7 +56,7 @@ export class FrameParser {
         if (type !== FrameType.chunk) break;
         return this.#beginChunk(bytes, pos, next, sink);
       }
-      if (borrowed && type !== FrameType.chunk) pos = handOnCopies(bytes, pos, sink);
+      if (borrowed && type !== FrameType.chunk) pos = deliverCopies(bytes, pos, sink);
       else {
         sink.onFrame(type, readU32(bytes, pos + 5), bytes, pos + frameHeadBytes, next);
         pos = next;
@@ -80,15 +80,15 @@ export class FrameParser {
   }
 }
 
-/** Copies the frame at `start` and passes it on: alone if it is large, or together with the small ones after it. Returns where they end. */
-function handOnCopies(bytes: Uint8Array, start: number, sink: FrameSink): number {
+/** Copies and delivers the frame at `start`, with the small frames after it if it is small. Returns their end. */
+function deliverCopies(bytes: Uint8Array, start: number, sink: FrameSink): number {
   let end = start;
   while (bytes.length - end >= frameHeadBytes) {
     const size = 4 + readU32(bytes, end);
     const fits = size >= frameHeadBytes && size <= bytes.length - end && bytes[end + 4] !== FrameType.chunk;
-    if (!fits || (size >= leastOwnBytes && end > start)) break; // the parser reports a bad length
+    if (!fits || (size >= minSeparateCopyBytes && end > start)) break; // the parser reports a bad length
     end += size;
-    if (size >= leastOwnBytes) break;
+    if (size >= minSeparateCopyBytes) break;
   }
   const copy = allocate(end - start);
   copy.set(bytes.subarray(start, end));

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { defaultLimits } from "@pipit/core";
 import { ProtocolFault } from "@pipit/connection/unstable";
-import { assertSpoken, decodePreface, encodePreface, matchMagic, ownPreface } from "./preface.ts";
+import { assertCommonVersion, decodePreface, encodePreface, matchMagic, ownPreface } from "./preface.ts";
 import { frameHeadBytes, magic } from "./wire.ts";
 
 const own = ownPreface(defaultLimits, { id: "server-1", generation: "7" }, 0b10);
@@ -29,7 +29,7 @@ test("another protocol is recognised by its first wrong byte", () => {
 });
 
 test("two peers need a common version", () => {
-  assertSpoken({ ...own, lowest: 1, highest: 9 });
-  assert.throws(() => assertSpoken({ ...own, lowest: 2, highest: 9 }), ProtocolFault);
-  assert.throws(() => assertSpoken({ ...own, lowest: 0, highest: 0 }), ProtocolFault);
+  assertCommonVersion({ ...own, lowest: 1, highest: 9 });
+  assert.throws(() => assertCommonVersion({ ...own, lowest: 2, highest: 9 }), ProtocolFault);
+  assert.throws(() => assertCommonVersion({ ...own, lowest: 0, highest: 0 }), ProtocolFault);
 });

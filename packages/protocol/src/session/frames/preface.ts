@@ -78,7 +78,7 @@ export function decodePreface(bytes: Uint8Array, start: number, end: number): Pr
 }
 
 /** @throws ProtocolFault if the two sides have no protocol version in common */
-export function assertSpoken({ lowest, highest }: Preface): void {
+export function assertCommonVersion({ lowest, highest }: Preface): void {
   if (lowest <= highestVersion && highest >= lowestVersion) return;
   throw new ProtocolFault(
     `The peer speaks wire versions ${lowest} to ${highest}, this side ${lowestVersion} to ${highestVersion}`,

@@ -5,7 +5,7 @@ import { endFields, fieldNumber, readFields, writeField, writeNumberField } from
 import { ReplyField } from "./wire.ts";
 
 /** The optional fields in a reply's header. */
-export interface ReplyHead {
+export interface ReplyHeader {
   readonly trailers: Metadata | undefined;
   /** The part of the call's retry budget that the server has used. */
   readonly retriesUsed: number;
@@ -19,7 +19,7 @@ export function writeReplyFields(writer: Writer, trailers: Uint8Array | undefine
 }
 
 /** Reads the fields written by {@link writeReplyFields}. @throws ProtocolFault */
-export function readReplyFields(reader: Reader): ReplyHead {
+export function readReplyFields(reader: Reader): ReplyHeader {
   let trailers: Metadata | undefined;
   let retriesUsed = 0;
   readFields(reader, (id, value) => {

@@ -8,15 +8,15 @@ import { endFields, writeField, writeNumberField } from "./fields.ts";
 import {
   type DescribedCall,
   hasRequestFields,
-  plainHead,
+  defaultHeader,
   readRequestFields,
-  RequestHead,
+  RequestHeader,
   writeRequestFields,
 } from "./request-head.ts";
 import { RequestField } from "./wire.ts";
 
-function headWith(part: Partial<RequestHead>): RequestHead {
-  return Object.assign(new RequestHead(), part);
+function headWith(part: Partial<RequestHeader>): RequestHeader {
+  return Object.assign(new RequestHeader(), part);
 }
 
 function written(call: DescribedCall): Reader {
@@ -33,7 +33,7 @@ function varint(value: number): Uint8Array {
 
 const trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
 
-const cases: readonly [what: string, part: Partial<RequestHead>][] = [
+const cases: readonly [what: string, part: Partial<RequestHeader>][] = [
   ["metadata", { metadata: new Metadata({ "x-tenant": "seven" }) }],
   ["an idempotency key", { idempotencyKey: "k".repeat(256) }],
   ["an idempotency key that is not English", { idempotencyKey: "Schlüssel-鍵-🔑".repeat(5) }],
@@ -53,9 +53,9 @@ for (const [what, part] of cases) {
 }
 
 test("a call with only defaults has no fields in its head, and is read back the same", () => {
-  assert.equal(hasRequestFields(plainHead), false);
-  assert.deepEqual(written(plainHead).bytes, new Uint8Array([0]));
-  assert.deepEqual(readRequestFields(written(plainHead)), plainHead);
+  assert.equal(hasRequestFields(defaultHeader), false);
+  assert.deepEqual(written(defaultHeader).bytes, new Uint8Array([0]));
+  assert.deepEqual(readRequestFields(written(defaultHeader)), defaultHeader);
 });
 
 test("a malformed trace context is ignored", () => {

@@ -10,10 +10,10 @@ import { defaultRetriesLent, RequestField } from "./wire.ts";
 const maxTextBytes = 256;
 
 /** The maximum attempt number. A call with `waitForReady` may reach it, and then stays there. */
-const mostAttempts = 0xffff;
+const maxAttempts = 0xffff;
 
 /** The optional fields in a request's header. The initial values are the defaults for absent fields. */
-export class RequestHead {
+export class RequestHeader {
   metadata: Metadata | undefined = undefined;
   idempotencyKey: string | undefined = undefined;
   attempt = 1;
@@ -23,10 +23,10 @@ export class RequestHead {
 }
 
 /** Shared by all requests without fields, which most are. */
-export const plainHead: RequestHead = Object.freeze(new RequestHead());
+export const defaultHeader: RequestHeader = Object.freeze(new RequestHeader());
 
 /** The properties of a call that are sent as fields. */
-export type DescribedCall = Pick<OutgoingCall, keyof RequestHead>;
+export type DescribedCall = Pick<OutgoingCall, keyof RequestHeader>;
 
 /** Whether a call's request needs fields. */
 export function hasRequestFields(call: DescribedCall): boolean {
@@ -44,7 +44,7 @@ export function hasRequestFields(call: DescribedCall): boolean {
 export function writeRequestFields(writer: Writer, call: DescribedCall): void {
   const { metadata, idempotencyKey, attempt, retriesLent, criticality, traceparent } = call;
   if (idempotencyKey !== undefined) writeText(writer, RequestField.idempotencyKey, idempotencyKey, "Idempotency key");
-  if (attempt !== 1) writeNumberField(writer, RequestField.attempt, Math.min(attempt, mostAttempts));
+  if (attempt !== 1) writeNumberField(writer, RequestField.attempt, Math.min(attempt, maxAttempts));
   if (retriesLent !== defaultRetriesLent) writeNumberField(writer, RequestField.retriesLent, retriesLent);
   if (criticality !== 1) writeNumberField(writer, RequestField.criticality, criticality);
   if (traceparent !== undefined) writeText(writer, RequestField.traceparent, traceparent, "Trace context");
@@ -53,8 +53,8 @@ export function writeRequestFields(writer: Writer, call: DescribedCall): void {
 }
 
 /** Reads the fields written by {@link writeRequestFields}. @throws ProtocolFault */
-export function readRequestFields(reader: Reader): RequestHead {
-  const head = new RequestHead();
+export function readRequestFields(reader: Reader): RequestHeader {
+  const head = new RequestHeader();
   for (let id = readByte(reader); id !== 0; id = readByte(reader)) {
     const traceparent = id === RequestField.traceparent ? readTraceparent(reader) : undefined;
     if (traceparent === undefined) readRequestField(head, id, readBlock(reader, maxFieldBytes));
@@ -72,13 +72,13 @@ function readTraceparent(reader: Reader): string | undefined {
   return traceparent;
 }
 
-function readRequestField(head: RequestHead, id: number, value: Uint8Array): void {
+function readRequestField(head: RequestHeader, id: number, value: Uint8Array): void {
   switch (id) {
     case RequestField.idempotencyKey:
       head.idempotencyKey = text(value, "Idempotency key");
       return;
     case RequestField.attempt:
-      head.attempt = bounded(value, 1, mostAttempts);
+      head.attempt = bounded(value, 1, maxAttempts);
       return;
     case RequestField.retriesLent:
       head.retriesLent = bounded(value, 0, 0xff);

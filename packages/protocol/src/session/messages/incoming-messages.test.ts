@@ -52,7 +52,7 @@ class Receiver implements MessageSink<Stream> {
     this.rejected.push(error);
   }
 
-  onPassed(stream: Stream): void {
+  onSkipped(stream: Stream): void {
     this.passed.push(stream);
   }
 
@@ -70,7 +70,7 @@ class Receiver implements MessageSink<Stream> {
 
   part(stream: Stream, part: Uint8Array): void {
     assert.ok(stream.state.assembly !== undefined);
-    this.incoming.addPart(stream, stream.state, stream.state.assembly, part);
+    this.incoming.addChunk(stream, stream.state, stream.state.assembly, part);
   }
 
   /** Receives a message that fits into its frame. */
@@ -178,7 +178,7 @@ test("an item above the memory limit fails its call, but does not refuse it, sin
 test("a message that is dropped or refused is reported as passed when all of it has arrived", () => {
   const limits = { maxMessageBytes: 100 };
   const part = (receiver: Receiver, stream: Stream, size: number): void =>
-    receiver.incoming.passPart(stream, stream.state, size);
+    receiver.incoming.skipChunk(stream, stream.state, size);
   const refused = new Receiver(limits);
   const [long, packed, dropped, damaged] = [open(1), open(2), open(3), open(4)];
   refused.begin(long, Flag.chunked, head({ chunkedBytes: 101 }));

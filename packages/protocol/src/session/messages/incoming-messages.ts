@@ -6,7 +6,7 @@ import type { Compression } from "../../system/compression.ts";
 import { allocate } from "@pipit/codec/internal";
 import { readByte, readU32 } from "../frames/bytes.ts";
 import { isPlain } from "../frames/frame-flags.ts";
-import { algorithmOf, type PackedHead } from "./packing.ts";
+import { algorithmOf, type CompressionHeader } from "./packing.ts";
 import { reassemblyExcess } from "./reassembly.ts";
 import type { Assembly, SessionStream, StreamState, Waiting } from "./stream-state.ts";
 import { Flag } from "../frames/wire.ts";
@@ -28,7 +28,7 @@ export interface MessageSink<S extends SessionStream> {
   /** Whether the stream still accepts messages. */
   isOpen(stream: S): boolean;
   /** The call's single message has arrived completely, but was rejected, corrupt, or for a cancelled call. */
-  onPassed(stream: S): void;
+  onSkipped(stream: S): void;
   /** Reports a protocol error in a frame whose processing was deferred. */
   fault(message: string): void;
 }
@@ -72,7 +72,7 @@ export class IncomingMessages<S extends SessionStream> {
    * @throws ProtocolFault
    */
   begin(stream: S, state: StreamState, reader: Reader, flags: number, charge: number): void {
-    const packed = (flags & Flag.compressed) === 0 ? undefined : this.#readPackedHead(reader);
+    const packed = (flags & Flag.compressed) === 0 ? undefined : this.#readCompressionHeader(reader);
     const isChunked = (flags & Flag.chunked) !== 0;
     const size = isChunked ? readU32(reader) : reader.end - reader.pos;
     if (isChunked && reader.pos !== reader.end) throw new ProtocolFault("Chunked message has data in its header frame");
@@ -88,7 +88,7 @@ export class IncomingMessages<S extends SessionStream> {
       if (charge > 0) return this.#sink.rejectMessage(stream, error);
       this.#sink.refuseMessage(stream, error);
       if (isChunked) state.unwantedBytes = size;
-      else this.#sink.onPassed(stream);
+      else this.#sink.onSkipped(stream);
       return;
     }
     this.#held.take(held);
@@ -96,12 +96,12 @@ export class IncomingMessages<S extends SessionStream> {
       state.assembly = { bytes: allocate(size), filled: 0, charge, packed };
       this.#unfinishedCount++;
     } else if (packed !== undefined) {
-      this.#unpack(stream, state, reader.bytes.subarray(reader.pos, reader.end), packed, charge);
+      this.#decompress(stream, state, reader.bytes.subarray(reader.pos, reader.end), packed, charge);
     }
   }
 
   /** Adds a chunk to a long message. @throws ProtocolFault if the chunk exceeds the announced size */
-  addPart(stream: S, state: StreamState, assembly: Assembly, part: Uint8Array): void {
+  addChunk(stream: S, state: StreamState, assembly: Assembly, part: Uint8Array): void {
     const { bytes, packed, charge } = assembly;
     const filled = assembly.filled + part.length;
     if (part.length === 0 || filled > bytes.length)
@@ -115,16 +115,16 @@ export class IncomingMessages<S extends SessionStream> {
     } else {
       state.assembly = undefined;
       this.#unfinishedCount--;
-      this.#unpack(stream, state, bytes, packed, charge, bytes.length + packed.bytes);
+      this.#decompress(stream, state, bytes, packed, charge, bytes.length + packed.bytes);
     }
   }
 
   /** Skips a chunk of a rejected or dropped message. @throws ProtocolFault if it exceeds the announced size */
-  passPart(stream: S, state: StreamState, bytes: number): void {
+  skipChunk(stream: S, state: StreamState, bytes: number): void {
     if (state.unwantedBytes === 0) return; // an item's: only the one message of a call is followed to its end
     if (bytes > state.unwantedBytes) throw new ProtocolFault("Chunk does not fit the announced message size");
     state.unwantedBytes -= bytes;
-    if (state.unwantedBytes === 0) this.#sink.onPassed(stream);
+    if (state.unwantedBytes === 0) this.#sink.onSkipped(stream);
   }
 
   /** Delivers a complete message, or queues it until the earlier messages of its stream are decompressed. */
@@ -150,22 +150,22 @@ export class IncomingMessages<S extends SessionStream> {
     this.#held.close();
   }
 
-  #readPackedHead(reader: Reader): PackedHead {
+  #readCompressionHeader(reader: Reader): CompressionHeader {
     const algorithm = algorithmOf(readByte(reader), this.#compression);
     return { algorithm, bytes: readU32(reader) };
   }
 
   /** Decompresses one message at a time per stream, to at most the size announced in its header. */
-  #unpack(
+  #decompress(
     stream: S,
     state: StreamState,
     bytes: Uint8Array,
-    packed: PackedHead,
+    packed: CompressionHeader,
     charge: number,
     heldBytes = packed.bytes,
   ): void {
     if (state.arriving !== undefined) {
-      const read = (): void => this.#unpack(stream, state, bytes, packed, charge, heldBytes);
+      const read = (): void => this.#decompress(stream, state, bytes, packed, charge, heldBytes);
       state.arriving.push({ heldBytes, read });
       return;
     }
@@ -175,7 +175,7 @@ export class IncomingMessages<S extends SessionStream> {
         this.#held.giveBack(heldBytes);
         if (message !== undefined) return this.#sink.deliver(stream, new Reader(message), charge);
         this.#sink.rejectMessage(stream, new RpcError("data_loss", "A compressed message cannot be unpacked"));
-        if (charge === 0) this.#sink.onPassed(stream);
+        if (charge === 0) this.#sink.onSkipped(stream);
       };
       const waiting = state.arriving ?? [];
       state.arriving = undefined;

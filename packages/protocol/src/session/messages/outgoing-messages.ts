@@ -6,7 +6,7 @@ import type { Compression, CompressionAlgorithm } from "../../system/compression
 import { BulkSend } from "../output/bulk-send.ts";
 import { writeByte, writeRaw, writeU32 } from "../frames/bytes.ts";
 import type { Output } from "../output/output.ts";
-import { leastPackedBytes, numberOf, type Packing, sharedAlgorithm } from "./packing.ts";
+import { minCompressedBytes, numberOf, type PendingCompression, sharedAlgorithm } from "./packing.ts";
 import type { Preface } from "../frames/preface.ts";
 import type { SessionStream, StreamState } from "./stream-state.ts";
 import { chunkBytes, Flag } from "../frames/wire.ts";
@@ -43,7 +43,7 @@ export function isSending({ state }: SessionStream): boolean {
 }
 
 /** The stream's message that is being compressed, if any. */
-export function packingOf({ state }: SessionStream): Packing | undefined {
+export function compressionOf({ state }: SessionStream): PendingCompression | undefined {
   const sending = state?.sending;
   return sending instanceof BulkSend ? undefined : sending;
 }
@@ -152,7 +152,7 @@ export class OutgoingMessages<S extends SessionStream> {
   ): number {
     const output = this.#output;
     const size = apart === undefined ? output.writer.pos - bodyStart : apart.pos;
-    const packs = again !== undefined && this.#algorithm !== undefined && size >= leastPackedBytes;
+    const packs = again !== undefined && this.#algorithm !== undefined && size >= minCompressedBytes;
     if (size <= chunkBytes && !packs) {
       if (apart !== undefined) {
         writeRaw(output.writer, apart.bytes.subarray(0, size));
@@ -163,13 +163,14 @@ export class OutgoingMessages<S extends SessionStream> {
     }
     if (size > this.#maxMessageBytes) {
       output.undo(start);
-      const text = `Message of ${size} bytes: the peer accepts at most ${this.#maxMessageBytes} (its limits.maxMessageBytes)`;
+      const limit = `the peer accepts at most ${this.#maxMessageBytes} (its limits.maxMessageBytes)`;
+      const text = `Message of ${size} bytes: ${limit}`;
       throw new RpcError("resource_exhausted", text, { handled: "no" });
     }
     if (packs) {
       const body = apart?.bytes.subarray(0, size) ?? copyBytes(output.writer.bytes, bodyStart, size);
       output.undo(start);
-      this.#pack(stream, body, again);
+      this.#compress(stream, body, again);
       return size;
     }
     const body = apart === undefined ? output.takeBody(bodyStart) : apart.bytes.subarray(0, size);
@@ -194,10 +195,10 @@ export class OutgoingMessages<S extends SessionStream> {
   }
 
   /** Compresses a message and sends it; uncompressed if compression does not make it smaller. */
-  #pack(stream: S, body: Uint8Array, again: () => FrameStart): void {
+  #compress(stream: S, body: Uint8Array, again: () => FrameStart): void {
     const algorithm = this.#algorithm;
     if (algorithm === undefined) return;
-    const packing: Packing = { body, charge: 0 };
+    const packing: PendingCompression = { body, charge: 0 };
     const state = this.#source.stateOf(stream);
     state.sending = packing;
     this.#compression?.pack(algorithm, body, (packed) => {

@@ -4,20 +4,20 @@ import type { Compression, CompressionAlgorithm } from "../../system/compression
 // Negotiates the compression algorithm (specification, "Compression").
 
 /** Messages shorter than this are never compressed. */
-export const leastPackedBytes = 1024;
+export const minCompressedBytes = 1024;
 
 /** Algorithms by their number on the wire. The feature bit of number n is 2^(n − 1). */
 const numbers: readonly (CompressionAlgorithm | undefined)[] = [undefined, "deflate", "zstd"];
 
 /** A message that is being compressed. */
-export interface Packing {
+export interface PendingCompression {
   readonly body: Uint8Array;
   /** Credit that was spent for an item. It is returned if the item's frame is never written. */
   charge: number;
 }
 
 /** The header of a compressed message. */
-export interface PackedHead {
+export interface CompressionHeader {
   readonly algorithm: CompressionAlgorithm;
   /** The size of the decompressed message. */
   readonly bytes: number;

@@ -16,8 +16,10 @@ export function reassemblyExcess(
 ): string | undefined {
   const { maxMessageBytes, maxReassemblyBytes, maxProcessReassemblyBytes } = limits;
   const { heldBytes, pool } = held;
-  if (totalBytes > maxMessageBytes)
-    return `Message of ${totalBytes} bytes: at most ${maxMessageBytes} are accepted (limits.maxMessageBytes of the receiver)`;
+  if (totalBytes > maxMessageBytes) {
+    const bound = `at most ${maxMessageBytes} are accepted (limits.maxMessageBytes of the receiver)`;
+    return `Message of ${totalBytes} bytes: ${bound}`;
+  }
   if (heldBytes + bytes > maxReassemblyBytes) {
     const bound = `at most ${maxReassemblyBytes} are held (limits.maxReassemblyBytes of the receiver)`;
     return `Message of ${totalBytes} bytes plus ${heldBytes} partly received bytes: ${bound}`;

@@ -1,7 +1,7 @@
 import type { BulkSend } from "../output/bulk-send.ts";
 import type { StreamCredit } from "../flow/flow-control.ts";
-import type { PackedHead, Packing } from "./packing.ts";
-import type { ReplyHead } from "../frames/reply-head.ts";
+import type { CompressionHeader, PendingCompression } from "./packing.ts";
+import type { ReplyHeader } from "../frames/reply-head.ts";
 
 /** A long message that is partly received. */
 export interface Assembly {
@@ -10,7 +10,7 @@ export interface Assembly {
   /** The flow-control credit that the message used; 0 for a single request or reply. */
   readonly charge: number;
   /** Set if `bytes` are compressed. */
-  readonly packed: PackedHead | undefined;
+  readonly packed: CompressionHeader | undefined;
 }
 
 /** A frame that arrived while an earlier message of its stream was being decompressed. */
@@ -41,11 +41,11 @@ export class StreamState implements StreamCredit {
   /** Bytes still to be skipped of the call's rejected or dropped message. The stream ends after them. */
   unwantedBytes = 0;
   /** The outgoing message in progress: being compressed, with its frame not yet written, or being sent in chunks. */
-  sending: Packing | BulkSend | undefined;
+  sending: PendingCompression | BulkSend | undefined;
   /** Set while an incoming message is being decompressed: the frames that arrived after it, in order. */
   arriving: Waiting[] | undefined;
   /** The fields of the reply, if it has any. */
-  replyHead: ReplyHead | undefined;
+  replyHeader: ReplyHeader | undefined;
   /** Writes the frames that wait for the end of `sending`, in order. */
   afterSending: (() => void)[] | undefined;
 

@@ -2,7 +2,7 @@ import type { Writer } from "@pipit/codec";
 import { maxCopiedBytes, type MessageEncoder, slabBytes, type SlabPool, WriteBuffer } from "@pipit/connection/unstable";
 import type { ByteStream } from "@pipit/core";
 import { type BulkSend, nextParts } from "./bulk-send.ts";
-import { mostAtOnceAlone, Pace } from "../flow/pace.ts";
+import { maxWriteBytesAlone, Pace } from "../flow/pace.ts";
 import { markFrame, noMark } from "../flow/pace-mark.ts";
 import { chunkBytes, frameHeadBytes } from "../frames/wire.ts";
 
@@ -219,7 +219,7 @@ export class Output {
     const { stream, writer } = buffer;
     if (writer.pos < slabBytes || buffer.isEncoding || stream === undefined) return;
     const isAlone = this.#pace?.isAlone === true;
-    if (isAlone && buffer.usesLargeSlabs && writer.pos < mostAtOnceAlone) return;
+    if (isAlone && buffer.usesLargeSlabs && writer.pos < maxWriteBytesAlone) return;
     this.#flushSlab(stream);
     // If the socket retains written bytes, large slabs could not be reused.
     buffer.usesLargeSlabs = isAlone && stream.copiesWrites === true;
@@ -306,7 +306,7 @@ export class Output {
       // written by itself: it wakes the peer, which then reads the other chunks while they are being written.
       const maxChunks =
         this.#bulk.length === 1 && bulk.sent > 0
-          ? Math.ceil(Math.min(pace.mostAtOnceBytes, pace.roomBytes) / chunkBytes)
+          ? Math.ceil(Math.min(pace.maxWriteBytes, pace.roomBytes) / chunkBytes)
           : 1;
       const before = bulk.sent;
       const parts = nextParts(bulk, maxChunks);
