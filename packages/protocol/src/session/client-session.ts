@@ -14,12 +14,12 @@ import { foreignAnswer } from "./connection/foreign-answer.ts";
 import { readFlags } from "./frames/frame-flags.ts";
 import { bulkOf } from "./messages/outgoing-messages.ts";
 import type { Preface } from "./frames/preface.ts";
-import { readReplyFields } from "./frames/reply-head.ts";
+import { readReplyFields } from "./frames/reply-header.ts";
 import { handledWhenLost, RequestWriter } from "./request-writer.ts";
 import { Session, type SessionOptions } from "./session.ts";
 import type { Waiting } from "./messages/stream-state.ts";
 import { StreamIds } from "./stream-table.ts";
-import { Flag, FrameType, initialLimits } from "./frames/wire.ts";
+import { Flag, FrameType, initialLimits } from "./frames/constants.ts";
 
 /** Connection-level events of a client session. */
 export interface ClientSessionEvents {

@@ -2,7 +2,7 @@ import { copyBytes } from "@pipit/codec/internal";
 import { ProtocolFault } from "@pipit/connection/unstable";
 import type { Output } from "./output/output.ts";
 import { pingFrame } from "./flow/pace-mark.ts";
-import { FrameType, pingBytes } from "./frames/wire.ts";
+import { FrameType, pingBytes } from "./frames/constants.ts";
 
 /** Sends pings, and answers the peer's pings. */
 export class Pings {

@@ -6,8 +6,8 @@ import { BulkSend } from "./output/bulk-send.ts";
 import type { Output } from "./output/output.ts";
 import { bulkOf, type FrameStart, isSending, type OutgoingMessages } from "./messages/outgoing-messages.ts";
 import { lasting, RequestBatch } from "./request-batch.ts";
-import { hasRequestFields, writeRequestFields } from "./frames/request-head.ts";
-import { Flag, FrameType } from "./frames/wire.ts";
+import { hasRequestFields, writeRequestFields } from "./frames/request-header.ts";
+import { Flag, FrameType } from "./frames/constants.ts";
 
 /** Writes the requests of a connection, and remembers their position so that a retry can send the same bytes. */
 export class RequestWriter {

@@ -9,12 +9,12 @@ import { writeFailure } from "./frames/failure-frame.ts";
 import { readFlags } from "./frames/frame-flags.ts";
 import { type FrameStart, isSending } from "./messages/outgoing-messages.ts";
 import type { Preface } from "./frames/preface.ts";
-import { writeReplyFields } from "./frames/reply-head.ts";
-import { readRequestFields } from "./frames/request-head.ts";
+import { writeReplyFields } from "./frames/reply-header.ts";
+import { readRequestFields } from "./frames/request-header.ts";
 import { type ServerBinding, ServerBindings } from "./bindings/server-bindings.ts";
 import { StreamAtServer, type StreamAtServerOwner } from "./stream-at-server.ts";
 import { Session, type SessionOptions } from "./session.ts";
-import { Flag, FrameType, frameHeadBytes, slotMask } from "./frames/wire.ts";
+import { Flag, FrameType, frameHeadBytes, slotMask } from "./frames/constants.ts";
 
 /** Connection-level events of a server session. */
 export interface ServerSessionEvents {

@@ -23,7 +23,14 @@ import { Pings } from "./pings.ts";
 import { assertCommonVersion, decodePreface, encodePreface, matchMagic, type Preface } from "./frames/preface.ts";
 import { type SessionStream, StreamState, type Waiting } from "./messages/stream-state.ts";
 import { StreamTable } from "./stream-table.ts";
-import { firstSkippableType, FrameType, frameHeadBytes, keepalivePing, magic, measuringPing } from "./frames/wire.ts";
+import {
+  firstSkippableType,
+  FrameType,
+  frameHeadBytes,
+  keepalivePing,
+  magic,
+  measuringPing,
+} from "./frames/constants.ts";
 
 /*
  * The part of the native protocol that client and server share, without I/O. `receive` takes bytes and the time. The

@@ -1,7 +1,7 @@
 import type { Reader } from "@pipit/codec";
 import type { CallSource, IncomingCall, IncomingHandler, Metadata, Method, RpcError, StreamPeer } from "@pipit/core";
 import { decodeMessage } from "@pipit/core/internal";
-import { defaultHeader, type RequestHeader } from "./frames/request-head.ts";
+import { defaultHeader, type RequestHeader } from "./frames/request-header.ts";
 import type { ServerBinding } from "./bindings/server-bindings.ts";
 import type { SessionStream, StreamState } from "./messages/stream-state.ts";
 

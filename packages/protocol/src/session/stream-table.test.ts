@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SessionStream } from "./messages/stream-state.ts";
 import { StreamIds, StreamTable } from "./stream-table.ts";
-import { generationMask, slotBits, slotMask } from "./frames/wire.ts";
+import { generationMask, slotBits, slotMask } from "./frames/constants.ts";
 
 function stream(id: number): SessionStream {
   return { id, state: undefined };

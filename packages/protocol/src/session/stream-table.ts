@@ -1,5 +1,5 @@
 import type { SessionStream } from "./messages/stream-state.ts";
-import { generationMask, slotBits, slotMask } from "./frames/wire.ts";
+import { generationMask, slotBits, slotMask } from "./frames/constants.ts";
 
 /** The open streams of a connection, indexed by the slot in the low bits of their ids (specification, "Streams"). */
 export class StreamTable<S extends SessionStream> {

@@ -13,7 +13,7 @@ import {
   writeVarint,
 } from "../frames/bytes.ts";
 import { type KnownSchema, knownSchema, maxSchemaBytes } from "./known-schema.ts";
-import { TypeForm } from "../frames/wire.ts";
+import { TypeForm } from "../frames/constants.ts";
 
 // Bind frames and their responses, which describe a method's message types to the peer (specification, "Binding").
 

@@ -10,7 +10,7 @@ import {
 import { type MethodTypes, typesOf } from "@pipit/core/internal";
 import { ProtocolFault } from "@pipit/connection/unstable";
 import { readByte, readVarint, writeVarint } from "../frames/bytes.ts";
-import { BindResult, FrameType, maxFrameBytes } from "../frames/wire.ts";
+import { BindResult, FrameType, maxFrameBytes } from "../frames/constants.ts";
 import type { Output } from "../output/output.ts";
 import { describeType, readReplyDescriptions, type ReplyDescriptions, writeBind } from "./binding-frames.ts";
 import { hasOneReply } from "./call-shape.ts";

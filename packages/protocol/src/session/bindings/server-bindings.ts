@@ -8,7 +8,7 @@ import { writeFailure } from "../frames/failure-frame.ts";
 import { type BindingOptions, ForeignSchemas, SentSchemas } from "./foreign-schemas.ts";
 import type { Output } from "../output/output.ts";
 import { foreignSchemas, resolveAtServer, sentSchemas, UnknownFingerprint } from "./resolve-types.ts";
-import { BindResult, FrameType, maxFrameBytes } from "../frames/wire.ts";
+import { BindResult, FrameType, maxFrameBytes } from "../frames/constants.ts";
 import { wireMethodOf } from "./wire-method.ts";
 
 /** A method bound on a connection, as the server sees it. */

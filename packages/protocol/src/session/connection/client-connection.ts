@@ -13,7 +13,7 @@ import {
 import type { ConfirmedMethods } from "../bindings/confirmed-methods.ts";
 import { ClientSession, type ClientSessionEvents } from "../client-session.ts";
 import { ownPreface, type Preface } from "../frames/preface.ts";
-import { featuresOf } from "../messages/packing.ts";
+import { featuresOf } from "../messages/compression.ts";
 import type { SessionHost, SessionShare } from "../session.ts";
 
 const anonymous: ServerIdentity = { id: "", generation: "" };

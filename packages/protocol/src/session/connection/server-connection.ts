@@ -11,7 +11,7 @@ import {
 import { type ByteStream, RpcError, type ServeOptions } from "@pipit/core";
 import { concat } from "../frames/bytes.ts";
 import { ownPreface } from "../frames/preface.ts";
-import { featuresOf } from "../messages/packing.ts";
+import { featuresOf } from "../messages/compression.ts";
 import { ServerSession, type ServerSessionEvents } from "../server-session.ts";
 import type { SessionHost, SessionShare } from "../session.ts";
 

@@ -1,7 +1,7 @@
 import type { SessionLimits } from "@pipit/core";
 import { type BytePool, HeldBytes, ProtocolFault } from "@pipit/connection/unstable";
 import { type RenewedWindow, WindowGrowth } from "./window-growth.ts";
-import { initialLimits } from "../frames/wire.ts";
+import { initialLimits } from "../frames/constants.ts";
 
 /*
  * Flow control for streamed items (specification, "Flow control"). Each item uses credit of its stream and of the

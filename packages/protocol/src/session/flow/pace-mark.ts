@@ -1,4 +1,4 @@
-import { FrameType, frameHeadBytes, paceMark, pingBytes } from "../frames/wire.ts";
+import { FrameType, frameHeadBytes, paceMark, pingBytes } from "../frames/constants.ts";
 
 /*
  * The marks of {@link Pace} are sent as numbered pings. All other pings carry the number of the last mark, since a peer

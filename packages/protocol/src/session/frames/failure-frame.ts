@@ -2,7 +2,7 @@ import type { Reader, Writer } from "@pipit/codec";
 import { codeFromNumber, codeToNumber, type Handled, type RpcError } from "@pipit/core";
 import { cutText, decodeText, encodeText, readByte, writeByte, writeVarint } from "./bytes.ts";
 import { endFields, fieldNumber, readFields, writeField, writeNumberField } from "./fields.ts";
-import { ReplyField } from "./wire.ts";
+import { ReplyField } from "./constants.ts";
 
 /** The maximum size of an error message on the wire. Longer messages are truncated. */
 const maxMessageBytes = 4096;

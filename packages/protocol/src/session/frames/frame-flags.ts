@@ -1,7 +1,7 @@
 import type { Reader } from "@pipit/codec";
 import { ProtocolFault } from "@pipit/connection/unstable";
 import { readByte } from "./bytes.ts";
-import { Flag, knownFlags } from "./wire.ts";
+import { Flag, knownFlags } from "./constants.ts";
 
 /** Reads a frame's flags. @throws ProtocolFault for an unknown flag, since the data it announces cannot be skipped */
 export function readFlags(reader: Reader, frame: keyof typeof knownFlags): number {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import * as fc from "fast-check";
 import { ProtocolFault } from "@pipit/connection/unstable";
 import { FrameParser, type FrameSink } from "./frame-parser.ts";
-import { FrameType, maxFrameBytes } from "./wire.ts";
+import { FrameType, maxFrameBytes } from "./constants.ts";
 
 interface Frame {
   readonly type: number;

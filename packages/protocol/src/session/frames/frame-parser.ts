@@ -1,6 +1,6 @@
 import { allocate } from "@pipit/codec/internal";
 import { FrameAssembler, type FrameLayout, ProtocolFault } from "@pipit/connection/unstable";
-import { countedHeadBytes, FrameType, frameHeadBytes, maxFrameBytes } from "./wire.ts";
+import { countedHeadBytes, FrameType, frameHeadBytes, maxFrameBytes } from "./constants.ts";
 
 /** Receives whole frames. The payload is `bytes[start … end)`, which may be kept. */
 export interface FrameSink {

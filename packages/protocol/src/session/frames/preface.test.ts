@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { defaultLimits } from "@pipit/core";
 import { ProtocolFault } from "@pipit/connection/unstable";
 import { assertCommonVersion, decodePreface, encodePreface, matchMagic, ownPreface } from "./preface.ts";
-import { frameHeadBytes, magic } from "./wire.ts";
+import { frameHeadBytes, magic } from "./constants.ts";
 
 const own = ownPreface(defaultLimits, { id: "server-1", generation: "7" }, 0b10);
 

@@ -2,7 +2,7 @@ import { Reader, Writer } from "@pipit/codec";
 import type { ServerIdentity, SessionLimits } from "@pipit/core";
 import { ProtocolFault } from "@pipit/connection/unstable";
 import { readByte, readText, readVarint, writeByte, writeText, writeVarint } from "./bytes.ts";
-import { countedHeadBytes, FrameType, frameHeadBytes, highestVersion, lowestVersion, magic } from "./wire.ts";
+import { countedHeadBytes, FrameType, frameHeadBytes, highestVersion, lowestVersion, magic } from "./constants.ts";
 
 /** The settings that each side sends at the start of a connection (specification, "Preface"). */
 export interface Preface {

@@ -7,7 +7,7 @@ import type { Compression } from "../../system/compression.ts";
 import { writeByte, writeRaw, writeU32 } from "../frames/bytes.ts";
 import { IncomingMessages, type MessageSink, wholeBytes } from "./incoming-messages.ts";
 import { type SessionStream, StreamState } from "./stream-state.ts";
-import { Flag } from "../frames/wire.ts";
+import { Flag } from "../frames/constants.ts";
 
 interface Stream extends SessionStream {
   readonly id: number;

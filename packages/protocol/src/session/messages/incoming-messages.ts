@@ -6,10 +6,10 @@ import type { Compression } from "../../system/compression.ts";
 import { allocate } from "@pipit/codec/internal";
 import { readByte, readU32 } from "../frames/bytes.ts";
 import { isPlain } from "../frames/frame-flags.ts";
-import { algorithmOf, type CompressionHeader } from "./packing.ts";
+import { algorithmOf, type CompressionHeader } from "./compression.ts";
 import { reassemblyExcess } from "./reassembly.ts";
 import type { Assembly, SessionStream, StreamState, Waiting } from "./stream-state.ts";
-import { Flag } from "../frames/wire.ts";
+import { Flag } from "../frames/constants.ts";
 
 /*
  * Receives messages that their first frame does not complete: long messages, which follow in chunks, and compressed

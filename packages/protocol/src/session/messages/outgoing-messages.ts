@@ -6,10 +6,10 @@ import type { Compression, CompressionAlgorithm } from "../../system/compression
 import { BulkSend } from "../output/bulk-send.ts";
 import { writeByte, writeRaw, writeU32 } from "../frames/bytes.ts";
 import type { Output } from "../output/output.ts";
-import { minCompressedBytes, numberOf, type PendingCompression, sharedAlgorithm } from "./packing.ts";
+import { minCompressedBytes, numberOf, type PendingCompression, sharedAlgorithm } from "./compression.ts";
 import type { Preface } from "../frames/preface.ts";
 import type { SessionStream, StreamState } from "./stream-state.ts";
-import { chunkBytes, Flag } from "../frames/wire.ts";
+import { chunkBytes, Flag } from "../frames/constants.ts";
 
 /*
  * Sends messages. A short message is encoded directly into its frame; a long one ("bulk") follows in chunks. Methods

@@ -1,7 +1,7 @@
 import type { BulkSend } from "../output/bulk-send.ts";
 import type { StreamCredit } from "../flow/flow-control.ts";
-import type { CompressionHeader, PendingCompression } from "./packing.ts";
-import type { ReplyHeader } from "../frames/reply-head.ts";
+import type { CompressionHeader, PendingCompression } from "./compression.ts";
+import type { ReplyHeader } from "../frames/reply-header.ts";
 
 /** A long message that is partly received. */
 export interface Assembly {

@@ -1,5 +1,5 @@
 import type { Writer } from "@pipit/codec";
-import { chunkBytes, countedHeadBytes, FrameType, frameHeadBytes } from "../frames/wire.ts";
+import { chunkBytes, countedHeadBytes, FrameType, frameHeadBytes } from "../frames/constants.ts";
 
 /** A long message that is being sent in chunks. */
 export class BulkSend {

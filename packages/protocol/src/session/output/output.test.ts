@@ -5,7 +5,7 @@ import type { ByteStream } from "@pipit/core";
 import { SlabPool } from "@pipit/connection/unstable";
 import { BulkSend } from "./bulk-send.ts";
 import { Output } from "./output.ts";
-import { FrameType } from "../frames/wire.ts";
+import { FrameType } from "../frames/constants.ts";
 
 const kibibyte = 1024;
 

@@ -4,7 +4,7 @@ import type { ByteStream } from "@pipit/core";
 import { type BulkSend, nextParts } from "./bulk-send.ts";
 import { maxWriteBytesAlone, Pace } from "../flow/pace.ts";
 import { markFrame, noMark } from "../flow/pace-mark.ts";
-import { chunkBytes, frameHeadBytes } from "../frames/wire.ts";
+import { chunkBytes, frameHeadBytes } from "../frames/constants.ts";
 
 const firstBatchBytes = { client: 16 * 1024, server: 2 * 1024 } as const;
 

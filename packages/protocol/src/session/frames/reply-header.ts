@@ -2,7 +2,7 @@ import { Reader, type Writer } from "@pipit/codec";
 import type { Metadata } from "@pipit/core";
 import { readMetadata } from "./bytes.ts";
 import { endFields, fieldNumber, readFields, writeField, writeNumberField } from "./fields.ts";
-import { ReplyField } from "./wire.ts";
+import { ReplyField } from "./constants.ts";
 
 /** The optional fields in a reply's header. */
 export interface ReplyHeader {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Reader, Writer } from "@pipit/codec";
 import { Metadata } from "@pipit/core";
 import { metadataBytes } from "./bytes.ts";
-import { readReplyFields, writeReplyFields } from "./reply-head.ts";
+import { readReplyFields, writeReplyFields } from "./reply-header.ts";
 
 const trailers = new Metadata({ "x-rows": "12" });
 const cases = [

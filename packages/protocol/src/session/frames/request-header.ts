@@ -4,7 +4,7 @@ import { type Metadata, type OutgoingCall, RpcError } from "@pipit/core";
 import { isTraceparent, ProtocolFault, traceparentAt, traceparentBytes } from "@pipit/connection/unstable";
 import { decodeText, encodeText, metadataBytes, readBlock, readByte, readMetadata } from "./bytes.ts";
 import { endFields, fieldNumber, maxFieldBytes, writeField, writeNumberField } from "./fields.ts";
-import { defaultRetriesLent, RequestField } from "./wire.ts";
+import { defaultRetriesLent, RequestField } from "./constants.ts";
 
 /** The maximum size of an idempotency key or a trace context. */
 const maxTextBytes = 256;

@@ -12,8 +12,8 @@ import {
   readRequestFields,
   RequestHeader,
   writeRequestFields,
-} from "./request-head.ts";
-import { RequestField } from "./wire.ts";
+} from "./request-header.ts";
+import { RequestField } from "./constants.ts";
 
 function headWith(part: Partial<RequestHeader>): RequestHeader {
   return Object.assign(new RequestHeader(), part);
