@@ -448,7 +448,7 @@ test("an algorithm that was not offered, or a compressed message that is not sma
     [{}, frame(0x01, 0, [0, 0x11, 0], u32le(5000), packed), /Compression 0 was not offered/],
     [{}, packedRequest(0, packed.length, packed), /no smaller/],
     [{}, packedRequest(0, 0, packed), /no smaller/],
-    [{}, packedRequest(0, 5000, new Uint8Array(0)), /without bytes/],
+    [{}, packedRequest(0, 5000, new Uint8Array(0)), /has a length of 0/],
   ];
   for (const [extra, bytes, words] of cases) {
     const { stranger, clock } = await hostile(extra);

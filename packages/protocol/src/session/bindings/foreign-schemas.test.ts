@@ -9,7 +9,7 @@ const schema = (number: number): KnownSchema => knownSchema(new Uint8Array(1000)
 test("equal schemas count once on a connection, whatever the number of methods", () => {
   const foreign = new ForeignSchemas(2000, new SchemaPool());
   for (let method = 0; method < 100; method++) foreign.take([schema(1), schema(1), schema(2)]);
-  assert.throws(() => foreign.take([schema(3)]), /3000 bytes of schemas .* at most 2000/u);
+  assert.throws(() => foreign.take([schema(3)]), /take 3000 bytes; the limit is 2000/u);
   foreign.take([schema(2)]);
 });
 
@@ -26,9 +26,9 @@ test("equal schemas count once in the process, until the last connection that ha
   first.take(all);
   second.take(all);
   const third = new ForeignSchemas(Infinity, pool);
-  assert.throws(() => third.take([large(most)]), /on all connections: at most 16777216/u);
+  assert.throws(() => third.take([large(most)]), /of all connections .* the limit is 16777216/u);
   first.close();
-  assert.throws(() => third.take([large(most)]), /on all connections/u);
+  assert.throws(() => third.take([large(most)]), /of all connections/u);
   second.close();
   second.close();
   third.take([large(most)]);
@@ -37,8 +37,8 @@ test("equal schemas count once in the process, until the last connection that ha
 test("a client that has not told its limit is told at most 256 KiB, with the schemas of each method counted", () => {
   const told = new SentSchemas();
   for (let method = 0; method < 262; method++) told.take([schema(1)]);
-  assert.throws(() => told.take([schema(1)]), /takes at most 262144/u);
+  assert.throws(() => told.take([schema(1)]), /client's limit is 262144/u);
   told.onLimit(2000);
   told.take([schema(1), schema(2)]);
-  assert.throws(() => told.take([schema(3)]), /takes at most 2000/u);
+  assert.throws(() => told.take([schema(3)]), /client's limit is 2000/u);
 });
