@@ -1,4 +1,4 @@
-import type { Dice } from "./dice.ts";
+import type { Dice } from "./rng.ts";
 
 /**
  * Draws numbers by weight in constant time, by A. J. Walker's alias method, built as M. D. Vose does: each column gives its own number

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seeded } from "../../test/support/fixtures.ts";
-import { Dice } from "./dice.ts";
+import { Dice } from "./rng.ts";
 import { Schedule, wholeWeights } from "./schedule.ts";
 
 const dice = new Dice(seeded(1));

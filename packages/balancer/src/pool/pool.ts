@@ -1,6 +1,6 @@
 import type { Endpoint, Outcome, Random, Tier } from "../contract.ts";
 import { defaultNow } from "../numbers/defaults.ts";
-import { Dice } from "../numbers/dice.ts";
+import { Dice } from "../numbers/rng.ts";
 import {
   type EjectionSettings,
   type EjectionOptions,

@@ -1,5 +1,5 @@
 import type { Endpoint } from "../contract.ts";
-import type { Dice } from "../numbers/dice.ts";
+import type { Dice } from "../numbers/rng.ts";
 import { avalanche } from "../numbers/hash.ts";
 import type { PoolCore } from "../pool/pool.ts";
 import { type SlowStartSettings, slowStartFactor } from "./slow-start.ts";
