@@ -208,8 +208,8 @@ test("all filters together never pick an endpoint that was removed, drains, or i
 test("options out of range are refused by name", () => {
   const cases: readonly (readonly [Parameters<typeof roundRobin>[0], string])[] = [
     [{ zone: { local: "a", clientShare: 0 } }, "zone.clientShare is 0, expected above 0 and up to 1"],
-    [{ subset: { size: 0 } }, "subset.size is 0, expected a whole number ≥ 1"],
-    [{ subset: { seed: -1 } }, "subset.seed is -1, expected a whole number of 32 bits"],
+    [{ subset: { size: 0 } }, "subset.size is 0, expected an integer ≥ 1"],
+    [{ subset: { seed: -1 } }, "subset.seed is -1, expected an unsigned 32-bit integer"],
     [{ slowStart: { windowMs: 0 } }, "slowStart.windowMs is 0, expected a finite number above 0"],
     [{ slowStart: { least: 2 } }, "slowStart.least is 2, expected 0 to 1"],
   ];

@@ -25,7 +25,7 @@ export { roundRobin } from "./policies/round-robin.ts";
 export { weightedRandom } from "./policies/weighted-random.ts";
 export { weightedRoundRobin, type WeightedRoundRobinOptions } from "./policies/weighted-round-robin.ts";
 
-// Options of every policy, and what it returns.
+// Options and return type common to all policies.
 export type { BalancerOptions, PolicyBalancer } from "./selection/policy-balancer.ts";
 export type { EjectionOptions, FailurePercentageOptions, SuccessRateOptions } from "./pool/ejection.ts";
 export type { LatencyOptions } from "./pool/latency.ts";
@@ -34,6 +34,6 @@ export type { SlowStartOptions } from "./selection/slow-start.ts";
 export type { SubsetOptions } from "./selection/subset.ts";
 export type { ZoneOptions } from "./selection/zone.ts";
 
-// Statistics that several balancers share, and the hash of all hashing policies.
+// Statistics shared between balancers, and the hash function of the hashing policies.
 export { createPool, type EndpointStats, type Pool, type PoolOptions } from "./pool/pool.ts";
 export { hash64 } from "./numbers/hash.ts";

@@ -1,14 +1,14 @@
-import type { Dice } from "./rng.ts";
+import type { Rng } from "./rng.ts";
 
 /**
- * Draws numbers by weight in constant time, by A. J. Walker's alias method, built as M. D. Vose does: each column gives its own number
- * below a threshold, and one other number above it.
+ * Weighted random sampling in constant time, by Walker's alias method with Vose's construction: each column yields its
+ * own index below a threshold, and its alias above it.
  */
 export class AliasTable {
   readonly #thresholds: Float64Array;
   readonly #aliases: Uint32Array;
 
-  /** `weights` are above 0. */
+  /** All `weights` must be positive. */
   constructor(weights: readonly number[]) {
     const count = weights.length;
     this.#thresholds = new Float64Array(count).fill(1);
@@ -28,9 +28,9 @@ export class AliasTable {
     }
   }
 
-  /** A random index of `weights`, by weight. */
-  draw(dice: Dice): number {
-    const column = dice.below(this.#thresholds.length);
-    return dice.chance(this.#thresholds[column] as number) ? column : (this.#aliases[column] as number);
+  /** Returns a random index into `weights`, with probability proportional to the weight. */
+  draw(rng: Rng): number {
+    const column = rng.below(this.#thresholds.length);
+    return rng.chance(this.#thresholds[column] as number) ? column : (this.#aliases[column] as number);
   }
 }

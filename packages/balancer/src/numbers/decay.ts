@@ -1,20 +1,20 @@
 /** Table steps for each halving of the result. */
 const stepsPerHalving = 64;
 
-/** From this x on, e^−x counts as 0: it is below 10⁻¹⁷. */
+/** e^−x is treated as 0 from this x on, where it is below 10⁻¹⁷. */
 const maxExponent = 40;
 
 const stepsPerUnit: number = stepsPerHalving * Math.LOG2E;
 const unitsPerStep: number = Math.LN2 / stepsPerHalving;
 
-/** e^−(step × ln 2 ÷ 64) for every step up to `maxExponent`. Each is 0 until it is first needed, so that startup does not pay for all. */
+/** Lookup table of e^−(step × ln 2 ÷ 64), up to `maxExponent`. Filled lazily to keep startup fast. */
 const table: Float64Array = new Float64Array(Math.ceil(maxExponent * stepsPerUnit) + 1);
 
 const scratch: Float64Array = new Float64Array(1);
 
 /**
- * e^−x for x ≥ 0, to within 10⁻⁹, by additions and multiplications alone: the last bits of `Math.exp` may differ between engines, and then
- * a seeded run could not be replayed. A table gives the nearest step, and three terms of the series the rest.
+ * Computes e^−x for x ≥ 0 to within 10⁻⁹, from a lookup table and three Taylor terms. Avoids `Math.exp`, whose last
+ * bits differ between engines, which would make seeded runs irreproducible.
  */
 export function decay(x: number): number {
   scratch[0] = x;
@@ -22,7 +22,7 @@ export function decay(x: number): number {
   return scratch[0];
 }
 
-/** Replaces the x at an index by e^−x. Picks use this form, because engines may allocate memory for a number that a function returns. */
+/** Replaces x at `values[index]` with e^−x. Picks use this form, because V8 may heap-allocate a returned float. */
 export function decayAt(values: Float64Array, index: number): void {
   const x = values[index] as number;
   if (x <= 0) {
@@ -37,7 +37,7 @@ export function decayAt(values: Float64Array, index: number): void {
   }
 }
 
-/** Computes a table entry. Returns nothing, because engines may allocate memory for a number that a function returns. */
+/** Fills in a table entry. Returns nothing, because V8 may heap-allocate a returned float. */
 function computeStep(step: number): void {
   const halvings = Math.floor(step / stepsPerHalving);
   table[step] = series((step % stepsPerHalving) * unitsPerStep) / 2 ** halvings;

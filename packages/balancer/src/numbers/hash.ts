@@ -1,16 +1,15 @@
 /**
- * The hash for all hashing policies: the first 64 bits of MurmurHash3_x86_128 (Austin Appleby, public domain) over the UTF-8 bytes of a
- * string. It gives the same result in every process, and takes only 32-bit steps, so that it needs no `bigint`. Not for secrets: keys can
- * be chosen that collide.
+ * The hash function of the hashing policies: the first 64 bits of MurmurHash3_x86_128 (Austin Appleby, public domain)
+ * over a string's UTF-8 bytes. Deterministic across processes, needs no `bigint`, and is not collision-resistant.
  *
- * All positions and scores are derived from it. The key of an endpoint is its `hashKey`, or else its `id`:
- * - of `hash64(key, seed)`, `low` is the first word of the digest and `high` the second;
- * - point i of an endpoint on a ring is `high` of `hash64(endpoint, i)`; the position of a call is `high` of `hash64(hashKey, 0)`;
+ * All positions and scores derive from it. An endpoint is hashed by its `hashKey`, or else its `id`:
+ * - in `hash64(key, seed)`, `low` is the first word of the digest and `high` the second;
+ * - an endpoint's ring point i is `high` of `hash64(endpoint, i)`; a call's position is `high` of `hash64(hashKey, 0)`;
  * - Maglev's offset is `low` modulo the table size, its skip `high` modulo (size − 1), plus 1;
- * - rendezvous scores by {@link mixed} of both hashes; a subset by `high` of `hash64(endpoint, client seed)`.
+ * - rendezvous scores by {@link mixed} of both hashes; subsetting by `high` of `hash64(endpoint, client seed)`.
  */
 export class Hasher {
-  /** Second word of the latest digest. Signed, because engines may allocate memory for an unsigned 32-bit number. */
+  /** Second word of the latest digest. Signed, because V8 may heap-allocate an unsigned 32-bit value. */
   high = 0;
   /** First word of the latest digest, signed. */
   low = 0;
@@ -18,7 +17,7 @@ export class Hasher {
   #words = new Int32Array(64);
   #length = 0;
 
-  /** Hashes a string; the result is in `high` and `low`. An ASCII string allocates nothing, unless it is longer than any before. */
+  /** Hashes a string into `high` and `low`. For ASCII, allocates only when the scratch buffer must grow. */
   hash(text: string, seed = 0): void {
     this.load(text);
     this.digest(seed);
@@ -28,8 +27,8 @@ export class Hasher {
   load(text: string): void {
     const { length } = text;
     // At most three bytes for each UTF-16 unit, and one block of zeros.
-    const room = ((length * 3) >> 2) + 5;
-    if (this.#words.length < room) this.#words = new Int32Array(room * 2);
+    const neededWords = ((length * 3) >> 2) + 5;
+    if (this.#words.length < neededWords) this.#words = new Int32Array(neededWords * 2);
     const words = this.#words;
     let seen = 0;
     let at = 0;
@@ -52,7 +51,7 @@ export class Hasher {
     for (let word = (this.#length + 3) >> 2; (word & 3) !== 0; word += 1) words[word] = 0;
   }
 
-  /** Hashes what was loaded last. */
+  /** Hashes the most recently loaded string. */
   digest(seed = 0): void {
     const words = this.#words;
     const length = this.#length;
@@ -87,7 +86,7 @@ export class Hasher {
   }
 }
 
-/** The hash of a string as one 64-bit number. For tools and tests; picks use its two halves and no `bigint`. */
+/** Returns the 64-bit hash that the hashing policies compute for a string. For tools and tests. */
 export function hash64(text: string, seed = 0): bigint {
   const hasher = new Hasher();
   hasher.hash(text, seed);

@@ -1,6 +1,6 @@
 /**
- * −ln u for the number u = (draw + ½) ÷ 2³² between 0 and 1, to within 10⁻⁹, by the four operations alone: the last bits of `Math.log` may
- * differ between engines, and then two clients could choose different endpoints for a key.
+ * Computes −ln u for u = (draw + ½) ÷ 2³², to within 10⁻⁹, with basic arithmetic. Avoids `Math.log`, whose last bits
+ * differ between engines, so that two clients could map a key to different endpoints.
  */
 export function negativeLog(draw: number): number {
   const value = draw + 0.5;

@@ -6,16 +6,16 @@ const twoTo32 = 0x1_0000_0000;
 /** 2³² ÷ φ: the step of the built-in generator's counter. */
 const stride = 0x9e37_79b9;
 
-/** In place of the counter when a generator is given. */
+/** Placeholder for the counter when the user supplies a generator. */
 const noCounter = new Int32Array(0);
 
 /**
- * Random numbers for picks. They come from the given generator, or from a built-in one: a counter mixed by multiplications, fast and not
- * for secrets. The methods return small or signed whole numbers, because engines may allocate memory for an unsigned 32-bit one.
+ * Random number generator for picks. Uses the supplied generator, or else a fast, non-cryptographic hashed counter.
+ * Methods return small or signed integers, because V8 may heap-allocate an unsigned 32-bit value.
  */
-export class Dice {
+export class Rng {
   readonly #random: Random | undefined;
-  /** In an array, because engines may allocate memory for each new value of a 32-bit field. */
+  /** A typed array, because V8 may heap-allocate each new value of a 32-bit field. */
   readonly #counter: Int32Array;
 
   constructor(random: Random | undefined) {
@@ -34,13 +34,13 @@ export class Dice {
     return mix ^ (mix >>> 15);
   }
 
-  /** A whole number from 0 to `count` − 1, uniform to one part in 2³² ÷ count. */
+  /** Returns an integer from 0 to `count` − 1, uniform to one part in 2³² ÷ count. */
   below(count: number): number {
     return (((this.int32() >>> 0) * count) / twoTo32) | 0;
   }
 
-  /** True with the probability `share`. */
-  chance(share: number): boolean {
-    return this.int32() >>> 0 < share * twoTo32;
+  /** Returns true with the given probability. */
+  chance(probability: number): boolean {
+    return this.int32() >>> 0 < probability * twoTo32;
   }
 }

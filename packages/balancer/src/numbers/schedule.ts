@@ -1,32 +1,32 @@
 /**
- * Repeats entries in turn, by weight and evenly spread: after any t turns entry i has had its share t·wᵢ/Σw to within less than one turn,
- * and after Σw turns exactly wᵢ turns.
+ * A smooth weighted round-robin schedule: after any t turns, entry i is less than one turn from its share t·wᵢ/Σw, and
+ * after Σw turns it has had exactly wᵢ.
  *
- * The k-th turn of an entry must not come so early that the entry is ahead of its share by more than D = 1 − 1/(2n − 2), nor so late that
- * it is behind by more. That gives an earliest and a latest turn; of the entries that may come now, the one with the nearest latest turn is
- * next. R. Tijdeman, "The chairman assignment problem" (1980), proves that this always succeeds and that no smaller D does for all weights.
- * The usual method, "add the weight, take the largest", has no such proof and costs O(n) for each turn.
+ * No entry may be ahead of or behind its share by more than D = 1 − 1/(2n − 2). This gives its next turn an earliest
+ * and a latest time, and eligible entries are scheduled earliest deadline first. R. Tijdeman, "The chairman assignment
+ * problem" (1980), proves that this always succeeds and that no smaller D works for all weights. The usual method, "add
+ * the weight, take the largest", has no such proof and costs O(n) per turn.
  */
 
-/** Cycles up to this many turns (256 KiB) are stored, so that from the second round on a turn costs one array read. */
+/** Cycles of up to this many turns (256 KiB) are cached, so that later rounds cost one array read per turn. */
 const maxCachedCycle = 65_536;
 
 /** Fractional weights are rounded to this many parts of the largest. */
 const fractionSteps = 1_000;
 
-/** An endless sequence of entry numbers. `weights` are whole numbers ≥ 1. */
+/** An endless weighted round-robin sequence of indices into `weights`, which must be integers ≥ 1. */
 export class Schedule {
   readonly #weights: readonly number[];
   readonly #total: number;
-  /** The stored turns of the cycle; empty if it is too long to store. */
+  /** The cached turns of one cycle. Empty if the cycle is too long to cache. */
   readonly #cycle: Uint32Array;
   /** Turns taken in this round. */
   #turn = 0;
-  /** Number of turns stored in `#cycle`. When it is `#total`, nothing more is computed. */
+  /** Number of turns cached in `#cycle`. The cache is complete at `#total`. */
   #cachedTurns = 0;
-  /** Entries whose next turn may not come yet, ordered by their earliest turn. */
+  /** Entries that are not yet eligible, ordered by their earliest turn. */
   readonly #waiting: Heap;
-  /** Entries whose next turn may come now, ordered by their latest turn. */
+  /** Eligible entries, ordered by their latest turn. */
   readonly #ready: Heap;
   readonly #turnsTaken: Uint32Array;
   readonly #earliest: Float64Array;
@@ -50,7 +50,7 @@ export class Schedule {
     return this.#total;
   }
 
-  /** The entry whose turn is next. */
+  /** Returns the index of the next entry. */
   next(): number {
     if (this.#cachedTurns === this.#total) {
       if (this.#turn === this.#total) this.#turn = 0;
@@ -89,7 +89,7 @@ export class Schedule {
     }
   }
 
-  /** Sets the earliest and latest turn at which an entry may come next. All quantities are whole numbers, so nothing is rounded. */
+  /** Sets the earliest and latest time of an entry's next turn. Operands are integers, to avoid rounding errors. */
   #setNextTurn(entry: number): void {
     const scale = Math.max(1, 2 * this.#weights.length - 2);
     const slack = Math.max(0, scale - 1);
@@ -100,14 +100,14 @@ export class Schedule {
   }
 }
 
-/** The smallest whole numbers in the same proportion. Fractions are rounded to a thousandth of the largest. */
-export function wholeWeights(weights: readonly number[]): number[] {
+/** Reduces weights to the smallest integers in the same ratio. Fractions are rounded to 1/1000 of the largest. */
+export function integerWeights(weights: readonly number[]): number[] {
   const largest = weights.reduce((most, weight) => Math.max(most, weight), 0);
-  const whole = weights.every((weight) => Number.isSafeInteger(weight) && weight >= 1)
+  const integers = weights.every((weight) => Number.isSafeInteger(weight) && weight >= 1)
     ? [...weights]
     : weights.map((weight) => Math.max(1, Math.round((weight / largest) * fractionSteps)));
-  const divisor = whole.reduce(greatestCommonDivisor, 0);
-  return whole.map((weight) => weight / divisor);
+  const divisor = integers.reduce(greatestCommonDivisor, 0);
+  return integers.map((weight) => weight / divisor);
 }
 
 function greatestCommonDivisor(a: number, b: number): number {

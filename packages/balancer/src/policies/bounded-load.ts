@@ -4,35 +4,30 @@ import type { RingHashOptions } from "./ring-hash.ts";
 import { createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
 import type { PickCriteria, Selector } from "../selection/selector.ts";
 import type { InFlightSum, Backend } from "../pool/backend.ts";
+import { assertAbove } from "../pool/options.ts";
 
-/** A quarter above the mean: what Google and HAProxy use. */
+/** 25 % above the mean load, the value that Google and HAProxy use. */
 const defaultFactor = 1.25;
 
 /** Options of {@link boundedLoad}. */
 export interface BoundedLoadOptions<E extends Endpoint = Endpoint> extends RingHashOptions<E> {
   /**
-   * Most calls in flight at one endpoint, in multiples of the mean of all, rounded up. Default 1.25, above 1. A lower value spreads load
-   * more evenly, and sends more calls to other endpoints than their key's.
+   * Limit on an endpoint's calls in flight, as a multiple of the mean, rounded up. Default 1.25, above 1. A lower value
+   * spreads load more evenly, but sends more calls away from the endpoint that owns their key.
    */
   readonly factor?: number | undefined;
 }
 
 /**
- * Sends calls with the same key to the same endpoint while that has room, else to the next one on the ring: ring hashing for when a few
- * keys are very busy (V. Mirrokni, M. Thorup, M. Zadimoghaddam 2016). Only this client's calls in flight are counted.
+ * Consistent hashing with bounded loads (V. Mirrokni, M. Thorup, M. Zadimoghaddam 2016), for hot keys: a call goes to
+ * its key's endpoint, or to the next on the ring if that is at capacity. Counts only this client's calls in flight.
  */
 export function boundedLoad<E extends Endpoint = Endpoint>(options: BoundedLoadOptions<E> = {}): PolicyBalancer<E> {
   const { factor = defaultFactor } = options;
   const pointsPerWeight = pointsPerWeightOf(options.pointsPerWeight);
-  if (!(Number.isFinite(factor) && factor > 1)) {
-    throw new RangeError(`Cannot create a balancer: factor is ${factor}, expected a finite number above 1`);
-  }
+  assertAbove("factor", factor, 1);
   return createBalancer(
-    {
-      isSticky: true,
-      needsTime: false,
-      createSelector: () => new BoundedLoadSelector<E>(new HashRing(pointsPerWeight), factor),
-    },
+    { isSticky: true, createSelector: () => new BoundedLoadSelector<E>(new HashRing(pointsPerWeight), factor) },
     options,
   );
 }
@@ -40,7 +35,7 @@ export function boundedLoad<E extends Endpoint = Endpoint>(options: BoundedLoadO
 class BoundedLoadSelector<E extends Endpoint> implements Selector<E> {
   readonly #ring: HashRing<E>;
   readonly #factor: number;
-  /** Calls in flight at the backends of the best level. Replaced whenever those change. */
+  /** Total calls in flight at the backends of the best level. Replaced when that set changes. */
   #sum: InFlightSum = { inFlight: 0 };
   #backends: readonly Backend<E>[] = [];
   #bestLevel: readonly Backend<E>[] = [];
@@ -80,7 +75,7 @@ class BoundedLoadSelector<E extends Endpoint> implements Selector<E> {
       }
       at = at + 1 === ring.length ? 0 : at + 1;
     }
-    // At least one endpoint always has room, but the request may have excluded it.
+    // At least one endpoint is always below its limit, but the request may have excluded it.
     return full;
   }
 }

@@ -1,32 +1,30 @@
 import type { Endpoint } from "../contract.ts";
 import { Hasher } from "../numbers/hash.ts";
 import { type Backend, sortedByKey } from "../pool/backend.ts";
+import { assertAbove } from "../pool/options.ts";
 
 const defaultPointsPerWeight = 160;
 
-/** Most points on a ring. It then takes some 20 ms to build, in which the process can do nothing else. */
+/** Maximum ring size. Building a ring of this size blocks the event loop for about 20 ms. */
 const maxPoints = 65_536;
 
-/** Weights count as they are while their mean is in this range. Otherwise all are multiplied, to bring it to the end of the range. */
+/** If the mean weight is outside this range, all weights are scaled to bring the mean to the nearest bound. */
 const minMeanWeight = 1 / 4;
 const maxMeanWeight = 4;
 
-/** While the ring is built, a point is one number: its position × this + its owner's index. 32 + 20 bits fit in a number's 53. */
+/** For sorting, a point is encoded as position × `ownerRange` + owner index. 32 + 20 bits fit in a double. */
 const ownerRange = 0x10_0000;
 
-/** A bucket has all positions that share these highest bits. An index of buckets leads near the right point. */
+/** Number of high bits of a position that select its bucket in the index, which narrows the binary search. */
 const bucketBits = 16;
 
-/** The option `pointsPerWeight` or its default. @throws RangeError for a value out of range. */
+/** Validates `pointsPerWeight` and applies its default. @throws RangeError if it is out of range. */
 export function pointsPerWeightOf(given: number = defaultPointsPerWeight): number {
-  if (Number.isFinite(given) && given > 0) return given;
-  throw new RangeError(`Cannot create a balancer: pointsPerWeight is ${given}, expected a finite number above 0`);
+  assertAbove("pointsPerWeight", given, 0);
+  return given;
 }
 
-/**
- * A ring of 2³² positions, on which each backend has many points. A key belongs to the backend of the first point at or after the key's
- * position.
- */
+/** A consistent hash ring. A key maps to the backend that owns the first point at or after the key's hash. */
 export class HashRing<E extends Endpoint> {
   readonly #pointsPerWeight: number;
   readonly #hasher = new Hasher();
@@ -37,7 +35,7 @@ export class HashRing<E extends Endpoint> {
   /** The first point of each bucket of positions. */
   #index = new Uint32Array((1 << bucketBits) + 1);
 
-  /** `pointsPerWeight` as {@link pointsPerWeightOf} gives it. */
+  /** `pointsPerWeight` must have been validated by {@link pointsPerWeightOf}. */
   constructor(pointsPerWeight: number) {
     this.#pointsPerWeight = pointsPerWeight;
   }
@@ -107,13 +105,13 @@ export class HashRing<E extends Endpoint> {
 }
 
 /**
- * How many points each of these weights gets: at least one, and together {@link maxPoints} at most, apart from those that would have none.
+ * Returns the number of ring points for each weight: at least one, and otherwise at most {@link maxPoints} in total.
  *
- * Weights are ratios: large numbers must not make a large ring, nor small ones an uneven ring. But if all were always normalised, each change
- * of one weight would move keys between the other endpoints.
+ * Weights are ratios: large values must not produce a large ring, nor small values an uneven ring. They are scaled only
+ * when necessary, because with normalised weights, changing one would move keys between the other endpoints.
  */
 export function pointCounts(weights: readonly number[], pointsPerWeight: number): number[] {
-  // Each is divided before they are added, so that the sum is finite. It starts above 0, since the smallest numbers would be rounded to 0.
+  // Dividing before adding keeps the sum finite. The initial value keeps the mean above 0 if the terms underflow.
   const mean = weights.reduce((sum, weight) => sum + weight / weights.length, 1e-300);
   const maxMean = Math.min(maxMeanWeight, maxPoints / pointsPerWeight / weights.length);
   const scale = Math.min(maxMean, Math.max(minMeanWeight, mean)) / mean;

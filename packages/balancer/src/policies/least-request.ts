@@ -4,14 +4,11 @@ import type { Backend } from "../pool/backend.ts";
 import { TwoChoicesSelector } from "./two-choices.ts";
 
 /**
- * Draws two endpoints at random and takes the one with fewer calls in flight for its weight. Only this client's calls are counted: where
- * many clients share the load, prefer `peakEwma`.
+ * Least request: samples two random endpoints and picks the endpoint with fewer calls in flight per unit of weight.
+ * Counts only this client's calls, so prefer `peakEwma` if many clients share the servers.
  */
 export function leastRequest<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
-  return createBalancer(
-    { isSticky: false, needsTime: false, createSelector: () => new TwoChoicesSelector<E>(isBetter) },
-    options,
-  );
+  return createBalancer({ createSelector: () => new TwoChoicesSelector<E>(isBetter) }, options);
 }
 
 function isBetter<E extends Endpoint>(one: Backend<E>, other: Backend<E>): boolean {

@@ -7,18 +7,18 @@ import { type Backend, sortedByKey } from "../pool/backend.ts";
 /** The size of the paper's small table. A prime, so that every skip visits every entry. */
 const tableSize = 65_537;
 
-/** Entries tried before all backends are checked in order. Reached only when hardly any endpoint may be picked. */
+/** Table entries probed before falling back to a linear scan. Reached only if almost no endpoint is eligible. */
 const maxSteps = 4_096;
 
 const emptyEntry = 0xffff_ffff;
 
 /**
- * Sends calls with the same key to the same endpoint, by a table of 65,537 entries in which each endpoint has its share to within one entry
- * (D. E. Eisenbud et al., "Maglev", 2016). The most even of the hashing policies and the fastest to pick, but when an endpoint comes or
- * goes some keys of others move too: a percent or less. Respects weights. Up to 65,537 endpoints.
+ * Maglev consistent hashing (D. E. Eisenbud et al., 2016): calls with the same key go to the same endpoint, through a
+ * weighted table of 65,537 entries, which is also the limit on endpoints. The most even and fastest hashing policy, but
+ * adding or removing an endpoint also remaps up to 1 % of the other endpoints' keys.
  */
 export function maglev<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
-  return createBalancer({ isSticky: true, needsTime: false, createSelector: () => new MaglevSelector<E>() }, options);
+  return createBalancer({ isSticky: true, createSelector: () => new MaglevSelector<E>() }, options);
 }
 
 class MaglevSelector<E extends Endpoint> implements Selector<E> {
@@ -47,8 +47,8 @@ class MaglevSelector<E extends Endpoint> implements Selector<E> {
 }
 
 /**
- * Builds the table: for each entry, the index of the key that has it. In rounds, each key takes the next free entry of its own permutation,
- * as often as its weight says. `keys` must be sorted, so that every client builds the same table. Empty if there are none.
+ * Builds the Maglev lookup table of indices into `keys`. Each key in turn claims the next free entry of its
+ * permutation, in proportion to its weight. `keys` must be sorted, so that all clients build the same table.
  */
 export function maglevTable(keys: readonly string[], weights: readonly number[]): Uint32Array {
   if (keys.length === 0) return new Uint32Array(0);
@@ -63,13 +63,13 @@ export function maglevTable(keys: readonly string[], weights: readonly number[])
   }
   const heaviest = weights.reduce((most, weight) => Math.max(most, weight), 0);
   const turns = Float64Array.from(weights, (weight) => weight / heaviest);
-  const owed = new Float64Array(keys.length);
+  const credits = new Float64Array(keys.length);
   let taken = 0;
   for (;;) {
     for (let index = 0; index < keys.length; index += 1) {
-      owed[index] = (owed[index] ?? 0) + (turns[index] ?? 0);
-      if ((owed[index] ?? 0) < 1) continue;
-      owed[index] = (owed[index] ?? 0) - 1;
+      credits[index] = (credits[index] ?? 0) + (turns[index] ?? 0);
+      if ((credits[index] ?? 0) < 1) continue;
+      credits[index] = (credits[index] ?? 0) - 1;
       let entry = nextEntries[index] ?? 0;
       const skip = skips[index] ?? 1;
       while (table[entry] !== emptyEntry) entry = (entry + skip) % tableSize;

@@ -4,15 +4,11 @@ import { type PickCriteria, type Selector, firstAdmitted } from "../selection/se
 import type { Backend } from "../pool/backend.ts";
 
 /**
- * Sends all calls to one endpoint: the first of the list, until a call to it fails or a better endpoint comes, such as an `up` one where it
- * is `suspect`. Then it takes the next one whose last call did not fail, and stays there until that one fails in turn. For a leader with
- * standbys.
+ * Sends all calls to the first endpoint in the list, until a call to it fails or an endpoint of a better tier appears.
+ * Then fails over to the next endpoint whose last call did not fail, and stays there. Suits a leader with standbys.
  */
 export function pickFirst<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
-  return createBalancer(
-    { isSticky: false, needsTime: false, createSelector: () => new PickFirstSelector<E>() },
-    options,
-  );
+  return createBalancer({ createSelector: () => new PickFirstSelector<E>() }, options);
 }
 
 class PickFirstSelector<E extends Endpoint> implements Selector<E> {
@@ -31,7 +27,7 @@ class PickFirstSelector<E extends Endpoint> implements Selector<E> {
     return firstAdmitted(this.#backends, this.#current, criteria);
   }
 
-  /** Moves to the next backend whose last call did not fail. If all failed, to the next one. */
+  /** Advances to the next backend whose last call did not fail, or to the next backend if all have failed. */
   #advance(): void {
     const { length } = this.#backends;
     const from = this.#current;

@@ -5,7 +5,7 @@ import type { Backend } from "../pool/backend.ts";
 
 /** Sends each call to a random endpoint, all equally likely. Clients need no coordination; load is ignored. */
 export function random<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
-  return createBalancer({ isSticky: false, needsTime: false, createSelector: () => new RandomSelector<E>() }, options);
+  return createBalancer({ createSelector: () => new RandomSelector<E>() }, options);
 }
 
 class RandomSelector<E extends Endpoint> implements Selector<E> {
@@ -17,7 +17,7 @@ class RandomSelector<E extends Endpoint> implements Selector<E> {
 
   select(criteria: PickCriteria<E>): Backend<E> | undefined {
     const backends = this.#backends;
-    const first = criteria.dice.below(backends.length);
+    const first = criteria.rng.below(backends.length);
     return criteria.admitsAll ? backends[first] : firstAdmitted(backends, first, criteria);
   }
 }

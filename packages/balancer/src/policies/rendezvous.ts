@@ -6,15 +6,12 @@ import type { PickCriteria, Selector } from "../selection/selector.ts";
 import { type Backend, sortedByKey } from "../pool/backend.ts";
 
 /**
- * Sends calls with the same key to the same endpoint: the one with the highest score for the key (D. G. Thaler and C. V. Ravishankar 1996).
- * When an endpoint comes or goes only its own keys move, the spread is as even as chance allows, and no table is needed. But each pick
- * looks at all endpoints, so use it for up to a hundred or so.
+ * Rendezvous hashing (D. G. Thaler and C. V. Ravishankar 1996): a call goes to the endpoint with the highest score for
+ * its key. Adding or removing an endpoint remaps only that endpoint's keys, the spread is as even as a random one, and
+ * no table is needed. A pick is O(n), so use it for up to about 100 endpoints.
  */
 export function rendezvous<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
-  return createBalancer(
-    { isSticky: true, needsTime: false, createSelector: () => new RendezvousSelector<E>() },
-    options,
-  );
+  return createBalancer({ isSticky: true, createSelector: () => new RendezvousSelector<E>() }, options);
 }
 
 class RendezvousSelector<E extends Endpoint> implements Selector<E> {

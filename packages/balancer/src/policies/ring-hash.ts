@@ -7,21 +7,21 @@ import type { Backend } from "../pool/backend.ts";
 /** Options of {@link ringHash}. */
 export interface RingHashOptions<E extends Endpoint = Endpoint> extends BalancerOptions<E> {
   /**
-   * Points on the ring for each unit of weight. Default 160: then the busiest of 100 endpoints gets some 1.2 times the mean. More points
-   * spread keys more evenly, and cost memory and building time. All endpoints together have at most some 65,000.
+   * Ring points per unit of weight. Default 160, at which the busiest of 100 endpoints gets about 1.2 times the mean.
+   * More points spread keys more evenly, but cost memory and build time. The ring is limited to about 65,000 points.
    */
   readonly pointsPerWeight?: number | undefined;
 }
 
 /**
- * Sends calls with the same key to the same endpoint, by points on a ring: when an endpoint comes or goes, only its own keys move, and when its
- * weight changes, only keys from or to it. If the mean weight is below 1/4 or above 4, or there are more than some 400 endpoints, a few others
- * move too.
+ * Consistent hashing on a ring: calls with the same key go to the same endpoint. Adding, removing or reweighting an
+ * endpoint remaps only keys from or to that endpoint. A few other keys also move if the mean weight is below 1/4 or
+ * above 4, or if there are more than about 400 endpoints.
  */
 export function ringHash<E extends Endpoint = Endpoint>(options: RingHashOptions<E> = {}): PolicyBalancer<E> {
   const pointsPerWeight = pointsPerWeightOf(options.pointsPerWeight);
   return createBalancer(
-    { isSticky: true, needsTime: false, createSelector: () => new RingHashSelector<E>(new HashRing(pointsPerWeight)) },
+    { isSticky: true, createSelector: () => new RingHashSelector<E>(new HashRing(pointsPerWeight)) },
     options,
   );
 }

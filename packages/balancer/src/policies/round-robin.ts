@@ -3,15 +3,9 @@ import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../se
 import type { PickCriteria, Selector } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
-/**
- * Sends calls to each endpoint in turn. Begins at a random one, so that many clients that start together do not all call the same endpoint
- * at the same time.
- */
+/** Sends calls to each endpoint in turn, from a random offset, so that clients started together spread out. */
 export function roundRobin<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
-  return createBalancer(
-    { isSticky: false, needsTime: false, createSelector: () => new RoundRobinSelector<E>() },
-    options,
-  );
+  return createBalancer({ createSelector: () => new RoundRobinSelector<E>() }, options);
 }
 
 class RoundRobinSelector<E extends Endpoint> implements Selector<E> {
@@ -24,7 +18,7 @@ class RoundRobinSelector<E extends Endpoint> implements Selector<E> {
 
   select(criteria: PickCriteria<E>): Backend<E> | undefined {
     const backends = this.#backends;
-    if (this.#next < 0) this.#next = criteria.dice.below(backends.length);
+    if (this.#next < 0) this.#next = criteria.rng.below(backends.length);
     for (let step = 0; step < backends.length; step += 1) {
       if (this.#next >= backends.length) this.#next = 0;
       const backend = backends[this.#next++];

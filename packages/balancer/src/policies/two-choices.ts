@@ -4,22 +4,19 @@ import type { PoolCore } from "../pool/pool.ts";
 import { type PickCriteria, type Selector, firstAdmitted } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
-/** How often a second backend is drawn again while it equals the first. Only unequal weights can need more than one draw. */
+/** Maximum redraws while the second sample equals the first. Only weighted sampling can produce such a pair. */
 const maxRedraws = 4;
 
-/** How many pairs are drawn before all backends are checked in order. */
+/** Number of pairs sampled before falling back to a linear scan. */
 const maxTries = 8;
 
-/**
- * Whether `one` has the lower cost for its weight. Returns a boolean and not a cost, because engines may allocate memory for a number that
- * a function returns.
- */
+/** Whether `one` has a lower weighted cost than `other`. A boolean, since V8 may heap-allocate a returned cost. */
 export type IsBetter<E extends Endpoint> = (one: Backend<E>, other: Backend<E>, pool: PoolCore<E>) => boolean;
 
 /**
- * The power of two choices (M. Mitzenmacher 1996): draws two different backends at random and takes the one with the lower cost. The load
- * is nearly as even as if all were compared, in constant time, and clients with the same view do not all choose the same endpoint: the best
- * one is drawn in at most 2 ÷ n of the picks. With unequal weights the draws follow the weights.
+ * Power of two choices (M. Mitzenmacher 1996): samples two distinct backends by weight and picks the cheaper. Balances
+ * almost as evenly as comparing all backends, in constant time, and avoids herding among clients with the same view:
+ * the best backend is sampled in at most 2 ÷ n of the picks.
  */
 export class TwoChoicesSelector<E extends Endpoint> implements Selector<E> {
   readonly #isBetter: IsBetter<E>;
@@ -44,7 +41,7 @@ export class TwoChoicesSelector<E extends Endpoint> implements Selector<E> {
       const backend = this.#better(criteria);
       if (backend !== undefined && criteria.admits(backend)) return backend;
     }
-    return firstAdmitted(backends, criteria.dice.below(backends.length), criteria);
+    return firstAdmitted(backends, criteria.rng.below(backends.length), criteria);
   }
 
   #better(criteria: PickCriteria<E>): Backend<E> | undefined {
@@ -52,17 +49,17 @@ export class TwoChoicesSelector<E extends Endpoint> implements Selector<E> {
     const { length } = backends;
     if (length === 1) return backends[0];
     if (this.#table !== undefined) return this.#betterByWeight(this.#table, criteria);
-    const first = criteria.dice.below(length);
-    // One of the others, all equally likely.
-    let second = criteria.dice.below(length - 1);
+    const first = criteria.rng.below(length);
+    // Sample uniformly from the remaining backends.
+    let second = criteria.rng.below(length - 1);
     if (second >= first) second += 1;
     return this.#betterOf(backends[first] as Backend<E>, backends[second] as Backend<E>, criteria);
   }
 
   #betterByWeight(table: AliasTable, criteria: PickCriteria<E>): Backend<E> | undefined {
-    const first = table.draw(criteria.dice);
-    let second = table.draw(criteria.dice);
-    for (let redraws = 0; second === first && redraws < maxRedraws; redraws += 1) second = table.draw(criteria.dice);
+    const first = table.draw(criteria.rng);
+    let second = table.draw(criteria.rng);
+    for (let redraws = 0; second === first && redraws < maxRedraws; redraws += 1) second = table.draw(criteria.rng);
     return this.#betterOf(this.#backends[first] as Backend<E>, this.#backends[second] as Backend<E>, criteria);
   }
 

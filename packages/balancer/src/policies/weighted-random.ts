@@ -6,10 +6,7 @@ import type { Backend } from "../pool/backend.ts";
 
 /** Sends each call to a random endpoint, by weight. Takes constant time. */
 export function weightedRandom<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
-  return createBalancer(
-    { isSticky: false, needsTime: false, createSelector: () => new WeightedRandomSelector<E>() },
-    options,
-  );
+  return createBalancer({ createSelector: () => new WeightedRandomSelector<E>() }, options);
 }
 
 class WeightedRandomSelector<E extends Endpoint> implements Selector<E> {
@@ -23,10 +20,10 @@ class WeightedRandomSelector<E extends Endpoint> implements Selector<E> {
 
   select(criteria: PickCriteria<E>): Backend<E> | undefined {
     const backends = this.#backends;
-    if (criteria.admitsAll) return backends[this.#table.draw(criteria.dice)];
-    // That many draws nearly always find an admitted one, by weight. If not, the first in order is taken.
+    if (criteria.admitsAll) return backends[this.#table.draw(criteria.rng)];
+    // n draws almost always find an eligible backend. Otherwise, fall back to a linear scan.
     for (let draws = 0; draws < backends.length; draws += 1) {
-      const backend = backends[this.#table.draw(criteria.dice)];
+      const backend = backends[this.#table.draw(criteria.rng)];
       if (backend !== undefined && criteria.admits(backend)) return backend;
     }
     return firstAdmitted(backends, 0, criteria);

@@ -1,15 +1,15 @@
 import type { Endpoint } from "../contract.ts";
 import { type ReportedWeightOptions, reportedWeight } from "../pool/load.ts";
-import { type Filled, filled } from "../pool/options.ts";
+import { assertAtLeast, type Filled, filled } from "../pool/options.ts";
 import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
-import { Schedule, wholeWeights } from "../numbers/schedule.ts";
+import { Schedule, integerWeights } from "../numbers/schedule.ts";
 import { type PickCriteria, type Selector, firstAdmitted } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
-/** A client begins at a random turn up to this one, so that many that start together do not all call the same endpoint at the same time. */
-const maxHeadStart = 1_024;
+/** Upper bound of the random start offset, which keeps clients that start together from calling in lockstep. */
+const maxStartOffset = 1_024;
 
-/** Reported weights are rounded to hundredths of their mean, and kept between a tenth and ten times the mean, as A58's scheduler does. */
+/** Reported weights are scaled to a mean of 100, rounded, and clamped to 0.1–10 times the mean, as in gRFC A58. */
 const meanReportedWeight = 100;
 const minReportedWeight = 10;
 const maxReportedWeight = 1_000;
@@ -17,15 +17,15 @@ const maxReportedWeight = 1_000;
 /** Options of {@link weightedRoundRobin}. */
 export interface WeightedRoundRobinOptions<E extends Endpoint = Endpoint> extends BalancerOptions<E> {
   /**
-   * Computes weights from the load that servers report (`Outcome.load`), after gRPC's proposal A58: `true` or options. An endpoint without
-   * a usable report gets the mean weight. With fewer than two reports, and by default, the endpoints' own weights are used.
+   * Computes weights from server load reports (`Outcome.load`) as in gRFC A58: `true` or options. An endpoint without a
+   * usable report gets the mean weight. By default, or with fewer than two reports, `Endpoint.weight` is used.
    */
   readonly reported?: true | ReportedWeightOptions | undefined;
 }
 
 /**
- * Sends calls to the endpoints in turn, by weight and evenly spread: weights 5, 1, 1 give a a b a c a a. Exact over each cycle of Σw picks,
- * and within one pick of the exact share at every moment.
+ * Smooth weighted round robin: weights 5, 1, 1 give a a b a c a a. Exact over each cycle of Σw picks, and always within
+ * one pick of the exact share.
  */
 export function weightedRoundRobin<E extends Endpoint = Endpoint>(
   options: WeightedRoundRobinOptions<E> = {},
@@ -33,7 +33,7 @@ export function weightedRoundRobin<E extends Endpoint = Endpoint>(
   const { reported } = options;
   const settings = reported === undefined ? undefined : reportedWeightSettings(reported === true ? {} : reported);
   const createSelector = () => new WeightedRoundRobinSelector<E>(settings);
-  return createBalancer({ isSticky: false, needsTime: settings !== undefined, createSelector }, options);
+  return createBalancer({ needsTime: settings !== undefined, createSelector }, options);
 }
 
 class WeightedRoundRobinSelector<E extends Endpoint> implements Selector<E> {
@@ -64,7 +64,7 @@ class WeightedRoundRobinSelector<E extends Endpoint> implements Selector<E> {
       const backend = backends[this.#schedule.next()];
       if (backend !== undefined && (criteria.admitsAll || criteria.admits(backend))) return backend;
     }
-    // A heavy endpoint that is not admitted can have had all these turns.
+    // An ineligible endpoint with a large weight may have taken all of those turns.
     return firstAdmitted(backends, 0, criteria);
   }
 
@@ -84,22 +84,19 @@ class WeightedRoundRobinSelector<E extends Endpoint> implements Selector<E> {
 
   #setWeights(weights: readonly number[]): void {
     this.#weights = weights;
-    this.#schedule = new Schedule(wholeWeights(weights));
+    this.#schedule = new Schedule(integerWeights(weights));
     this.#isStarted = false;
   }
 
   #start(criteria: PickCriteria<E>): void {
     this.#isStarted = true;
-    const headStart = criteria.dice.below(Math.min(this.#schedule.length, maxHeadStart));
-    for (let turn = 0; turn < headStart; turn += 1) this.#schedule.next();
+    const startOffset = criteria.rng.below(Math.min(this.#schedule.length, maxStartOffset));
+    for (let turn = 0; turn < startOffset; turn += 1) this.#schedule.next();
   }
 }
 
 function reportedWeightSettings(options: ReportedWeightOptions): Filled<ReportedWeightOptions> {
   const settings = filled(options, { blackoutMs: 10_000, expiryMs: 180_000, periodMs: 1_000, errorPenalty: 1 });
-  for (const [name, value] of Object.entries(settings)) {
-    if (Number.isFinite(value) && value >= 0) continue;
-    throw new RangeError(`Cannot create a balancer: reported.${name} is ${value}, expected a finite number ≥ 0`);
-  }
+  for (const [name, value] of Object.entries(settings)) assertAtLeast(`reported.${name}`, value, 0);
   return { ...settings, periodMs: Math.max(100, settings.periodMs) };
 }

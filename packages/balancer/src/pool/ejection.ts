@@ -1,45 +1,43 @@
-import { type Filled, filled } from "./options.ts";
+import { assertAtLeast, type Filled, filled } from "./options.ts";
 
 /**
- * Finds endpoints that fail more often than others, by the arithmetic of gRPC's proposal A50 on counts of calls.
- *
- * Differences: there is no random enforcement, and `maxPercent` is never exceeded (A50 checks before it ejects, and so may end one above
- * it), except that one endpoint may always be ejected.
+ * Outlier detection as in gRFC A50, with two differences: there is no enforcement percentage, and `maxPercent` is never
+ * exceeded (A50 may exceed it by one endpoint), except that one endpoint may always be ejected.
  */
 
 /** Ejects endpoints whose success rate is far below the others'. */
 export interface SuccessRateOptions {
-  /** An endpoint is ejected if its success rate is below mean − this × standard deviation. Default 1.9. */
+  /** Ejects an endpoint whose success rate is this many standard deviations below the mean. Default 1.9. */
   readonly standardDeviations?: number | undefined;
-  /** Judged only if this many endpoints had `minCalls`. Default 5. */
+  /** The rule applies only if at least this many endpoints had `minCalls` calls. Default 5. */
   readonly minEndpoints?: number | undefined;
-  /** An endpoint with fewer calls in the interval is not judged. Default 100. */
+  /** Endpoints with fewer calls in the interval are not evaluated. Default 100. */
   readonly minCalls?: number | undefined;
 }
 
-/** Ejects endpoints that fail too often, whatever the others do. */
+/** Ejects endpoints whose failure percentage exceeds a fixed threshold. */
 export interface FailurePercentageOptions {
   /** An endpoint is ejected if more than this percentage of its calls failed. Default 85. */
   readonly threshold?: number | undefined;
-  /** Judged only if this many endpoints had `minCalls`. Default 5. */
+  /** The rule applies only if at least this many endpoints had `minCalls` calls. Default 5. */
   readonly minEndpoints?: number | undefined;
-  /** An endpoint with fewer calls in the interval is not judged. Default 50. */
+  /** Endpoints with fewer calls in the interval are not evaluated. Default 50. */
   readonly minCalls?: number | undefined;
 }
 
-/** Ejects endpoints that fail more than others: they get no calls for a while. */
+/** Outlier ejection (gRFC A50): temporarily stops sending calls to endpoints with a high failure rate. */
 export interface EjectionOptions {
-  /** How often endpoints are judged, by the calls since the last time, in milliseconds. Default 10,000. */
+  /** Interval between outlier detection sweeps, in milliseconds. Default 10,000. */
   readonly intervalMs?: number | undefined;
-  /** The first ejection lasts this long, the n-th n times as long. Milliseconds. Default 30,000. */
+  /** Base ejection time, in milliseconds. An endpoint's n-th ejection lasts n times as long. Default 30,000. */
   readonly baseMs?: number | undefined;
-  /** Longest ejection, in milliseconds. Default 300,000. */
+  /** Maximum ejection time, in milliseconds. Default 300,000. */
   readonly longestMs?: number | undefined;
-  /** Largest percentage of `up` and `suspect` endpoints ejected at a time; one always may be. Default 10. */
+  /** Maximum percentage of `up` and `suspect` endpoints ejected at once; one is always allowed. Default 10. */
   readonly maxPercent?: number | undefined;
-  /** `false` leaves this rule out. Default: on. */
+  /** Ejection by success rate. `false` disables it. Default: on. */
   readonly successRate?: SuccessRateOptions | false | undefined;
-  /** `false` leaves this rule out. Default: on. */
+  /** Ejection by failure percentage. `false` disables it. Default: on. */
   readonly failurePercentage?: FailurePercentageOptions | false | undefined;
 }
 
@@ -63,8 +61,7 @@ export interface CallCounts {
 export function ejectionSettings(options: EjectionOptions = {}): EjectionSettings {
   const { intervalMs = 10_000, baseMs = 30_000, longestMs = 300_000, maxPercent = 10 } = options;
   for (const [name, value] of Object.entries({ intervalMs, baseMs, longestMs, maxPercent })) {
-    if (Number.isFinite(value) && value >= 0) continue;
-    throw new RangeError(`Cannot create a balancer: ejection.${name} is ${value}, expected a finite number ≥ 0`);
+    assertAtLeast(`ejection.${name}`, value, 0);
   }
   return {
     intervalMs,
@@ -94,7 +91,7 @@ export function ejectionMs(times: number, settings: EjectionSettings): number {
   return Math.min(settings.baseMs * times, Math.max(settings.baseMs, settings.longestMs));
 }
 
-/** Indices of endpoints to eject, those found by success rate first. */
+/** Returns the indices of the endpoints to eject, success rate outliers first. */
 export function outliers(counts: readonly CallCounts[], settings: EjectionSettings): number[] {
   return [
     ...new Set([...bySuccessRate(counts, settings.successRate), ...byFailures(counts, settings.failurePercentage)]),
@@ -103,36 +100,28 @@ export function outliers(counts: readonly CallCounts[], settings: EjectionSettin
 
 function bySuccessRate(counts: readonly CallCounts[], rule: EjectionSettings["successRate"]): number[] {
   if (rule === undefined) return [];
-  const judged = indicesOf(counts, rule.minCalls);
-  if (judged.length === 0 || judged.length < rule.minEndpoints) return [];
-  const rates = judged.map((index) => successRateOf(counts[index]));
-  const mean = rates.reduce((sum, rate) => sum + rate, 0) / rates.length;
-  const variance = rates.reduce((sum, rate) => sum + (rate - mean) ** 2, 0) / rates.length;
-  const least = mean - Math.sqrt(variance) * rule.standardDeviations;
-  return judged.filter((index) => successRateOf(counts[index]) < least);
+  const rates = candidates(counts, rule).map(({ index, successes, calls }) => ({ index, rate: successes / calls }));
+  const mean = rates.reduce((sum, { rate }) => sum + rate, 0) / rates.length;
+  const variance = rates.reduce((sum, { rate }) => sum + (rate - mean) ** 2, 0) / rates.length;
+  const minRate = mean - Math.sqrt(variance) * rule.standardDeviations;
+  return rates.filter(({ rate }) => rate < minRate).map(({ index }) => index);
 }
 
 function byFailures(counts: readonly CallCounts[], rule: EjectionSettings["failurePercentage"]): number[] {
   if (rule === undefined) return [];
-  const judged = indicesOf(counts, rule.minCalls);
-  if (judged.length === 0 || judged.length < rule.minEndpoints) return [];
-  return judged.filter((index) => failurePercentageOf(counts[index]) > rule.threshold);
+  const failing = candidates(counts, rule).filter(({ failures, calls }) => (100 * failures) / calls > rule.threshold);
+  return failing.map(({ index }) => index);
 }
 
-function indicesOf(counts: readonly CallCounts[], minCalls: number): number[] {
-  return [...counts.keys()].filter((index) => callsOf(counts[index]) >= Math.max(1, minCalls));
-}
-
-function callsOf(counts: CallCounts | undefined): number {
-  return counts === undefined ? 0 : counts.successes + counts.failures;
-}
-
-function successRateOf(counts: CallCounts | undefined): number {
-  return counts === undefined ? 0 : counts.successes / callsOf(counts);
-}
-
-function failurePercentageOf(counts: CallCounts | undefined): number {
-  return counts === undefined ? 0 : (100 * counts.failures) / callsOf(counts);
+/** The endpoints that had at least `minCalls` calls, or none if there are fewer than `minEndpoints` of them. */
+function candidates(
+  counts: readonly CallCounts[],
+  { minCalls, minEndpoints }: { readonly minCalls: number; readonly minEndpoints: number },
+): (CallCounts & { readonly index: number; readonly calls: number })[] {
+  const found = counts
+    .map(({ successes, failures }, index) => ({ index, successes, failures, calls: successes + failures }))
+    .filter(({ calls }) => calls >= Math.max(1, minCalls));
+  return found.length < minEndpoints ? [] : found;
 }
 
 function rule<T extends object>(given: T | false | undefined, defaults: Filled<T>): Filled<T> | undefined {

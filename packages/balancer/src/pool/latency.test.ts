@@ -177,7 +177,7 @@ test("a shared pool takes its options from createPool, not from its balancers", 
   const pool = createPool();
   assert.throws(
     () => peakEwma({ pool, decayMs: 5 }),
-    new TypeError("Cannot create a balancer: decayMs is given beside pool, expected it in createPool"),
+    new TypeError("Cannot create a balancer: decayMs cannot be combined with pool; pass it to createPool()"),
   );
   const one = peakEwma({ pool });
   const other = peakEwma({ pool });

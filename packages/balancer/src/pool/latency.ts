@@ -1,61 +1,60 @@
 import type { Endpoint } from "../contract.ts";
 import { decay, decayAt } from "../numbers/decay.ts";
 import type { PoolCore } from "./pool.ts";
-import { type Backend, firstPatience } from "./backend.ts";
+import { type Backend, firstProbeInterval } from "./backend.ts";
+import { assertAtLeast } from "./options.ts";
 
 /**
- * Estimates latency by the peak EWMA of Finagle, a moving average that rises at once and falls slowly: a sample above the estimate replaces
- * it, a lower one pulls it down, the more so the older the estimate is. Without samples it decays, so that an endpoint that was slow once
- * is tried again.
+ * Latency estimation by Finagle's peak EWMA: a sample above the estimate replaces it, and a lower sample pulls it down
+ * in proportion to its age. Without samples the estimate decays, so that a slow endpoint is eventually retried.
  *
- * Finagle's would take one slow answer for a slow endpoint. But a pause of a process, or work that is done once (lazy compilation, empty
- * caches), makes single answers a hundred times slower, and of two equal endpoints one would be without calls for many seconds. So
+ * A process pause or a warm-up (lazy compilation, cold caches) can make a single response 100 times slower, which in
+ * Finagle would starve a healthy endpoint for many seconds. Therefore:
+ * - a sample is the minimum of the last two latencies, and endpoints with a single response count as equal;
+ * - the estimate drops immediately to a much lower sample;
+ * - a slow endpoint is probed after losing 8 picks, and the interval grows eightfold while it stays slow.
  *
- * - an answer counts as the faster of it and the one before, and endpoints with one answer count as equal;
- * - the estimate falls at once to a far lower answer;
- * - an endpoint that seems slow is tried again after 8 calls that it would have got, and if it is still slow, after eight times as many.
- *
- * Failures do not change the estimate. They set a penalty beside it, which decays faster, and the endpoint counts as the larger of the two.
- * So an endpoint that fails fast attracts no calls, and one that recovers counts as fast as before.
+ * Failures set a separate penalty, which decays faster, and the cost is the larger of estimate and penalty. An endpoint
+ * that fails fast therefore attracts no traffic, and an endpoint that recovers regains its earlier estimate.
  */
 
-/** How long measured latency and failures count. */
+/** Options for latency estimation and failure penalties. */
 export interface LatencyOptions {
   /**
-   * Time constant of the latency estimate, in milliseconds: without samples it falls to 37 % in this time. Default 10,000, as in Finagle.
-   * With a smaller value a slow endpoint is tried again sooner.
+   * Time constant of the latency estimate, in milliseconds: without samples it decays to 37 % in this time. Default
+   * 10,000, as in Finagle. With a smaller value, a slow endpoint is retried sooner.
    */
   readonly decayMs?: number | undefined;
   /**
-   * Largest latency that failures in a row count as, in milliseconds. Default 5,000, as in Linkerd. 0 turns the penalty off: a failure then
-   * counts as an answer, and an endpoint that fails fast attracts traffic.
+   * Maximum latency penalty for consecutive failures, in milliseconds. Default 5,000, as in Linkerd. 0 disables the
+   * penalty: a failure is then a normal latency sample, and an endpoint that fails fast attracts traffic.
    */
   readonly penaltyMs?: number | undefined;
 }
 
-/** Latencies are alike if the longer is at most this many times the shorter, and the milliseconds that pauses of a process commonly add. */
-const alikeFactor = 2;
-const alikeMs = 1;
+/** Latencies are similar if they are within `similarFactor` of each other, plus `similarMs` for process pauses. */
+const similarFactor = 2;
+const similarMs = 1;
 
 /**
- * The penalty of a first failure, in typical latencies; each further one in a row doubles it. A single failure costs the endpoint its calls
- * for a second or two.
+ * Penalty of a first failure, as a multiple of the typical latency. Each consecutive failure doubles it. A single
+ * failure diverts traffic from the endpoint for a second or two.
  */
 const firstPenaltyFactor = 8;
 
-/** Penalties decay this many times faster than estimates, so that an endpoint that has recovered is tried within one `decayMs`. */
+/** Penalties decay this much faster than estimates, so that a recovered endpoint is retried within `decayMs`. */
 const penaltyDecayFactor = 5;
 
-/** Typical latency before any call has been answered: the value that Linkerd begins with. */
+/** Typical latency assumed before the first response: Linkerd's initial value. */
 const unknownMs = 30;
 
 /** Weight of one sample in the moving average of the pool. */
-const typicalShare = 1 / 16;
+const sampleWeight = 1 / 16;
 
-/** Lower bounds are not doubled beyond this. */
+/** Limit for doubling the lower bounds of consecutive cancelled attempts. */
 const maxDoubledMs = 5_000;
 
-/** Longer times count as an hour. */
+/** Elapsed times are clamped to one hour. */
 const maxElapsedMs = 3_600_000;
 
 /** Keeps the latency estimates and penalties of one pool's backends. */
@@ -75,25 +74,25 @@ export class LatencyEstimator {
     this.penaltyMs = penaltyMs;
   }
 
-  /** Takes the time of an answered attempt as a sample. */
-  recordAnswer<E extends Endpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
-    const answerMs = clamp(elapsedMs);
-    const sampleMs = Math.min(answerMs, backend.lastAnswerMs);
-    backend.lastAnswerMs = answerMs;
-    this.typicalMs += (sampleMs - this.typicalMs) * typicalShare;
+  /** Records the latency of an attempt that got a response. */
+  recordResponse<E extends Endpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
+    const responseMs = clamp(elapsedMs);
+    const sampleMs = Math.min(responseMs, backend.lastResponseMs);
+    backend.lastResponseMs = responseMs;
+    this.typicalMs += (sampleMs - this.typicalMs) * sampleWeight;
     backend.failureStreak = 0;
     backend.boundStreak = 0;
-    if (sampleMs < this.typicalMs || areAlike(sampleMs, this.typicalMs)) backend.patience = firstPatience;
-    backend.isFirstAnswer = !backend.hasLatency;
+    if (sampleMs < this.typicalMs || areSimilar(sampleMs, this.typicalMs)) backend.probeInterval = firstProbeInterval;
+    backend.hasSingleSample = !backend.hasLatency;
     const kept = backend.hasLatency ? decay((nowMs - backend.latencyAtMs) * this.#decayRate) : 0;
     const estimateMs = backend.latencyMs * kept;
-    const isFar = !areAlike(sampleMs, estimateMs);
+    const isFar = !areSimilar(sampleMs, estimateMs);
     setEstimate(backend, sampleMs > estimateMs || isFar ? sampleMs : estimateMs + sampleMs * (1 - kept), nowMs);
   }
 
   /**
-   * Takes the time of an attempt without answer: latency is at least that. How much more is unknown, so each further one in a row counts
-   * double the one before. Otherwise an endpoint whose calls are all given up for a hedge would seem hardly slower than the hedge's delay.
+   * Records the duration of an attempt that got no response as a lower bound on latency. Consecutive bounds are
+   * doubled; otherwise an endpoint that always loses to a hedged attempt would appear no slower than the hedging delay.
    */
   recordLowerBound<E extends Endpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
     const isLong = clamp(elapsedMs) >= this.typicalMs;
@@ -103,7 +102,7 @@ export class LatencyEstimator {
     const boundMs = Math.max(clamp(elapsedMs), Math.min(clamp(elapsedMs) * 2 ** doublings, maxDoubledMs));
     if (boundMs <= this.estimateMs(backend, nowMs)) return;
     setEstimate(backend, boundMs, nowMs);
-    backend.isFirstAnswer = false;
+    backend.hasSingleSample = false;
     backend.boundStreak += 1;
   }
 
@@ -111,7 +110,7 @@ export class LatencyEstimator {
   recordFailure<E extends Endpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
     const streak = backend.failureStreak + 1;
     if (this.penaltyMs === 0) {
-      this.recordAnswer(backend, elapsedMs, nowMs);
+      this.recordResponse(backend, elapsedMs, nowMs);
       backend.failureStreak = streak;
       return;
     }
@@ -136,18 +135,18 @@ export class LatencyEstimator {
     return backend.hasLatency ? backend.latencyMs * decay((nowMs - backend.latencyAtMs) * this.#decayRate) : 0;
   }
 
-  /** What is left of the penalty. */
+  /** Returns the backend's failure penalty after decay. */
   penaltyLeftMs<E extends Endpoint>(backend: Backend<E>, nowMs: number): number {
     const ageMs = nowMs - backend.penaltyAtMs;
-    // The little that is left after `decayMs` would still be many times the latency of a fast endpoint.
+    // Cut off at `decayMs`: the remainder would still be many times the latency of a fast endpoint.
     if (!backend.isPenalized || ageMs >= this.#decayMs) return 0;
     return backend.penaltyMs * decay((ageMs * penaltyDecayFactor) / this.#decayMs);
   }
 }
 
-/** Whether two latencies are so close that the difference says nothing about their endpoints. */
-export function areAlike(oneMs: number, otherMs: number): boolean {
-  return oneMs <= (otherMs + alikeMs) * alikeFactor && otherMs <= (oneMs + alikeMs) * alikeFactor;
+/** Whether the difference between two latencies is within noise. */
+export function areSimilar(oneMs: number, otherMs: number): boolean {
+  return oneMs <= (otherMs + similarMs) * similarFactor && otherMs <= (oneMs + similarMs) * similarFactor;
 }
 
 function setEstimate<E extends Endpoint>(backend: Backend<E>, latencyMs: number, nowMs: number): void {
@@ -158,9 +157,4 @@ function setEstimate<E extends Endpoint>(backend: Backend<E>, latencyMs: number,
 
 function clamp(elapsedMs: number): number {
   return elapsedMs > 0 ? Math.min(elapsedMs, maxElapsedMs) : 0;
-}
-
-function assertAtLeast(name: string, value: number, least: number): void {
-  if (Number.isFinite(value) && value >= least) return;
-  throw new RangeError(`Cannot create a balancer: ${name} is ${value}, expected a finite number ≥ ${least}`);
 }

@@ -5,23 +5,23 @@ import type { Backend } from "./backend.ts";
 /** Reported load older than this is ignored, in milliseconds. */
 const loadExpiryMs = 10_000;
 
-/** Bound of a reported event-loop delay, so that one absurd report cannot rule an endpoint out. */
+/** Cap on reported event loop delay, so that one bogus report cannot exclude an endpoint. */
 const maxLoopDelayMs = 1_000;
 
-/** Bound of reported calls in flight: more than any process holds. */
+/** Cap on reported calls in flight, above any realistic value. */
 const maxInFlight = 100_000;
 
-/** Bound of reported utilization: 100 times the server's capacity. */
+/** Cap on reported utilization: 100 times the server's capacity. */
 const maxUtilization = 100;
 
-/** Bound of reported calls per second: more than any process answers. */
+/** Cap on reported calls per second, above any realistic value. */
 const maxCallsPerSecond = 10_000_000;
 
 /** Weight of one report in the moving average of the pool. */
-const typicalShare = 1 / 16;
+const sampleWeight = 1 / 16;
 
-/** However many calls a server reports, the expected wait there is at most this many times longer. */
-const maxCrowdingFactor = 4;
+/** Cap on the cost multiplier for a server's reported calls in flight. */
+const maxLoadFactor = 4;
 
 /** Keeps the load that servers report, for one pool. */
 export class LoadTracker {
@@ -40,7 +40,7 @@ export class LoadTracker {
     if (inFlight >= 0) {
       backend.serverInFlight = inFlight;
       backend.serverInFlightAtMs = nowMs;
-      this.#typicalInFlight += (inFlight - this.#typicalInFlight) * typicalShare;
+      this.#typicalInFlight += (inFlight - this.#typicalInFlight) * sampleWeight;
     }
     const utilization = clamped(report.utilization, maxUtilization);
     const callsPerSecond = clamped(report.callsPerSecond, maxCallsPerSecond);
@@ -53,13 +53,13 @@ export class LoadTracker {
   }
 
   /**
-   * How many times longer than usual a call is expected to wait at this server, 1 to 4: the square root of its calls in flight ÷ the
-   * average of all servers. Never below 1: a slow server that few clients use reports few calls, and must not attract more for that.
+   * Returns a cost multiplier from 1 to 4: the square root of the server's calls in flight ÷ the average of all
+   * servers. Never below 1, because a slow server that clients avoid reports few calls, and must not attract more.
    */
-  crowdingFactor<E extends Endpoint>(backend: Backend<E>, nowMs: number): number {
+  loadFactor<E extends Endpoint>(backend: Backend<E>, nowMs: number): number {
     const inFlight = serverInFlight(backend, nowMs);
     if (inFlight <= this.#typicalInFlight) return 1;
-    return Math.min(maxCrowdingFactor, Math.sqrt((inFlight + 1) / (this.#typicalInFlight + 1)));
+    return Math.min(maxLoadFactor, Math.sqrt((inFlight + 1) / (this.#typicalInFlight + 1)));
   }
 }
 
@@ -73,7 +73,7 @@ export function serverInFlight<E extends Endpoint>(backend: Backend<E>, nowMs: n
   return nowMs - backend.serverInFlightAtMs < loadExpiryMs ? backend.serverInFlight : -1;
 }
 
-/** How weights are computed from reported load, after gRPC's proposal A58. */
+/** Options for computing weights from server load reports, as in gRFC A58. */
 export interface ReportedWeightOptions {
   /** Reports are used only after the endpoint has reported for this long, in milliseconds. Default 10,000. */
   readonly blackoutMs?: number | undefined;
@@ -81,11 +81,11 @@ export interface ReportedWeightOptions {
   readonly expiryMs?: number | undefined;
   /** How often weights are computed, in milliseconds. Default 1,000, at least 100. */
   readonly periodMs?: number | undefined;
-  /** Factor for the share of failing calls, which is added to the utilization. Default 1. */
+  /** Multiplier of the error rate, which is added to the utilization. Default 1. */
   readonly errorPenalty?: number | undefined;
 }
 
-/** The weight by reported load: calls per second ÷ (utilization + share of errors × penalty). 0 if there is no usable report. */
+/** Returns calls per second ÷ (utilization + error rate × penalty), or 0 if there is no usable load report. */
 export function reportedWeight<E extends Endpoint>(
   backend: Backend<E>,
   nowMs: number,
@@ -93,13 +93,13 @@ export function reportedWeight<E extends Endpoint>(
 ): number {
   if (backend.weightReportedAtMs === Number.NEGATIVE_INFINITY) return 0;
   if (nowMs - backend.weightReportedAtMs >= options.expiryMs) {
-    // From here on it counts as an endpoint that never reported: its next report begins a new blackout.
+    // Forget the expired report, so that the next report starts a new blackout period.
     backend.weightReportedAtMs = Number.NEGATIVE_INFINITY;
     return 0;
   }
   if (nowMs - backend.weightReportsSinceMs < options.blackoutMs) return 0;
-  const errorShare = backend.errorsPerSecond / backend.callsPerSecond;
-  return backend.callsPerSecond / (backend.utilization + errorShare * options.errorPenalty);
+  const errorRate = backend.errorsPerSecond / backend.callsPerSecond;
+  return backend.callsPerSecond / (backend.utilization + errorRate * options.errorPenalty);
 }
 
 /** `value` clamped to 0–`max`, or −1 if it is not a number. */

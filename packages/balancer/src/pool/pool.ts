@@ -1,6 +1,6 @@
 import type { Endpoint, Outcome, Random, Tier } from "../contract.ts";
 import { defaultNow } from "../numbers/defaults.ts";
-import { Dice } from "../numbers/rng.ts";
+import { Rng } from "../numbers/rng.ts";
 import {
   type EjectionSettings,
   type EjectionOptions,
@@ -12,28 +12,27 @@ import {
 import { LatencyEstimator, type LatencyOptions } from "./latency.ts";
 import { LoadTracker, loopDelayMs, serverInFlight } from "./load.ts";
 import { levels, Backend } from "./backend.ts";
+import { assertOption } from "./options.ts";
 
-/**
- * Below this share of endpoints that are not ejected, ejections are ignored: the fault is then more likely in the client or the network.
- */
+/** If less than this fraction of endpoints remains, ejections are ignored: the client or network is suspect. */
 const defaultPanicThreshold = 0.5;
 
-/** While calls are in flight, only one pick in this many reads the clock … */
+/** While calls are in flight, the clock is read once per this many picks, or less often. */
 const minPicksPerReading = 64;
-/** … or even fewer, down to one in this many, as long as less than a millisecond passes between two readings. */
+/** The longest interval between clock reads, in picks. Reached only while reads are less than 1 ms apart. */
 const maxPicksPerReading = 8_192;
 
-/** Options of a pool: time, randomness, and how endpoints are judged. */
+/** Options of a pool: clock, random number generator, latency estimation and outlier ejection. */
 export interface PoolOptions extends LatencyOptions {
   /** Returns the time in milliseconds, monotonic. Default: `performance.now`. */
   readonly now?: (() => number) | undefined;
-  /** Default: a built-in generator, seeded from `Math.random`. */
+  /** Random number generator. Default: a built-in generator, seeded from `Math.random`. */
   readonly random?: Random | undefined;
-  /** Ejects endpoints that fail more than others, judged at intervals. Default: none; `{}` for gRPC's defaults. */
+  /** Outlier ejection: temporarily skips endpoints that fail often. Default: none; `{}` for gRPC's defaults. */
   readonly ejection?: EjectionOptions | undefined;
   /**
-   * When a smaller share than this of the `up` and `suspect` endpoints is not ejected, ejected ones are used too (panic). Default 0.5; 0
-   * for never.
+   * Panic mode: if less than this fraction of the `up` and `suspect` endpoints remains after ejection, ejected
+   * endpoints are used too. Default 0.5; 0 disables it.
    */
   readonly panicThreshold?: number | undefined;
 }
@@ -41,31 +40,31 @@ export interface PoolOptions extends LatencyOptions {
 /** Statistics of one endpoint. */
 export interface EndpointStats {
   readonly id: string;
-  /** `undefined` if it gets no calls: draining, or of weight 0. */
+  /** The endpoint's priority tier, or `undefined` if it is draining or has weight 0. */
   readonly tier: Tier | undefined;
   readonly isEjected: boolean;
-  /** Picked and not yet done. */
+  /** Number of attempts picked and not yet reported to `done`. */
   readonly inFlight: number;
-  /** Estimated latency; `undefined` before the first answer. */
+  /** Estimated latency, or `undefined` before the first response. */
   readonly latencyMs: number | undefined;
-  /** The latency that its recent failures count as. Decays with time. */
+  /** Latency penalty for recent failures. Decays over time. */
   readonly penaltyMs: number;
-  /** Failures in a row. */
+  /** Number of consecutive failures. */
   readonly failureStreak: number;
-  /** As the server last reported; 0 once the report is older than 10 s. */
+  /** The event loop delay that the server last reported, or 0 if the report is older than 10 s. */
   readonly eventLoopDelayMs: number;
-  /** As the server last reported; `undefined` once the report is older than 10 s. */
+  /** The calls in flight that the server last reported, or `undefined` if the report is older than 10 s. */
   readonly serverInFlight: number | undefined;
 }
 
 /** Endpoints with their statistics. Survives updates, and may be shared by several balancers. */
 export interface Pool<E extends Endpoint = Endpoint> {
-  /** As {@link Balancer.update}; it applies to every balancer that uses this pool. */
+  /** Replaces the endpoints of every balancer that uses this pool. See {@link Balancer.update}. */
   update(endpoints: readonly E[]): void;
   /**
-   * Ejects an endpoint for `forMs`, or by default for `baseMs` × the number of its recent ejections. The client's circuit breakers use
-   * this. Returns `false`, and changes nothing, if the endpoint is unknown, neither `up` nor `suspect`, or ejected already, or if
-   * `maxPercent` allows no further ejection.
+   * Ejects an endpoint for `forMs`, by default `baseMs` × the number of its recent ejections. Used by the client's
+   * circuit breakers. Returns `false` and does nothing if the endpoint is unknown, neither `up` nor `suspect`, or
+   * already ejected, or if `maxPercent` would be exceeded.
    */
   eject(id: string, forMs?: number): boolean;
   /** Ends an ejection early. Returns `false` if the endpoint was not ejected. */
@@ -79,34 +78,31 @@ export function createPool<E extends Endpoint = Endpoint>(options?: PoolOptions)
   return new PoolCore(options);
 }
 
-/** The pool, with what balancers and policies need of it. */
+/** The implementation of {@link Pool}, with the internal members that balancers and policies use. */
 export class PoolCore<E extends Endpoint> implements Pool<E> {
-  readonly dice: Dice;
+  readonly rng: Rng;
   readonly latency: LatencyEstimator;
-  /**
-   * Where a pick computes the costs that it compares. An array, because engines may allocate memory for a number that a function returns,
-   * and picks allocate nothing.
-   */
+  /** Scratch space for the two costs that a pick compares, because V8 may heap-allocate a returned float. */
   readonly costs: Float64Array = new Float64Array(2);
   readonly load: LoadTracker = new LoadTracker();
-  /** In the order of the latest update. */
+  /** The backends, in the order of the latest update. */
   backends: readonly Backend<E>[] = [];
-  /** Incremented when the list of backends changes, or the level, weight or zone of any: balancers then update their selectors. */
+  /** Incremented when the backend list or any level, weight or zone changes. Balancers then update selectors. */
   version = 0;
   /** Calls in flight, over all backends, removed ones included. */
   inFlight = 0;
-  /** Incremented only when the list of backends changes, or the weight, zone or key of any. Hashing policies then build new tables. */
+  /** Incremented when the backend list or any weight, zone or key changes. Hashing policies then rebuild tables. */
   membership = 0;
-  /** When the next sweep is due, or the end of an ejection. Infinity if there is none. */
+  /** Time of the next outlier sweep or ejection expiry, or Infinity if there is none. */
   dueAtMs: number = Number.POSITIVE_INFINITY;
-  /** When a backend last began to take calls, after the first update. For slow start. */
+  /** When the most recent slow start began. */
   lastStartMs: number = Number.NEGATIVE_INFINITY;
   /** Whether so many backends are ejected that ejections are ignored. */
   isPanic = false;
   readonly #now: () => number;
-  /** The time at the latest reading of the clock. In an array, because engines may allocate memory for each new value of a number field. */
+  /** The cached time. A typed array, because V8 may heap-allocate each new value of a float field. */
   readonly #clock = new Float64Array(1);
-  /** Picks since the clock was last read, and at how many it is read again. */
+  /** Picks since the last clock read, and the number of picks between reads. */
   #picksSinceReading = 0;
   #picksPerReading = minPicksPerReading;
   readonly #ejectionSettings: EjectionSettings;
@@ -117,18 +113,16 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
 
   constructor(options: PoolOptions = {}) {
     const { panicThreshold = defaultPanicThreshold } = options;
-    if (!(panicThreshold >= 0 && panicThreshold <= 1)) {
-      throw new RangeError(`Cannot create a balancer: panicThreshold is ${panicThreshold}, expected 0 to 1`);
-    }
+    assertOption("panicThreshold", panicThreshold, panicThreshold >= 0 && panicThreshold <= 1, "0 to 1");
     this.#now = options.now ?? defaultNow;
-    this.dice = new Dice(options.random);
+    this.rng = new Rng(options.random);
     this.latency = new LatencyEstimator(options);
     this.#ejectionSettings = ejectionSettings(options.ejection);
     this.#isSweeping = options.ejection !== undefined;
     this.#panicThreshold = panicThreshold;
   }
 
-  /** The time at the latest reading of the clock. */
+  /** The time of the latest clock read. */
   get nowMs(): number {
     return this.#clock[0] as number;
   }
@@ -156,7 +150,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
       backends.push(backend);
     }
     for (const [id, backend] of before) if (after.get(id) !== backend) backend.level = levels.unusable;
-    // A copy without the spare room that `push` reserves.
+    // Copy the array to drop the spare capacity that `push` reserves.
     this.backends = backends.slice();
     this.#byId = after;
     if (membershipChanged) this.membership += 1;
@@ -165,9 +159,9 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   }
 
   /**
-   * The backend of each endpoint, by id: the existing one, or a new one for a new or restarted endpoint.
+   * Maps each endpoint id to its existing backend, or to a new backend if the endpoint is new or restarted.
    *
-   * @throws RangeError for a repeated id or a wrong weight
+   * @throws RangeError for a duplicate id or an invalid weight
    */
   #match(endpoints: readonly E[]): Map<string, Backend<E>> {
     const matched = new Map<string, Backend<E>>();
@@ -217,7 +211,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     });
   }
 
-  /** Reads the clock, unless the caller just did, and returns the time. */
+  /** Updates the cached time from `givenMs`, or else from the clock, and returns it. */
   readClock(givenMs?: number): number {
     this.#picksSinceReading = 0;
     this.#clock[0] = givenMs ?? this.#now();
@@ -225,8 +219,8 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   }
 
   /**
-   * Updates `nowMs` for a pick, and runs what is due by then. Reading a clock can cost more than all the rest of a pick, and allocates a
-   * number. So while calls are in flight only one pick in many reads it; `recordOutcome` reads it at the end of each call anyway.
+   * Updates `nowMs` for a pick, and runs due sweeps and ejection expiries. A clock read allocates and can cost more
+   * than the rest of a pick, so most picks skip it while calls are in flight; `recordOutcome` reads the clock anyway.
    */
   tick(givenMs: number | undefined): void {
     this.#picksSinceReading += 1;
@@ -235,7 +229,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     if ((this.#clock[0] as number) >= this.dueAtMs) this.#runDue();
   }
 
-  /** Reads the clock, and sets after how many picks to read it again: about as many as come in a millisecond. */
+  /** Reads the clock, and adapts the number of picks between reads to about one read per millisecond. */
   #readClockAndPace(): void {
     const beforeMs = this.nowMs;
     const elapsedMs = this.readClock() - beforeMs;
@@ -250,7 +244,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     else {
       backend.successes += 1;
       if (outcome.untimed === true) backend.failureStreak = 0;
-      else this.latency.recordAnswer(backend, outcome.elapsedMs, nowMs);
+      else this.latency.recordResponse(backend, outcome.elapsedMs, nowMs);
     }
     if (outcome.load !== undefined) this.load.record(backend, outcome.load, nowMs);
     if (nowMs >= this.dueAtMs) this.#runDue();
@@ -292,10 +286,10 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
 
   /** Ejects outliers by the results since the last sweep. Returns whether any backend was ejected. */
   #sweep(nowMs: number): boolean {
-    const judged = this.backends.filter(isCounted);
+    const candidates = this.backends.filter(isCounted);
     let changed = false;
-    for (const index of outliers(judged, this.#ejectionSettings)) {
-      const backend = judged[index];
+    for (const index of outliers(candidates, this.#ejectionSettings)) {
+      const backend = candidates[index];
       if (backend !== undefined && !backend.isEjected && this.#ejectBackend(backend, nowMs)) changed = true;
     }
     for (const backend of this.backends) {
@@ -329,7 +323,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   #setLevels(): void {
     const counted = this.backends.filter(isCounted);
     const ejected = counted.filter(({ isEjected }) => isEjected);
-    // When an update has removed endpoints, more may be ejected than `maxPercent` allows: ends the ejections that would end first.
+    // If an update removed endpoints, `maxPercent` may be exceeded. End the ejections that would expire first.
     ejected.sort((a, b) => b.ejectedUntilMs - a.ejectedUntilMs);
     while (ejected.length > maxEjected(counted.length, this.#ejectionSettings.maxPercent)) {
       const backend = ejected.pop();

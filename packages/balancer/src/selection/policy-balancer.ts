@@ -13,21 +13,21 @@ const twoTo32 = 0x1_0000_0000;
 const poolOptionNames = ["now", "random", "decayMs", "penaltyMs", "ejection", "panicThreshold"] as const;
 
 /**
- * Options that every policy takes. For each pick the filters apply in this order: ejected endpoints are left out, local zones are
- * preferred, a subset is taken, new endpoints get only part of their share; then the policy chooses among the rest.
+ * Options common to all policies. Each pick applies outlier ejection, zone-aware routing, subsetting and slow start, in
+ * this order. The policy then chooses among the remaining endpoints.
  */
 export interface BalancerOptions<E extends Endpoint = Endpoint> extends PoolOptions {
-  /** A pool of endpoints that several balancers share, from `createPool`. Excludes the pool's options here. Default: its own pool. */
+  /** A shared pool from `createPool`, which then takes all pool options. Default: a private pool. */
   readonly pool?: Pool<E> | undefined;
-  /** Prefers endpoints in the client's zone. Default: all zones alike. */
+  /** Prefers endpoints in the client's zone. Default: no preference. */
   readonly zone?: ZoneOptions | undefined;
-  /** Uses only some of the endpoints. Default: all. */
+  /** Restricts this client to a subset of the endpoints. Default: all. */
   readonly subset?: SubsetOptions | undefined;
-  /** Gives endpoints that are added after the first update only part of their share at first. Default: the full share at once. */
+  /** Ramps up traffic to endpoints added after the first update. Default: the full share at once. */
   readonly slowStart?: SlowStartOptions | undefined;
 }
 
-/** What each policy returns: a {@link Balancer} with access to its pool. */
+/** A {@link Balancer} with access to its pool, as returned by every policy. */
 export interface PolicyBalancer<E extends Endpoint = Endpoint> extends Balancer<E> {
   /** The endpoints with their statistics. */
   readonly pool: Pool<E>;
@@ -42,11 +42,11 @@ interface CachedSelector<E extends Endpoint> {
 /** The backends of one zone, or of all zones, with the selector that chooses among them. */
 interface ZoneGroup<E extends Endpoint> {
   readonly selector: Selector<E>;
-  /** The zone is chosen by a random 32-bit number: the first group whose limit is above it. */
+  /** Cumulative share × 2³². A pick uses the first group whose limit exceeds a random 32-bit number. */
   readonly drawLimit: number;
 }
 
-/** The groups to try for one level. */
+/** The zone groups of one priority level. */
 interface LevelView<E extends Endpoint> {
   readonly level: number;
   readonly groups: readonly ZoneGroup<E>[];
@@ -62,17 +62,17 @@ export function createBalancer<E extends Endpoint>(
 
 class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
   readonly pool: PoolCore<E>;
-  readonly #policy: Policy<E>;
+  readonly #policy: Required<Policy<E>>;
   readonly #zone: ZoneOptions | undefined;
   readonly #subsetSize: number;
   readonly #subsetSeed: number;
   readonly #slowStart: SlowStartSettings | undefined;
-  /** Created when the first call with a hash key comes. */
+  /** Created lazily, for the first call with a hash key. */
   #hasher: Hasher | undefined = undefined;
   readonly #criteria: PickCriteria<E>;
   readonly #cachedSelectors = new Map<string, CachedSelector<E>>();
   #views: readonly LevelView<E>[] = [];
-  /** The only backend that may be picked, if there is just one: then there is nothing to choose. */
+  /** Fast path: set if exactly one backend is usable. */
   #onlyBackend: Backend<E> | undefined = undefined;
   /** The value of `pool.version` for which the views were built. */
   #version = 0;
@@ -80,16 +80,18 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
   #lastWarmedUpStartMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(policy: Policy<E>, pool: PoolCore<E>, { zone, subset, slowStart }: BalancerOptions<E>) {
+    const { isSticky = false, needsTime = false, createSelector } = policy;
     if (zone !== undefined) assertZone(zone);
     if (subset !== undefined) assertSubset(subset);
     this.pool = pool;
-    this.#policy = policy;
+    // The same shape for all policies keeps the property reads in `pick` monomorphic.
+    this.#policy = { isSticky, needsTime, createSelector };
     this.#zone = zone;
     this.#subsetSize = subset === undefined ? Number.POSITIVE_INFINITY : (subset.size ?? defaultSubsetSize);
-    this.#subsetSeed = subset === undefined ? 0 : (subset.seed ?? pool.dice.int32() >>> 0);
+    this.#subsetSeed = subset === undefined ? 0 : (subset.seed ?? pool.rng.int32() >>> 0);
     this.#slowStart = slowStart === undefined ? undefined : slowStartSettings(slowStart);
     this.#criteria = new PickCriteria(pool);
-    this.#criteria.isSticky = policy.isSticky;
+    this.#criteria.isSticky = isSticky;
   }
 
   update(endpoints: readonly E[]): void {
@@ -120,7 +122,7 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
     if (isWarming) this.#applySlowStart(criteria);
     if (this.#policy.isSticky) this.#setKey(criteria, request?.hashKey);
     const backend = this.#selectByLevel(criteria);
-    // So that the caller's function and what it refers to can be collected.
+    // Release the caller's closure for garbage collection.
     if (exclude !== undefined) criteria.exclude = undefined;
     if (isWarming) criteria.slowStart = undefined;
     return backend;
@@ -134,7 +136,7 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
       criteria.level = view.level;
       const backend = this.#selectFromZones(view.groups, criteria);
       if (backend !== undefined) return backend;
-      // Every candidate was skipped because of its slow start: takes one of them all the same.
+      // Slow start may have skipped every candidate, so try again without it.
       if (criteria.slowStart === undefined) continue;
       const { slowStart } = criteria;
       criteria.slowStart = undefined;
@@ -149,7 +151,7 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
     if (groups.length === 1) return groups[0]?.selector.select(criteria);
     const draw = this.#policy.isSticky
       ? avalanche(criteria.keyHigh ^ criteria.keyLow) >>> 0
-      : criteria.dice.int32() >>> 0;
+      : criteria.rng.int32() >>> 0;
     let chosen = 0;
     while (chosen < groups.length - 1 && draw >= (groups[chosen] as ZoneGroup<E>).drawLimit) chosen += 1;
     const backend = groups[chosen]?.selector.select(criteria);
@@ -163,8 +165,8 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
 
   #setKey(criteria: PickCriteria<E>, hashKey: string | undefined): void {
     if (hashKey === undefined) {
-      criteria.keyHigh = criteria.dice.int32();
-      criteria.keyLow = criteria.dice.int32();
+      criteria.keyHigh = criteria.rng.int32();
+      criteria.keyLow = criteria.rng.int32();
       return;
     }
     const hasher = (this.#hasher ??= new Hasher());
@@ -200,16 +202,13 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
       return;
     }
     this.#views = present.map((level) => {
-      const isWhole = pool.backends.every((backend) => backend.level === level);
-      const backends = isWhole ? pool.backends : pool.backends.filter((backend) => backend.level === level);
+      const isOnlyLevel = pool.backends.every((backend) => backend.level === level);
+      const backends = isOnlyLevel ? pool.backends : pool.backends.filter((backend) => backend.level === level);
       return { level, groups: this.#groupByZone(`${level} `, backends, backends) };
     });
   }
 
-  /**
-   * Groups `backends` by zone, the local one first. Each zone's share of the calls depends on the weights in `capacity`: the backends of
-   * the best level.
-   */
+  /** Groups `backends` by zone, local zone first. The weights in `capacity` determine each zone's traffic share. */
   #groupByZone(name: string, backends: readonly Backend<E>[], capacity: readonly Backend<E>[]): ZoneGroup<E>[] {
     const zone = this.pool.isPanic ? undefined : this.#zone;
     if (zone === undefined) return [this.#createGroup(name, backends, 1, twoTo32)];
@@ -246,11 +245,11 @@ function poolFor<E extends Endpoint>(options: BalancerOptions<E>): PoolCore<E> {
   const { pool } = options;
   if (pool === undefined) return new PoolCore(options);
   if (!(pool instanceof PoolCore)) {
-    throw new TypeError("Cannot create a balancer: pool is not one of this package, expected one from createPool");
+    throw new TypeError("Cannot create a balancer: option pool must be created by createPool()");
   }
   const extra = poolOptionNames.find((name) => options[name] !== undefined);
   if (extra !== undefined) {
-    throw new TypeError(`Cannot create a balancer: ${extra} is given beside pool, expected it in createPool`);
+    throw new TypeError(`Cannot create a balancer: ${extra} cannot be combined with pool; pass it to createPool()`);
   }
   return pool;
 }

@@ -1,5 +1,5 @@
 import type { Endpoint } from "../contract.ts";
-import type { Dice } from "../numbers/rng.ts";
+import type { Rng } from "../numbers/rng.ts";
 import { avalanche } from "../numbers/hash.ts";
 import type { PoolCore } from "../pool/pool.ts";
 import { type SlowStartSettings, slowStartFactor } from "./slow-start.ts";
@@ -10,16 +10,16 @@ const maxSlowStartSkips = 4;
 
 const twoTo32 = 0x1_0000_0000;
 
-/** Which backends the current pick may take, with what selectors need to choose. One object per balancer, with new values for each pick. */
+/** The filters and inputs of the current pick. Each balancer reuses one instance, to avoid allocation. */
 export class PickCriteria<E extends Endpoint> {
   readonly pool: PoolCore<E>;
-  readonly dice: Dice;
+  readonly rng: Rng;
   /** Whether `admits` would be true for every backend, so that selectors need not call it. */
   admitsAll = true;
   exclude: ((endpoint: E) => boolean) | undefined = undefined;
-  /** Backends with a higher level (a worse one) are not admitted. */
+  /** The worst priority level that may be picked. */
   level = 0;
-  /** The hash of the call's key as two signed 32-bit integers, or random ones if it has none. Set for sticky policies only. */
+  /** The hash of the call's key as two int32 values, or random values without a key. For sticky policies only. */
   keyHigh = 0;
   keyLow = 0;
   isSticky = false;
@@ -29,7 +29,7 @@ export class PickCriteria<E extends Endpoint> {
 
   constructor(pool: PoolCore<E>) {
     this.pool = pool;
-    this.dice = pool.dice;
+    this.rng = pool.rng;
   }
 
   /** Whether this backend may be picked. */
@@ -42,8 +42,8 @@ export class PickCriteria<E extends Endpoint> {
   #passesSlowStart(backend: Backend<E>, settings: SlowStartSettings): boolean {
     const ageMs = this.pool.nowMs - backend.startedAtMs;
     if (ageMs >= settings.windowMs || this.slowStartSkips >= maxSlowStartSkips) return true;
-    // With sticky policies the key decides and not chance, so that each key moves to the new endpoint once and stays there.
-    const draw = this.isSticky ? avalanche(this.keyHigh + this.keyLow) >>> 0 : this.dice.int32() >>> 0;
+    // Sticky policies decide by the key's hash, so that each key moves to the new endpoint once and stays there.
+    const draw = this.isSticky ? avalanche(this.keyHigh + this.keyLow) >>> 0 : this.rng.int32() >>> 0;
     if (draw < slowStartFactor(ageMs, settings) * twoTo32) return true;
     this.slowStartSkips += 1;
     return false;
@@ -60,20 +60,20 @@ export interface Selector<E extends Endpoint> {
   select(criteria: PickCriteria<E>): Backend<E> | undefined;
 }
 
-/** What differs between policies. */
+/** The definition of a load balancing policy. */
 export interface Policy<E extends Endpoint> {
   /**
-   * Whether the policy sends equal keys to the same endpoint. A sticky policy has one table of all backends, whatever their level, and
-   * skips those that it may not pick: so an endpoint that is ejected or suspect moves no keys but its own. Other policies get one list per
+   * Whether the policy sends equal keys to the same endpoint. A sticky policy keeps one table of all backends and skips
+   * ineligible entries, so that an ejected or suspect endpoint moves only its own keys. Other policies get one list per
    * level.
    */
-  readonly isSticky: boolean;
+  readonly isSticky?: boolean;
   /** Whether the selector reads `pool.nowMs`. */
-  readonly needsTime: boolean;
-  createSelector(): Selector<E>;
+  readonly needsTime?: boolean;
+  readonly createSelector: () => Selector<E>;
 }
 
-/** The first admitted backend from index `start` on, continuing at the beginning of the list. */
+/** Returns the first backend that `criteria` admits, scanning from `start` and wrapping around. */
 export function firstAdmitted<E extends Endpoint>(
   backends: readonly Backend<E>[],
   start: number,

@@ -1,15 +1,16 @@
 import type { Endpoint } from "../contract.ts";
 import { Hasher } from "../numbers/hash.ts";
 import type { Backend } from "../pool/backend.ts";
+import { assertOption } from "../pool/options.ts";
 
-/** Uses only some of the endpoints, to save connections when there are many clients and many servers. */
+/** Subsetting: each client uses only some endpoints, which saves connections in a large fleet. */
 export interface SubsetOptions {
   /**
-   * How many endpoints this client uses. Default 20. With few, load is uneven: of 100 servers with 5 per client, the busiest gets twice the
-   * mean and some get no client at all; with 20 it stays within a quarter of the mean.
+   * Number of endpoints that this client uses. Default 20. Small subsets skew load: with 100 servers and size 5, the
+   * busiest gets twice the mean and some get no client; with size 20, load stays within 25 % of the mean.
    */
   readonly size?: number | undefined;
-  /** Decides which ones. Should differ between clients and stay the same over a client's life: 0 to 2³² − 1. Default: random. */
+  /** Selects the subset: 0 to 2³² − 1. Should be stable per client and differ between clients. Default: random. */
   readonly seed?: number | undefined;
 }
 
@@ -17,8 +18,8 @@ export interface SubsetOptions {
 export const defaultSubsetSize = 20;
 
 /**
- * The `size` backends that rank highest by the hash of endpoint and seed (gRPC's proposal A68), in order of rank. When a server comes or
- * goes, at most one entry changes.
+ * Returns the `size` backends with the highest hash of endpoint and seed (gRFC A68), in rank order. Adding or removing
+ * a server changes at most one entry.
  */
 export function subsetOf<E extends Endpoint>(
   backends: readonly Backend<E>[],
@@ -34,12 +35,8 @@ export function subsetOf<E extends Endpoint>(
   return ranked.slice(0, size).map(({ backend }) => backend);
 }
 
-/** @throws RangeError for a size that is no whole number ≥ 1, or a seed that is not 32 bits. */
+/** @throws RangeError if the size is not a positive integer, or the seed is not an unsigned 32-bit integer. */
 export function assertSubset({ size = defaultSubsetSize, seed = 0 }: SubsetOptions): void {
-  if (!Number.isSafeInteger(size) || size < 1) {
-    throw new RangeError(`Cannot create a balancer: subset.size is ${size}, expected a whole number ≥ 1`);
-  }
-  if (seed !== seed >>> 0) {
-    throw new RangeError(`Cannot create a balancer: subset.seed is ${seed}, expected a whole number of 32 bits`);
-  }
+  assertOption("subset.size", size, Number.isSafeInteger(size) && size >= 1, "an integer ≥ 1");
+  assertOption("subset.seed", seed, seed === seed >>> 0, "an unsigned 32-bit integer");
 }

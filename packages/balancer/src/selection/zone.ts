@@ -1,7 +1,9 @@
+import { assertOption } from "../pool/options.ts";
+
 /**
- * Divides traffic among zones, so that calls stay in the client's zone where possible and every endpoint still gets an equal share: the
- * local zone takes as much as it has capacity for, and the rest goes to zones with spare capacity. As Envoy's zone-aware routing, except
- * that a client here does not know how many clients other zones have: it is told by an option, or assumes equally many.
+ * Zone-aware routing: the local zone takes as much traffic as it has capacity for, and the rest spills over to zones
+ * with spare capacity, so that all endpoints get equal load. Unlike in Envoy, a client does not know how clients are
+ * distributed over zones: it uses the `clientShare` option, or assumes an even distribution.
  */
 
 /** Prefers endpoints in the client's zone. */
@@ -9,16 +11,15 @@ export interface ZoneOptions {
   /** The zone of this client. */
   readonly local: string;
   /**
-   * Share of all clients' traffic that comes from this zone, above 0 and up to 1. Default: 1 ÷ the number of zones that have endpoints. If
-   * the zone's share of the endpoints is smaller, the excess goes to other zones.
+   * Fraction of all clients' traffic that originates in this zone, above 0 and up to 1. Default: 1 ÷ the number of
+   * zones that have endpoints. If the zone's fraction of the endpoints is smaller, the excess goes to other zones.
    */
   readonly clientShare?: number | undefined;
 }
 
 /** @throws RangeError for a share out of range. */
-export function assertZone({ clientShare }: ZoneOptions): void {
-  if (clientShare === undefined || (clientShare > 0 && clientShare <= 1)) return;
-  throw new RangeError(`Cannot create a balancer: zone.clientShare is ${clientShare}, expected above 0 and up to 1`);
+export function assertZone({ clientShare = 1 }: ZoneOptions): void {
+  assertOption("zone.clientShare", clientShare, clientShare > 0 && clientShare <= 1, "above 0 and up to 1");
 }
 
 /** Each zone's share of this client's traffic, summing to 1, from the zones' capacities (the sums of their weights). */

@@ -37,7 +37,7 @@ export function largestShare({ seed, inFlight, meansMs }: Loop): number {
     if (pick === undefined || server === undefined || ofSpan === undefined) return;
     ofSpan[index] = (ofSpan[index] ?? 0) + 1;
     const sentAtMs = queue.nowMs;
-    queue.at(sentAtMs + server.answerMs(sentAtMs), () => {
+    queue.at(sentAtMs + server.responseMs(sentAtMs), () => {
       pick.done({ result: "ok", elapsedMs: queue.nowMs - sentAtMs });
       callNext();
     });
@@ -83,7 +83,7 @@ class PausingServer {
   }
 
   /** How long a call that begins now takes. */
-  answerMs(nowMs: number): number {
+  responseMs(nowMs: number): number {
     while (this.#pausesAtMs + pauseMs <= nowMs) this.#pausesAtMs += pauseMs + this.#gapMs();
     const ownMs = lognormal(this.#random, this.#meanMs, 0.3) + (this.#isCold ? coldMs : 0);
     this.#isCold = false;
