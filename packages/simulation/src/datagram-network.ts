@@ -1,16 +1,17 @@
 import type { Random } from "@pipit/core";
+import { uniform } from "@pipit/core/internal";
 
-/** How the network treats datagrams. Probabilities are in [0, 1]. */
+/** Latency, loss, duplication and reordering of a simulated datagram network. Probabilities are in [0, 1]. */
 export interface DatagramConditions {
-  /** Shortest latency. */
+  /** Minimum one-way latency, in milliseconds. */
   readonly minLatencyMs: number;
-  /** Longest latency. Latencies are uniform between the two, so packets sent shortly after each other may arrive in another order. */
+  /** Maximum one-way latency. Latency is uniformly distributed, so datagrams may arrive out of order. */
   readonly maxLatencyMs: number;
-  /** Share of datagrams lost. */
+  /** Probability that a datagram is lost. */
   readonly loss: number;
-  /** Share of datagrams delivered twice. */
+  /** Probability that a datagram is delivered twice. */
   readonly duplication: number;
-  /** Share of datagrams that take `reorderingMs` longer, so that later ones arrive before them. */
+  /** Probability that a datagram is delayed by an extra `reorderingMs`, so that later datagrams overtake it. */
   readonly reordering: number;
   readonly reorderingMs: number;
 }
@@ -25,27 +26,24 @@ export const quietNetwork: DatagramConditions = {
   reorderingMs: 50,
 };
 
-/**
- * Decides, from one seed, which datagrams arrive, how often and when. It sends nothing itself: the caller schedules each arrival. Addresses
- * are any strings.
- */
+/** A seeded model of datagram delivery between arbitrary string addresses. The caller schedules the arrivals. */
 export interface DatagramNetwork {
   /**
-   * Delays in ms after which a datagram that is sent now arrives: none if it is lost, two if it is duplicated. The array is valid until the
-   * next call.
+   * Returns the arrival delays, in milliseconds, of a datagram sent now: none if it is lost, two if it is duplicated.
+   * The array is reused by the next call.
    */
   deliveries(from: string, to: string): readonly number[];
-  /** A random latency. */
+  /** Draws a random one-way latency, in milliseconds. */
   latencyMs(): number;
-  /** True with the probability of a loss. */
+  /** Returns true with the probability `loss`. */
   isLost(): boolean;
-  /** False if this direction is cut, or the two addresses are in different parts of a partition. */
+  /** Whether `from` can reach `to`: false if that direction is cut, or a partition separates the addresses. */
   isOpen(from: string, to: string): boolean;
-  /** Changes some of the conditions. */
+  /** Updates the given network conditions and keeps the rest. */
   change(conditions: Partial<DatagramConditions>): void;
-  /** Cuts one direction. The other stays open. */
+  /** Drops all datagrams from `from` to `to`. The opposite direction stays open. */
   cut(from: string, to: string): void;
-  /** Splits the network into parts: an address reaches only those of its own part. Addresses that are not named form one more part. */
+  /** Partitions the network: an address reaches only its own group. Unlisted addresses form one more group. */
   partition(parts: readonly (readonly string[])[]): void;
   /** Ends all cuts and partitions. */
   heal(): void;
@@ -58,9 +56,8 @@ export function datagramNetwork(random: Random, conditions: Partial<DatagramCond
   const partOf = new Map<string, number>();
   const delays: number[] = [];
 
-  const chance = (share: number): boolean => share > 0 && random.u32() / 0x1_0000_0000 < share;
-  const latencyMs = (): number =>
-    now.minLatencyMs + (random.u32() / 0x1_0000_0000) * (now.maxLatencyMs - now.minLatencyMs);
+  const chance = (probability: number): boolean => probability > 0 && uniform(random) < probability;
+  const latencyMs = (): number => now.minLatencyMs + uniform(random) * (now.maxLatencyMs - now.minLatencyMs);
   const isOpen = (from: string, to: string): boolean => {
     if (cuts.size > 0 && cuts.get(from)?.has(to) === true) return false;
     return partOf.size === 0 || (partOf.get(from) ?? -1) === (partOf.get(to) ?? -1);
@@ -100,8 +97,9 @@ export function datagramNetwork(random: Random, conditions: Partial<DatagramCond
 
 function checked(conditions: DatagramConditions): DatagramConditions {
   for (const name of ["loss", "duplication", "reordering"] as const) {
-    const share = conditions[name];
-    if (!(share >= 0 && share <= 1)) throw new RangeError(`Network ${name}: expected 0 to 1, got ${share}`);
+    const probability = conditions[name];
+    if (!(probability >= 0 && probability <= 1))
+      throw new RangeError(`Network ${name}: expected 0 to 1, got ${probability}`);
   }
   const { minLatencyMs, maxLatencyMs } = conditions;
   if (!(minLatencyMs >= 0 && maxLatencyMs >= minLatencyMs))

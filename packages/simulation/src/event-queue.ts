@@ -1,27 +1,27 @@
-/** An event that waits for its time. */
+/** A scheduled event. */
 interface Entry<T> {
   readonly atMs: number;
-  /** Order of insertion. Events of the same time are taken in this order, so that a run can be replayed. */
+  /** Insertion order. Breaks ties between events with the same time, so that runs are deterministic. */
   readonly sequence: number;
   readonly value: T;
   cancelled: boolean;
 }
 
 /**
- * Events ordered by time, and by insertion if that is equal: a binary heap. `push` and `shift` cost O(log n). A cancelled event stays in
- * the heap until its time and is then skipped.
+ * A priority queue of events, ordered by time and then by insertion. `push` and `shift` cost O(log n). A cancelled
+ * event stays in the heap until it reaches the top, and is then skipped.
  */
 export class EventQueue<T> {
   readonly #heap: Entry<T>[] = [];
   #pushed = 0;
-  #waiting = 0;
+  #size = 0;
 
-  /** Events that wait, without cancelled ones. */
+  /** Number of pending events, excluding cancelled events. */
   get size(): number {
-    return this.#waiting;
+    return this.#size;
   }
 
-  /** The time of the earliest event, or undefined if none waits. */
+  /** The time of the earliest event, or undefined if the queue is empty. */
   get nextAtMs(): number | undefined {
     this.#dropCancelled();
     return this.#heap[0]?.atMs;
@@ -32,17 +32,17 @@ export class EventQueue<T> {
     if (Number.isNaN(atMs)) throw new RangeError("Event time: expected a number of milliseconds, got NaN");
     const entry: Entry<T> = { atMs, sequence: this.#pushed++, value, cancelled: false };
     this.#heap.push(entry);
-    this.#waiting++;
+    this.#size++;
     this.#siftUp(this.#heap.length - 1);
     return () => this.#cancel(entry);
   }
 
-  /** Removes and returns the earliest event, or returns undefined if none waits. */
+  /** Removes and returns the earliest event, or returns undefined if the queue is empty. */
   shift(): { readonly atMs: number; readonly value: T } | undefined {
     this.#dropCancelled();
     const first = this.#takeRoot();
     if (first === undefined) return undefined;
-    this.#waiting--;
+    this.#size--;
     first.cancelled = true;
     return { atMs: first.atMs, value: first.value };
   }
@@ -50,7 +50,7 @@ export class EventQueue<T> {
   #cancel(entry: Entry<T>): void {
     if (entry.cancelled) return;
     entry.cancelled = true;
-    this.#waiting--;
+    this.#size--;
   }
 
   #dropCancelled(): void {

@@ -1,7 +1,7 @@
-/** The array is cut only when it has more than this many removed items, so that moving the rest costs little per item. */
+/** The array is compacted only after this many items have been removed, to amortise the copy. */
 const maxRemovedItems = 1_024;
 
-/** A queue whose `push` and `shift` take constant time on average, even when it is long. */
+/** A FIFO queue with amortised constant-time `push` and `shift`. */
 export class Fifo<T> implements Iterable<T> {
   #items: T[] = [];
   #head = 0;

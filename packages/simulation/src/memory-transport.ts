@@ -11,15 +11,15 @@ const firstPort = 1;
 const windowBytes = 262_144;
 const pieceBytes = 65_536;
 
-/** A {@link ByteTransport} within this process. */
+/** An in-memory {@link ByteTransport}. */
 export interface MemoryTransport extends ByteTransport {
-  /** Address of the first listener. Known before it listens. */
+  /** The address that the first listener will get. Available before `listen` is called. */
   readonly address: string;
 }
 
 /**
- * Byte streams within one process, without latency or sockets: for tests that run the real session over them. Each delivery has its own
- * turn: of the connecting end's clock if that is a {@link VirtualClock}, else of the real event loop.
+ * Creates in-memory byte streams without latency, for testing a real protocol without sockets. Each delivery runs in
+ * its own turn: on the connecting side's clock if that is a {@link VirtualClock}, otherwise on the real event loop.
  */
 export function memoryTransport(): MemoryTransport {
   const ports = new PortTable(hostName, firstPort);
@@ -40,7 +40,7 @@ export function memoryTransport(): MemoryTransport {
           const target = splitAddress(address);
           const accept = target?.host === hostName ? ports.acceptAt(target.port) : undefined;
           if (accept === undefined) {
-            return reject(new RpcError("unavailable", `Cannot connect to ${address}: nobody listens there`));
+            return reject(new RpcError("unavailable", `Cannot connect to ${address}: connection refused`));
           }
           const link = createLink(++linkCount, timeline, address);
           accept(link.serverStream);
@@ -49,7 +49,8 @@ export function memoryTransport(): MemoryTransport {
       }),
     listen: (where, accept) =>
       new Promise((resolve) => {
-        if (where.path !== undefined) throw new TypeError(`Cannot listen on ${where.path}: memory has no paths`);
+        if (where.path !== undefined)
+          throw new TypeError(`Cannot listen on ${where.path}: the memory transport has no Unix sockets`);
         resolve(ports.listen(where.port ?? 0, accept));
       }),
   };
@@ -76,7 +77,7 @@ function createLink(id: number, timeline: Timeline, address: string): SimulatedL
 
 const alwaysRunning = { run: (fn: () => void): void => fn(), isFrozen: (): boolean => false };
 
-/** Turns of the real event loop. The time is always 0, because nothing has latency. */
+/** A timeline on the real event loop. The time is always 0, because there is no latency. */
 const realTurns: Timeline = { now: () => 0, at: (_atMs, fn) => nextTurn(fn) };
 
 function timelineOf(clock: Clock): Timeline {

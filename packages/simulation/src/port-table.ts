@@ -29,8 +29,8 @@ export class PortTable {
    *
    * @throws RpcError `already_exists` that names the port if it is taken
    */
-  listen(askedPort: number, accept: Accept): ByteListener {
-    const port = askedPort === 0 ? this.takePort() : askedPort;
+  listen(requestedPort: number, accept: Accept): ByteListener {
+    const port = requestedPort === 0 ? this.takePort() : requestedPort;
     const address = `${this.#host}:${port}`;
     if (this.#accepts.has(port)) {
       throw new RpcError("already_exists", `Cannot listen on ${address}: port ${port} is taken`);
@@ -47,7 +47,7 @@ export class PortTable {
     };
   }
 
-  /** A port without a listener. The same one comes again only after all others. */
+  /** Returns a free port. Ports are allocated round-robin, to delay reuse. */
   takePort(): number {
     for (let tried = 0; tried <= lastPort; tried++) {
       const port = this.#nextPort;

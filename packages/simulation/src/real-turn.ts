@@ -1,14 +1,11 @@
 import { eventLoop } from "@pipit/core/internal";
 
-/**
- * The only file of this package that uses the real event loop. It reads no time: it only waits until everything that the current turn
- * started has settled.
- */
+/** This package's only use of the real event loop. It reads no clock, and only waits for pending microtasks. */
 
-// The real ones, so that a simulation also runs under the fake timers of a test tool, which replace the globals.
+// The real functions, so that a simulation also runs when a test framework's fake timers replace the globals.
 const { nextTick, setImmediate } = eventLoop;
 
-/** Calls `fn` in a turn of its own, after all promise continuations and `soon` callbacks that are due. */
+/** Calls `fn` in a new event loop turn, after all pending microtasks and `soon` callbacks. */
 export function nextTurn(fn: () => void): void {
   setImmediate(fn);
 }

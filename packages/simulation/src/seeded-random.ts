@@ -1,14 +1,15 @@
 import type { Random } from "@pipit/core";
+import { uniform } from "@pipit/core/internal";
 
-/** Draws that are discarded at the start, so that similar seeds give different sequences. The generator's author uses the same number. */
+/** Initial draws to discard, so that similar seeds give different sequences. The count is PractRand's. */
 const warmUpDraws = 12;
 
 /**
- * A {@link Random} that gives the same numbers again for the same seed, on every machine and Node version: sfc32 of Chris Doty-Humphrey's
- * PractRand, a chaotic 128-bit generator with a counter (period at least 2^32, on average 2^127). Not for keys.
+ * Creates a deterministic {@link Random}: a seed gives the same sequence on every machine and Node version. Uses sfc32
+ * from Chris Doty-Humphrey's PractRand (period at least 2^32, on average 2^127). Not cryptographically secure.
  *
- * @param seed Any whole number within ±(2^53 − 1); all its bits count.
- * @throws RangeError if the seed is not such a number.
+ * @param seed Any safe integer. All of its bits are used.
+ * @throws RangeError if the seed is not a safe integer.
  */
 export function seededRandom(seed: number): Random {
   if (!Number.isSafeInteger(seed)) throw new RangeError(`Seed: expected a safe integer, got ${seed}`);
@@ -41,7 +42,7 @@ export function seededRandom(seed: number): Random {
   };
 }
 
-/** A random whole number from `low` to `high`, both included. Takes one draw. */
+/** Returns a random integer from `low` to `high`, inclusive. Consumes one draw. */
 export function between(random: Random, low: number, high: number): number {
-  return low + Math.floor((random.u32() / 0x1_0000_0000) * (high - low + 1));
+  return low + Math.floor(uniform(random) * (high - low + 1));
 }

@@ -1,7 +1,7 @@
 import type { ByteConnectOptions, ByteListener, ByteStream, ByteTransport, Clock, ListenAddress } from "@pipit/core";
 import type { VirtualClock } from "./virtual-clock.ts";
 
-/** What a host calls on its network. */
+/** The network operations that a host needs. */
 export interface HostNetwork {
   readonly connect: (from: SimulatedHost, address: string, options: ByteConnectOptions) => Promise<ByteStream>;
   readonly listen: (
@@ -9,7 +9,7 @@ export interface HostNetwork {
     where: ListenAddress,
     accept: (stream: ByteStream) => void,
   ) => Promise<ByteListener>;
-  /** Called when the process runs again after a freeze, and when it has ended. */
+  /** Called when the process resumes after a freeze (`onThaw`), and when it terminates (`onGone`). */
   readonly onThaw: (host: SimulatedHost) => void;
   readonly onGone: (host: SimulatedHost, silently: boolean) => void;
 }
@@ -19,7 +19,7 @@ export class SimulatedHost implements ByteTransport {
   readonly name: string = "simulation";
   /** Name of the host in addresses: `a` in `a:50051`. */
   readonly hostName: string;
-  /** The clock for code of this process: its timers do not fire while the process is frozen, or after it has ended. */
+  /** The process's clock. Its timers do not fire while the process is frozen, or after it has terminated. */
   readonly clock: Clock;
   readonly #network: HostNetwork;
   readonly #time: VirtualClock;
@@ -63,12 +63,12 @@ export class SimulatedHost implements ByteTransport {
     this.#isRefusing = refuses;
   }
 
-  /** Stops the process for a while: no timer fires and nothing is read. Its kernel goes on until its buffers are full. */
+  /** Suspends the process: no timers fire and no sockets are read. Its kernel buffers input until it is full. */
   freeze(): void {
     if (this.#state === "running") this.#state = "frozen";
   }
 
-  /** Lets the process run again. As in Node, timers that have become due fire before any socket is read. */
+  /** Resumes a frozen process. As in Node, overdue timers fire before any socket is read. */
   thaw(): void {
     if (this.#state !== "frozen") return;
     this.#state = "running";
@@ -77,12 +77,12 @@ export class SimulatedHost implements ByteTransport {
     this.#network.onThaw(this);
   }
 
-  /** Ends the process: its kernel closes every socket, and none of its code runs again. `network.host(name)` then gives a new one. */
+  /** Kills the process. Its kernel closes every socket. `network.host(name)` then returns a new process. */
   crash(): void {
     this.#stop(false);
   }
 
-  /** Ends the process as a power failure does: none of its code runs again, and its peers get no packet about it. */
+  /** Simulates a power failure: the process stops, and its peers receive no FIN or reset. */
   vanish(): void {
     this.#stop(true);
   }

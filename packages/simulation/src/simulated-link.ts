@@ -6,12 +6,12 @@ import { type Packet, SimulatedWire, type Timeline } from "./simulated-wire.ts";
 /** The direction from the client to the server, or back. */
 export type Direction = "toServer" | "toClient";
 
-/** Size of the pieces in which bytes are sent: at most this, or random for each piece, from 1 to 65,536. */
+/** Maximum size of a data packet in bytes, or `"random"` for a random size from 1 to 65,536 per packet. */
 export type PieceBytes = number | "random";
 
-/** The process at one end, which may be frozen or ended. */
+/** The process at one end of a connection, which may be frozen or terminated. */
 export interface LinkHost {
-  /** Calls `fn`, or keeps the call until the process runs again. */
+  /** Calls `fn`, or defers it while the process is frozen. */
   readonly run: (fn: () => void) => void;
   readonly isFrozen: () => boolean;
 }
@@ -23,7 +23,7 @@ export interface LinkOptions {
   readonly random: Random;
   readonly client: LinkHost;
   readonly server: LinkHost;
-  /** The peer that the server sees, and the one that the client sees. */
+  /** The client as the server sees it, and the server as the client sees it. */
   readonly clientPeer: StreamPeer;
   readonly serverPeer: StreamPeer;
   readonly latencyMs: number;
@@ -37,9 +37,9 @@ export interface LinkOptions {
   readonly onPacket?: ((link: SimulatedLink, direction: Direction, packet: Packet) => void) | undefined;
 }
 
-/** A simulated connection, for tests: counts what both ends sent, and causes faults. */
+/** A simulated connection, for tests. Counts the bytes sent in each direction, and injects faults. */
 export class SimulatedLink {
-  /** Number of the connection, from 1 in the order of connecting. */
+  /** Sequence number of the connection, starting at 1. */
   readonly id: number;
   /** Address of the client, as the server sees it. */
   readonly clientAddress: string;
@@ -86,7 +86,7 @@ export class SimulatedLink {
     return this.#sentBytes[direction];
   }
 
-  /** Resets the connection at both ends. Bytes on the way or unread are lost. */
+  /** Resets the connection at both ends. Bytes that are in flight or unread are lost. */
   reset(): void {
     this.silence();
     this.clientStream.reset();
@@ -94,17 +94,15 @@ export class SimulatedLink {
   }
 
   /**
-   * Resets the connection when exactly `count` bytes have been sent in one direction since it began: those arrive, and no more. If there
-   * were as many already, resets it at once.
+   * Resets the connection after exactly `count` bytes in total have been sent in `direction`; those bytes still arrive.
+   * Resets immediately if that many have already been sent.
    */
   cutAfterBytes(direction: Direction, count: number): void {
     this.#cutAtBytes[direction] = count;
     if (this.#sentBytes[direction] >= count) this.#cut();
   }
 
-  /**
-   * Drops everything that is sent from now on, ends and resets included, as if the peer had lost its power. Without a direction, in both.
-   */
+  /** Blackholes the connection: drops all packets, including FIN and reset, in `direction` or in both. */
   silence(direction?: Direction): void {
     if (direction !== "toClient") this.#wires.toServer.silence();
     if (direction !== "toServer") this.#wires.toClient.silence();
@@ -119,13 +117,13 @@ export class SimulatedLink {
     this.#stream(end).stopReading(false);
   }
 
-  /** @internal Sends again what a partition held back. */
+  /** @internal Retransmits the packets that a partition blocked. */
   resend(): void {
     this.#wires.toServer.resend();
     this.#wires.toClient.resend();
   }
 
-  /** @internal Reads what waits at one end, whose process runs again. */
+  /** @internal Delivers buffered input to an end whose process has resumed. */
   wake(end: "client" | "server"): void {
     this.#stream(end).wake();
   }
@@ -164,7 +162,7 @@ export class SimulatedLink {
   }
 }
 
-/** A random size whose order of magnitude is uniform, so that single bytes and whole messages both come often. */
+/** Returns a log-uniform random size, so that both single bytes and whole messages are common. */
 function randomPieceBytes(random: Random): number {
   return between(random, 1, 2 ** between(random, 0, 16));
 }

@@ -199,7 +199,7 @@ describe("faults of a host:", () => {
     assert.deepEqual([far.isEnded, far.closeCount], [false, 0]);
     await assert.rejects(clock.runUntil(network.host("client").connect("server:7", connectOptions(clock))), {
       code: "unavailable",
-      message: "Cannot connect to server:7: the connection was refused",
+      message: "Cannot connect to server:7: connection refused",
     });
     const successor = network.host("server");
     assert.notEqual(successor, host);
@@ -222,7 +222,7 @@ describe("faults of a host:", () => {
     const { clock, network, near, far } = await connected();
     network.host("server").refuseConnections(true);
     await assert.rejects(clock.runUntil(network.host("client").connect("server:7", connectOptions(clock))), {
-      message: "Cannot connect to server:7: the connection was refused",
+      message: "Cannot connect to server:7: connection refused",
     });
     near.write(text);
     await clock.runUntil(far.received(text.byteLength));
@@ -249,7 +249,7 @@ describe("faults of a host:", () => {
     const connect = (address: string) => clock.runUntil(network.host("client").connect(address, connectOptions(clock)));
     await assert.rejects(connect("nowhere:7"), {
       code: "unavailable",
-      message: "Cannot connect to nowhere:7: no host is called nowhere",
+      message: "Cannot connect to nowhere:7: cannot resolve host nowhere",
     });
     for (const address of ["server", "server:0", ":7"]) {
       await assert.rejects(connect(address), {

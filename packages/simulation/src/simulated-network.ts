@@ -13,60 +13,60 @@ import { type Direction, type PieceBytes, SimulatedLink } from "./simulated-link
 import type { Packet } from "./simulated-wire.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 
-/** Smallest default for the bytes that both kernels buffer together: about what Linux gives a new connection. */
+/** Minimum default TCP window: about what Linux gives a new connection. */
 const minWindowBytes = 262_144;
-/** Default size of the pieces in which bytes are sent: what Node reads from a socket at once. */
+/** Default maximum packet size: the size of one socket read in Node. */
 const defaultPieceBytes = 65_536;
 
 /** Options of {@link simulatedNetwork}. */
 export interface SimulatedNetworkOptions {
   readonly clock: VirtualClock;
-  /** For jitter and piece sizes. Default `seededRandom(1)`. */
+  /** Random number generator for jitter and packet sizes. Default `seededRandom(1)`. */
   readonly random?: Random | undefined;
   /** Latency in one direction, in milliseconds. Default 0. */
   readonly latencyMs?: number | undefined;
-  /** Each packet takes up to this much longer, at random. Default 0. */
+  /** Maximum random delay added to each packet, in milliseconds. Default 0. */
   readonly jitterMs?: number | undefined;
   /** Bandwidth of each connection in each direction. Default Infinity. */
   readonly bytesPerSecond?: number | undefined;
   /**
-   * Bytes that both kernels buffer together; beyond that the sender keeps the rest. Default 262,144, or if that is more, twice the
-   * bandwidth × round trip, as Linux would enlarge it.
+   * The TCP window: bytes that both kernels buffer together before the sender sees backpressure. Default 262,144, or
+   * twice the bandwidth-delay product if that is larger, like Linux's autotuning.
    */
   readonly windowBytes?: number | undefined;
-  /** Bytes are sent in pieces of at most this size: `1` is one byte at a time, `"random"` draws the size of each. Default 65,536. */
+  /** Maximum packet size: `1` sends one byte at a time, `"random"` varies the size. Default 65,536. */
   readonly pieceBytes?: PieceBytes | undefined;
   /**
-   * Whether `write` copies the bytes, as a real kernel does; streams then say so in `ByteStream.copiesWrites`. Default false: the same
-   * arrays arrive at the peer, which shows errors of a writer that reuses them.
+   * Whether `write` copies the bytes, like a real kernel; exposed as `ByteStream.copiesWrites`. Default false: the peer
+   * receives the writer's arrays, which exposes writers that reuse their buffers.
    */
   readonly copiesWrites?: boolean | undefined;
   /** Value of `secure` in the streams' `peer`. Default false. */
   readonly secure?: boolean | undefined;
-  /** Called for each new connection before any byte is sent: the place to set up faults. */
+  /** Called for each new connection before any byte is sent. Use it to inject faults. */
   readonly onLink?: ((link: SimulatedLink) => void) | undefined;
-  /** Called for each packet that arrives: together they are the trace of a run. */
+  /** Called for each packet that arrives. Use it to record a trace of the run. */
   readonly onPacket?: ((event: PacketEvent) => void) | undefined;
 }
 
-/** A packet that arrived. */
+/** The arrival of a packet, as passed to `onPacket`. */
 export interface PacketEvent {
   readonly atMs: number;
   /** {@link SimulatedLink.id} of its connection. */
   readonly linkId: number;
   readonly direction: Direction;
   readonly type: Packet["type"];
-  /** Bytes of data, or for `read` the bytes that the application has read. */
+  /** The payload size, or for a `read` packet (a window update) the bytes that the application has read. */
   readonly sizeBytes: number;
 }
 
 /** Hosts that reach each other by name, with latency, bandwidth and faults, in virtual time. */
 export interface SimulatedNetwork {
-  /** The host with this name. Created when first asked for, and again after it crashed. */
+  /** Returns the host with this name. Creates it on first use, and again after a crash. */
   host(name: string): SimulatedHost;
   /** Open connections, oldest first. */
   readonly links: readonly SimulatedLink[];
-  /** Stops all packets between the two groups until {@link heal}. Those that were sent meanwhile arrive after that. */
+  /** Blocks all packets between the two groups of hosts. They are delivered after {@link heal}. */
   partition(some: readonly string[], others: readonly string[]): void;
   /** Ends all partitions. */
   heal(): void;
@@ -121,14 +121,12 @@ export function simulatedNetwork(options: SimulatedNetworkOptions): SimulatedNet
             const cause = Object.assign(new Error(why), { code });
             reject(new RpcError("unavailable", `Cannot connect to ${address}: ${why}`, { cause }));
           });
-        if (!hosts.has(target.host)) return clock.turn(() => fail(`no host is called ${target.host}`, "ENOTFOUND"));
+        if (!hosts.has(target.host)) return clock.turn(() => fail(`cannot resolve host ${target.host}`, "ENOTFOUND"));
         sendHandshakePacket(from.hostName, target.host, () => {
           const { host, ports } = hosts.get(target.host) as HostEntry;
           const accept = host.refusesConnections ? undefined : ports.acceptAt(target.port);
           if (accept === undefined)
-            return sendHandshakePacket(target.host, from.hostName, () =>
-              fail("the connection was refused", "ECONNREFUSED"),
-            );
+            return sendHandshakePacket(target.host, from.hostName, () => fail("connection refused", "ECONNREFUSED"));
           const link = createLink(from, host, address, accept);
           sendHandshakePacket(target.host, from.hostName, () => {
             if (signal.aborted) link.clientStream.destroy();
@@ -140,7 +138,7 @@ export function simulatedNetwork(options: SimulatedNetworkOptions): SimulatedNet
     listen(at: SimulatedHost, where: ListenAddress, accept: Accept): Promise<ByteListener> {
       return new Promise((resolve) => {
         if (where.path !== undefined)
-          throw new TypeError(`Cannot listen on ${where.path}: the simulation has no paths`);
+          throw new TypeError(`Cannot listen on ${where.path}: the simulation has no Unix sockets`);
         resolve(hostEntry(at.hostName).ports.listen(where.port ?? 0, accept));
       });
     },
@@ -167,7 +165,7 @@ export function simulatedNetwork(options: SimulatedNetworkOptions): SimulatedNet
     },
   };
 
-  /** Sends a packet of the TCP handshake. A partition holds it back, as if it was sent again later. */
+  /** Sends a TCP handshake packet. A partition delays it, which models retransmission. */
   function sendHandshakePacket(from: string, to: string, arrive: () => void): void {
     clock.at(clock.now() + latencyMs, () => {
       if (cuts.has(pairKey(from, to))) heldPackets.push(() => sendHandshakePacket(from, to, arrive));
@@ -209,7 +207,7 @@ export function simulatedNetwork(options: SimulatedNetworkOptions): SimulatedNet
   return {
     host: (name) => hostEntry(name).host,
     get links() {
-      return [...links].map((placed) => placed.link).filter((link) => !link.isClosed);
+      return [...links].map((entry) => entry.link).filter((link) => !link.isClosed);
     },
     partition(some, others) {
       for (const a of some) for (const b of others) cuts.add(pairKey(a, b));
@@ -226,7 +224,7 @@ export function simulatedNetwork(options: SimulatedNetworkOptions): SimulatedNet
 interface HostEntry {
   readonly host: SimulatedHost;
   readonly ports: PortTable;
-  /** Whether it lost its power: nothing that is sent there arrives. */
+  /** Whether the host has lost power, so that packets to it are dropped. */
   isPoweredOff: boolean;
 }
 

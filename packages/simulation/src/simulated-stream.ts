@@ -2,9 +2,9 @@ import { type ByteStream, type ByteStreamHandler, RpcError, type StreamPeer } fr
 import { Fifo } from "./fifo.ts";
 import type { Packet } from "./simulated-wire.ts";
 
-/** With this many unsent bytes `write` returns false: Node's limit for a socket since version 22. */
+/** Backpressure threshold for `write`: Node's default for sockets since version 22. */
 const highWaterMarkBytes = 65_536;
-/** Most bytes of one read, as Node reads a socket. */
+/** Maximum size of one read, as in Node. */
 const maxReadBytes = 65_536;
 
 /** What a stream needs from its host and link. */
@@ -13,24 +13,24 @@ export interface StreamEnvironment {
   readonly send: (packet: Packet) => void;
   /** Drops the packets that were sent and have not arrived. */
   readonly dropSent: () => void;
-  /** Calls the application in a turn of its own; for a frozen host the call is kept for later. */
+  /** Calls the application in a new event loop turn. Deferred while the host is frozen. */
   readonly turn: (fn: () => void) => void;
-  /** Calls the application within this turn; for a frozen host the call is kept for later. */
+  /** Calls the application synchronously. Deferred while the host is frozen. */
   readonly run: (fn: () => void) => void;
   readonly isFrozen: () => boolean;
   /** Size of the next packet of data. */
   readonly pieceBytes: () => number;
   /** Whether several received packets may be read as one chunk. */
   readonly joinsReads: boolean;
-  /** Bytes that both kernels buffer together; beyond that the sender keeps the rest. */
+  /** The TCP window: bytes that both kernels buffer together before the sender sees backpressure. */
   readonly windowBytes: number;
   /** Whether written bytes are copied, so that the writer may reuse the memory. */
   readonly copiesWrites: boolean;
 }
 
 /**
- * One end of a simulated connection: the socket of the application, with its kernel. It behaves as a TCP socket on Linux, also where that
- * loses data: closing with unread input resets the connection, and a reset drops what was not read.
+ * One end of a simulated connection: a socket with its kernel buffers. It loses data where Linux TCP does: closing with
+ * unread input resets the connection, and a reset discards unread data.
  */
 export class SimulatedStream implements ByteStream {
   readonly peer: StreamPeer;
@@ -43,7 +43,7 @@ export class SimulatedStream implements ByteStream {
   #unsentBytes = 0;
   /** Bytes that were sent and that the peer's application has not read. */
   #inFlightBytes = 0;
-  #owesDrain = false;
+  #needsDrain = false;
   #isEnding = false;
   #isFinSent = false;
 
@@ -74,7 +74,7 @@ export class SimulatedStream implements ByteStream {
   }
 
   start(handler: ByteStreamHandler): void {
-    if (this.#handler !== undefined) throw new Error("The stream was started already");
+    if (this.#handler !== undefined) throw new Error("The stream has already been started");
     this.#handler = handler;
     if (this.#isClosed) this.#reportClose();
     else this.wake();
@@ -129,7 +129,7 @@ export class SimulatedStream implements ByteStream {
     if (!stopped) this.wake();
   }
 
-  /** Reads received data in a turn of its own. */
+  /** Schedules a read of the received data in a new event loop turn. */
   wake(): void {
     if (this.#inbox.length > 0 || this.#isFinReceived) this.#environment.turn(() => this.#read());
   }
@@ -169,7 +169,7 @@ export class SimulatedStream implements ByteStream {
   #afterWrite(): boolean {
     this.#sendUnsent();
     if (this.#unsentBytes < highWaterMarkBytes) return true;
-    this.#owesDrain = true;
+    this.#needsDrain = true;
     return false;
   }
 
@@ -177,9 +177,9 @@ export class SimulatedStream implements ByteStream {
   #sendUnsent(): void {
     const { pieceBytes, windowBytes, send } = this.#environment;
     for (let first = this.#unsent.first; first !== undefined; first = this.#unsent.first) {
-      const roomBytes = windowBytes - this.#inFlightBytes;
-      if (roomBytes <= 0 && first.byteLength > 0) return;
-      const count = Math.min(first.byteLength, roomBytes, pieceBytes());
+      const availableBytes = windowBytes - this.#inFlightBytes;
+      if (availableBytes <= 0 && first.byteLength > 0) return;
+      const count = Math.min(first.byteLength, availableBytes, pieceBytes());
       if (count === first.byteLength) this.#unsent.shift();
       else this.#unsent.replaceFirst(first.subarray(count));
       if (count === 0) continue;
@@ -188,7 +188,7 @@ export class SimulatedStream implements ByteStream {
       const taken = first.subarray(0, count);
       send({ type: "data", bytes: this.copiesWrites ? new Uint8Array(taken) : taken });
     }
-    if (this.#owesDrain) this.#environment.turn(() => this.#reportDrain());
+    if (this.#needsDrain) this.#environment.turn(() => this.#reportDrain());
     if (this.#isEnding && !this.#isFinSent) {
       this.#isFinSent = true;
       send({ type: "fin" });
@@ -209,10 +209,7 @@ export class SimulatedStream implements ByteStream {
     }
   }
 
-  /**
-   * Tells the sender how much was read, but only for a quarter of the window or more: else it would send many small packets (the silly
-   * window syndrome of RFC 813).
-   */
+  /** Sends a window update once a quarter of the window is read, to avoid silly window syndrome (RFC 813). */
   #acknowledgeRead(count: number): void {
     this.#unacknowledgedBytes += count;
     if (this.#unacknowledgedBytes * 4 < this.#environment.windowBytes) return;
@@ -240,8 +237,8 @@ export class SimulatedStream implements ByteStream {
   }
 
   #reportDrain(): void {
-    if (this.#isClosed || !this.#owesDrain || this.#unsentBytes > 0) return;
-    this.#owesDrain = false;
+    if (this.#isClosed || !this.#needsDrain || this.#unsentBytes > 0) return;
+    this.#needsDrain = false;
     this.#handler?.onDrain();
   }
 
@@ -264,13 +261,13 @@ export class SimulatedStream implements ByteStream {
 }
 
 function concatenate(pieces: readonly Uint8Array[], sizeBytes: number): Uint8Array {
-  const whole = new Uint8Array(sizeBytes);
+  const joined = new Uint8Array(sizeBytes);
   let at = 0;
   for (const piece of pieces) {
-    whole.set(piece, at);
+    joined.set(piece, at);
     at += piece.byteLength;
   }
-  return whole;
+  return joined;
 }
 
 /**

@@ -2,33 +2,33 @@ import type { Random } from "@pipit/core";
 import { Fifo } from "./fifo.ts";
 import { between } from "./seeded-random.ts";
 
-/** Where events are scheduled: in virtual time, or in turns of the real event loop, without time. */
+/** An event scheduler: either virtual time, or the real event loop without a notion of time. */
 export interface Timeline {
   now(): number;
-  /** Calls `fn` at a time, in a turn of its own. Calls for the same time keep their order. */
+  /** Calls `fn` at `atMs`, in its own event loop turn. Calls for the same time keep their order. */
   at(atMs: number, fn: () => void): void;
 }
 
-/** What the two kernels send to each other. */
+/** A simulated TCP packet. */
 export type Packet =
   | { readonly type: "data"; readonly bytes: Uint8Array }
   | { readonly type: "fin" }
   | { readonly type: "reset" }
-  /** The application at the other end has read this many bytes. */
+  /** A window update: the receiving application has read `count` bytes. */
   | { readonly type: "read"; readonly count: number };
 
 /** Options of one direction of a connection. */
 export interface WireOptions {
   readonly latencyMs: number;
-  /** Each packet takes up to this much longer. The order is kept, as TCP does. */
+  /** Maximum random delay added to each packet. Packets stay in order, as in TCP. */
   readonly jitterMs: number;
   readonly bytesPerMs: number;
   readonly random: Random;
-  /** Called when a packet would arrive: a partition holds it back, as if it was sent again later. */
+  /** Whether a partition currently blocks this direction. Blocked packets are retransmitted when it heals. */
   readonly isCut: () => boolean;
 }
 
-/** One direction of a connection. Packets arrive in order, each in a turn of its own. */
+/** One direction of a connection. Packets arrive in order, each in its own event loop turn. */
 export class SimulatedWire {
   readonly #timeline: Timeline;
   readonly #options: WireOptions;
@@ -55,24 +55,24 @@ export class SimulatedWire {
     this.#scheduleArrival(this.#lastArrivalMs);
   }
 
-  /** Drops all packets on the way: the sender's kernel has given the connection up, and would not send lost ones again. */
+  /** Drops all packets in flight, because the sender has aborted the connection and will not retransmit. */
   drop(): void {
     this.#packets.clear();
   }
 
-  /** Sends a last packet. Later ones are dropped. */
+  /** Sends a final packet, and drops all later packets. */
   finish(packet: Packet): void {
     this.send(packet);
     this.#isSilent = true;
   }
 
-  /** Drops all packets, those on the way too. */
+  /** Drops all packets in flight and all future packets. */
   silence(): void {
     this.#isSilent = true;
     this.drop();
   }
 
-  /** Sends again the packets that a partition held back. */
+  /** Retransmits the packets that a partition blocked. */
   resend(): void {
     const againAtMs = this.#timeline.now() + this.#options.latencyMs;
     this.#lastArrivalMs = Math.max(this.#lastArrivalMs, againAtMs);
@@ -87,7 +87,7 @@ export class SimulatedWire {
     this.#timeline.at(atMs, () => this.#arrive());
   }
 
-  /** Delivers one packet. Finds none that is due if its packet was dropped or held back. */
+  /** Delivers the next packet if it is due. Does nothing if the scheduled packet was dropped or is blocked. */
   #arrive(): void {
     const first = this.#packets.first;
     if (first === undefined || first.atMs > this.#timeline.now() || this.#options.isCut()) return;

@@ -103,7 +103,7 @@ test("runUntil says when nothing is left that could settle the promise, or when 
   const clock = virtualClock();
   const stuck = new Promise<never>(() => undefined);
   await assert.rejects(clock.runUntil(stuck), {
-    message: "The promise is still pending at 0 ms of virtual time, and nothing is left to happen",
+    message: "The promise is still pending at 0 ms of virtual time, and no events remain",
   });
   const tick = (): void => void clock.after(1, tick);
   tick();
@@ -126,8 +126,8 @@ test("an error thrown by an event rejects the run that met it, and the clock sta
 test("a second run at the same time, a run into the past and a delay of NaN are refused", async () => {
   const clock = virtualClock(10);
   const first = clock.advance(1);
-  await assert.rejects(clock.run(), { message: "The virtual clock is already being run" });
+  await assert.rejects(clock.run(), { message: "The virtual clock is already running" });
   await first;
-  await assert.rejects(clock.run(5), { name: "RangeError", message: "Virtual time: cannot go from 11 ms to 5 ms" });
+  await assert.rejects(clock.run(5), { name: "RangeError", message: "Cannot advance virtual time from 11 ms to 5 ms" });
   assert.throws(() => clock.after(Number.NaN, () => undefined), RangeError);
 });

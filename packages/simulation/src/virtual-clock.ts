@@ -12,28 +12,28 @@ export interface RunUntilOptions {
 }
 
 /**
- * A {@link Clock} whose time passes only when a test says so. Work that is due at the present time (`turn`, `after(0)`, `soon`) runs by
- * itself; later events wait until `advance`, `run` or `runUntil` reaches them. Each event gets one full turn of the real event loop, so all
- * promises settle before the next event, and no test waits for real time.
+ * A {@link Clock} that a test advances manually. Work due now (`turn`, `after(0)`, `soon`) runs automatically; later
+ * events wait for `advance`, `run` or `runUntil`. Each event gets a full turn of the real event loop, so microtasks
+ * finish before the next event, and no test waits for real time.
  */
 export interface VirtualClock extends Clock {
-  /** Calls `fn` at the present time, in a turn of its own. */
+  /** Calls `fn` at the current virtual time, in its own event loop turn. */
   turn(fn: () => void): void;
   /** Calls `fn` at exactly this virtual time, or now if it has passed. Calls for the same time keep their order. */
   at(atMs: number, fn: () => void): void;
   /** Advances time by `ms`, runs all events that become due, and waits until they settle. */
   advance(ms: number): Promise<void>;
   /**
-   * Runs events in order until the time `untilMs` and stops there. Without `untilMs` it runs until only background timers are left; pass
-   * one if a timer in the foreground repeats for ever.
+   * Runs events in order up to the time `untilMs`. Without `untilMs`, runs until only background timers remain, which
+   * never happens if a foreground timer repeats forever.
    */
   run(untilMs?: number): Promise<void>;
   /**
-   * Runs events until `promise` settles, and returns its result. Rejects if no event is left that could settle it, or if it is still
-   * pending after `withinMs`.
+   * Runs events until `promise` settles, and returns its result. Rejects if no event is left that could settle it, or
+   * if it is still pending after `withinMs`.
    */
   runUntil<T>(promise: PromiseLike<T>, options?: RunUntilOptions): Promise<T>;
-  /** Number of waiting events, background timers included. */
+  /** Number of pending events, including background timers. */
   readonly waitingCount: number;
 }
 
@@ -43,10 +43,10 @@ interface Event {
   waiting: boolean;
 }
 
-/** The current `advance`, `run` or `runUntil`, and how far it may go. */
+/** The `advance`, `run` or `runUntil` in progress, with its stop conditions. */
 interface Run {
   readonly untilMs: number;
-  /** Called before each event. */
+  /** Checked before each event. The run stops if it returns true. */
   readonly isDone: () => boolean;
   /** Called when no event is left up to `untilMs`, or `isDone` returned true. */
   readonly finish: () => void;
@@ -127,7 +127,7 @@ export function virtualClock(startMs = 0): VirtualClock {
   }
 
   function startRun<T>(untilMs: number, isDone: () => boolean, result: () => T | PromiseLike<T>): Promise<T> {
-    if (currentRun !== undefined) return Promise.reject(new Error("The virtual clock is already being run"));
+    if (currentRun !== undefined) return Promise.reject(new Error("The virtual clock is already running"));
     return new Promise<T>((resolve, reject) => {
       const finish = (): void => {
         try {
@@ -143,7 +143,7 @@ export function virtualClock(startMs = 0): VirtualClock {
 
   function runTo(untilMs: number): Promise<void> {
     if (!(untilMs >= nowMs && untilMs < Number.POSITIVE_INFINITY)) {
-      return Promise.reject(new RangeError(`Virtual time: cannot go from ${nowMs} ms to ${untilMs} ms`));
+      return Promise.reject(new RangeError(`Cannot advance virtual time from ${nowMs} ms to ${untilMs} ms`));
     }
     return startRun(untilMs, never, () => {
       nowMs = untilMs;
@@ -193,7 +193,7 @@ export function virtualClock(startMs = 0): VirtualClock {
 
 function stillPending(nowMs: number, waitingCount: number, withinMs: number): string {
   return waitingCount === 0
-    ? `The promise is still pending at ${nowMs} ms of virtual time, and nothing is left to happen`
+    ? `The promise is still pending at ${nowMs} ms of virtual time, and no events remain`
     : `The promise is still pending after ${withinMs} ms of virtual time`;
 }
 

@@ -11,25 +11,20 @@ import type { ServerTls } from "./tls/tls-server.ts";
 
 /** Options of {@link tcp}. One transport can both connect and listen. */
 export interface TcpOptions {
-  /**
-   * Uses TLS with these options. `true` is TLS with all defaults, for clients of servers whose certificate Node trusts. Default: no TLS.
-   */
+  /** Enables TLS. `true` uses all defaults, for a client whose server has a CA that Node trusts. Default: no TLS. */
   readonly tls?: TlsOptions | true | undefined;
-  /**
-   * Sends small writes at once and does not collect them (`TCP_NODELAY`). Default true: the session already writes all frames of a turn
-   * together.
-   */
+  /** Disables Nagle's algorithm (`TCP_NODELAY`). Default true, since Pipit already batches its writes. */
   readonly noDelay?: boolean | undefined;
   /**
-   * Makes the kernel probe a silent peer after this many milliseconds (TCP keepalive), rounded up to whole seconds. Default: never, because
-   * the session sends its own pings while calls are open.
+   * Idle time before the kernel sends TCP keepalive probes, in milliseconds, rounded up to whole seconds. Default:
+   * never, because the protocol sends its own keepalive pings while calls are open.
    */
   readonly keepAliveMs?: number | undefined;
-  /** For the times when certificates are loaded again, and for the limit of the TLS handshake. Default: the system's. */
+  /** The clock for certificate reloads and the TLS handshake timeout. Default: the system clock. */
   readonly clock?: Clock | undefined;
-  /** Compresses the messages of methods with `compress: true`. `null` for none. Default: `node:zlib` in its thread pool. */
+  /** Compressor for methods with `compress: true`, or `null` for none. Default: `node:zlib` in the thread pool. */
   readonly compression?: Compression | null | undefined;
-  /** Bounds of its connections, in place of those of the client or server. */
+  /** Limits for this transport's connections. They override the limits of the client or server. */
   readonly limits?: Partial<SessionLimits> | undefined;
 }
 
@@ -43,9 +38,10 @@ const tcpOptionNames = {
 } satisfies OptionNames<TcpOptions>;
 
 /**
- * A transport with Pipit's wire protocol over TCP, TLS or Unix sockets. Addresses are `host:port`, `[v6]:port` and `unix:/path`.
+ * Creates a transport for the native protocol over TCP, TLS or Unix sockets. Addresses are `host:port`, `[v6]:port` and
+ * `unix:/path`.
  *
- * @throws TypeError or RangeError for an unknown or wrong option
+ * @throws TypeError or RangeError for an unknown or invalid option
  */
 export function tcp(options: TcpOptions = {}): Transport {
   const { compression = systemCompression, limits } = options;
@@ -53,10 +49,11 @@ export function tcp(options: TcpOptions = {}): Transport {
 }
 
 /**
- * The byte streams that {@link tcp} uses, for transports with another protocol.
+ * Creates the byte stream transport underneath {@link tcp}, for use with another protocol.
  *
- * `connect` rejects with an `RpcError` `unavailable` that names address and cause, or `invalid_argument` for a malformed address. `listen`
- * rejects with `already_exists` (port taken), `permission_denied`, `invalid_argument` (wrong host, missing certificate) or `unavailable`.
+ * `connect` rejects with the `RpcError` `unavailable`, or `invalid_argument` for a malformed address. `listen` rejects
+ * with `already_exists` (port in use), `permission_denied`, `invalid_argument` (bad host or certificate) or
+ * `unavailable`.
  */
 export function tcpStreams(options: TcpOptions = {}): ByteTransport {
   checkOptions("tcp", options, tcpOptionNames);

@@ -86,15 +86,15 @@ describe("TCP", () => {
     });
     await assert.rejects(transport.listen({ port: 65_536 }, ignore), {
       name: "RangeError",
-      message: "Port to listen on: expected a whole number between 0 and 65535, got 65536",
+      message: "Option port: expected an integer between 0 and 65535, got 65536",
     });
   });
 
   test("an empty host or path does not open the port to other machines", async () => {
     for (const [where, why] of [
-      [{ host: "" }, 'option host is string "", expected an address or host name; without host, it is 127.0.0.1'],
-      [{ host: " " }, 'option host is string " ", expected an address or host name; without host, it is 127.0.0.1'],
-      [{ host: null as never }, "option host is null, expected an address or host name; without host, it is 127.0.0.1"],
+      [{ host: "" }, 'option host is string "", expected an IP address or host name (default 127.0.0.1)'],
+      [{ host: " " }, 'option host is string " ", expected an IP address or host name (default 127.0.0.1)'],
+      [{ host: null as never }, "option host is null, expected an IP address or host name (default 127.0.0.1)"],
       [{ path: "" }, 'option path is string "", expected a path'],
     ] as const) {
       const message = `Cannot listen: ${why}`;
@@ -155,13 +155,13 @@ describe("a Unix socket", () => {
     const long = `/tmp/${"x".repeat(120)}`;
     await assert.rejects(transport.listen({ path: long }, ignore), {
       code: "invalid_argument",
-      message: /: the path has 125 bytes, and a socket's path may have 10[37]$/u,
+      message: /: the path is 125 bytes long, but the limit is 10[37]$/u,
     });
     await using directory = new Directory();
     writeFileSync(directory.path("file"), "");
     for (const [path, why] of [
-      [directory.path("gone/a.sock"), "its directory does not exist"],
-      [directory.path("file/a.sock"), "a part of the path is no directory"],
+      [directory.path("gone/a.sock"), "the directory does not exist"],
+      [directory.path("file/a.sock"), "a path component is not a directory"],
     ] as const) {
       const message = `Cannot listen on unix:${path}: ${why}`;
       await assert.rejects(transport.listen({ path }, ignore), { code: "invalid_argument", message });

@@ -58,7 +58,7 @@ describe("a TLS client", () => {
 
   test("checks the name it was told: by the call, by the options, or the host", async () => {
     await using station = await Station.open(tcpStreams({ tls: identity("other") }));
-    const wrong = `Cannot connect to ${station.address}: its certificate is for another name (option tls.serverName says which name to check) (ERR_TLS_CERT_ALTNAME_INVALID)`;
+    const wrong = `Cannot connect to ${station.address}: the peer's certificate does not match the host name (option tls.serverName overrides the name) (ERR_TLS_CERT_ALTNAME_INVALID)`;
     const client = tcpStreams({ tls: trusting });
     await assert.rejects(client.connect(station.address, patient()), { code: "unavailable", message: wrong });
     await station.pair(client, "other.example");
@@ -82,11 +82,11 @@ describe("a TLS client", () => {
     const misled = tcpStreams({ tls: { ...trusting, serverName: "" } });
     await assert.rejects(
       misled.connect(other.address, patient({ serverName: "" })),
-      /its certificate is for another name/u,
+      /the peer's certificate does not match the host name/u,
     );
     await assert.rejects(
       misled.connect(other.address, patient({ serverName: "." })),
-      /"\." is no name that a certificate/u,
+      /"\." is not a valid TLS server name/u,
     );
   });
 
@@ -94,15 +94,14 @@ describe("a TLS client", () => {
     await using station = await Station.open(tcpStreams({ tls: server }));
     await assert.rejects(tcpStreams({ tls: true }).connect(station.address, patient()), {
       code: "unavailable",
-      message:
-        /^Cannot connect to .*: its certificate comes from an authority that is not trusted here \(option tls\.ca\)/u,
+      message: /^Cannot connect to .*: the peer's certificate is signed by an untrusted CA \(option tls\.ca\)/u,
     });
   });
 
   test("refuses a certificate that has expired", async () => {
     await using station = await Station.open(tcpStreams({ tls: identity("expired") }));
     await assert.rejects(tcpStreams({ tls: trusting }).connect(station.address, patient()), {
-      message: `Cannot connect to ${station.address}: its certificate has expired (CERT_HAS_EXPIRED)`,
+      message: `Cannot connect to ${station.address}: the peer's certificate has expired (CERT_HAS_EXPIRED)`,
     });
   });
 
@@ -124,8 +123,8 @@ describe("a TLS client", () => {
     await using station = await Station.open(tcpStreams({ tls: server }));
     const missing = join(tmpdir(), "no such folder", "ca.pem");
     for (const [ca, why] of [
-      [() => readFile(missing), /: the certificates of option tls do not load: ENOENT: .*ca\.pem'$/u],
-      [missing, /: Option tls\.ca: expected PEM text \(-----BEGIN …\), as the file has it, not the file's name$/u],
+      [() => readFile(missing), /: cannot load the certificates of option tls: ENOENT: .*ca\.pem'$/u],
+      [missing, /: Option tls\.ca: expected PEM text \(-----BEGIN …\); pass the file's contents, not its path$/u],
     ] as const) {
       await assert.rejects(station.pair(tcpStreams({ tls: { ca } })), { code: "unavailable", message: why });
     }
@@ -241,7 +240,7 @@ describe("a TLS server", () => {
     await bare.closed();
     assert.equal(
       bare.closeError?.message,
-      `The connection to ${station.address} failed: the peer wants a client certificate (options tls.cert and tls.key) (ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED)`,
+      `The connection to ${station.address} failed: the peer requires a client certificate (options tls.cert and tls.key) (ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED)`,
     );
     const stranger = tcpStreams({ tls: { ...trusting, ...identity("unknown") } });
     const near = station.probe(await stranger.connect(station.address, patient()));
@@ -250,7 +249,7 @@ describe("a TLS server", () => {
     const [, refused] = events;
     assert.match(
       refused?.error.message ?? "",
-      /^The connection to 127\.0\.0\.1:\d+ failed: its certificate comes from an authority that is not trusted here/u,
+      /^The connection to 127\.0\.0\.1:\d+ failed: the peer's certificate is signed by an untrusted CA/u,
     );
   });
 
@@ -268,11 +267,11 @@ describe("a TLS server", () => {
     assert.deepEqual(
       events.map(({ type, error, peerAddress = "?" }) => [type, error.message.replace(peerAddress, "ADDRESS")]),
       [
-        "its certificate comes from an authority that is not trusted here (option tls.ca) (UNABLE_TO_VERIFY_LEAF_SIGNATURE)",
-        "its certificate has expired (CERT_HAS_EXPIRED)",
+        "the peer's certificate is signed by an untrusted CA (option tls.ca) (UNABLE_TO_VERIFY_LEAF_SIGNATURE)",
+        "the peer's certificate has expired (CERT_HAS_EXPIRED)",
       ].map((why) => [
         "handshake",
-        `The certificate of ADDRESS is ignored, and it counts as a client without one: ${why}`,
+        `The certificate of ADDRESS is invalid, so the client is treated as anonymous: ${why}`,
       ]),
     );
   });
@@ -292,7 +291,7 @@ describe("a TLS server", () => {
       await nextTurn();
       process.off("warning", warn);
       assert.deepEqual(
-        warnings.map((text) => /\((?<code>[A-Z_]+)\)\. Option tls\.onTlsError gets/u.exec(text)?.groups?.["code"]),
+        warnings.map((text) => /\((?<code>[A-Z_]+)\)\. This warning is shown once/u.exec(text)?.groups?.["code"]),
         ["CERT_HAS_EXPIRED", "UNABLE_TO_VERIFY_LEAF_SIGNATURE"],
       );
     });
@@ -392,7 +391,7 @@ describe("a TLS server", () => {
     assert.equal(await shown(), first, "nobody waits twice");
     assert.deepEqual(
       events.map(({ type, error }) => `${type}: ${error.message}`),
-      ["reload: The functions of cert, key, ca or names gave nothing within 2000 ms"],
+      ["reload: Reloading the TLS certificates timed out after 2000 ms"],
     );
     come(pem("renewed.pem"));
     assert.notEqual(await shown(), first);
@@ -424,11 +423,14 @@ describe("a TLS server", () => {
 
   test("needs a certificate and a key that load, and an authority for those of its clients", async () => {
     for (const [tls, why] of [
-      [true, /^Cannot listen on 127\.0\.0\.1:0 with TLS: options tls\.cert and tls\.key are needed$/u],
-      [{ ...server, requestClientCert: true }, / with TLS: option tls\.ca is needed: the authorities whose client /u],
+      [true, /^Cannot listen on 127\.0\.0\.1:0 with TLS: options tls\.cert and tls\.key are required$/u],
+      [
+        { ...server, requestClientCert: true },
+        / with TLS: requestClientCert requires option tls\.ca, the CAs that may /u,
+      ],
       [
         { cert: "server.pem", key: "server.key" },
-        / with TLS: Option tls\.cert: expected PEM text .*, not the file's name$/u,
+        / with TLS: Option tls\.cert: expected PEM text .*; pass the file's contents, not its path$/u,
       ],
       [{ ...server, ca: "ca.pem" }, / with TLS: Option tls\.ca: expected PEM text /u],
     ] as const) {

@@ -21,7 +21,10 @@ test("over mutual TLS, authenticate and the handler know whose certificate the c
   await using client = createClient({ ...at, transport: tcp({ tls: { ...trusting, ...identity("client") } }) });
   assert.deepEqual(await client.call(Probe.methods.plain, { text: "" }), { text: "worker-7, true" });
   await using unknown = createClient({ ...at, transport: tcp({ tls: trusting }) });
-  assert.match((await failure(unknown.call(Probe.methods.plain, { text: "" }))).message, /wants a client certificate/);
+  assert.match(
+    (await failure(unknown.call(Probe.methods.plain, { text: "" }))).message,
+    /requires a client certificate/,
+  );
   await using plain = createClient(at);
   assert.match((await failure(plain.call(Probe.methods.plain, { text: "" }))).message, /speaks TLS; give the client/);
 });

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { ByteConnectOptions, ByteStream, StreamPeer } from "@pipit/core";
+import type { ByteConnectOptions, ByteStream } from "@pipit/core";
 import { messageOf } from "@pipit/core/internal";
 import { isLoopback, parseAddress, type TcpAddress } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
@@ -34,28 +34,18 @@ export async function connect(
   const sharesReads = tls === undefined && canShareReads();
   let socket: Socket | undefined;
   try {
-    let opened: OpenSocket;
-    if (parsed.type === "unix") {
-      opened = await happyEyeballs([parsed.path], (path) => openSocket({ path }, options, sharesReads), {
-        signal,
-        clock,
-      });
-    } else {
-      const { host, port } = parsed;
-      const ips = builtin("node:net").isIP(host) ? [host] : await abortable(lookUp(host), signal);
-      opened = await happyEyeballs(ips, (ip) => openSocket({ host: ip, port }, options, sharesReads), {
-        signal,
-        clock,
-      });
-    }
+    const isUnix = parsed.type === "unix";
+    let targets: readonly string[] = [isUnix ? parsed.path : parsed.host];
+    if (!isUnix && !builtin("node:net").isIP(parsed.host)) targets = await abortable(lookUp(parsed.host), signal);
+    const open = (to: string): Attempt<OpenSocket> =>
+      openSocket(isUnix ? { path: to } : { host: to, port: parsed.port }, options, sharesReads);
+    const opened = await happyEyeballs(targets, open, { signal, clock });
     socket = opened.socket;
     const ip = socket.remoteAddress;
-    const local = parsed.type === "unix" || (ip !== undefined && isLoopback(ip));
-    if (tls === undefined) {
-      return new TcpStream(socket, { address, secure: parsed.type === "unix", local }, opened.reads);
-    }
+    const local = isUnix || (ip !== undefined && isLoopback(ip));
+    if (tls === undefined) return new TcpStream(socket, { address, secure: isUnix, local }, opened.reads);
     const secured = await startTls(socket, parsed, serverName, tls, signal);
-    return new TcpStream(secured, peerOf(address, local, secured));
+    return new TcpStream(secured, { address, secure: true, local, certificate: peerCertificate(secured) });
   } catch (error) {
     socket?.destroy();
     signal.throwIfAborted();
@@ -68,7 +58,7 @@ interface OpenSocket {
   readonly reads: SharedReads | undefined;
 }
 
-/** Opens a socket. It always has an `error` listener, so that a late error does not end the process. */
+/** Opens a socket. It always has an `error` listener, so that a late error cannot crash the process. */
 function openSocket(
   to: { host: string; port: number } | { path: string },
   options: SocketOptions,
@@ -79,9 +69,9 @@ function openSocket(
   const socket = builtin("node:net").connect({ ...to, ...options, ...onread, allowHalfOpen: true });
   const result = new Promise<OpenSocket>((resolve, reject) => {
     socket.once("connect", () => {
-      // What is read before the stream has its handler, or before TLS begins, would be lost: bytes, or the peer's end.
+      // Data or a FIN read before the stream has a handler, or before TLS starts, would be lost.
       socket.pause();
-      // Replaces the listener that keeps the promise in memory.
+      // Replace the `reject` listener, which would retain the promise.
       socket.on("error", ignoreError).off("error", reject);
       resolve({ socket, reads });
     });
@@ -90,30 +80,30 @@ function openSocket(
   return { result, cancel: () => void socket.destroy() };
 }
 
-/** `TcpStream` reports errors. Until there is one, and for a socket that was given up, some listener must exist. */
+/** The `error` listener for abandoned sockets, and for sockets that no `TcpStream` has taken over yet. */
 function ignoreError(): void {}
 
-/** Throws an error without the original's `code`: `ENOENT` of a certificate file would be reported as a missing Unix socket. */
+/** Rethrows without `code`, so that a certificate file's `ENOENT` is not reported as a missing Unix socket. */
 function throwLoadError(reason: unknown): never {
-  throw new Error(`the certificates of option tls do not load: ${messageOf(reason)}`, { cause: reason });
+  throw new Error(`cannot load the certificates of option tls: ${messageOf(reason)}`, { cause: reason });
 }
 
 async function startTls(
   socket: Socket,
   address: TcpAddress,
-  askedName: string | undefined,
+  serverName: string | undefined,
   { options, contexts }: ClientTls,
   signal: AbortSignal,
 ): Promise<TLSSocket> {
-  // An empty name is none: Node would take a certificate for `localhost` instead.
-  const wanted = askedName || options.serverName || (address.type === "tcp" ? address.host : "localhost");
-  const name = certificateHost(wanted);
-  if (name === "") throw new Error(`${JSON.stringify(wanted)} is no name that a certificate can have`);
+  // Treat an empty name as absent: Node would otherwise accept a certificate for `localhost`.
+  const host = serverName || options.serverName || (address.type === "tcp" ? address.host : "localhost");
+  const name = certificateHost(host);
+  if (name === "") throw new Error(`${JSON.stringify(host)} is not a valid TLS server name`);
   const { main } = await abortable(Promise.resolve(contexts.get()).catch(throwLoadError), signal);
   const secured = builtin("node:tls").connect({
     socket,
     secureContext: main.context,
-    rejectUnauthorized: true, // also where the environment says otherwise
+    rejectUnauthorized: true, // overrides NODE_TLS_REJECT_UNAUTHORIZED
     host: name,
     ...(builtin("node:net").isIP(name) ? {} : { servername: name }), // RFC 6066 allows no IP address in SNI
     ...(options.alpn === undefined ? {} : { ALPNProtocols: [...options.alpn] }),
@@ -128,10 +118,6 @@ async function startTls(
     secured.destroy();
     throw error;
   }
-}
-
-function peerOf(address: string, local: boolean, socket: TLSSocket): StreamPeer {
-  return { address, secure: true, local, certificate: peerCertificate(socket) };
 }
 
 /** Settles like the promise, or rejects with the signal's reason if it is aborted first. */

@@ -9,10 +9,10 @@ interface Transferable {
 let closedPort: Port | undefined;
 
 /**
- * Frees the memory of `bytes` at once. There must be no other view of it; `bytes` is empty afterwards.
+ * Frees the buffer of `bytes` immediately by detaching it. No other view of the buffer may be in use.
  *
- * The garbage collector would free it too, but late: a process that reads much would have it mark the whole heap every 16 MiB or so. And
- * memory that is free at once is reused for the next read while it is still in the processor's cache.
+ * Leaving read buffers to the garbage collector triggers a full mark about every 16 MiB. Memory freed immediately is
+ * also reused for the next read while it is still in the CPU cache.
  */
 export function freeMemory(bytes: Uint8Array<ArrayBuffer>): void {
   const memory: ArrayBuffer & Transferable = bytes.buffer;
@@ -20,7 +20,7 @@ export function freeMemory(bytes: Uint8Array<ArrayBuffer>): void {
     memory.transfer(0);
     return;
   }
-  // Node 20 has no other way: the memory is moved into a message that is discarded.
+  // On Node 20, the only way to detach a buffer is to transfer it in a message that is discarded.
   closedPort ??= createClosedPort();
   closedPort.postMessage(undefined, [memory]);
 }

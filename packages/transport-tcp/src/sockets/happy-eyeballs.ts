@@ -1,13 +1,13 @@
 import type { Clock } from "@pipit/core";
 import { builtin } from "../support/builtin.ts";
 
-/** How long an attempt runs before the next one starts beside it, in milliseconds: "Connection Attempt Delay" of RFC 8305, section 5. */
+/** Delay before the next parallel attempt starts: the "Connection Attempt Delay" of RFC 8305, section 5. */
 export const attemptDelayMs = 250;
 
 /** An attempt to connect to one address. */
 export interface Attempt<T> {
   readonly result: Promise<T>;
-  /** Ends the attempt and frees its socket. Does nothing if it has ended. */
+  /** Aborts the attempt and destroys its socket. Does nothing if the attempt has ended. */
   readonly cancel: () => void;
 }
 
@@ -19,10 +19,10 @@ export interface HappyEyeballsOptions {
 }
 
 /**
- * Connects to the first address that answers, after RFC 8305: each attempt starts when the one before it failed or has run for {@link
- * attemptDelayMs}, and earlier ones go on beside it. The first success cancels the others.
+ * Happy Eyeballs (RFC 8305): races connection attempts to the addresses. Each starts when the previous attempt has
+ * failed or has run for {@link attemptDelayMs}. The first success cancels the others.
  *
- * @throws The error of the only attempt, or an AggregateError of all of them
+ * @throws The error of the only attempt, or an AggregateError of all attempts
  */
 export function happyEyeballs<T>(
   addresses: readonly string[],
@@ -71,7 +71,7 @@ export function happyEyeballs<T>(
     };
 
     if (signal.aborted) return reject(signal.reason);
-    if (queue.length === 0) return reject(new AggregateError([], "The name has no addresses"));
+    if (queue.length === 0) return reject(new AggregateError([], "The host name resolved to no addresses"));
     signal.addEventListener("abort", abort, { once: true });
     startNext();
   });
@@ -79,7 +79,7 @@ export function happyEyeballs<T>(
 
 /** The addresses with IPv4 and IPv6 alternating, beginning with the family of the first (RFC 8305, section 4). */
 export function interleaved(addresses: readonly string[]): string[] {
-  // `isIPv6` compiles a pattern when it is first called, which takes a tenth of the time of a process's first call. So not for one address.
+  // The first `isIPv6` call compiles a regex, which costs 10 % of a process's first RPC. Skip it if possible.
   if (addresses.length < 2) return [...addresses];
   const { isIPv6 } = builtin("node:net");
   const firstIsV6 = isIPv6(addresses[0] as string);

@@ -14,10 +14,7 @@ import { checkSocketDirectory, checkSocketPath, removeStaleSocket } from "./unix
 
 const defaultHost = "127.0.0.1";
 
-/**
- * Listens, and calls `accept` with each connection when it can be used: with TLS, after the handshake. @throws RpcError that names the
- * address
- */
+/** Listens, and calls `accept` for each connection, after the TLS handshake if any. @throws RpcError */
 export async function listen(
   where: ListenAddress,
   accept: (stream: ByteStream) => void,
@@ -36,10 +33,10 @@ export async function listen(
     if (acceptor === undefined) onSocket(socket);
     else acceptor.accept(socket);
   });
-  // Counts sockets from when they are accepted, those in their TLS handshake too.
+  // Node counts a socket from accept on, so the limit includes pending TLS handshakes.
   if (maxStreams !== undefined && Number.isFinite(maxStreams)) server.maxConnections = maxStreams;
   await bind(server, bindAddress);
-  // A later error concerns one connection that could not be accepted, for example because no file descriptor is free. The next may succeed.
+  // Later errors are failed accepts, such as EMFILE. They are transient, so keep listening.
   server.on("error", () => undefined);
   return listenerOf(server, bindAddress);
 }
@@ -47,7 +44,7 @@ export async function listen(
 async function bind(server: Server, bindAddress: BindAddress): Promise<void> {
   const { host, port, path } = bindAddress;
   try {
-    // Without `exclusive`, all workers of a `node:cluster` would get the same "free" port, and one of them all connections.
+    // Without `exclusive`, all `node:cluster` workers would share one "free" port, and one would get all connections.
     if (path === undefined) return await listenOn(server, { host, port, exclusive: port === 0 });
     checkSocketPath(path);
     try {
@@ -83,7 +80,7 @@ function listenerOf(server: Server, bindAddress: BindAddress): ByteListener {
     host,
     port,
     close() {
-      // The port is free when `server.close` returns. Its callback would come only after all connections have ended.
+      // The port is released when `server.close` returns. Its callback would wait for all connections to end.
       if (server.listening) server.close();
       return Promise.resolve();
     },
@@ -96,7 +93,7 @@ async function createAcceptor(
   alpn: readonly string[],
   onSocket: (socket: TLSSocket) => void,
 ): Promise<TlsAcceptor> {
-  const missing = missingOf(tls.options);
+  const missing = missingTlsOption(tls.options);
   if (missing !== undefined) {
     throw new RpcError("invalid_argument", `Cannot listen on ${bindAddress.address} with TLS: ${missing}`);
   }
@@ -109,36 +106,33 @@ async function createAcceptor(
   }
 }
 
-/** Says which option a server lacks. */
-function missingOf({ ca, cert, key, requestClientCert = false }: TlsOptions): string | undefined {
-  if (cert === undefined || key === undefined) return "options tls.cert and tls.key are needed";
+/** Returns a message that names a missing server TLS option, or undefined if none is missing. */
+function missingTlsOption({ ca, cert, key, requestClientCert = false }: TlsOptions): string | undefined {
+  if (cert === undefined || key === undefined) return "options tls.cert and tls.key are required";
   if (requestClientCert === false || ca !== undefined) return undefined;
-  // Those that come with Node sign certificates for everybody.
-  return "option tls.ca is needed: the authorities whose client certificates are accepted";
+  // Node's bundled public CAs issue certificates to anybody.
+  return "requestClientCert requires option tls.ca, the CAs that may sign client certificates";
 }
 
 function bindAddressOf({ host = defaultHost, port = 0, path }: ListenAddress): BindAddress {
-  if (path !== undefined) return { address: `unix:${path}`, host: "", port: 0, path: given("path", path) };
+  if (path !== undefined) return { address: `unix:${path}`, host: "", port: 0, path: nonEmpty("path", path) };
   if (!Number.isInteger(port) || port < 0 || port > 65_535) {
-    throw new RangeError(`Port to listen on: expected a whole number between 0 and 65535, got ${describeValue(port)}`);
+    throw new RangeError(`Option port: expected an integer between 0 and 65535, got ${describeValue(port)}`);
   }
-  const name = given("host", host);
+  const name = nonEmpty("host", host);
   return { address: formatAddress(name, port), host: name, port, path };
 }
 
-/**
- * The text without blanks around it, as a file or an environment variable may have them. Without any other text it is refused, since Node
- * would listen on all interfaces then.
- */
-function given(option: "host" | "path", text: string): string {
+/** Validates a host or path, and trims the host. Rejects an empty value: Node would bind all interfaces. */
+function nonEmpty(option: "host" | "path", text: string): string {
   const trimmed = typeof text === "string" && option === "host" ? text.trim() : text;
   if (typeof trimmed === "string" && trimmed !== "") return trimmed;
-  const wanted = option === "host" ? `an address or host name; without ${option}, it is ${defaultHost}` : "a path";
-  const why = `Cannot listen: option ${option} is ${describeValue(text)}, expected ${wanted}`;
+  const expected = option === "host" ? `an IP address or host name (default ${defaultHost})` : "a path";
+  const why = `Cannot listen: option ${option} is ${describeValue(text)}, expected ${expected}`;
   throw new RpcError("invalid_argument", why);
 }
 
-/** The address and certificate of the peer; undefined if it has disconnected already. */
+/** The peer's address and certificate, or undefined if it has already disconnected. */
 function peerOf(socket: Socket, { path, address }: BindAddress): ByteStream["peer"] | undefined {
   const certificate = isTls(socket) ? peerCertificate(socket) : undefined;
   if (path !== undefined) return { address, secure: true, local: true, certificate };

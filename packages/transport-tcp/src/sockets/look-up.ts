@@ -1,23 +1,23 @@
 import { builtin } from "../support/builtin.ts";
 
-/** The look-ups that run, by host name. */
-const running = new Map<string, Promise<readonly string[]>>();
+/** DNS lookups in progress, by host name. */
+const pending = new Map<string, Promise<readonly string[]>>();
 
 /**
- * The IP addresses of a host name, by the system's resolver.
+ * Resolves a host name to its IP addresses with the system resolver.
  *
- * Each look-up occupies a thread until it ends, even if nobody waits for it any more, and Node has four threads for all. So all who ask for
- * the same name share one look-up: a name whose DNS servers are silent cannot keep others from being found.
+ * A lookup cannot be cancelled, and occupies one of libuv's four threads until it ends. Concurrent lookups of a name
+ * are therefore coalesced, so that one name with unresponsive DNS servers cannot block lookups of other names.
  */
 export function lookUp(host: string): Promise<readonly string[]> {
-  const known = running.get(host);
+  const known = pending.get(host);
   if (known !== undefined) return known;
-  const started = ask(host).finally(() => running.delete(host));
-  running.set(host, started);
+  const started = resolveHost(host).finally(() => pending.delete(host));
+  pending.set(host, started);
   return started;
 }
 
-async function ask(host: string): Promise<readonly string[]> {
+async function resolveHost(host: string): Promise<readonly string[]> {
   const found = await builtin("node:dns").promises.lookup(host, { all: true, verbatim: true });
   return found.map(({ address }) => address);
 }

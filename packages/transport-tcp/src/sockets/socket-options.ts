@@ -1,18 +1,18 @@
 import { describeValue } from "@pipit/core/internal";
 
-/** Options for `node:net` that all sockets get. */
+/** `node:net` options applied to every socket. */
 export interface SocketOptions {
   readonly noDelay: boolean;
   readonly keepAlive: boolean;
-  /** In milliseconds, of which Node drops what is no whole second. */
+  /** In milliseconds. Node truncates it to whole seconds. */
   readonly keepAliveInitialDelay: number;
 }
 
-/** Longest time after which a kernel begins to probe: Linux refuses more seconds. */
+/** Maximum idle time before TCP keepalive probes. Linux rejects larger values. */
 const maxKeepAliveMs = 32_767_000;
 
 /**
- * @param keepAliveMs rounded up to whole seconds, since the kernel would take 0 for its default of two hours; Infinity for never
+ * @param keepAliveMs rounded up to seconds, because 0 means the kernel's default of two hours; Infinity disables it
  * @throws RangeError that names the option
  */
 export function socketOptions(noDelay: boolean, keepAliveMs: number = Number.POSITIVE_INFINITY): SocketOptions {

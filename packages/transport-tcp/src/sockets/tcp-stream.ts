@@ -6,42 +6,36 @@ import { freeMemory } from "./free-memory.ts";
 import { streamError } from "../support/node-error.ts";
 import type { SharedReads } from "./shared-reads.ts";
 
-/**
- * With this many unsent bytes `write` returns false. Higher than Node 20's own limit of 16 KiB, so that a burst of small flushes does not
- * reach it.
- */
+/** Backpressure threshold for `write`. Above Node 20's 16 KiB, so that a burst of small flushes stays below it. */
 const highWaterMarkBytes = 65_536;
 
-/**
- * The memory of reads of at least this size is freed as soon as they are handled: copying what must be kept costs less than garbage
- * collection.
- */
+/** Read buffers of at least this size are freed once handled: copying what is kept is cheaper than GC. */
 const minFreedBytes = 16_384;
 
 /** A connected socket (TCP, TLS or Unix) as a {@link ByteStream}. The stream owns the socket. */
 export class TcpStream implements ByteStream {
   readonly peer: StreamPeer;
-  /** True for plain sockets: the kernel copies the bytes at once. With TLS they may still be read later. */
+  /** True for plaintext sockets, where the kernel copies the bytes immediately. TLS may read them later. */
   readonly copiesWrites: boolean;
   readonly #socket: Socket;
   readonly #reads: SharedReads | undefined;
   #handler: ByteStreamHandler | undefined;
   /** Whether `write` has returned false, so that `onDrain` must be called. */
-  #owesDrain = false;
-  /** Whether later writes are dropped: half-closed, destroyed or broken. */
+  #needsDrain = false;
+  /** Set once the socket is half-closed, destroyed or broken. Later writes are dropped. */
   #writesDropped = false;
   #isClosed = false;
-  /** The error given to `destroy`, which `onClose` gets unchanged. */
+  /** The error passed to `destroy`, which is forwarded to `onClose` unchanged. */
   #destroyError: Error | undefined;
   #socketError: Error | undefined;
 
-  /** The shared reads of the socket, if it has them. */
+  /** @param reads set if the socket reads into the shared buffer */
   constructor(socket: Socket, peer: StreamPeer, reads?: SharedReads) {
     this.#socket = socket;
     this.#reads = reads;
     this.peer = peer;
     this.copiesWrites = !("encrypted" in socket);
-    // `onClose` reports the error. A TLS socket that received an alert emits an error but stays open, so it is closed here.
+    // `onClose` reports the error. A TLS socket stays open after an alert, so destroy it here.
     socket.on("error", (error) => {
       this.#socketError ??= error;
       socket.destroy();
@@ -55,7 +49,7 @@ export class TcpStream implements ByteStream {
   }
 
   start(handler: ByteStreamHandler): void {
-    if (this.#handler !== undefined) throw new Error(`The stream to ${this.peer.address} was started already`);
+    if (this.#handler !== undefined) throw new Error(`The stream to ${this.peer.address} has already been started`);
     this.#handler = handler;
     if (this.#isClosed) {
       systemClock.soon(() => this.#reportClose(handler));
@@ -65,14 +59,14 @@ export class TcpStream implements ByteStream {
     socket.on("drain", () => this.#onSocketDrain());
     socket.on("end", () => this.#dispatch(passEnd, undefined, handler));
     if (this.#reads === undefined) {
-      socket.on("data", (chunk: Uint8Array<ArrayBuffer>) => this.#dispatch(passOn, chunk, handler));
+      socket.on("data", (chunk: Uint8Array<ArrayBuffer>) => this.#dispatch(passChunk, chunk, handler));
     } else this.#reads.onBytes = (bytes) => this.#dispatch(passBorrowed, bytes, handler);
     socket.resume();
   }
 
   write(bytes: Uint8Array): boolean {
     if (this.#writesDropped || this.#socket.destroyed) return true;
-    return this.#socket.write(bytes) || this.#hasRoom();
+    return this.#socket.write(bytes) || this.#isBelowHighWaterMark();
   }
 
   writeAll(parts: readonly Uint8Array[]): boolean {
@@ -82,7 +76,7 @@ export class TcpStream implements ByteStream {
     socket.cork();
     for (const part of parts) accepted = socket.write(part);
     socket.uncork();
-    return accepted || this.#hasRoom();
+    return accepted || this.#isBelowHighWaterMark();
   }
 
   end(): void {
@@ -114,8 +108,8 @@ export class TcpStream implements ByteStream {
   }
 
   /**
-   * The last error boundary of every protocol. A handler that throws has a bug, which the peer may be able to trigger at
-   * will. It costs this connection and a process warning, and not the process.
+   * The last error boundary of every protocol. A handler that throws has a bug that the peer may be able to trigger, so
+   * the error closes this connection and becomes a process warning, instead of crashing the process.
    */
   #dispatch<T>(pass: (value: T, handler: ByteStreamHandler) => void, value: T, handler: ByteStreamHandler): void {
     try {
@@ -128,16 +122,16 @@ export class TcpStream implements ByteStream {
     }
   }
 
-  /** `socket.write` returned false by Node's own limit. Whether there is room by ours: */
-  #hasRoom(): boolean {
+  /** Applies this stream's higher backpressure threshold after `socket.write` has returned false. */
+  #isBelowHighWaterMark(): boolean {
     if (this.#socket.writableLength < highWaterMarkBytes) return true;
-    this.#owesDrain = true;
+    this.#needsDrain = true;
     return false;
   }
 
   #onSocketDrain(): void {
-    if (!this.#owesDrain) return;
-    this.#owesDrain = false;
+    if (!this.#needsDrain) return;
+    this.#needsDrain = false;
     if (this.#handler !== undefined) this.#dispatch(passDrain, undefined, this.#handler);
   }
 
@@ -166,8 +160,8 @@ function passBorrowed(bytes: Uint8Array, handler: ByteStreamHandler): void {
   else handler.onBorrowed(bytes);
 }
 
-/** Passes on bytes that the socket read into memory of their own, and frees that if it can. */
-function passOn(chunk: Uint8Array<ArrayBuffer>, handler: ByteStreamHandler): void {
+/** Delivers a chunk that has its own buffer, and frees a large buffer afterwards if the handler only borrows it. */
+function passChunk(chunk: Uint8Array<ArrayBuffer>, handler: ByteStreamHandler): void {
   const frees = isNode && chunk.length >= minFreedBytes && chunk.length === chunk.buffer.byteLength;
   if (!frees || handler.onBorrowed === undefined) return handler.onData(chunk);
   handler.onBorrowed(chunk);

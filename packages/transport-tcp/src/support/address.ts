@@ -38,7 +38,7 @@ export function formatAddress(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** The IP address, as plain IPv4 if a dual-stack socket shows it as `::ffff:1.2.3.4`. */
+/** Converts an IPv4-mapped address (`::ffff:1.2.3.4`) to plain IPv4. Returns other addresses unchanged. */
 export function plainIp(ip: string): string {
   return /^::ffff:\d+\.\d+\.\d+\.\d+$/iu.test(ip) ? ip.slice("::ffff:".length) : ip;
 }
@@ -56,6 +56,8 @@ function parsePort(address: string, text: string): number {
   return port;
 }
 
-function malformed(address: string, wanted: string): RpcError {
-  return new RpcError("invalid_argument", `Address ${JSON.stringify(address)}: expected ${wanted}`, { handled: "no" });
+function malformed(address: string, expected: string): RpcError {
+  return new RpcError("invalid_argument", `Address ${JSON.stringify(address)}: expected ${expected}`, {
+    handled: "no",
+  });
 }

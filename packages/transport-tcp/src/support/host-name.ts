@@ -1,9 +1,8 @@
 import { builtin } from "./builtin.ts";
 
 /**
- * The host name as certificates and SNI have it: in lower case, without the dot that may end a full name (RFC 6066, section 3), and with
- * letters beyond ASCII as Punycode (`bücher.example` is `xn--bcher-kva.example`). An IPv6 address loses its zone, which only this machine
- * knows. Empty if it cannot be a name.
+ * Normalises a host name for certificate checks and SNI: lower case, no trailing dot (RFC 6066, section 3), Punycode
+ * (`bücher.example` is `xn--bcher-kva.example`), and no IPv6 zone. Returns "" for an invalid name.
  */
 export function certificateHost(host: string): string {
   if (builtin("node:net").isIPv6(host)) return host.split("%", 1)[0] as string;

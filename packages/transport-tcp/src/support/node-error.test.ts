@@ -9,12 +9,7 @@ test("a failed connect is unavailable, provably unsent, and names address and ca
   const error = connectError("db:1", refused);
   assert.deepEqual(
     [error.code, error.handled, error.cause, error.message],
-    [
-      "unavailable",
-      "no",
-      refused,
-      "Cannot connect to db:1: the connection was refused: nobody listens there (ECONNREFUSED)",
-    ],
+    ["unavailable", "no", refused, "Cannot connect to db:1: connection refused (ECONNREFUSED)"],
   );
 });
 
@@ -28,7 +23,7 @@ test("several attempts give each cause once", () => {
   const errors = [refused, withCode("", "ENETUNREACH"), refused];
   assert.equal(
     connectError("db:1", new AggregateError(errors)).message,
-    "Cannot connect to db:1: the connection was refused: nobody listens there (ECONNREFUSED); the network is unreachable (ENETUNREACH)",
+    "Cannot connect to db:1: connection refused (ECONNREFUSED); the network is unreachable (ENETUNREACH)",
   );
 });
 
@@ -36,12 +31,12 @@ test("an alert is explained under the names of every version of OpenSSL", () => 
   for (const [alert, why] of [
     [
       "HANDSHAKE_FAILURE",
-      "the peer ended the TLS handshake: it may want a client certificate (options tls.cert and tls.key)",
+      "the peer aborted the TLS handshake: it may require a client certificate (options tls.cert and tls.key)",
     ],
-    ["CERTIFICATE_UNKNOWN", "the peer does not accept our certificate"],
-    ["BAD_CERTIFICATE", "the peer does not accept our certificate"],
-    ["CERTIFICATE_EXPIRED", "the peer says that our certificate has expired"],
-    ["CERTIFICATE_REVOKED", "the peer says that our certificate was revoked"],
+    ["CERTIFICATE_UNKNOWN", "the peer rejected our certificate"],
+    ["BAD_CERTIFICATE", "the peer rejected our certificate"],
+    ["CERTIFICATE_EXPIRED", "the peer rejected our certificate as expired"],
+    ["CERTIFICATE_REVOKED", "the peer rejected our certificate as revoked"],
   ] as const) {
     for (const code of [`ERR_SSL_SSLV3_ALERT_${alert}`, `ERR_SSL_SSL/TLS_ALERT_${alert}`]) {
       assert.equal(connectError("db:1", withCode("", code)).message, `Cannot connect to db:1: ${why} (${code})`);
@@ -59,11 +54,7 @@ test("a broken stream is unavailable, and whether it was handled stays open", ()
   const error = streamError("db:1", withCode("write EPIPE", "EPIPE"));
   assert.deepEqual(
     [error.code, error.handled, error.message],
-    [
-      "unavailable",
-      undefined,
-      "The connection to db:1 failed: the peer closed the connection while bytes were on their way to it (EPIPE)",
-    ],
+    ["unavailable", undefined, "The connection to db:1 failed: the peer closed the connection during a write (EPIPE)"],
   );
 });
 
@@ -73,12 +64,12 @@ test("a failed listen names the address and what to do about it", () => {
   for (const [place, code, rpcCode, why] of [
     [port, "EADDRINUSE", "already_exists", "port 80 is taken by another socket"],
     [path, "EADDRINUSE", "already_exists", "another process listens at that path"],
-    [port, "EACCES", "permission_denied", "this process may not use port 80"],
-    [path, "EACCES", "permission_denied", "this process may not create a socket there"],
+    [port, "EACCES", "permission_denied", "no permission to bind port 80"],
+    [path, "EACCES", "permission_denied", "no permission to create a socket at that path"],
     [port, "EADDRNOTAVAIL", "invalid_argument", "this machine has no address 10.0.0.1"],
-    [port, "ENOTFOUND", "invalid_argument", "no host is called 10.0.0.1"],
-    [path, "ENOENT", "invalid_argument", "its directory does not exist"],
-    [port, "ETIMEDOUT", "unavailable", "the peer did not answer in time (ETIMEDOUT)"],
+    [port, "ENOTFOUND", "invalid_argument", "cannot resolve host 10.0.0.1"],
+    [path, "ENOENT", "invalid_argument", "the directory does not exist"],
+    [port, "ETIMEDOUT", "unavailable", "the connection timed out (ETIMEDOUT)"],
   ] as const) {
     const error = listenError(place, withCode("listen", code));
     assert.deepEqual([error.code, error.message], [rpcCode, `Cannot listen on ${place.address}: ${why}`]);

@@ -14,9 +14,8 @@ export function peerCertificate(socket: TLSSocket): PeerCertificate | undefined 
 }
 
 /**
- * The most specific common name of a subject, which is the last one: Active Directory puts the groups of a user before it, as in `CN=Users`,
- * `CN=Ada`. Node gives one line for each part, or ` + ` between parts that belong together, and escapes special characters in values as in
- * RFC 2253, so neither can be part of a name.
+ * Returns the last, most specific common name of a subject: Active Directory lists groups first, as in `CN=Users`,
+ * `CN=Ada`. Node separates attributes by newlines or ` + `, and escapes both within values (RFC 2253).
  */
 export function commonName(subject: string): string {
   const names = subject.split(/\n| \+ /u).filter((part) => part.startsWith("CN="));
@@ -27,8 +26,8 @@ export function commonName(subject: string): string {
 }
 
 /**
- * Parses the names that Node gives as `DNS:a.example, IP Address:10.0.0.1, URI:"…"`. A value that could be read as several names (one with
- * a comma, say) is a JSON string there, so that a certificate cannot inject a name.
+ * Parses Node's subject alternative names: `DNS:a.example, IP Address:10.0.0.1, URI:"…"`. Node JSON-quotes ambiguous
+ * values, such as those with a comma, so that a certificate cannot inject a name.
  */
 export function subjectAltNames(text: string): string[] {
   const names: string[] = [];

@@ -1,29 +1,24 @@
 import { callListener, keepScope } from "@pipit/core/internal";
 import type { TlsErrorEvent, TlsOptions } from "./tls-options.ts";
 
-/**
- * Reports a TLS error that belongs to no stream. `certificateFault` is the code of what is wrong with the client's certificate, if that was
- * the reason.
- */
+/** Reports a TLS error outside any stream. `certificateFault` is the client certificate's verification error code. */
 export type ReportTlsError = (event: TlsErrorEvent, certificateFault?: string) => void;
 
 /**
- * Reports to the listener `onTlsError`; an error that it throws must end neither a stream nor the process. Without one, a process warning tells of certificates
- * that did not load, and of the first client's whose certificate has each fault: under TLS 1.3 such a client does not learn why it is refused.
- * Only the first, because strangers could fill a log.
+ * Reports to `onTlsError`, whose exceptions are contained. Without that listener, emits process warnings for failed
+ * reloads and for rejected client certificates, since a TLS 1.3 client may not learn why it was rejected. Warns once
+ * per verification error code, so that untrusted clients cannot flood the log.
  */
 export function tlsErrorReporter({ onTlsError }: TlsOptions): ReportTlsError {
-  const home = keepScope();
-  const told = new Set<string>();
+  const scope = keepScope();
+  const warned = new Set<string>();
   return (event, certificateFault) => {
-    if (onTlsError !== undefined) return home.runInAsyncScope(callListener, undefined, () => onTlsError(event));
+    if (onTlsError !== undefined) return scope.runInAsyncScope(callListener, undefined, () => onTlsError(event));
     if (event.type === "reload") {
-      process.emitWarning(
-        `The TLS certificate could not be loaded again; the earlier one stays: ${event.error.message}`,
-      );
-    } else if (certificateFault !== undefined && !told.has(certificateFault)) {
-      told.add(certificateFault);
-      process.emitWarning(`${event.error.message}. Option tls.onTlsError gets all such errors; this is told once`);
+      process.emitWarning(`Cannot reload the TLS certificate, keeping the previous one: ${event.error.message}`);
+    } else if (certificateFault !== undefined && !warned.has(certificateFault)) {
+      warned.add(certificateFault);
+      process.emitWarning(`${event.error.message}. This warning is shown once; set tls.onTlsError to see all`);
     }
   };
 }

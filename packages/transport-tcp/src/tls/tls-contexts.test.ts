@@ -70,7 +70,7 @@ test("a server that requests client certificates trusts no authority that its fu
   const errors: string[] = [];
   const clock = virtualClock();
   const cache = new TlsContextCache(options, clock, ({ message }) => errors.push(message));
-  await assert.rejects(async () => cache.get(), /tls\.ca: the function gave no certificate/);
+  await assert.rejects(async () => cache.get(), /tls\.ca: the function returned no certificate/);
   ca = first;
   const earlier = await cache.get();
   ca = undefined;

@@ -5,38 +5,35 @@ import { builtin } from "../support/builtin.ts";
 import { certificateHost } from "../support/host-name.ts";
 import type { Pem, PemSource, TlsOptions } from "./tls-options.ts";
 
-/**
- * The functions that give certificates are called at most this often, in milliseconds, so that a burst of connections does not read the
- * same files again and again.
- */
+/** Minimum interval between certificate reloads, so that a burst of connections does not reread the files. */
 const minReloadIntervalMs = 1_000;
 
-/** New connections wait at most this long for a reload, in milliseconds. Then they use the earlier certificates. */
+/** How long a new connection waits for a reload before it uses the previous certificates. */
 const reloadWaitMs = 2_000;
 
-/** Functions that have not settled are called again after this time, in milliseconds: they may never settle. */
+/** A load that is still pending after this time is started again, since it may never settle. */
 const retryMs = 30_000;
 
-/** A certificate with its key and authorities, ready for use. */
+/** A certificate, its key and the trusted CAs, loaded into a secure context. */
 export interface TlsMaterial {
   readonly context: SecureContext;
   /** The options that the context was created from, for APIs that create their own. */
   readonly options: SecureContextOptions;
 }
 
-/** All certificates of one end. */
+/** All certificates of a client or server. */
 export interface TlsContexts {
   readonly main: TlsMaterial;
-  /** By the host name that a client asks for (SNI), as {@link certificateHost} writes it. */
+  /** Certificates by SNI host name, normalised by {@link certificateHost}. */
   readonly named: ReadonlyMap<string, TlsMaterial>;
 }
 
-/** Loads certificates. If the options have functions for them, it loads them again from time to time. */
+/** Loads and caches certificates. Reloads them periodically if the options supply them through functions. */
 export class TlsContextCache {
   readonly #options: TlsOptions;
   readonly #clock: Clock;
-  /** Where the functions of the options run: not in the context of the call that needs a connection. */
-  readonly #home: AsyncScope = keepScope();
+  /** The async context for the user's certificate functions, instead of that of the call that is connecting. */
+  readonly #scope: AsyncScope = keepScope();
   /** Must not throw. */
   readonly #onReloadError: (error: Error) => void;
   readonly #hasFunctions: boolean;
@@ -58,10 +55,9 @@ export class TlsContextCache {
   }
 
   /**
-   * The current certificates. If a reload fails or takes too long, this reports it and gives the earlier ones. A load that takes very long
-   * is started again.
+   * Returns the current certificates. If a reload fails or times out, reports it and returns the previous certificates.
    *
-   * @throws The error of the first load: from a function, or from OpenSSL about the PEM text
+   * @throws The error of the first load, from a user's function or from OpenSSL
    */
   get(): TlsContexts | Promise<TlsContexts> {
     const nowMs = this.#clock.now();
@@ -69,26 +65,24 @@ export class TlsContextCache {
     if (this.#current !== undefined && isFresh) return this.#current;
     if (this.#loading === undefined || nowMs - this.#loadStartedAtMs >= retryMs) {
       this.#loadStartedAtMs = nowMs;
-      this.#loading = this.#current === undefined ? this.#loadAtHome() : this.#reload(this.#current);
+      this.#loading = this.#current === undefined ? this.#loadInScope() : this.#reload(this.#current);
     }
     return this.#loading;
   }
 
-  #reload(earlier: TlsContexts): Promise<TlsContexts> {
+  #reload(previous: TlsContexts): Promise<TlsContexts> {
     return new Promise((resolve) => {
-      const keepEarlier = (): void => {
-        this.#onReloadError(
-          new Error(`The functions of cert, key, ca or names gave nothing within ${reloadWaitMs} ms`),
-        );
-        resolve(earlier);
+      const keepPrevious = (): void => {
+        this.#onReloadError(new Error(`Reloading the TLS certificates timed out after ${reloadWaitMs} ms`));
+        resolve(previous);
       };
-      const cancel = this.#clock.after(reloadWaitMs, keepEarlier, { background: true });
-      void this.#loadAtHome().then(resolve).finally(cancel);
+      const cancel = this.#clock.after(reloadWaitMs, keepPrevious, { background: true });
+      void this.#loadInScope().then(resolve).finally(cancel);
     });
   }
 
-  #loadAtHome(): Promise<TlsContexts> {
-    return this.#home.runInAsyncScope(this.#load, this);
+  #loadInScope(): Promise<TlsContexts> {
+    return this.#scope.runInAsyncScope(this.#load, this);
   }
 
   async #load(): Promise<TlsContexts> {
@@ -97,8 +91,8 @@ export class TlsContextCache {
       const { names = {}, ca, requestClientCert = false } = this.#options;
       const authorities = await textOf("ca", ca);
       if (authorities === undefined && requestClientCert !== false) {
-        // Node would accept client certificates of every authority that comes with it.
-        throw new TypeError("Option tls.ca: the function gave no certificate, which requestClientCert needs");
+        // Node would otherwise accept client certificates from all of its bundled public CAs.
+        throw new TypeError("Option tls.ca: the function returned no certificate, but requestClientCert requires a CA");
       }
       const used = new Map<string, TlsMaterial>();
       const named = new Map<string, TlsMaterial>();
@@ -106,7 +100,7 @@ export class TlsContextCache {
         named.set(certificateHost(name), await this.#material(identity, authorities, used));
       }
       const main = await this.#material(this.#options, authorities, used);
-      // A load that began later has finished first: this one is outdated.
+      // A newer load has already finished, so discard this result.
       if (this.#current !== undefined && this.#loadedAtMs > startedAtMs) return this.#current;
       this.#current = { main, named };
       this.#cache = used;
@@ -142,10 +136,10 @@ async function textOf(option: string, source: PemSource | undefined): Promise<st
   const pem = typeof source === "function" ? await source() : source;
   if (pem === undefined) return undefined;
   const text = joinPem(pem);
-  // OpenSSL ignores text that is not PEM, and would then trust no authority. The message does not show the text, which may be a secret.
+  // OpenSSL would ignore non-PEM text and trust no CA. The message omits the text, which may be a secret.
   if (!text.includes("-----BEGIN ")) {
     throw new TypeError(
-      `Option tls.${option}: expected PEM text (-----BEGIN …), as the file has it, not the file's name`,
+      `Option tls.${option}: expected PEM text (-----BEGIN …); pass the file's contents, not its path`,
     );
   }
   return text;

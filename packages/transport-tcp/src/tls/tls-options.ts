@@ -1,6 +1,6 @@
 import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
 
-/** PEM text of certificates or a key: a string, bytes, or several of them to be joined. */
+/** PEM-encoded certificates or a key: a string, bytes, or an array of parts that are concatenated. */
 export type Pem = string | Uint8Array | readonly (string | Uint8Array)[];
 
 /** PEM text, or a function that returns it. With a function, new connections use a renewed file without a restart. */
@@ -8,48 +8,43 @@ export type PemSource = Pem | (() => Pem | Promise<Pem>);
 
 /** A certificate with its private key. */
 export interface TlsIdentity {
-  /** The certificate, followed by the certificates of the authorities between it and the root. */
+  /** The certificate, followed by its intermediate CA certificates. */
   readonly cert: PemSource;
   readonly key: PemSource;
-  /** Decrypts the key. */
+  /** The passphrase of an encrypted `key`. */
   readonly passphrase?: string | undefined;
 }
 
-/**
- * TLS options for both ends. A server needs `cert` and `key`. A client always checks the server's certificate; no option turns that off.
- */
+/** TLS options. A server needs `cert` and `key`. A client always verifies the server's certificate. */
 export interface TlsOptions {
-  /**
-   * Certificates of the authorities to trust. Default: those that come with Node. Give your own for private authorities; with
-   * `requestClientCert` you must.
-   */
+  /** Trusted CA certificates. Default: Node's bundled CAs. Required with `requestClientCert`. */
   readonly ca?: PemSource | undefined;
-  /** This end's certificate: for a server, or for a client where the server asks for one. */
+  /** The certificate chain to present: a server's, or a client's for mutual TLS (mTLS). */
   readonly cert?: PemSource | undefined;
   /** Private key of `cert`. */
   readonly key?: PemSource | undefined;
-  /** Decrypts `key`. */
+  /** The passphrase of an encrypted `key`. */
   readonly passphrase?: string | undefined;
-  /** Client: the name that the server's certificate must be for, and that SNI asks for. Default: the host of the address. */
+  /** Client: the name to send in SNI and to verify the certificate against. Default: the host of the address. */
   readonly serverName?: string | undefined;
-  /** Server: other certificates by the host name that a client asks for (SNI). For other names `cert` is used. */
+  /** Server: additional certificates by SNI host name. `cert` is used for all other names. */
   readonly names?: Readonly<Record<string, TlsIdentity>> | undefined;
   /**
-   * Server: `true` accepts only clients with a certificate signed by `ca` (mutual TLS). `"optional"` also accepts clients without one,
-   * which then have no `peer.certificate`. A certificate that is not valid is ignored there, and `onTlsError` told. Default false: no
-   * certificate is requested.
+   * Server: `true` requires a client certificate signed by `ca` (mutual TLS). `"optional"` also accepts clients without
+   * a certificate, which then have no `peer.certificate`; an invalid certificate is ignored and reported to
+   * `onTlsError`. Default false: no certificate is requested.
    */
   readonly requestClientCert?: boolean | "optional" | undefined;
-  /** Default `"TLSv1.2"`. */
+  /** Minimum TLS version. Default `"TLSv1.2"`. */
   readonly minVersion?: "TLSv1.2" | "TLSv1.3" | undefined;
-  /** ALPN protocols to offer or accept, best first. Default none: then the peer's choice does not matter. */
+  /** ALPN protocols to offer or accept, in order of preference. Default none: the peer's choice is ignored. */
   readonly alpn?: readonly string[] | undefined;
-  /** Longest time from an accepted connection to the end of its handshake, in milliseconds. Default 10,000; Infinity for no limit. */
+  /** Server: timeout of the TLS handshake, in milliseconds. Default 10,000; Infinity for no limit. */
   readonly handshakeTimeoutMs?: number | undefined;
   /**
-   * Server: called when a handshake fails or ignores the client's certificate, and when a function of `cert`, `key`, `ca` or `names` throws,
-   * gives no valid certificate, or gives nothing within 2 s. Then the earlier certificate stays in use, and the function is called again
-   * after 30 s. Default: process warnings, for clients only if their certificate is refused or ignored, and once for each reason.
+   * Server: called when a handshake fails, a client certificate is ignored, or a reload of `cert`, `key`, `ca` or
+   * `names` fails or exceeds 2 s. The previous certificate then stays in use; a reload that hangs is retried after 30
+   * s. Default: process warnings for failed reloads, and once per reason for rejected or ignored client certificates.
    */
   readonly onTlsError?: ((event: TlsErrorEvent) => void) | undefined;
 }
@@ -70,8 +65,7 @@ const tlsOptionNames: OptionNames<TlsOptions> = {
 };
 
 /**
- * Refuses unknown options, and values that would be taken for less strict ones: `requestClientCert: "true"`, from an environment variable, is
- * not `true`.
+ * Validates TLS options strictly, so that a value such as `requestClientCert: "true"` cannot weaken security.
  *
  * @throws TypeError or RangeError that names the option
  */
@@ -92,11 +86,11 @@ function assertOneOf(option: string, value: unknown, allowed: readonly unknown[]
   throw new TypeError(`Option tls.${option}: expected ${names}, got ${describeValue(value)}`);
 }
 
-/** A TLS error at a server that belongs to no stream. */
+/** A failed TLS handshake or certificate reload, as passed to `onTlsError`. */
 export interface TlsErrorEvent {
-  /** `handshake` also tells of a client that was let in without its certificate, because that is not valid. */
+  /** `handshake` also covers a client that was accepted although its invalid certificate was ignored. */
   readonly type: "handshake" | "reload";
   readonly error: Error;
-  /** The client that it is about. */
+  /** The client's address, for `handshake` events. */
   readonly peerAddress?: string | undefined;
 }

@@ -9,9 +9,9 @@ import type { ReportTlsError } from "./report-tls-error.ts";
 import type { TlsContextCache, TlsMaterial } from "./tls-contexts.ts";
 import type { TlsOptions } from "./tls-options.ts";
 
-/** Default of {@link TlsOptions.handshakeTimeoutMs}: a slow handshake takes a few round trips, and a hostile client would never finish. */
+/** Default of {@link TlsOptions.handshakeTimeoutMs}: enough for a slow client, but bounds a stalling attacker. */
 const defaultHandshakeTimeoutMs = 10_000;
-/** How long a client that does not speak TLS may keep its connection after the answer, in milliseconds. */
+/** How long a plaintext client may keep its connection open after the error response. */
 const plainClientTimeoutMs = 1_000;
 
 /** First byte of every TLS connection: a record of type handshake (RFC 8446, section 5.1). */
@@ -19,7 +19,7 @@ const handshakeRecord = 0x16;
 /** A fatal alert, `protocol_version`, which a Pipit client without TLS recognises as "this port speaks TLS". */
 const tlsAlert = Uint8Array.of(0x15, 0x03, 0x01, 0x00, 0x02, 0x02, 0x46);
 const httpBody = "This port speaks TLS, not plain-text HTTP\n";
-const httpAnswer = [
+const httpResponse = [
   "HTTP/1.1 400 Bad Request",
   "content-type: text/plain; charset=utf-8",
   `content-length: ${httpBody.length}`,
@@ -29,7 +29,7 @@ const httpAnswer = [
 ].join("\r\n");
 const httpMethods = /^(GET|HEAD|POST|PUT|DELETE|OPTIONS|PATCH|TRACE|CONNECT|PRI) /u;
 
-/** Longest timer of Node, in milliseconds. */
+/** The maximum delay of a Node timer. */
 const maxTimerMs = 0x7fff_ffff;
 
 /** The server's TLS options, with its loaded certificates and a clock. */
@@ -40,7 +40,7 @@ export interface ServerTls {
   readonly clock: Clock;
 }
 
-/** Runs the TLS handshake of accepted sockets. Gets the certificates again for each connection, so that renewed ones are used. */
+/** Runs the TLS handshake on accepted sockets. Fetches the certificates per connection, to pick up renewals. */
 export class TlsAcceptor {
   readonly #contexts: TlsContextCache;
   readonly #server: TlsServer;
@@ -51,13 +51,13 @@ export class TlsAcceptor {
   #main: TlsMaterial;
 
   /**
-   * @param main The certificate to begin with.
-   * @param wires Protocols that the port offers, besides those of the options.
+   * @param main The initial certificate.
+   * @param portAlpn ALPN ids of the protocols served on the port, offered in addition to `options.alpn`.
    */
   constructor(
     { options, contexts, clock, report }: ServerTls,
     main: TlsMaterial,
-    wires: readonly string[],
+    portAlpn: readonly string[],
     onSecured: (socket: TLSSocket) => void,
   ) {
     const { requestClientCert = false, handshakeTimeoutMs = defaultHandshakeTimeoutMs, alpn } = options;
@@ -66,15 +66,15 @@ export class TlsAcceptor {
     this.#main = main;
     this.#handshakeTimeoutMs = handshakeTimeoutMs;
     this.#report = report;
-    // This server never listens. It gets sockets from the one that does, after `accept` has seen their first byte.
+    // This server never listens. `accept` hands it sockets after checking their first byte.
     this.#server = builtin("node:tls").createServer({
       ...main.options,
       requestCert: requestClientCert !== false,
       rejectUnauthorized: requestClientCert === true,
-      // Node's own timer: only Node has the socket that it creates for the handshake.
+      // Use Node's timer, because only Node has access to the TLS socket during the handshake.
       handshakeTimeout: Math.min(handshakeTimeoutMs, maxTimerMs),
-      SNICallback: (name, answer) => answer(null, this.#named.get(certificateHost(name))?.context),
-      ...alpnOptions(alpn, wires),
+      SNICallback: (name, callback) => callback(null, this.#named.get(certificateHost(name))?.context),
+      ...alpnOptions(alpn, portAlpn),
     });
     this.#server.on("secureConnection", (socket) => {
       this.#reportIgnored(socket);
@@ -114,14 +114,14 @@ export class TlsAcceptor {
 
   #refusePlainText(socket: Socket, first: Buffer): void {
     const peerAddress = addressOf(socket);
-    socket.end(isHttp(first) ? httpAnswer : tlsAlert);
-    // Reads on until the client closes: closing a socket with unread input would discard the answer.
+    socket.end(isHttp(first) ? httpResponse : tlsAlert);
+    // Drain until the client closes: closing with unread input sends a reset, which discards the response.
     socket.resume();
     this.#destroyAfter(plainClientTimeoutMs, socket);
     this.#reportFailure(new Error("The client does not speak TLS"), peerAddress);
   }
 
-  /** Destroys the socket after a while. Returns a function that cancels that. */
+  /** Destroys the socket after `delayMs`. Returns a function that cancels the timer. */
   #destroyAfter(delayMs: number, socket: Socket): () => void {
     const cancel = this.#clock.after(delayMs, () => void socket.destroy(), { background: true });
     socket.once("close", cancel);
@@ -133,7 +133,7 @@ export class TlsAcceptor {
     this.#report(event, certificateFault);
   }
 
-  /** A client was let in, but not as who its certificate says: with `requestClientCert: "optional"` one that is not valid counts as none. */
+  /** Reports an invalid client certificate that was ignored because of `requestClientCert: "optional"`. */
   #reportIgnored(socket: TLSSocket): void {
     const fault = certificateFaultOf(socket);
     if (fault === undefined || socket.getPeerX509Certificate() === undefined) return;
@@ -144,33 +144,32 @@ export class TlsAcceptor {
 }
 
 /**
- * A client that wants none of the port's protocols gets what it asks for first, as from a port that knows nothing of ALPN: Node would end its
- * handshake, though it may speak Pipit, or be a health probe over HTTP/1.1. Unless the option `tls.alpn` names further protocols: then the
- * user has chosen.
+ * Builds the ALPN options. Without a common protocol Node would fail the handshake, although the client may speak the
+ * native protocol or be an HTTP/1.1 health probe. So its first choice is accepted, unless `tls.alpn` adds protocols.
  */
-function alpnOptions(alpn: readonly string[] | undefined, wires: readonly string[]): TlsServerOptions {
-  if (wires.length === 0) return alpn === undefined ? {} : { ALPNProtocols: [...alpn] };
-  const offered = [...(alpn ?? []), ...wires];
-  const isChosen = alpn?.some((name) => !wires.includes(name)) === true;
+function alpnOptions(alpn: readonly string[] | undefined, portAlpn: readonly string[]): TlsServerOptions {
+  if (portAlpn.length === 0) return alpn === undefined ? {} : { ALPNProtocols: [...alpn] };
+  const offered = [...(alpn ?? []), ...portAlpn];
+  const isStrict = alpn?.some((name) => !portAlpn.includes(name)) === true;
   return {
     ALPNCallback: ({ protocols }) =>
-      offered.find((name) => protocols.includes(name)) ?? (isChosen ? undefined : protocols[0]),
+      offered.find((name) => protocols.includes(name)) ?? (isStrict ? undefined : protocols[0]),
   };
 }
 
-/** The code of what is wrong with the client's certificate, if anything is. When Node closes the connection, it reports only a reset. */
+/** The client certificate's verification error code, if any. Node's own error reports only a reset. */
 function certificateFaultOf({ authorizationError }: TLSSocket): string | undefined {
   const code: unknown = authorizationError; // typed as an Error, but Node puts the code here
   return typeof code === "string" ? code : undefined;
 }
 
 function certificateError(code: string): Error {
-  return Object.assign(new Error("The client's certificate was refused"), { code });
+  return Object.assign(new Error("The client's certificate was rejected"), { code });
 }
 
 /**
- * Node forgets the address of a TLS socket that has closed, but not that of the socket below it, once that was asked: in `accept`. This is
- * the only way to say whose certificate was refused.
+ * Returns the peer's address, even after close. A closed TLS socket loses its address, but the underlying socket caches
+ * it once read, which `accept` does. This is the only way to report whose certificate was rejected.
  */
 function addressOf(socket: Socket & { readonly _parent?: Socket | null }): string | undefined {
   const { remoteAddress, remotePort } = socket.remoteAddress === undefined ? (socket._parent ?? socket) : socket;
