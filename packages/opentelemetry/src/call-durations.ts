@@ -2,13 +2,13 @@ import { type Attributes, type HrTime, ValueType } from "@opentelemetry/api";
 import { durationBounds, durationNames, type Side } from "./conventions.ts";
 import { epochMs } from "./system-time.ts";
 
-/** Most histograms of one side. Further ones are counted together, as the SDK does. */
+/** Cardinality limit per side. Further attribute sets share an overflow histogram, as in the SDK. */
 const maxHistograms = 2000;
 const overflow: Attributes = { "otel.metric.overflow": true };
 
 /** Options of {@link callDurations}. */
 export interface CallDurationsOptions {
-  /** `delta` for backends that want what was counted since the last reading. Then only one reader may have it. Default `cumulative`. */
+  /** Aggregation temporality. `delta` resets at each collection, so it allows only one reader. Default `cumulative`. */
   readonly temporality?: "cumulative" | "delta" | undefined;
 }
 
@@ -17,27 +17,27 @@ export interface CallDurations {
   collect(): Promise<CollectedDurations>;
 }
 
-/** What readers of `@opentelemetry/sdk-metrics` take, which programs without metrics need not install. */
+/** The SDK's `CollectionResult`, declared here so that `@opentelemetry/sdk-metrics` need not be installed. */
 export interface CollectedDurations {
   resourceMetrics: {
-    /** Readers use that of their meter provider. */
+    /** A placeholder. Readers use their meter provider's resource instead. */
     resource: { attributes: Attributes; merge<T>(other: T | null): T; getRawAttributes(): [] };
     scopeMetrics: { scope: { name: string }; metrics: DurationMetric[] }[];
   };
   errors: unknown[];
 }
 
-/** The histograms of one side. */
+/** The call duration metric of clients or of servers, in the shape of the SDK's `HistogramMetricData`. */
 export interface DurationMetric {
   descriptor: { name: string; description: string; unit: string; valueType: ValueType };
-  /** Delta or cumulative. */
+  /** The SDK's `AggregationTemporality`: 0 is delta, 1 is cumulative. */
   aggregationTemporality: 0 | 1;
-  /** A histogram. */
+  /** The SDK's `DataPointType.HISTOGRAM`. */
   dataPointType: 0;
   dataPoints: { startTime: HrTime; endTime: HrTime; attributes: Attributes; value: DurationHistogram }[];
 }
 
-/** Calls of one method with one outcome. */
+/** A histogram of call durations for one set of attributes, in seconds. */
 export interface DurationHistogram {
   buckets: { boundaries: number[]; counts: number[] };
   sum: number;
@@ -47,8 +47,8 @@ export interface DurationHistogram {
 }
 
 /**
- * Counts how long calls take at a hundredth of what the SDK's histograms cost, which make a key of all attributes for each call. Give it to the readers
- * of your metrics, and to `startTelemetry`. The metrics are the same; the SDK's views do not apply to them.
+ * Creates call duration histograms that cost 1 % of the SDK's, which serialise all attributes on each call. Pass the
+ * result to your metric readers and to `startTelemetry`. The metrics are the same, but SDK views do not apply.
  *
  * @example
  * ```ts
@@ -64,7 +64,7 @@ export function callDurations(options: CallDurationsOptions = {}): CallDurations
   return new Durations(options.temporality === "delta");
 }
 
-/** Behind {@link callDurations}. */
+/** The implementation of {@link callDurations}. */
 export class Durations implements CallDurations {
   readonly #isDelta: boolean;
   #startTime: HrTime = now();
@@ -74,7 +74,7 @@ export class Durations implements CallDurations {
     this.#isDelta = isDelta;
   }
 
-  /** @param attributes the same object for the same attributes, as far as possible */
+  /** @param attributes should be the same object for equal attributes, since lookup by identity is the fast path */
   record(side: Side, seconds: number, attributes: Attributes): void {
     record(this.#sides[side].of(attributes), seconds);
   }
@@ -108,7 +108,7 @@ const noResource: CollectedDurations["resourceMetrics"]["resource"] = {
 
 /** Histograms by their attributes. */
 class Histograms {
-  /** Found without a key, which would cost more than all else. */
+  /** Cache by object identity, because computing a key would dominate the cost of recording. */
   readonly #known = new WeakMap<Attributes, DurationHistogram>();
   readonly #byKey = new Map<string, readonly [Attributes, DurationHistogram]>();
 
@@ -116,7 +116,7 @@ class Histograms {
     return this.#known.get(attributes) ?? this.#find(attributes);
   }
 
-  /** Copies, since counting goes on. */
+  /** Returns snapshots of all histograms. */
   all(): [Attributes, DurationHistogram][] {
     return [...this.#byKey.values()].map(([attributes, { buckets, ...rest }]) => [
       attributes,

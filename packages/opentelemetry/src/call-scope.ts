@@ -2,11 +2,11 @@ import { type Context as Scope, ROOT_CONTEXT, type Span, trace } from "@opentele
 import { spanContextOf } from "./traceparent.ts";
 
 /**
- * A scope with one value, the active span. Those of the API copy a map and make three functions for each call. The caller's span is made of its `traceparent`
- * when something asks for it, such as a logger, which few handlers do.
+ * A lightweight OpenTelemetry context that holds only the active span; the API's contexts copy a map and create three
+ * closures per call. The remote span is parsed lazily from `traceparent`, since few handlers read it.
  */
 export class CallScope implements Scope {
-  /** The caller's place in the trace, if that is all there is. */
+  /** The caller's `traceparent`, if the context holds nothing else. */
   readonly traceparent: string | undefined;
   #span: Span | undefined;
 
@@ -37,10 +37,10 @@ export class CallScope implements Scope {
   }
 }
 
-/** As `ROOT_CONTEXT`. */
+/** The empty context, equivalent to `ROOT_CONTEXT`. */
 export const noScope: Scope = new CallScope(undefined, undefined);
 
-/** Where the API keeps the active span. */
+/** The context key under which the API stores the active span. */
 const spanKey: symbol = findSpanKey();
 
 function findSpanKey(): symbol {

@@ -1,50 +1,48 @@
 import { type Attributes, SpanKind, type SpanOptions } from "@opentelemetry/api";
 import type { Code, Method } from "@pipit/core";
 
-/*
- * Names and values of OpenTelemetry's semantic conventions for RPC, version 1.45, and of Pipit's own metrics, for which there are none.
- */
+/* Names and values from OpenTelemetry's semantic conventions for RPC, version 1.45. */
 
-/** Which end of a call. */
+/** The client or server side of a call. */
 export type Side = "client" | "server";
 
-/** Bounds of the histograms' buckets, in seconds. Calls end after 10 s by default, and a little more: without 11, these would look like 20 s. */
+/** Bucket bounds, in seconds. 11 keeps calls that hit the default 10 s timeout from being estimated as 20 s. */
 export const durationBounds: readonly number[] = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 11, 30, 60,
 ];
 
-/** The histograms of calls. */
+/** Names and descriptions of the call duration histograms. */
 export const durationNames: Readonly<Record<Side, { readonly name: string; readonly description: string }>> = {
-  client: { name: "rpc.client.call.duration", description: "Calls that this process made, with their retries" },
-  server: { name: "rpc.server.call.duration", description: "Calls that this process served" },
+  client: { name: "rpc.client.call.duration", description: "Duration of client calls, including retries" },
+  server: { name: "rpc.server.call.duration", description: "Duration of server calls" },
 };
 
-/** Values of `rpc.system.name` that are not the name of the wire protocol. */
+/** Values of `rpc.system.name` that differ from the protocol's name. */
 const systems: Readonly<Record<string, string>> = { tri: "dubbo" };
 
-/** Most targets whose names are kept for one method. A program may make a client for each of many servers. */
-const maxKept = 1000;
+/** Limit on cached targets per method, since an application may create a client for each of many servers. */
+const maxCachedTargets = 1000;
 
-/** What names a call: an `ObservedCall` or a `Context`. */
+/** The fields of an `ObservedCall` or a `Context` that determine span names and attributes. */
 export interface NamedCall {
   readonly method: Method;
   readonly protocol?: string | undefined;
   readonly wireName?: string | undefined;
-  /** Only in clients. */
+  /** The client's target. Absent on servers. */
   readonly target?: string | undefined;
 }
 
-/** What is told of each call of a method, at one side, by one protocol, and to one target. */
+/** The span name and attributes shared by all calls with the same method, side, protocol and target. */
 export interface CallNames {
   readonly protocol: string;
   readonly target: string;
-  /** `package.Service/method` as the protocol spells it, which is also the name of its spans. */
+  /** The span name: `package.Service/method`, as the protocol spells it. */
   readonly name: string;
-  /** With the attributes that samplers see. */
+  /** Span options, with the attributes that samplers see. */
   readonly span: SpanOptions;
-  /** The same attributes, for metrics. */
+  /** The span's attributes, for use in metrics. */
   readonly attributes: Attributes;
-  /** Attributes of its durations, by {@link Code}. Made when they are first needed. */
+  /** Attributes of the duration histogram, by status {@link Code}. Filled lazily. */
   readonly outcomes: Map<Code | undefined, Attributes>;
 }
 
@@ -55,12 +53,12 @@ interface KnownNames {
 
 const known = { client: new WeakMap<Method, KnownNames>(), server: new WeakMap<Method, KnownNames>() };
 
-/** The names of a call. Made once, since they are needed for each. */
+/** Returns a call's span name and attributes. Cached, since every call needs them. */
 export function namesOf(side: Side, call: NamedCall): CallNames {
   const { method, protocol = "pipit", target = "" } = call;
   const names = known[side].get(method);
   if (names === undefined) {
-    const latest = makeNames(side, call, protocol, target);
+    const latest = createNames(side, call, protocol, target);
     known[side].set(method, { latest, all: new Map([[`${protocol} ${target}`, latest]]) });
     return latest;
   }
@@ -68,8 +66,8 @@ export function namesOf(side: Side, call: NamedCall): CallNames {
     const key = `${protocol} ${target}`;
     let latest = names.all.get(key);
     if (latest === undefined) {
-      latest = makeNames(side, call, protocol, target);
-      if (names.all.size >= maxKept) names.all.clear();
+      latest = createNames(side, call, protocol, target);
+      if (names.all.size >= maxCachedTargets) names.all.clear();
       names.all.set(key, latest);
     }
     names.latest = latest;
@@ -77,12 +75,12 @@ export function namesOf(side: Side, call: NamedCall): CallNames {
   return names.latest;
 }
 
-function makeNames(side: Side, { method, wireName }: NamedCall, protocol: string, target: string): CallNames {
+function createNames(side: Side, { method, wireName }: NamedCall, protocol: string, target: string): CallNames {
   const name = wireName ?? `${method.service}/${method.name}`;
   const attributes = {
     "rpc.system.name": systems[protocol] ?? protocol,
     "rpc.method": name,
-    // Where the program wanted to call, and not the server that answered, of which there may be many.
+    // The configured target rather than the endpoint that responded, to keep cardinality low.
     ...(side === "client" ? addressAttributes("server", target) : {}),
   };
   const kind = side === "client" ? SpanKind.CLIENT : SpanKind.SERVER;
@@ -94,7 +92,7 @@ export function statusOf(code: Code | undefined): string {
   return code === undefined ? "OK" : code.toUpperCase();
 }
 
-/** Failures that are the server's, and not its answer to the caller: as in the conventions for gRPC. */
+/** Status codes that mark a server span as an error, as in the semantic conventions for gRPC. */
 const serverErrors: ReadonlySet<Code> = new Set<Code>([
   "unknown",
   "deadline_exceeded",
@@ -119,13 +117,13 @@ export function durationAttributes(side: Side, names: CallNames, code: Code | un
   return attributes;
 }
 
-/** The attributes that tell how a call ended, added to `base`. */
+/** Returns `base` plus the status code and error type attributes. */
 export function outcomeAttributes(side: Side, code: Code | undefined, base: Attributes = {}): Attributes {
   const status = statusOf(code);
   return { ...base, "rpc.status_code": status, ...(isError(side, code) ? { "error.type": status } : {}) };
 }
 
-/** `host:port` as two attributes; the path of a Unix socket, a list, or the name of a service as one. */
+/** Returns address and port attributes for `host:port`; only an address for a socket path, list or service name. */
 export function addressAttributes(prefix: "server" | "network.peer", address: string): Attributes {
   const [, host, port] = /^(?!unix:)([^,]+):(\d+)$/.exec(address) ?? [];
   if (host === undefined) return { [`${prefix}.address`]: address.replace(/^unix:/, "") };

@@ -2,9 +2,9 @@ import type { Attributes, Meter, Observable } from "@opentelemetry/api";
 import type { ClientStats } from "@pipit/client";
 import { processWide } from "@pipit/core/internal";
 import type { ServerStats } from "@pipit/server";
-import { watchLoopDelay } from "./system-loop-delay.ts";
+import { monitorLoopDelay } from "./system-loop-delay.ts";
 
-/** Sums of several readings that have the same attributes, since a process may have several clients of one target. */
+/** Sums values with equal attributes, since a process may have several clients for the same target. */
 class Sums {
   readonly #values = new Map<string, { readonly attributes: Attributes; value: number }>();
 
@@ -20,9 +20,9 @@ class Sums {
   }
 }
 
-/** What each gauge of clients shows. */
-const ofClients: Readonly<
-  Record<string, readonly [unit: string, text: string, read: (stats: ClientStats, to: Sums) => void]>
+/** Client metrics by name: unit, description, and a function that reads the value from `client.stats()`. */
+const clientMetrics: Readonly<
+  Record<string, readonly [unit: string, description: string, read: (stats: ClientStats, to: Sums) => void]>
 > = {
   "pipit.client.connections": [
     "{connection}",
@@ -34,7 +34,7 @@ const ofClients: Readonly<
   ],
   "pipit.client.endpoints": [
     "{endpoint}",
-    "Known servers, by the state of the connection to them",
+    "Known endpoints, by connectivity state",
     ({ services = [] }, to) => {
       for (const { target, endpoints } of services) {
         for (const { state } of endpoints) to.add(1, { "pipit.target": target, "pipit.endpoint.state": state });
@@ -43,7 +43,7 @@ const ofClients: Readonly<
   ],
   "pipit.client.endpoints.avoided": [
     "{endpoint}",
-    "Servers that get no calls for a while, by address: they cannot be reached, fail, or answer worse than the others",
+    "Endpoints that are ejected or in transient failure, by address",
     ({ services = [] }, to) => {
       for (const { target, endpoints } of services) {
         to.add(0, { "pipit.target": target });
@@ -56,28 +56,29 @@ const ofClients: Readonly<
   ],
   "pipit.client.calls.open": [
     "{call}",
-    "Calls that have not ended",
+    "Calls in flight",
     ({ target, inFlight }, to) => to.add(inFlight, { "pipit.target": target }),
   ],
   "pipit.client.calls.waiting": [
     "{call}",
-    "Calls that wait for a server or a connection",
+    "Calls waiting for an endpoint or a connection",
     ({ target, waiting }, to) => to.add(waiting, { "pipit.target": target }),
   ],
 };
 
-const ofServers: Readonly<Record<string, readonly [unit: string, text: string, read: (stats: ServerStats) => number]>> =
-  {
-    "pipit.server.connections": ["{connection}", "Open connections", ({ connections }) => connections],
-    "pipit.server.calls.running": ["{call}", "Calls that run", ({ inFlight }) => inFlight],
-    "pipit.server.calls.queued": ["{call}", "Calls that wait because too many run", ({ queued }) => queued],
-  };
+const serverMetrics: Readonly<
+  Record<string, readonly [unit: string, description: string, read: (stats: ServerStats) => number]>
+> = {
+  "pipit.server.connections": ["{connection}", "Open connections", ({ connections }) => connections],
+  "pipit.server.calls.running": ["{call}", "Calls being handled", ({ inFlight }) => inFlight],
+  "pipit.server.calls.queued": ["{call}", "Calls queued by the concurrency limit", ({ queued }) => queued],
+};
 
-/** Shows the statistics of all clients and servers of the process, and how late its event loop is. Returns a function that ends it. */
+/** Registers metrics for all clients and servers, and for event loop delay. Returns a function that removes them. */
 export function observeGauges(meter: Meter): () => void {
-  // Counts are up-down counters, since tools add those of several processes up, and would take the mean of gauges.
+  // Counts are up-down counters, because backends sum those across processes but would average gauges.
   const gauges = new Map<Observable, (to: Sums) => void>();
-  for (const [name, [unit, description, read]] of Object.entries(ofClients)) {
+  for (const [name, [unit, description, read]] of Object.entries(clientMetrics)) {
     gauges.set(meter.createObservableUpDownCounter(name, { unit, description }), (to) => {
       for (const client of processWide().clients) {
         const stats = client.deref()?.stats() as ClientStats | undefined;
@@ -85,14 +86,13 @@ export function observeGauges(meter: Meter): () => void {
       }
     });
   }
-  for (const [name, [unit, description, read]] of Object.entries(ofServers)) {
+  for (const [name, [unit, description, read]] of Object.entries(serverMetrics)) {
     gauges.set(meter.createObservableUpDownCounter(name, { unit, description }), (to) => {
       for (const server of processWide().servers) to.add(read(server.stats() as ServerStats));
     });
   }
-  const delay = watchLoopDelay();
-  const description =
-    "How late the event loop is for one of a hundred events, if these come evenly. Since the last reading";
+  const delay = monitorLoopDelay();
+  const description = "p99 event loop delay since the last collection";
   const delays = meter.createObservableGauge("pipit.event_loop.delay", { unit: "s", description });
   gauges.set(delays, (to) => to.add(delay.take()));
   const stops = [...gauges].map(([gauge, read]) => observe(gauge, read));
@@ -102,18 +102,18 @@ export function observeGauges(meter: Meter): () => void {
   };
 }
 
-/** Shows what `read` adds up. Returns a function that ends it. */
+/** Reports the sums from `read` at each collection. Returns a function that removes the callback. */
 function observe(gauge: Observable, read: (to: Sums) => void): () => void {
-  let shown: Attributes[] = [];
+  let reported: Attributes[] = [];
   const callback: Parameters<Observable["addCallback"]>[0] = (result) => {
     const sums = new Sums();
     read(sums);
-    // SDKs repeat the last value of what is not told any more, such as the connections of a client that has closed. So it is told once that there are none.
-    for (const attributes of shown) sums.add(0, attributes);
-    shown = [];
+    // SDKs repeat the last value of a series that disappears, such as a closed client's. So report a final 0.
+    for (const attributes of reported) sums.add(0, attributes);
+    reported = [];
     for (const { value, attributes } of sums) {
       result.observe(value, attributes);
-      if (value !== 0) shown.push(attributes);
+      if (value !== 0) reported.push(attributes);
     }
   };
   gauge.addCallback(callback);

@@ -11,24 +11,24 @@ import type { Durations } from "./call-durations.ts";
 import { type CallNames, durationAttributes, durationBounds, durationNames, type Side } from "./conventions.ts";
 import { observeGauges } from "./gauges.ts";
 
-/** What calls are counted with. */
+/** The instruments that record calls. */
 interface Instruments {
   readonly furtherAttempts: Counter;
-  /** Without {@link Durations}. */
+  /** The SDK's duration histograms. Undefined if {@link Durations} replaces them. */
   readonly durations: Readonly<Record<Side, Histogram>> | undefined;
 }
 
 /**
- * Counts calls in the instruments of the process, as soon as it has a meter provider. Before that, OpenTelemetry gives out meters that never count anything,
- * and a program may well start its SDK after Pipit's telemetry.
+ * Creates instruments lazily, once a meter provider is registered. Until then OpenTelemetry returns no-op meters, and
+ * an application may start its SDK after `startTelemetry`.
  */
-export class LateInstruments {
+export class LazyInstruments {
   readonly #durations: Durations | undefined;
-  #made: Instruments | undefined = undefined;
+  #instruments: Instruments | undefined = undefined;
   #stopGauges: () => void = () => undefined;
   #isStopped = false;
 
-  /** @param durations counts how long calls take, in place of the SDK */
+  /** @param durations records call durations instead of the SDK's histograms */
   constructor(durations: Durations | undefined) {
     this.#durations = durations;
   }
@@ -38,7 +38,7 @@ export class LateInstruments {
     return this.#current() !== undefined;
   }
 
-  /** A call has ended, in this scope. */
+  /** Records the duration of a finished call. `scope` is the call's OpenTelemetry context. */
   recordCall(side: Side, names: CallNames, code: Code | undefined, seconds: number, scope: Scope): void {
     const attributes = durationAttributes(side, names, code);
     if (this.#durations === undefined) this.#current()?.durations?.[side].record(seconds, attributes, scope);
@@ -49,23 +49,23 @@ export class LateInstruments {
     this.#current()?.furtherAttempts.add(count, names.attributes);
   }
 
-  /** Calls that have begun are still counted. */
+  /** Removes the gauges. Calls in flight are still recorded. */
   stop(): void {
     this.#isStopped = true;
     this.#stopGauges();
   }
 
   #current(): Instruments | undefined {
-    return this.#made ?? this.#make();
+    return this.#instruments ?? this.#create();
   }
 
-  #make(): Instruments | undefined {
+  #create(): Instruments | undefined {
     const meter = metrics.getMeter("@pipit/opentelemetry");
     if (meter === createNoopMeter()) return undefined;
     if (!this.#isStopped) this.#stopGauges = observeGauges(meter);
-    this.#made = {
+    this.#instruments = {
       furtherAttempts: meter.createCounter("pipit.client.further_attempts", {
-        description: "Retries, hedges and calls that a server had refused",
+        description: "Retries, hedged attempts, and attempts resent after a server refused them",
         unit: "{attempt}",
       }),
       durations:
@@ -73,7 +73,7 @@ export class LateInstruments {
           ? { client: duration(meter, "client"), server: duration(meter, "server") }
           : undefined,
     };
-    return this.#made;
+    return this.#instruments;
   }
 }
 

@@ -11,13 +11,13 @@ import { warn } from "@pipit/core/internal";
 import { addressAttributes, type CallNames, isError, outcomeAttributes, statusOf } from "./conventions.ts";
 import { epochMs } from "./system-time.ts";
 
-/** Begins the span of a call. @param elapsedMs how long ago the call began */
+/** Starts a call's span. @param elapsedMs how long ago the call started */
 export function startSpan(tracer: Tracer, { name, span }: CallNames, caller: Scope, elapsedMs: number = 0): Span {
   const options = elapsedMs === 0 ? span : { ...span, startTime: epochMs() - elapsedMs };
   try {
     return tracer.startSpan(name, options, caller);
   } catch (error) {
-    // A sampler or processor of the program has failed. The call is still counted.
+    // The application's sampler or span processor threw. Metrics are still recorded.
     warn(error);
     return noSpan;
   }
@@ -26,25 +26,25 @@ export function startSpan(tracer: Tracer, { name, span }: CallNames, caller: Sco
 const noSpan: Span = trace.wrapSpanContext(INVALID_SPAN_CONTEXT);
 
 /**
- * Ends the span of a call that this process made. It covers all attempts. If there were several, each is an event.
+ * Ends a client span, which covers all attempts. If there were several, adds a span event for each.
  *
- * @param elapsedMs how long the span took
+ * @param elapsedMs the span's duration
  */
 export function endClientSpan(span: Span, call: ObservedCall, error: RpcError | undefined, elapsedMs: number): void {
   if (span.isRecording()) {
     const { endpoint } = call;
     span.setAttributes(outcomeAttributes("client", error?.code));
     if (endpoint !== undefined) span.setAttributes(addressAttributes("network.peer", endpoint));
-    if (call.attempt > 1) tellAttempts(span, call, elapsedMs);
+    if (call.attempt > 1) addAttemptEvents(span, call, elapsedMs);
     if (error !== undefined) span.setStatus({ code: SpanStatusCode.ERROR, message: error.message });
   }
   span.end();
 }
 
-function tellAttempts(span: Span, { record }: ObservedCall, spanMs: number): void {
+function addAttemptEvents(span: Span, { record }: ObservedCall, spanMs: number): void {
   const endedAtMs = epochMs();
   const startedAtMs = endedAtMs - record.elapsedMs;
-  // The client reads the clock once for a whole turn of the event loop, so to it the call may have begun before its span.
+  // The client caches the time per event loop turn, so the call may appear to start before its span.
   const earliestMs = Math.ceil(endedAtMs - spanMs);
   for (const { endpoint, reason, startedAtMs: sinceStartMs, elapsedMs, code } of record.attempts) {
     span.addEvent(
@@ -60,7 +60,7 @@ function tellAttempts(span: Span, { record }: ObservedCall, spanMs: number): voi
   }
 }
 
-/** Ends the span of an attempt that this process served. */
+/** Ends a server span, which covers one attempt. */
 export function endServerSpan(span: Span, call: Context, code: Code | undefined): void {
   if (span.isRecording()) {
     span.setAttributes({

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { latenessMs } from "./system-loop-delay.ts";
+import { tailDelayMs } from "./system-loop-delay.ts";
 
 test("the event loop is as late as one of a hundred events finds it, and not one of a hundred turns", () => {
   const tables = [
@@ -42,7 +42,7 @@ test("the event loop is as late as one of a hundred events finds it, and not one
     ],
   ] as const;
   for (const [what, turns, ms] of tables) {
-    const found = latenessMs(
+    const found = tailDelayMs(
       turns.map(([length, count]) => ({ ms: length, count })),
       0.01,
     );

@@ -13,37 +13,37 @@ import {
 import { processWide } from "@pipit/core/internal";
 import { type CallDurations, Durations } from "./call-durations.ts";
 import { type CallNames, namesOf } from "./conventions.ts";
-import { LateInstruments } from "./instruments.ts";
+import { LazyInstruments } from "./instruments.ts";
 import { endClientSpan, endServerSpan, startSpan } from "./spans.ts";
 import { nowMs } from "./system-time.ts";
-import { extract, inject, isUnsampled, passOn, type Sent } from "./trace-context.ts";
+import { extract, inject, isUnsampled, forwardUnsampled, type OutgoingTrace } from "./trace-context.ts";
 
-/** How long to wait for a meter provider before looking again, in milliseconds, if there are no calls. */
-const lookAgainMs = 1000;
+/** Interval for polling for a meter provider, which is otherwise detected at the next call. */
+const providerPollMs = 1000;
 
-/** Marks the observer of the process, also for another copy of this package, so that no call is told twice. */
+/** Marks the process-wide observer, even across copies of this package, so that no call is reported twice. */
 const mark: unique symbol = Symbol.for("pipit.opentelemetry.1") as never;
 
 interface Running {
-  /** How many have started it, and not ended it. */
+  /** Count of `startTelemetry` calls not yet stopped. Do not rename: other versions of this package use it. */
   users: number;
   end(): void;
 }
 
-/** Options of {@link startTelemetry}. They make it cost less. */
+/** Options of {@link startTelemetry}. Both reduce its overhead. */
 export interface TelemetryOptions {
-  /** Counts how long calls take, in place of the SDK's histograms. */
+  /** The result of `callDurations()`. Records call durations instead of the SDK's slower histograms. */
   readonly durations?: CallDurations | undefined;
   /**
-   * Whether calls of a trace that is not sampled are never sampled either, so that the sampler need not be asked. That is what `ParentBasedSampler` does, which
-   * the SDK uses if it is given no other. Default false.
+   * Skips the sampler, and creates no span, for calls whose parent trace is not sampled. Set it if you use
+   * `ParentBasedSampler`, the SDK's default, which would decide the same. Default false.
    */
   readonly parentDecides?: boolean | undefined;
 }
 
 /**
- * From now on, all clients and servers of the process tell OpenTelemetry of their calls: a span and a duration for each, and gauges. Call it before or after
- * the SDK is started, and before or after clients and servers are made. To call it again changes nothing.
+ * Instruments all clients and servers in the process with OpenTelemetry: a span and a duration per call, and gauges.
+ * May be called before or after starting the SDK and creating clients and servers. Repeated calls share one instance.
  *
  * @example
  * ```ts
@@ -51,7 +51,7 @@ export interface TelemetryOptions {
  *
  * startTelemetry();
  * ```
- * @returns a function that ends it, once all who have called this have ended it
+ * @returns a stop function. Telemetry stops once every caller of `startTelemetry` has called its stop function.
  */
 export function startTelemetry(options: TelemetryOptions = {}): () => void {
   const running =
@@ -59,10 +59,10 @@ export function startTelemetry(options: TelemetryOptions = {}): () => void {
       .observers.map((observer) => (observer as Marked)[mark])
       .find(Boolean) ?? start(options);
   running.users++;
-  let isUser = true;
+  let isActive = true;
   return () => {
-    if (isUser && --running.users === 0) running.end();
-    isUser = false;
+    if (isActive && --running.users === 0) running.end();
+    isActive = false;
   };
 }
 
@@ -72,64 +72,65 @@ interface Marked extends Observer {
 
 function start({ durations, parentDecides = false }: TelemetryOptions): Running {
   if (durations !== undefined && !(durations instanceof Durations)) {
-    throw new TypeError("Option durations: expected what callDurations() returns");
+    throw new TypeError("Option durations: expected the result of callDurations()");
   }
-  const instruments = new LateInstruments(durations);
+  const instruments = new LazyInstruments(durations);
   const running = { users: 0, end };
   const tracer = trace.getTracer("@pipit/opentelemetry");
   const observer: Marked = { ...observerOf(tracer, instruments, parentDecides), [mark]: running };
-  const leave = observeProcess(observer);
-  let stopLooking = (): void => undefined;
-  const look = (): void => {
-    // Servers that nobody calls have gauges, too.
-    if (!instruments.ready) stopLooking = systemClock.after(lookAgainMs, look, { background: true });
+  const unobserve = observeProcess(observer);
+  let stopPolling = (): void => undefined;
+  const poll = (): void => {
+    // Poll, so that an idle server also reports gauges.
+    if (!instruments.ready) stopPolling = systemClock.after(providerPollMs, poll, { background: true });
   };
   function end(): void {
-    stopLooking();
-    leave();
+    stopPolling();
+    unobserve();
     instruments.stop();
   }
-  look();
+  poll();
   return running;
 }
 
-function observerOf(tracer: Tracer, instruments: LateInstruments, parentDecides: boolean): Observer {
+function observerOf(tracer: Tracer, instruments: LazyInstruments, parentDecides: boolean): Observer {
   return {
     clientCall(call) {
       const names = namesOf("client", call);
       const caller = context.active();
-      // It may have waited for a place already, or even in vain.
+      // The call may already have waited for a concurrency slot, or timed out waiting.
       const { elapsedMs } = call;
       const startedMs = nowMs() - elapsedMs;
-      const passedOn = parentDecides ? passOn(caller) : undefined;
-      if (passedOn !== undefined) return new ClientWatch(instruments, names, undefined, passedOn, caller, startedMs);
+      const forwarded = parentDecides ? forwardUnsampled(caller) : undefined;
+      if (forwarded !== undefined)
+        return new ClientRecorder(instruments, names, undefined, forwarded, caller, startedMs);
       const span = startSpan(tracer, names, caller, elapsedMs);
-      return new ClientWatch(instruments, names, span, inject(caller, span), caller, startedMs);
+      return new ClientRecorder(instruments, names, span, inject(caller, span), caller, startedMs);
     },
     serverCall(call) {
       const names = namesOf("server", call);
       const caller = extract(call);
       const span = parentDecides && isUnsampled(caller) ? undefined : startSpan(tracer, names, caller);
-      return new ServerWatch(instruments, names, span, caller);
+      return new ServerRecorder(instruments, names, span, caller);
     },
   };
 }
 
-class ClientWatch implements ClientCallWatch {
+class ClientRecorder implements ClientCallWatch {
   readonly traceparent: string | undefined;
   readonly metadata: Readonly<Record<string, string>> | undefined;
-  readonly #instruments: LateInstruments;
+  readonly #instruments: LazyInstruments;
   readonly #names: CallNames;
   readonly #span: Span | undefined;
   readonly #caller: Scope;
   readonly #startedMs: number;
 
-  /** @param span undefined if the caller's trace is not sampled, and so neither is the call */
+  /** @param span undefined if the caller's trace is not sampled and `parentDecides` is set */
   constructor(
-    instruments: LateInstruments,
+    instruments: LazyInstruments,
     names: CallNames,
     span: Span | undefined,
-    { traceparent, metadata }: Sent,
+    { traceparent, metadata }: OutgoingTrace,
     caller: Scope,
     startedMs: number,
   ) {
@@ -150,16 +151,16 @@ class ClientWatch implements ClientCallWatch {
   }
 }
 
-class ServerWatch implements ServerCallWatch {
-  readonly #instruments: LateInstruments;
+class ServerRecorder implements ServerCallWatch {
+  readonly #instruments: LazyInstruments;
   readonly #names: CallNames;
   readonly #span: Span | undefined;
-  /** What is active in the handler. */
+  /** The OpenTelemetry context that is active in the handler. */
   readonly #scope: Scope;
   readonly #startedMs: number = nowMs();
 
-  /** @param span undefined if the caller's trace is not sampled, and so neither is the call */
-  constructor(instruments: LateInstruments, names: CallNames, span: Span | undefined, caller: Scope) {
+  /** @param span undefined if the caller's trace is not sampled and `parentDecides` is set */
+  constructor(instruments: LazyInstruments, names: CallNames, span: Span | undefined, caller: Scope) {
     this.#instruments = instruments;
     this.#names = names;
     this.#span = span;
@@ -181,7 +182,7 @@ class ServerWatch implements ServerCallWatch {
   }
 }
 
-/** What is active in a handler. Without an SDK for traces that is what the caller has sent. */
+/** Returns the handler's OpenTelemetry context. Without a tracing SDK, that is the caller's context unchanged. */
 function scopeOf(span: Span, caller: Scope): Scope {
   return span.spanContext().traceId === INVALID_TRACEID ? caller : trace.setSpan(caller, span);
 }

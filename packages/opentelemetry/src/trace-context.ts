@@ -14,24 +14,24 @@ import { CallScope, noScope } from "./call-scope.ts";
 import { isSampled, traceparentOf } from "./traceparent.ts";
 
 /*
- * Trace contexts between OpenTelemetry and the wire. What W3C calls `traceparent` has a place of its own in a call; all else that the program's
- * propagators write, such as `tracestate`, `baggage` or `b3`, is sent as metadata. If one of them fails, the call goes on without.
+ * Trace context propagation. The W3C `traceparent` has its own field in a call; other propagator fields, such as
+ * `tracestate`, `baggage` or `b3`, are sent as metadata. If a propagator throws, the call proceeds without its fields.
  */
 
-/** What a call sends. */
-export interface Sent {
+/** The trace context that an outgoing call carries. */
+export interface OutgoingTrace {
   readonly traceparent: string | undefined;
   readonly metadata: Readonly<Record<string, string>> | undefined;
 }
 
-const nothing: Sent = { traceparent: undefined, metadata: undefined };
+const nothing: OutgoingTrace = { traceparent: undefined, metadata: undefined };
 
-/** What a call sends that has this span and is made in this scope. */
-export function inject(scope: Scope, span: Span): Sent {
+/** Returns the trace context to send for a call with the span `span`, made in the context `scope`. */
+export function inject(scope: Scope, span: Span): OutgoingTrace {
   const own = span.spanContext();
-  // Without an SDK for traces there is nothing to send, and the caller's trace context goes on as it came.
-  if (own.traceId === INVALID_TRACEID) return scope.getValue(isSuppressed) === true ? unsampled(scope) : nothing;
-  if (isPlain() && own.traceState === undefined && propagation.getBaggage(scope) === undefined) {
+  // Without a tracing SDK there is nothing to inject, and the incoming trace context is forwarded unchanged.
+  if (own.traceId === INVALID_TRACEID) return scope.getValue(suppressTracingKey) === true ? unsampled(scope) : nothing;
+  if (usesOnlyW3c() && own.traceState === undefined && propagation.getBaggage(scope) === undefined) {
     return { traceparent: traceparentOf(own), metadata: undefined };
   }
   const written: Record<string, string> = {};
@@ -46,18 +46,18 @@ export function inject(scope: Scope, span: Span): Sent {
   return { traceparent, metadata };
 }
 
-/** Where the SDK's `suppressTracing` says that nothing is to be traced. */
-const isSuppressed: symbol = createContextKey("OpenTelemetry SDK Context Key SUPPRESS_TRACING");
+/** The context key that the SDK's `suppressTracing` sets. */
+const suppressTracingKey: symbol = createContextKey("OpenTelemetry SDK Context Key SUPPRESS_TRACING");
 
-/** What a call sends that is not to be traced: the next service shall not trace it either, and least of all in this place. */
-function unsampled(scope: Scope): Sent {
+/** Returns the trace context with the sampled flag cleared, so that downstream services also suppress tracing. */
+function unsampled(scope: Scope): OutgoingTrace {
   const caller = trace.getSpanContext(scope);
   if (caller === undefined) return nothing;
   return { traceparent: traceparentOf({ ...caller, traceFlags: TraceFlags.NONE }), metadata: undefined };
 }
 
-/** What a call sends that has no span of its own, since the trace of this scope is not sampled. Undefined if it is, or if there is none. */
-export function passOn(scope: Scope): Sent | undefined {
+/** Returns the trace context to forward if the current trace is not sampled, and otherwise undefined. */
+export function forwardUnsampled(scope: Scope): OutgoingTrace | undefined {
   if (!isUnsampled(scope)) return undefined;
   if (scope instanceof CallScope && scope.traceparent !== undefined) {
     return { traceparent: scope.traceparent, metadata: undefined };
@@ -65,10 +65,10 @@ export function passOn(scope: Scope): Sent | undefined {
   return inject(scope, trace.getSpan(scope) as Span);
 }
 
-/** The scope that a caller has sent: the remote span, and baggage if there is some. */
+/** Extracts the OpenTelemetry context of an incoming call: the remote span and any baggage. */
 export function extract(call: Context): Scope {
   const { traceparent } = call;
-  if ((call.hasMetadata === false || call.metadata.size === 0) && isPlain()) {
+  if ((call.hasMetadata === false || call.metadata.size === 0) && usesOnlyW3c()) {
     return traceparent === undefined ? noScope : new CallScope(traceparent, undefined);
   }
   try {
@@ -82,7 +82,7 @@ export function extract(call: Context): Scope {
   }
 }
 
-/** Whether this scope has a trace, of which nothing is recorded. */
+/** Whether the context belongs to a valid trace that is neither sampled nor recording. */
 export function isUnsampled(scope: Scope): boolean {
   if (scope instanceof CallScope && scope.traceparent !== undefined) return !isSampled(scope.traceparent);
   const span = trace.getSpan(scope);
@@ -91,15 +91,15 @@ export function isUnsampled(scope: Scope): boolean {
   return (traceFlags & TraceFlags.SAMPLED) === 0 && traceId !== INVALID_TRACEID && !span.isRecording();
 }
 
-let plain: boolean | undefined;
+let onlyW3c: boolean | undefined;
 
-/** Whether the program propagates what W3C says, and no more. Its propagators are there as soon as there is a valid span. */
-function isPlain(): boolean {
-  if (plain !== undefined) return plain;
+/** Whether only W3C propagators are registered. Cached once any are, which is before the first valid span. */
+function usesOnlyW3c(): boolean {
+  if (onlyW3c !== undefined) return onlyW3c;
   const fields = propagation.fields();
   if (fields.length === 0) return false;
-  plain = fields.includes("traceparent") && fields.every((field) => w3c.has(field));
-  return plain;
+  onlyW3c = fields.includes("traceparent") && fields.every((field) => w3c.has(field));
+  return onlyW3c;
 }
 
 const w3c: ReadonlySet<string> = new Set(["traceparent", "tracestate", "baggage"]);

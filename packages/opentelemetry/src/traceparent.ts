@@ -1,12 +1,12 @@
 import { type SpanContext, TraceFlags } from "@opentelemetry/api";
 
-/* The text that W3C calls `traceparent`, as Pipit gives it: a valid one, of version 00, or of a later one that may have more at the end. */
+/* Formats and parses the W3C `traceparent` header. Input is already validated, and may be of a version after 00. */
 
 export function traceparentOf({ traceId, spanId, traceFlags }: SpanContext): string {
   return `00-${traceId}-${spanId}-${(traceFlags & TraceFlags.SAMPLED) === 0 ? "00" : "01"}`;
 }
 
-/** The caller's span. */
+/** Parses a `traceparent` into the remote span's context. */
 export function spanContextOf(traceparent: string): SpanContext {
   return {
     traceId: traceparent.slice(3, 35),
@@ -16,9 +16,9 @@ export function spanContextOf(traceparent: string): SpanContext {
   };
 }
 
-/** Whether the last bit of the flags is set. */
+/** Whether the sampled flag, the lowest bit of the trace flags, is set. */
 export function isSampled(traceparent: string): boolean {
   const digit = traceparent.charCodeAt(54);
-  // From `a` on, odd digits have even characters.
+  // From `a` on, odd hex digits have even character codes.
   return (digit & 1) === (digit < 0x61 ? 1 : 0);
 }

@@ -7,7 +7,7 @@ import { createClient, createServer, RpcError, service, string, unary } from "pi
 import { callDurations, startTelemetry } from "@pipit/opentelemetry";
 import { Durations } from "../src/call-durations.ts";
 import { durationBounds, namesOf } from "../src/conventions.ts";
-import { LateInstruments } from "../src/instruments.ts";
+import { LazyInstruments } from "../src/instruments.ts";
 
 class Reader extends MetricReader {
   protected override onShutdown(): Promise<void> {
@@ -118,12 +118,12 @@ test("where the caller decides, calls that are not sampled ask no sampler, keep 
 
 test("durations that are not ours are refused by name", () => {
   const durations = { collect: () => callDurations().collect() };
-  assert.throws(() => startTelemetry({ durations }), /Option durations: expected what callDurations\(\) returns/);
+  assert.throws(() => startTelemetry({ durations }), /Option durations: expected the result of callDurations\(\)/);
 });
 
 test("a call that ends after the telemetry is counted, and starts no gauges", async () => {
   metrics.disable();
-  const instruments = new LateInstruments(undefined);
+  const instruments = new LazyInstruments(undefined);
   instruments.stop();
   const reader = new Reader();
   metrics.setGlobalMeterProvider(new MeterProvider({ readers: [reader] }));
