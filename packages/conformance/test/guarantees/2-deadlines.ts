@@ -168,7 +168,7 @@ export const lawTwo: Law = (it) => {
     await world.pass(world.span(60));
     world.faults.reset();
     const { error } = await world.run(end);
-    assert.match(error?.message ?? "", /^No server accepted the stream/);
+    assert.match(error?.message ?? "", /^Timed out before a server accepted the stream/);
     assert.equal(asked, 2);
   });
 
