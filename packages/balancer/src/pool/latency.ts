@@ -6,7 +6,7 @@ import { assertAtLeast } from "./options.ts";
 
 /**
  * Latency estimation by Finagle's peak EWMA: a sample above the estimate replaces it, and a lower sample pulls it down
- * in proportion to its age. Without samples the estimate decays, so that a slow endpoint is eventually retried.
+ * further the older the estimate is. Without samples the estimate decays, so that a slow endpoint is retried.
  *
  * A process pause or a warm-up (lazy compilation, cold caches) can make a single response 100 times slower, which in
  * Finagle would starve a healthy endpoint for many seconds. Therefore:
