@@ -1,7 +1,5 @@
 /// <reference types="node" preserve="true" />
-/**
- * For packages of Pipit that keep entries of others in a registry server. Not for users: any release may change it.
- */
+/** For Pipit packages that build on a registry server. Not public API: any release may change it. */
 export { createInstance } from "./instances/instance.ts";
 export type { EntrySession, FollowListener, RegistryDriver, RemoteEntry } from "./remote/driver.ts";
 export { checkRemoteOptions, type RemoteRegistryOptions } from "./remote/options.ts";

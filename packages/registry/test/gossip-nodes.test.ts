@@ -52,7 +52,7 @@ test("an observer sees everything and is seen by nobody", { timeout }, (t) =>
         .sort(),
       ["a", "b"],
     );
-    await assert.rejects(observer.registry.register(greeter("o")), /^TypeError: Cannot register "o".* only watches/);
+    await assert.rejects(observer.registry.register(greeter("o")), /^TypeError: Cannot register "o".* is an observer/);
   }),
 );
 
@@ -143,7 +143,7 @@ test("of two members with one id the older stops, says so, and refuses to announ
     const { winner } = await first.event("conflict");
     assert.equal(winner.generation, 2);
     await sees(first.registry, "a stale, one stale");
-    await assert.rejects(first.registry.register(greeter("three")), /is member "twin" too, and has won/);
+    await assert.rejects(first.registry.register(greeter("three")), /lost the conflict over member id "twin"/);
     await assert.rejects(lease.drain(), /Cannot announce "one"/);
     await lease.release();
     await sees(a.registry, "a up, two up");
@@ -211,7 +211,7 @@ test("without onEvent, a seed where nobody listens is a process warning", { time
 
 test("an address that this machine does not have is an error that says so", { timeout }, async () => {
   const registry = gossipRegistry({ host: "192.0.2.1", port: 7_946 });
-  const message = /^Cannot open gossip on 192\.0\.2\.1:7946: this machine has no such address/;
+  const message = /^Cannot open gossip on 192\.0\.2\.1:7946: the address is not local/;
   await assert.rejects(registry.open(), { code: "EADDRNOTAVAIL", message });
   await registry.close();
 });
@@ -221,7 +221,9 @@ test("a taken port is an error, and open may be called again", { timeout }, asyn
   await new Promise<void>((resolve) => blocker.listen(0, "127.0.0.1", resolve));
   const { port } = blocker.address() as { port: number };
   const registry = gossipRegistry({ port });
-  const message = `Cannot open gossip on 127.0.0.1:${port}: another socket has this port, for UDP or for TCP; choose another, or 0 for any`;
+  const message =
+    `Cannot open gossip on 127.0.0.1:${port}: the UDP or TCP port is already in use; ` +
+    "choose another port, or 0 for any free port";
   await assert.rejects(registry.open(), { code: "EADDRINUSE", message });
   await assert.rejects(registry.list("greeter"), { code: "EADDRINUSE" });
   await new Promise((resolve) => blocker.close(resolve));
@@ -341,7 +343,7 @@ test("close before, during and after open is fine, and ends what waits", { timeo
 test("an instance at all addresses is refused, before any socket opens, where the cluster is more than this machine", async () => {
   const registry = gossipRegistry({ host: "0.0.0.0", advertise: "192.0.2.1" });
   for (const host of ["0.0.0.0", "::"]) {
-    const message = `Cannot register "a" for "greeter" at ${host}: expected an address that others can reach, as \`advertise\` of listen`;
+    const message = `Cannot register "a" for "greeter" at ${host}: pass a reachable address as \`advertise\` to listen`;
     await assert.rejects(registry.register(greeter("a", { host })), { name: "TypeError", message });
   }
   assert.equal(registry.stats(), undefined);

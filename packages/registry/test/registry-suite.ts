@@ -95,7 +95,7 @@ export function registrySuite(name: string, suite: RegistrySuite): void {
       const iterator = registry.watch(suiteService)[Symbol.asyncIterator]();
       await take(iterator);
       const waiting = iterator.next();
-      await assert.rejects(iterator.next(), /Cannot ask for the next snapshot/);
+      await assert.rejects(iterator.next(), /Cannot request the next snapshot/);
       await iterator.return?.();
       assert.equal((await waiting).done, true);
     });

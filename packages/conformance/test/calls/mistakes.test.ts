@@ -212,11 +212,7 @@ const mistakes: readonly (readonly [what: string, make: () => unknown, told: Reg
   ["a check switched off", () => js.tcp({ tls: { rejectUnauthorized: false } }), /no option "rejectUnauthorized"/],
   ["an option of gossip", () => js.gossipRegistry({ seed: [] }), /^gossipRegistry has no option "seed"; it has seeds/],
   ["a seed, not a list", () => js.gossipRegistry({ seeds: "a:1" }), /^Cannot join through "a:1": expected a list/],
-  [
-    "gossip's port as text",
-    () => js.gossipRegistry({ port: "7946" }),
-    /gossip to port "7946": expected a whole number/,
-  ],
+  ["gossip's port as text", () => js.gossipRegistry({ port: "7946" }), /gossip to port "7946": expected an integer/],
   ["an option of DNS", () => js.dnsRegistry({ name: {} }), /^dnsRegistry has no option "name"; it has names/],
   ["an address, not a list", () => js.staticRegistry({ a: "b:1" }), /"a" has no list of addresses$/],
 ];

@@ -2,36 +2,37 @@ import { createHash } from "node:crypto";
 import type { DubboUrl } from "./dubbo-url.ts";
 
 /*
- * How Dubbo 3 writes down providers by application. `/services/{application}/{id}` has an instance as JSON: its address, and the revision of its metadata.
- * The metadata say which services instances of this revision have. `/dubbo/mapping/{interface}` says which applications have a service.
+ * Dubbo 3's application-level discovery. `/services/{application}/{id}` stores an instance as JSON: its address and
+ * metadata revision. The metadata lists the services that instances of that revision export.
+ * `/dubbo/mapping/{interface}` lists the applications that export a service.
  */
 
-/** An instance of an application. */
+/** An instance of a Dubbo 3 application. */
 export interface ApplicationInstance {
   readonly application: string;
   readonly host: string;
   readonly port: number;
-  /** Instances of one revision have the same services. */
+  /** Metadata revision. Instances with the same revision export the same services. */
   readonly revision: string;
-  /** Where it tells its metadata. Undefined if it does not. */
+  /** The instance's `MetadataService` endpoint, if it has one. */
   readonly metadataService: { readonly scheme: string; readonly port: number } | undefined;
-  /** What only Pipit writes, of {@link ownPrefix}. */
+  /** Pipit-specific parameters, those that start with {@link ownPrefix}. */
   readonly own: ReadonlyMap<string, string>;
 }
 
-/** How the names of parameters begin that only Pipit writes. They are new for each process, so they are no part of the metadata. */
+/** Prefix of Pipit-specific parameters. They differ per process, so they are excluded from the revision's metadata. */
 const ownPrefix = "pipit.";
 
-/** A service of an application, by one protocol. */
+/** A service that an application exports over one protocol. */
 export interface ApplicationService {
   readonly scheme: string;
   readonly service: string;
-  /** Undefined for the instance's only one. */
+  /** The service's port; undefined to use the instance's port. */
   readonly port: number | undefined;
   readonly parameters: ReadonlyMap<string, string>;
 }
 
-/** Names in the metadata of an instance. */
+/** Keys in an instance's metadata. */
 const names = {
   revision: "dubbo.metadata.revision",
   storage: "dubbo.metadata.storage-type",
@@ -39,13 +40,16 @@ const names = {
   service: "dubbo.metadata-service.url-params",
 } as const;
 
-/** Reads the data of an instance's node. @throws TypeError or SyntaxError if it is none of Dubbo's */
+/**
+ * Parses an instance znode.
+ * @throws TypeError or SyntaxError if it is not a Dubbo 3 instance
+ */
 export function decodeInstance(data: string, application: string): ApplicationInstance {
   const { address, port, payload } = fieldsOf(JSON.parse(data));
   const metadata = fieldsOf(fieldsOf(payload)["metadata"]);
   const revision = metadata[names.revision];
   if (typeof address !== "string" || !isPort(port) || typeof revision !== "string") {
-    throw new TypeError(`Expected an instance of Dubbo 3, with an address, a port and a ${names.revision}`);
+    throw new TypeError(`Expected a Dubbo 3 instance with an address, a port and a ${names.revision}`);
   }
   const told = metadata[names.service];
   const asked = typeof told === "string" ? fieldsOf(JSON.parse(told)) : {};
@@ -61,7 +65,7 @@ export function decodeInstance(data: string, application: string): ApplicationIn
   };
 }
 
-/** Reads the metadata of an application, as they are in ZooKeeper, or as `MetadataService` tells them. */
+/** Parses an application's metadata, from ZooKeeper or from `MetadataService`. */
 export function readMetadata(metadata: unknown): readonly ApplicationService[] {
   return Object.values(fieldsOf(fieldsOf(metadata)["services"])).flatMap((value): ApplicationService[] => {
     const { name, protocol, port, params, version, group } = fieldsOf(value);
@@ -71,7 +75,7 @@ export function readMetadata(metadata: unknown): readonly ApplicationService[] {
   });
 }
 
-/** The URLs of a service that an instance has. */
+/** Returns the provider URLs of `service` on one instance. */
 export function urlsOf(
   { application, host, port, own }: ApplicationInstance,
   services: readonly ApplicationService[],
@@ -88,21 +92,21 @@ export function urlsOf(
     }));
 }
 
-/** What is written for an instance that has one service. */
+/** The ZooKeeper data for an instance that exports one service. */
 export interface DescribedInstance {
-  /** The node's name, and its data. */
+  /** Name of the instance znode, which contains `data`. */
   readonly id: string;
   readonly data: string;
-  /** Names the metadata, which are written into a node, too. */
+  /** Name of the metadata znode, which contains `metadata`. */
   readonly revision: string;
   readonly metadata: string;
 }
 
 /**
- * Describes an instance of an application.
+ * Builds the ZooKeeper data for an application instance.
  *
- * @param urls of one service, one for each protocol
- * @param sinceMs when it has registered
+ * @param urls the provider URLs of one service, one per protocol
+ * @param sinceMs the registration time
  */
 export function describeInstance(
   application: string,
@@ -139,7 +143,7 @@ export function describeInstance(
   return { id, data: JSON.stringify(instance), revision, metadata: describe(revision) };
 }
 
-/** Services as metadata have them, by names that say all of them. */
+/** Builds the metadata's `services` map, keyed by `group/service:version:protocol`. */
 function servicesOf(urls: readonly DubboUrl[]): Readonly<Record<string, unknown>> {
   const services = urls.map(({ scheme, service, port, parameters }) => {
     const [version, group] = [parameters.get("version"), parameters.get("group")];

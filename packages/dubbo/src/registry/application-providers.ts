@@ -4,28 +4,28 @@ import { type ApplicationInstance, type ApplicationService, decodeInstance, urls
 import { encodeUrl } from "./dubbo-url.ts";
 import type { MetadataReader } from "./metadata-reader.ts";
 
-/** How long until an application is asked again for metadata that nobody could give, in milliseconds. */
+/** Delay before a failed metadata request is retried, in milliseconds. */
 const retryMs = 5_000;
 
 /** Options of {@link ApplicationProviders}. */
 export interface ApplicationProvidersOptions {
   readonly client: ZooKeeperClient;
   readonly metadata: MetadataReader;
-  /** The node of the application, with its instances below. */
+  /** The application's znode, whose children are its instances. */
   readonly folder: string;
   readonly application: string;
   readonly service: string;
-  /** Gets the URLs of all instances that have the service. `isComplete` is false while some are not known yet. */
+  /** Receives the provider URLs of the service. `isComplete` is false while metadata is still loading. */
   readonly onUrls: (urls: readonly string[], isComplete: boolean) => void;
   readonly onIgnored: (name: string, error: unknown) => void;
 }
 
-/** The instances of an application that have a service. */
+/** Watches the instances of one application that export a service. */
 export class ApplicationProviders {
   readonly #options: ApplicationProvidersOptions;
-  /** By the names of their nodes. */
+  /** Instances by znode name. */
   readonly #instances = new Map<string, ApplicationInstance>();
-  /** What the instances of each revision have. Undefined while it is not known. */
+  /** Exported services by metadata revision; undefined until loaded. */
   readonly #services = new Map<string, readonly ApplicationService[] | undefined>();
   readonly #loading = new Set<string>();
   readonly #retries = new Set<() => void>();
@@ -35,7 +35,10 @@ export class ApplicationProviders {
     this.#options = options;
   }
 
-  /** Follows them until `signal` fires. @throws Error if the connection breaks */
+  /**
+   * Watches the instances until `signal` aborts.
+   * @throws Error if the connection breaks
+   */
   async follow(signal: AbortSignal): Promise<void> {
     const { client, folder } = this.#options;
     try {

@@ -13,15 +13,15 @@ import {
 import { dubbo } from "../transport/dubbo.ts";
 import type { ApplicationInstance } from "./application-instance.ts";
 
-/** Longest time for an answer, in milliseconds. */
+/** Timeout of a metadata request, in milliseconds. */
 const timeoutMs = 5_000;
 
-/** What providers of Dubbo 3 tell about themselves. */
+/** The service through which Dubbo 3 providers expose their metadata. */
 const MetadataService = service("org.apache.dubbo.metadata.MetadataService", {
   getMetadataInfo: unary(string, any),
 });
 
-/** Asks an instance which services it has. @throws Error if it does not tell */
+/** Requests an instance's metadata from its `MetadataService`. Rejects if it has none or the call fails. */
 export function askMetadata({ application, host, revision, metadataService }: ApplicationInstance): Promise<unknown> {
   if (metadataService === undefined) {
     const text = `Neither ZooKeeper nor a MetadataService has the metadata of ${application}, revision ${revision}`;
@@ -38,7 +38,7 @@ export function askMetadata({ application, host, revision, metadataService }: Ap
   return callOnce(transport, address, MetadataService.methods.getMetadataInfo, revision);
 }
 
-/** Makes one call, on a connection of its own. */
+/** Makes a single call on a dedicated connection. */
 function callOnce(transport: Transport, address: string, method: Method, request: unknown): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const call: OutgoingCall = {
@@ -76,11 +76,11 @@ function callOnce(transport: Transport, address: string, method: Method, request
         onDraining: () => {},
         onClosed(error) {
           cancel();
-          reject(error ?? new RpcError("unavailable", `${address} did not answer`));
+          reject(error ?? new RpcError("unavailable", `${address} closed the connection before sending its metadata`));
         },
       },
     });
-    const late = new RpcError("deadline_exceeded", `${address} did not answer within ${timeoutMs} ms`);
+    const late = new RpcError("deadline_exceeded", `Metadata request to ${address} timed out after ${timeoutMs} ms`);
     const cancel = systemClock.after(timeoutMs, () => connection.destroy(late), { background: true });
   });
 }

@@ -13,18 +13,18 @@ import type { RegisterMode } from "./provider-session.ts";
 
 /** Options of {@link dubboRegistry}. */
 export interface DubboRegistryOptions extends RemoteRegistryOptions, ZooKeeperServerOptions {
-  /** The node below which Dubbo has its services, which Java calls the registry's `group`. Default `/dubbo`. */
+  /** The parent znode of Dubbo's services, which Java calls the registry's `group`. Default `/dubbo`. */
   readonly root?: string | undefined;
-  /** Name of this application, by which Dubbo 3 finds it. Default `pipit`. */
+  /** Application name, used by Dubbo 3's application-level discovery. Default `pipit`. */
   readonly application?: string | undefined;
   /**
-   * How servers register, as Java's `dubbo.application.register-mode`: by `interface`, where all versions of Dubbo look, by application (`instance`),
-   * where only Dubbo 3 looks, or both. Clients look at both. Default `all`.
+   * How servers register, like Java's `dubbo.application.register-mode`: by `interface` (all Dubbo versions), by
+   * application (`instance`, Dubbo 3 only), or both. Clients always read both. Default `all`.
    */
   readonly registerMode?: RegisterMode | undefined;
-  /** Version of the services, as for `dubbo()`. Providers of other versions are left out. Default: those without a version. */
+  /** Service version, as for `dubbo()`. Providers of other versions are ignored. Default: no version. */
   readonly version?: string | undefined;
-  /** Group of the services, as for `dubbo()`. Providers of other groups are left out. Default: those without a group. */
+  /** Service group, as for `dubbo()`. Providers of other groups are ignored. Default: no group. */
   readonly group?: string | undefined;
 }
 
@@ -40,13 +40,13 @@ const ownOptionNames = {
 const registerModes: ReadonlySet<unknown> = new Set<RegisterMode>(["all", "interface", "instance"]);
 
 /**
- * Creates a registry that shares the entries of Java's consumers and providers in ZooKeeper: both find each other. While ZooKeeper is away, the last
- * known providers stay, and calls go on.
+ * Creates a registry that uses Dubbo's ZooKeeper layout, so that Pipit and Java consumers and providers discover each
+ * other. During a ZooKeeper outage, calls continue with the last known providers.
  *
  * @example
  * const registry = dubboRegistry({ servers: ["zk-1:2181"] });
  * const client = createClient({ target: registry, transport: dubbo() });
- * @throws TypeError or RangeError that names the wrong option
+ * @throws TypeError or RangeError that names the invalid option
  */
 export function dubboRegistry(options: DubboRegistryOptions = {}): Registry {
   checkRemoteOptions("dubboRegistry", options, ownOptionNames);
@@ -62,7 +62,7 @@ export function dubboRegistry(options: DubboRegistryOptions = {}): Registry {
     );
   }
   const opened = openZooKeeper(options, root);
-  // Java has applications beside /dubbo, but below any other root.
+  // Java stores applications in /services for the default root, and under the root itself otherwise.
   const applicationRoot = root === "/dubbo" ? "/services" : root;
   const driver = providerDriver({ ...opened, root, applicationRoot, application, registerMode, version, group });
   return remoteRegistry(driver, options);

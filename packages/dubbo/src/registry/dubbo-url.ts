@@ -1,25 +1,29 @@
 /*
- * URLs as Dubbo keeps them: `tri://10.0.0.1:50051/org.acme.UserService?application=users&version=1.0.0`, encoded, is the name of a node in ZooKeeper.
+ * Dubbo URLs, such as `tri://10.0.0.1:50051/org.acme.UserService?application=users&version=1.0.0`. Percent-encoded, a
+ * URL is the name of a znode.
  */
 
-/** A provider, or what concerns some providers. */
+/** A parsed Dubbo URL, which describes a provider or an override rule. */
 export interface DubboUrl {
   readonly scheme: string;
   readonly host: string;
-  /** 0 if there is none. */
+  /** The port; 0 if the URL has none. */
   readonly port: number;
   readonly service: string;
   readonly parameters: ReadonlyMap<string, string>;
 }
 
-/** The name of the node for a URL. */
+/** Encodes a URL as a znode name. */
 export function encodeUrl({ scheme, host, port, service, parameters }: DubboUrl): string {
   const query = Array.from(parameters, ([name, value]) => `${name}=${value}`).join("&");
   const authority = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
   return encodeURIComponent(`${scheme}://${authority}/${service}?${query}`);
 }
 
-/** Reads the name of a node. @throws TypeError or URIError if it is no URL of Dubbo */
+/**
+ * Parses a znode name.
+ * @throws TypeError or URIError if it is not a Dubbo URL
+ */
 export function decodeUrl(name: string): DubboUrl {
   // Java writes a space as "+".
   const url = decodeURIComponent(name.replaceAll("+", " "));
@@ -33,7 +37,7 @@ export function decodeUrl(name: string): DubboUrl {
   return { scheme, host: ipv6 ?? name4, port: Number(port), service, parameters: new Map(pairs) };
 }
 
-/** Which providers of a service are meant: those of a client, or our own. */
+/** The version and group that select a service's providers, or that local providers register with. */
 export interface Wanted {
   readonly version: string | undefined;
   readonly group: string | undefined;
@@ -44,7 +48,7 @@ export function isWanted({ parameters }: DubboUrl, { version, group }: Wanted): 
   return sameName(parameters.get("version"), version) && sameName(parameters.get("group"), group);
 }
 
-/** No version is the version 0.0.0. */
+/** Dubbo treats an absent version as 0.0.0. */
 function sameName(found = "", wanted = ""): boolean {
   const normal = (name: string): string => (name === "0.0.0" ? "" : name);
   return normal(found) === normal(wanted);

@@ -9,15 +9,15 @@ import type { Reading } from "./provider-url.ts";
 export interface FollowOptions {
   readonly client: ZooKeeperClient;
   readonly metadata: MetadataReader;
-  /** The node below which interfaces are. */
+  /** The parent znode of interface-level registrations. */
   readonly root: string;
-  /** The node below which applications are. */
+  /** The parent znode of application-level registrations. */
   readonly applicationRoot: string;
   readonly reading: Reading;
 }
 
 /**
- * Follows the providers of a service, wherever Java writes them: by interface, which all versions do, and by application, as Dubbo 3 does.
+ * Watches the providers of a service, both by interface (all Dubbo versions) and by application (Dubbo 3).
  *
  * @throws Error if the connection breaks
  */
@@ -33,7 +33,7 @@ export async function followProviders(
   signal.addEventListener("abort", stop);
   const folder = `${root}/${encodeURIComponent(service)}`;
   const list = new ProviderList(service, reading, listener);
-  /** The URLs that each source has, and the sources that have not told all of theirs. */
+  /** Provider URLs by source. `waiting` holds the sources that are still loading. */
   const urls = new Map<string, readonly string[]>();
   const waiting = new Set(["providers", "configurators", "mapping"]);
   const tell = (source: string, found: readonly string[], isComplete = true): void => {
@@ -42,7 +42,7 @@ export async function followProviders(
     if (isComplete) waiting.delete(source);
     else waiting.add(source);
     const all = [...urls.values()].flat();
-    // Before the last source has answered, none is no answer. An operator's changes must be known before all.
+    // Publish an empty list only once all sources have loaded, and no list before the override rules.
     if (!waiting.has("configurators") && (waiting.size === 0 || all.length > 0)) list.update(all);
   };
 

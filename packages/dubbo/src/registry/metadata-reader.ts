@@ -2,18 +2,18 @@ import type { ZooKeeperClient } from "@pipit/registry/internal";
 import { type ApplicationInstance, type ApplicationService, readMetadata } from "./application-instance.ts";
 import { askMetadata } from "./ask-metadata.ts";
 
-/** Most revisions that are remembered. */
+/** Maximum number of cached revisions. */
 const maxRevisions = 1_000;
 
-/** How many instances are asked, since one that has crashed stays in ZooKeeper for a minute. */
+/** Maximum instances queried per attempt. A crashed instance stays in ZooKeeper for a minute. */
 const maxAsked = 3;
 
-/** Finds out which services the instances of a revision have, and remembers it: a revision never changes. */
+/** Loads and caches the services of a metadata revision. Revisions are immutable. */
 export class MetadataReader {
   readonly #client: ZooKeeperClient;
   readonly #root: string;
   readonly #known = new Map<string, Promise<readonly ApplicationService[]>>();
-  /** Lets the next attempt begin with others. */
+  /** Rotates the instances, so that a retry starts with different ones. */
   #failures = 0;
 
   constructor(client: ZooKeeperClient, root: string) {
@@ -21,7 +21,7 @@ export class MetadataReader {
     this.#root = root;
   }
 
-  /** @throws Error if neither ZooKeeper has the metadata, nor one of the instances tells them */
+  /** @throws Error if the metadata is neither in ZooKeeper nor available from any queried instance */
   read(instances: readonly [ApplicationInstance, ...ApplicationInstance[]]): Promise<readonly ApplicationService[]> {
     const [{ application, revision }] = instances;
     const key = `${application}/${revision}`;

@@ -1,22 +1,22 @@
 import { decodeUrl, type DubboUrl, isWanted, type Wanted } from "./dubbo-url.ts";
 
 /*
- * How operators change providers while these run, such as by Dubbo Admin: `override://10.0.0.1:20880/org.acme.UserService?disabled=true` is the name of a
- * node below `configurators`. The host 0.0.0.0 means all.
+ * Runtime overrides of providers, as set by Dubbo Admin. Each rule is the name of a znode under `configurators`:
+ * `override://10.0.0.1:20880/org.acme.UserService?disabled=true`. The host 0.0.0.0 matches all providers.
  */
 
-/** A change of the parameters of some providers. */
+/** A rule that overrides the parameters of matching providers. */
 export type Override = DubboUrl;
 
 const anyHost = "0.0.0.0";
 
-/** What is of use for a client of ours. */
+/** The override parameters that Pipit clients apply. */
 const names = ["disabled", "weight"] as const;
 
 /**
- * Reads the names of the nodes. Those for a single host come last, and so win.
+ * Parses override rules from znode names. Host-specific rules sort last and so take precedence.
  *
- * @param onIgnored gets those that are no URL
+ * @param onIgnored receives names that are not URLs
  */
 export function readOverrides(
   nodes: readonly string[],
@@ -38,7 +38,7 @@ export function readOverrides(
   return overrides.sort((a, b) => rank(a) - rank(b));
 }
 
-/** The parameters of a provider, for a client of this application. */
+/** Returns a provider's parameters after applying the overrides for the consumer `application`. */
 export function changedBy(
   overrides: readonly Override[],
   { host, port, parameters }: DubboUrl,
@@ -46,7 +46,7 @@ export function changedBy(
 ): ReadonlyMap<string, string> {
   const changed = new Map(parameters);
   for (const override of overrides) {
-    // One with a host and no port is for the consumer on that host.
+    // A rule with a host but no port targets the consumer on that host.
     const isHere =
       override.port === 0
         ? override.host === anyHost

@@ -6,7 +6,7 @@ import { openProviderSession, type ProviderSessionOptions } from "./provider-ses
 /** Options of {@link providerDriver}. */
 export interface ProviderDriverOptions extends OpenedZooKeeper, ProviderSessionOptions {}
 
-/** Keeps providers in ZooKeeper as Dubbo does. */
+/** A registry driver for Dubbo's ZooKeeper layout. */
 export function providerDriver(options: ProviderDriverOptions): RegistryDriver {
   const { client, server, ttlMs, root, applicationRoot, application, version, group } = options;
   const reading = { application, version, group, overrides: [] };

@@ -2,16 +2,16 @@ import type { FollowListener, RemoteEntry } from "@pipit/registry/internal";
 import type { Override } from "./override.ts";
 import { decodeProvider, type Reading, whyUnwanted } from "./provider-url.ts";
 
-/** The providers of a service that is followed. Each URL is read once. */
+/** The providers of a watched service. Each URL is parsed once. */
 export class ProviderList {
   readonly #service: string;
   readonly #listener: FollowListener;
   #reading: Reading;
-  /** Null for one that is not wanted, undefined for one that cannot be read. */
+  /** Parsed URLs: null for a filtered provider, undefined for a malformed URL. */
   #known = new Map<string, RemoteEntry | null | undefined>();
-  /** Providers with several URLs, by these. */
+  /** Cache of merged providers, keyed by their URLs. */
   #merged = new Map<string, RemoteEntry>();
-  /** Whether it was told why there are URLs, but no providers. */
+  /** Whether the listener was already notified that all providers are filtered out. */
   #hasExplained = false;
 
   constructor(service: string, reading: Reading, listener: FollowListener) {
@@ -20,20 +20,20 @@ export class ProviderList {
     this.#listener = listener;
   }
 
-  /** Operators have changed providers. They are told at the next {@link update}. */
+  /** Sets the override rules, which take effect at the next {@link update}. */
   override(overrides: readonly Override[]): void {
     this.#reading = { ...this.#reading, overrides };
     this.#known.clear();
     this.#merged.clear();
   }
 
-  /** Tells the listener which providers these URLs are, encoded as the names of nodes. */
+  /** Parses the encoded provider URLs and sends the resulting entries to the listener. */
   update(names: readonly string[]): void {
     const known = new Map(
       names.map((name) => [name, this.#known.has(name) ? this.#known.get(name) : this.#read(name)]),
     );
     this.#known = known;
-    // A port that speaks several protocols has a URL for each, and many providers register both by interface and by application.
+    // Merge duplicates: a port has one URL per protocol, and may be registered by interface and by application.
     const ports = new Map<string, [string, RemoteEntry][]>();
     for (const [name, entry] of known) {
       if (entry === undefined || entry === null) continue;
@@ -55,7 +55,7 @@ export class ProviderList {
     this.#listener.onEntries(entries);
   }
 
-  /** Callers would only get "No endpoints for …" if a wrong version or group leaves no provider. */
+  /** Reports a version or group mismatch, which would otherwise surface only as calls that find no instance. */
   #explain(unwanted: string | undefined): void {
     if (unwanted !== undefined && !this.#hasExplained) {
       const [url = ""] = decodeURIComponent(unwanted).split("?");
@@ -74,7 +74,7 @@ export class ProviderList {
   }
 }
 
-/** The first URL tells the weight. */
+/** Merges the protocols of one provider's entries. The first entry supplies the weight. */
 function merge(entries: readonly RemoteEntry[]): RemoteEntry {
   const [first] = entries as readonly [RemoteEntry];
   const protocols = [...new Set(entries.flatMap(({ instance }) => instance.protocols ?? []))];

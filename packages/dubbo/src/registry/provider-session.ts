@@ -21,14 +21,14 @@ export interface ProviderSessionOptions extends Wanted {
   readonly registerMode: RegisterMode;
 }
 
-/** Most attempts to add an application to the list of those that have a service, which others may change at the same time. */
+/** Maximum compare-and-set retries when adding an application to a service's mapping. */
 const maxMappingTries = 10;
 
-/** Writes providers as Dubbo does: ephemeral nodes by interface, by application, or both. */
+/** Opens a session that registers providers as ephemeral znodes: by interface, by application, or both. */
 export async function openProviderSession(options: ProviderSessionOptions): Promise<EntrySession> {
   const { client, root, application, registerMode } = options;
   const { ended } = await client.session();
-  /** The nodes of each instance. A change of the instance changes their names. */
+  /** The znodes of each instance. Updating an instance changes their names. */
   const written = new Map<string, ReadonlyMap<string, string>>();
   const keyOf = ({ instance: { service, id, generation } }: RemoteEntry): string =>
     JSON.stringify([service, id, generation]);
@@ -37,11 +37,11 @@ export async function openProviderSession(options: ProviderSessionOptions): Prom
   const create = async (path: string, data: string): Promise<void> => {
     const known = await client.read(path);
     if (known !== undefined && client.owns(known)) return known.data === data ? undefined : client.write(path, data);
-    // A node of an earlier session would vanish with it.
+    // A znode of an earlier session would be deleted when that session expires.
     if (known !== undefined) await client.remove(path);
     await withFolder(client, path, () => client.create(path, data, { isEphemeral: true }));
   };
-  /** Removes nodes, except those that an instance still has: one that has registered anew has the same node as before. */
+  /** Deletes znodes that no instance uses. A re-registered instance may reuse its previous znode. */
   const removeUnused = async (paths: Iterable<string>): Promise<void> => {
     for (const path of paths) {
       if (!Array.from(written.values()).some((nodes) => nodes.has(path))) await client.remove(path);
@@ -52,9 +52,7 @@ export async function openProviderSession(options: ProviderSessionOptions): Prom
     async put(entry) {
       const urls = entry.draining ? [] : urlsOf(entry, options);
       if (urls.length === 0 && !entry.draining) {
-        throw new TypeError(
-          `${entry.instance.service} is on no port that speaks Dubbo: listen with transport: dubbo()`,
-        );
+        throw new TypeError(`${entry.instance.service} has no Dubbo listener: listen with transport: dubbo()`);
       }
       const nodes = new Map<string, string>();
       if (registerMode !== "instance") {
@@ -65,7 +63,7 @@ export async function openProviderSession(options: ProviderSessionOptions): Prom
       const byApplication = registerMode !== "interface" && first !== undefined;
       if (byApplication) nodes.set(...(await prepareInstance([first, ...others], entry.instance.generation, options)));
       const before = written.get(keyOf(entry)) ?? new Map<string, string>();
-      // Also if not all of them can be written.
+      // Record the paths first, so that they are cleaned up even if a write fails.
       written.set(keyOf(entry), new Map([...before, ...nodes]));
       for (const [path, data] of nodes) await create(path, data);
       if (byApplication) await addToMapping(client, mappingOf(entry), application);
@@ -86,7 +84,7 @@ export async function openProviderSession(options: ProviderSessionOptions): Prom
   };
 }
 
-/** One for each protocol of Dubbo that the port of an instance speaks. */
+/** Returns one provider URL per Dubbo protocol that the instance serves. */
 function urlsOf(entry: RemoteEntry, options: ProviderSessionOptions): DubboUrl[] {
   const { service, host, port } = entry.instance;
   const parameters = providerParameters(entry, options.application, options);
@@ -94,8 +92,8 @@ function urlsOf(entry: RemoteEntry, options: ProviderSessionOptions): DubboUrl[]
 }
 
 /**
- * Writes the metadata of an instance, and returns the node that it needs. Each service has an instance and a revision of its own, so that one that comes or
- * goes changes nothing for the others.
+ * Writes an instance's metadata, and returns the path and data of its instance znode. Each service gets its own
+ * instance and revision, so that adding or removing a service does not affect the others.
  */
 async function prepareInstance(
   urls: readonly [DubboUrl, ...DubboUrl[]],
@@ -110,7 +108,7 @@ async function prepareInstance(
   return [`${applicationRoot}/${application}/${id}`, data];
 }
 
-/** Adds an application to those that have a service. They stay for ever, as Java leaves them, too. */
+/** Adds an application to a service's mapping znode. As in Java, mappings are never removed. */
 async function addToMapping(client: ZooKeeperClient, path: string, application: string): Promise<void> {
   for (let tries = 0; ; tries++) {
     const known = await client.read(path);
@@ -128,7 +126,7 @@ async function addToMapping(client: ZooKeeperClient, path: string, application: 
   }
 }
 
-/** Creates a node, and those above it if they are absent. */
+/** Runs `create`, first creating the znode's ancestors if they are missing. */
 async function withFolder(client: ZooKeeperClient, path: string, create: () => Promise<void>): Promise<void> {
   try {
     await create();

@@ -2,21 +2,21 @@ import { createInstance, type RemoteEntry } from "@pipit/registry/internal";
 import { decodeUrl, isWanted, type Wanted } from "./dubbo-url.ts";
 import { changedBy, type Override } from "./override.ts";
 
-/** Schemes that Pipit speaks, which are also the names of its protocols. */
+/** The supported URL schemes, which are also Pipit's protocol names. */
 const schemes: ReadonlySet<string> = new Set(["dubbo", "tri"]);
 
-/** A weight of 1 in Pipit is one of 100 in Dubbo. */
+/** A weight of 1 in Pipit equals 100 in Dubbo. */
 const weightScale = 100;
 
-/** Names of what only Pipit writes. */
+/** Names of the Pipit-specific URL parameters. */
 const own = { id: "pipit.id", generation: "pipit.generation", owner: "pipit.owner" } as const;
 
-/** The protocols of Dubbo that the port of an instance speaks. */
+/** Returns the Dubbo protocols that an instance serves. */
 export function spokenSchemes({ instance }: RemoteEntry): readonly string[] {
   return (instance.protocols ?? []).filter((protocol) => schemes.has(protocol));
 }
 
-/** What consumers are told of an instance, beside its address. */
+/** Returns the parameters of an instance's provider URL. */
 export function providerParameters(
   { instance, owner }: RemoteEntry,
   application: string,
@@ -41,18 +41,18 @@ export function providerParameters(
   return new Map(Object.entries(parameters).filter((pair): pair is [string, string] => pair[1] !== undefined));
 }
 
-/** How a client reads providers. */
+/** The consumer's settings for filtering and overriding providers. */
 export interface Reading extends Wanted {
   /** Name of the client's own application. */
   readonly application: string;
-  /** What operators have changed. */
+  /** The current override rules. */
   readonly overrides: readonly Override[];
 }
 
 /**
- * Reads the name of a node. Undefined for a provider that is not wanted: of another version or group, or with a protocol that Pipit does not speak.
+ * Parses a provider's znode name. Returns undefined for another version or group, or an unsupported protocol.
  *
- * @throws TypeError, RangeError or URIError if it is no provider
+ * @throws TypeError, RangeError or URIError if the name is not a valid provider URL
  */
 export function decodeProvider(name: string, service: string, reading: Reading): RemoteEntry | undefined {
   const url = decodeUrl(name);
@@ -78,14 +78,15 @@ export function decodeProvider(name: string, service: string, reading: Reading):
   return { instance, draining: false, owner: parameters.get(own.owner) ?? "" };
 }
 
-/** Why {@link decodeProvider} returns undefined. */
+/** Explains why {@link decodeProvider} filtered out a provider. */
 export function whyUnwanted(name: string, reading: Reading): Error {
   const { scheme, parameters } = decodeUrl(name);
-  if (!schemes.has(scheme)) return new Error(`It speaks ${scheme}, which Pipit does not`);
+  if (!schemes.has(scheme)) return new Error(`The provider uses the unsupported protocol ${scheme}`);
   const its = { version: parameters.get("version"), group: parameters.get("group") };
-  return new Error(`It has ${describe(its)}, and dubboRegistry() wants ${describe(reading)}`);
+  return new Error(`The provider has ${describe(its)}, but dubboRegistry() expects ${describe(reading)}`);
 }
 
 function describe({ version = "", group = "" }: Wanted): string {
-  return `${version === "" ? "no version" : `the version ${version}`} and ${group === "" ? "no group" : `the group ${group}`}`;
+  const part = (name: string, value: string): string => (value === "" ? `no ${name}` : `the ${name} ${value}`);
+  return `${part("version", version)} and ${part("group", group)}`;
 }

@@ -24,7 +24,10 @@ async function bundle(contents: string): Promise<{ code: string; packages: strin
   const packages = files.flatMap(([path, { bytesInOutput }]) =>
     bytesInOutput > 0 ? (/([a-z-]+)\/src\//.exec(path)?.[1] ?? []) : [],
   );
-  return { code: outputFiles[0]?.text ?? "", packages: [...new Set(packages)].filter((name) => name !== "pipit").sort() };
+  return {
+    code: outputFiles[0]?.text ?? "",
+    packages: [...new Set(packages)].filter((name) => name !== "pipit").sort(),
+  };
 }
 
 test("a browser bundle of a contract contains only codec and core", async () => {

@@ -1,11 +1,7 @@
-/**
- * Negative answers in a row until known records are dropped. A single one may come from a name server that has lost its zone for a moment.
- */
+/** Consecutive negative answers before cached records are dropped. A single one may be a transient zone failure. */
 const negativesBeforeEmpty = 3;
 
-/**
- * Outcome of one DNS question. A failure says something about the resolver, not about the name.
- */
+/** Outcome of one DNS query. A failure describes the resolver, not the name. */
 export type DnsOutcome<T> =
   | { readonly type: "answer"; readonly records: readonly T[]; readonly ttlMs: number | undefined }
   /** A negative answer: the name does not exist (NXDOMAIN), or has no such records. */
@@ -13,24 +9,23 @@ export type DnsOutcome<T> =
   /** No answer: SERVFAIL, refused, timed out or unreachable. */
   | { readonly type: "failure"; readonly error: unknown };
 
-/** What is known about one DNS question after all outcomes so far. */
+/** The cached state of one DNS query. */
 export interface KnownAnswer<T> {
-  /** The records of the last answer, or none after negative answers; `undefined` if nothing is known yet. */
+  /** Records of the last answer; empty after negative answers; `undefined` before the first answer. */
   readonly records: readonly T[] | undefined;
-  /** Negative answers in a row. */
+  /** Number of consecutive negative answers. */
   readonly negativeCount: number;
-  /** Failures in a row. */
+  /** Number of consecutive failures. */
   readonly failureCount: number;
 }
 
-/** For a question that was not asked yet. */
+/** The initial state of a query. */
 export const nothingKnown: KnownAnswer<never> = { records: undefined, negativeCount: 0, failureCount: 0 };
 
 /**
- * What is known after one more outcome.
- *
- * An answer replaces the known records, and a failure keeps them. A negative answer drops them only when it comes for the
- * {@link negativesBeforeEmpty}th time in a row, where failures in between do not count. If no records were known, the first one counts.
+ * Applies an outcome to the cached state. An answer replaces the records and a failure keeps them. Cached records are
+ * dropped after {@link negativesBeforeEmpty} consecutive negative answers, ignoring failures in between. With nothing
+ * cached, the first negative answer applies.
  */
 export function updateKnownAnswer<T>(known: KnownAnswer<T>, outcome: DnsOutcome<T>): KnownAnswer<T> {
   switch (outcome.type) {

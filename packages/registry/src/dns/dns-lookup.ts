@@ -4,14 +4,14 @@ import type { Clock } from "../system/clock.ts";
 import { type KnownAnswer, type DnsOutcome, nothingKnown, updateKnownAnswer } from "./dns-known-answer.ts";
 import { withoutDot } from "./search-domains.ts";
 
-/** Most targets of an SRV name that are looked up. Each one costs two questions. */
+/** Maximum number of SRV targets resolved per name. Each costs two queries. */
 const maxSrvTargets = 128;
 
 /** An A or AAAA record. */
 export interface AddressRecord {
   /** IPv4 or IPv6 address. */
   readonly address: string;
-  /** Seconds for which the answer may be kept. */
+  /** Time to live, in seconds. */
   readonly ttl: number;
 }
 
@@ -23,30 +23,29 @@ export interface SrvRecord {
   readonly port: number;
   /** Targets with the lowest number are preferred. */
   readonly priority: number;
-  /** Share of the calls among targets with the same priority. */
+  /** Relative weight among targets with the same priority. */
   readonly weight: number;
 }
 
 /**
- * Asks DNS. The `Resolver` of `node:dns/promises` has these methods.
- *
- * A rejection with the `code` `ENOTFOUND` or `ENODATA` means that the name or record does not exist. Any other one is a failure.
+ * A DNS resolver, such as the `Resolver` of `node:dns/promises`. A rejection with `code` `ENOTFOUND` or `ENODATA` means
+ * that the name or record does not exist; any other rejection is a resolver failure.
  */
 export interface DnsResolver {
-  /** A records. */
+  /** Resolves A records. */
   resolve4(name: string, options: { ttl: true }): Promise<readonly AddressRecord[]>;
-  /** AAAA records. */
+  /** Resolves AAAA records. */
   resolve6(name: string, options: { ttl: true }): Promise<readonly AddressRecord[]>;
-  /** SRV records. */
+  /** Resolves SRV records. */
   resolveSrv(name: string): Promise<readonly SrvRecord[]>;
   /**
-   * The full names that a name may stand for, in the order in which they are asked: `quotes` in a pod of Kubernetes may be
-   * `quotes.default.svc.cluster.local`. Without this method names are asked as they are.
+   * Expands a name with the search domains, in query order: in a Kubernetes pod, `quotes` may expand to
+   * `quotes.default.svc.cluster.local`. Without this method, names are queried unchanged.
    */
   fullNames?(name: string): readonly string[];
 }
 
-/** What to ask DNS about a service. */
+/** The DNS query for a service. */
 export type DnsQuestion =
   | { readonly type: "srv"; readonly name: string }
   | { readonly type: "host"; readonly name: string; readonly port: number };
@@ -61,25 +60,25 @@ export interface DnsEndpoint {
   readonly port: number;
   /** Weight of the SRV record, at least 1; 1 without SRV. */
   readonly weight: number;
-  /** The host name that has this address, which a certificate would contain: as the user wrote it, or the target of the SRV record. */
+  /** The host name for certificate verification: the configured name, or the SRV target. */
   readonly name: string;
-  /** 0 for the SRV targets with the lowest priority number that has an address, 1 for those with the next one, and so on. */
+  /** Dense rank of the SRV priority among targets that have an address, starting at 0. */
   readonly rank: number;
 }
 
-/** Result of one round of questions. */
+/** Result of one round of DNS queries. */
 export interface DnsRound {
-  /** Addresses, sorted by rank and id; `undefined` if none is known and some questions have no answer yet. */
+  /** Addresses sorted by rank and id; `undefined` if none is known and some queries are still unanswered. */
   readonly endpoints: readonly DnsEndpoint[] | undefined;
   /** The shortest time to live of the answers; `undefined` if none had one. */
   readonly ttlMs: number | undefined;
-  /** Questions that failed, with their errors. */
+  /** The failed queries and their errors. */
   readonly failures: readonly { readonly name: string; readonly error: unknown }[];
-  /** Whether questions failed, or known records were kept although the answer was negative. Then it is worth asking again soon. */
+  /** Whether to retry soon, because a query failed or cached records outlived a negative answer. */
   readonly askSoon: boolean;
 }
 
-/** Parses a DNS name: for `_service._proto.name` SRV records are asked, for `host:port` A and AAAA records. */
+/** Parses a DNS name into an SRV query (`_service._proto.name`) or an A and AAAA query (`host:port`). */
 export function parseDnsQuestion(text: string): DnsQuestion {
   if (text.startsWith("_")) return { type: "srv", name: text };
   const { host, port } = parseAddress(text);
@@ -87,20 +86,20 @@ export function parseDnsQuestion(text: string): DnsQuestion {
   return { type: "host", name: host, port };
 }
 
-/** Looks up the addresses of one service, as often as `run` is called, and remembers what is known about each question. */
+/** Resolves the addresses of one service on each `run`, and caches the result of each query. */
 export class DnsLookup {
   readonly #question: DnsQuestion;
   readonly #resolver: DnsResolver;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
-  /** Which of the question's full names has records. It is asked alone until they are gone. */
+  /** The fully qualified name that has records. No other name is queried until its records disappear. */
   #fullName: string | undefined;
   /** By full name. */
   #knownSrv = new Map<string, KnownAnswer<SrvRecord>>();
   /** A key is `4` or `6`, a space and the full host name. */
   #knownAddresses = new Map<string, KnownAnswer<AddressRecord>>();
 
-  /** @param options `timeoutMs` is the time for each question. A later answer is ignored. */
+  /** @param options `timeoutMs` is the timeout per query. Late answers are ignored. */
   constructor(question: DnsQuestion, options: { resolver: DnsResolver; clock: Clock; timeoutMs: number }) {
     this.#question = question;
     this.#resolver = options.resolver;
@@ -108,7 +107,7 @@ export class DnsLookup {
     this.#timeoutMs = options.timeoutMs;
   }
 
-  /** Asks all questions once. Never rejects. To be called again only after it has ended. */
+  /** Runs all queries once. Never rejects. Calls must not overlap. */
   async run(): Promise<DnsRound> {
     const round = new Round();
     const question = this.#question;
@@ -127,10 +126,10 @@ export class DnsLookup {
   }
 
   /**
-   * The first full name that has records. One that cannot be asked ends the search, since the same short name in a later domain may be
-   * another service.
+   * Finds the first fully qualified name that has records. A failed query ends the search, because the same short name
+   * in a later domain may be a different service.
    *
-   * @param ask asks for one full name, and says whether records are known; `undefined` if there is no answer yet.
+   * @param ask queries one name and returns whether it has records, or `undefined` if unanswered.
    */
   async #search(ask: (name: string) => Promise<boolean | undefined>, round: Round): Promise<string | undefined> {
     const last = this.#fullName;
@@ -189,7 +188,7 @@ export class DnsLookup {
     let cancel: (() => void) | undefined;
     const timeout = new Promise<DnsOutcome<T>>((resolve) => {
       cancel = this.#clock.after(this.#timeoutMs, () => {
-        resolve({ type: "failure", error: new Error(`No answer about "${name}" within ${this.#timeoutMs} ms`) });
+        resolve({ type: "failure", error: new Error(`DNS query for "${name}" timed out after ${this.#timeoutMs} ms`) });
       });
     });
     const outcome = await Promise.race([outcomeOf(ask), timeout]);

@@ -244,7 +244,7 @@ test("without onEvent, a name without an address is a process warning", async (t
   assert.deepEqual((await registry.list("greeter")).instances, []);
   assert.deepEqual(
     warn.mock.calls.map(({ arguments: [text] }) => text),
-    ['DNS has no address for "misspelled:80", where service "greeter" is looked up'],
+    ['DNS has no address for "misspelled:80", the name of service "greeter"'],
   );
 });
 
@@ -330,7 +330,7 @@ test("a service without a DNS name is refused at once", () => {
   const { registry } = open({ names: { greeter: "h:80" } });
   // Every object inherits the last two names.
   for (const service of ["other", "constructor", "__proto__"]) {
-    const message = `Cannot look up service "${service}": the option names has no name for it`;
+    const message = `Cannot look up service "${service}": option names has no entry for it`;
     assert.throws(() => registry.watch(service), { name: "TypeError", message });
   }
   assert.throws(() => open().registry.watch("h"), /Cannot parse address "h"/);

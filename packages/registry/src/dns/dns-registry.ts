@@ -11,21 +11,18 @@ import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
 import { systemResolver } from "./system-resolver.ts";
 
-/** Shortest time between two look-ups. Resolvers cache for whole seconds, so asking more often would be of no use. */
+/** Minimum polling interval. Resolvers cache for whole seconds, so faster polling gains nothing. */
 const minPeriodMs = 1_000;
-/**
- * Longest time between two look-ups, even if the TTL is longer: in Kubernetes it is 30 s, and a new pod would have no calls for so long. Envoy
- * asks as often.
- */
+/** Maximum polling interval, as in Envoy. With Kubernetes' TTL of 30 s, a new pod would wait too long for calls. */
 const maxPeriodMs = 5_000;
-/** Longest time between two look-ups that fail. */
+/** Maximum backoff after failed lookups. */
 const maxRetryMs = 30_000;
 const defaultLookupTimeoutMs = 5_000;
 const defaultMaxInstances = 1_000;
 
 /** Events of {@link dnsRegistry}. */
 export type DnsEvent =
-  /** A question failed, and the last known records are kept. `count` is the number of look-ups in a row that had a failure. */
+  /** A query failed; the cached records stay in use. `count` is the number of consecutive failed lookups. */
   | {
       readonly type: "lookupFailed";
       readonly service: string;
@@ -33,32 +30,30 @@ export type DnsEvent =
       readonly error: unknown;
       readonly count: number;
     }
-  /** The first look-up without failures after one or more with failures. */
+  /** A lookup succeeded after one or more failures. */
   | { readonly type: "lookupRecovered"; readonly service: string }
-  /** DNS has no address for the name, which may be misspelled. The service is empty. Emitted once, until there is an address. */
+  /** The name has no address and may be misspelled, so the service is empty. Emitted once until it resolves. */
   | { readonly type: "noAddress"; readonly service: string; readonly name: string }
-  /** There are more addresses than `maxInstances`. The others are left out. */
+  /** The service has more addresses than `maxInstances`. The excess is ignored. */
   | { readonly type: "tooManyInstances"; readonly service: string; readonly found: number; readonly limit: number };
 
 /** Options of {@link dnsRegistry}. */
 export interface DnsRegistryOptions {
   /**
-   * The DNS name of each service, as an object or a function. For a name that begins with `_`, such as `_grpc._tcp.greeter.example.com`,
-   * SRV records are looked up; for `greeter.example.com:50051` A and AAAA records. A short name such as `greeter:50051` is looked up in the
-   * search domains of `/etc/resolv.conf`, as in a pod of Kubernetes. Default: the service name is the DNS name.
+   * Maps each service to a DNS name, as an object or a function. A name that starts with `_`, such as
+   * `_grpc._tcp.greeter.example.com`, resolves SRV records; `greeter.example.com:50051` resolves A and AAAA records. A
+   * short name such as `greeter:50051` uses the search domains of `/etc/resolv.conf`. Default: the service name.
    */
   readonly names?: Readonly<Record<string, string>> | ((service: string) => string) | undefined;
-  /** Asks DNS. Default: the machine's DNS servers, by `node:dns/promises`. The hosts file is not read, so that `localhost` is unknown. */
+  /** The DNS resolver. Default: `node:dns/promises`, which ignores the hosts file and so cannot resolve `localhost`. */
   readonly resolver?: DnsResolver | undefined;
-  /**
-   * Receives failed look-ups and names without an address. Must not throw. Default: a name without an address is a process warning, on stderr.
-   */
+  /** Receives lookup events. Must not throw. Default: a name without an address emits a process warning. */
   readonly onEvent?: ((event: DnsEvent) => void) | undefined;
-  /** Time for each question, in milliseconds. Default 5,000. */
+  /** Timeout per DNS query, in milliseconds. Default 5,000. */
   readonly lookupTimeoutMs?: number | undefined;
-  /** Most addresses of one service. Default 1,000. */
+  /** Maximum number of addresses per service. Default 1,000. */
   readonly maxInstances?: number | undefined;
-  /** Most open iterators; `watch` refuses further ones. Default 100,000. */
+  /** Maximum number of open `watch` iterators. Default 100,000. */
   readonly maxWatchers?: number | undefined;
   /** Default: the process's clock. */
   readonly clock?: Clock | undefined;
@@ -75,15 +70,16 @@ const dnsOptionNames: OptionNames<DnsRegistryOptions> = {
 };
 
 /**
- * Creates a registry that looks services up in DNS: Kubernetes headless services, Consul's DNS, or any other zone.
+ * Creates a read-only registry that resolves services in DNS, such as Kubernetes headless services or Consul DNS.
  *
- * While a service is watched, it is looked up again after the shortest TTL of the answers, but within 1 to 5 seconds, and when a client reports that a connection broke, but at most once a second. If a look-up fails, the last known addresses stay, `onEvent` gets the failure, and the next try comes after 1 s, then after twice
- * the time of the one before, up to 30 s. If DNS answers that the name does not exist, the service becomes empty only the third time in a
- * row. The first snapshot waits for the first answer.
+ * A watched service is re-resolved after the shortest TTL, clamped to 1 to 5 s, and when a client reports a broken
+ * connection (at most once a second). A failed lookup keeps the last known addresses, calls `onEvent`, and is retried
+ * with exponential backoff from 1 s to 30 s. The service becomes empty only after three consecutive negative answers.
+ * The first snapshot waits for the first answer.
  *
- * An instance has its address as the id, the host name in `metadata["dns.name"]`, and generation 0. `register` rejects. Of SRV targets those
- * with the lowest priority number are `up`. Those with the next one are `suspect` and the rest `stale`, so that clients use them only while
- * none before them can be reached (RFC 2782).
+ * An instance has its address as id, the host name in `metadata["dns.name"]`, and generation 0. SRV targets with the
+ * lowest priority number are `up`, the next priority is `suspect` and the rest are `stale`, so that clients fail over
+ * in priority order (RFC 2782). `register` rejects.
  *
  * @example
  * const registry = dnsRegistry({ names: { greeter: "greeter.default.svc.cluster.local:50051" } });
@@ -165,7 +161,7 @@ class DnsRegistry implements Registry {
 interface Settings {
   readonly nameOf: (service: string) => string;
   readonly resolver: DnsResolver;
-  /** Runs what calls the resolver in the async context in which the registry was made. */
+  /** Runs resolver calls in the async context in which the registry was created. */
   readonly inOwnContext: <T>(run: () => T) => T;
   readonly onEvent: (event: DnsEvent) => void;
   readonly timeoutMs: number;
@@ -173,7 +169,7 @@ interface Settings {
   readonly clock: Clock;
 }
 
-/** @throws TypeError if the service has no name in DNS, or one that cannot be asked for */
+/** @throws TypeError if the service has no DNS name, or the name is malformed. */
 function questionOf(service: string, settings: Settings): ReturnType<typeof parseDnsQuestion> {
   return parseDnsQuestion(settings.nameOf(service));
 }
@@ -181,7 +177,7 @@ function questionOf(service: string, settings: Settings): ReturnType<typeof pars
 /** Looks up one service periodically, while it is watched. */
 class ServicePoller {
   readonly #service: string;
-  /** The DNS name, read once: option `names` may throw, which only the caller of `watch` or `list` can catch. */
+  /** The DNS name. Read once, because option `names` may throw and only `watch` or `list` can report that. */
   readonly #name: string;
   readonly #settings: Settings;
   readonly #publish: (views: InstanceView[]) => void;
@@ -194,7 +190,7 @@ class ServicePoller {
   #startedAtMs = 0;
   /** Why the last look-up gave no address. */
   obstacle: string | undefined;
-  /** Whether a connection broke after that. The answer may be older. */
+  /** Whether a broken connection was reported since the last lookup began, so its answer may be outdated. */
   #isReported = false;
   #cancelTimer: (() => void) | undefined;
   #stopped = false;
@@ -216,17 +212,17 @@ class ServicePoller {
     this.#cancelTimer?.();
   }
 
-  /** Calls `listener` once, at the end of the current look-up. Starts one if there is none. */
+  /** Calls `listener` once when the current lookup ends, starting a lookup if none is running. */
   afterRound(listener: (round: DnsRound) => void): void {
     this.#listeners.push(listener);
     if (this.#cancelTimer !== undefined) void this.#round();
   }
 
-  /** A connection to an instance broke: during a rolling update its address is gone, long before the TTL has passed. */
+  /** Re-resolves early after a broken connection: in a rolling update, addresses vanish before their TTL expires. */
   report(instanceId: string): void {
     if (this.#isReported || !this.#publishedIds.has(instanceId)) return;
     this.#isReported = true;
-    if (this.#cancelTimer === undefined) return; // the look-up that runs is followed by another one
+    if (this.#cancelTimer === undefined) return; // another lookup follows the running lookup
     this.#cancelTimer();
     this.#startTimer(this.#startedAtMs + minPeriodMs - this.#settings.clock.now());
   }
@@ -294,7 +290,7 @@ function obstacleOf({ endpoints, failures: [failure] }: DnsRound, name: string):
   return `looking up "${failure.name}" failed: ${messageOf(failure.error)}`;
 }
 
-/** The states of SRV targets, by rank. Clients turn to the next state only while they cannot reach any instance of those before it. */
+/** Instance states by SRV rank. Clients use a later state only while all earlier instances are unreachable. */
 const statesByRank: readonly InstanceState[] = ["up", "suspect", "stale"];
 
 function createView(service: string, { id, host, port, weight, name, rank }: DnsEndpoint): InstanceView {
@@ -302,10 +298,8 @@ function createView(service: string, { id, host, port, weight, name, rank }: Dns
   return Object.freeze({ ...instance, state: statesByRank[rank] ?? "stale" });
 }
 
-/** The listener of a registry without `onEvent`. With a misspelled name, callers would otherwise only get "No endpoints for …". */
+/** The default `onEvent`. Without it, a misspelled name would surface only as calls that find no instance. */
 function warnOfName(event: DnsEvent): void {
   if (event.type !== "noAddress") return;
-  process.emitWarning(
-    `DNS has no address for ${JSON.stringify(event.name)}, where service "${event.service}" is looked up`,
-  );
+  process.emitWarning(`DNS has no address for ${JSON.stringify(event.name)}, the name of service "${event.service}"`);
 }

@@ -1,17 +1,17 @@
-/** What `/etc/resolv.conf` says about short names. */
+/** The search settings of `/etc/resolv.conf`. */
 export interface SearchDomains {
   /** Domains that are appended to short names, in this order. */
   readonly domains: readonly string[];
-  /** A name with at least so many dots is asked as it is first. */
+  /** A name with at least this many dots is first queried as an absolute name. */
   readonly ndots: number;
 }
 
-/** Kubernetes allows as many. */
+/** The limit that Kubernetes allows. */
 const maxDomains = 32;
 
 /**
- * A name with two dots or more is usually complete. Kubernetes sets `ndots:5`, so that most programs ask for `db.example.com` in each search
- * domain first: four questions for nothing, and a wrong answer if one of these domains answers for every name.
+ * A name with two or more dots is usually fully qualified. Kubernetes sets `ndots:5`, which tries `db.example.com` in
+ * every search domain first: four wasted queries, and a wrong answer from any wildcard domain.
  */
 const maxNdots = 2;
 
@@ -33,14 +33,14 @@ export function parseSearchDomains(text: string): SearchDomains {
   return { domains: domains.slice(0, maxDomains), ndots: Math.min(ndots, maxNdots) };
 }
 
-/** The full names that `name` may stand for, in the order in which they are asked. A dot at the end marks a full name. */
+/** Expands `name` with the search domains, in query order. A trailing dot marks a fully qualified name. */
 export function fullNames(name: string, { domains, ndots }: SearchDomains): string[] {
   if (name.endsWith(".")) return [name];
   const searched = domains.map((domain) => `${name}.${domain}`);
   return name.split(".").length > ndots ? [name, ...searched] : [...searched, name];
 }
 
-/** The name without the dot that marks it as a full one. */
+/** Removes the trailing dot of a fully qualified name. */
 export function withoutDot(name: string): string {
   return name.endsWith(".") ? name.slice(0, -1) : name;
 }

@@ -2,13 +2,13 @@ import { builtin } from "../system/builtin.ts";
 import type { DnsResolver } from "./dns-lookup.ts";
 import { fullNames, parseSearchDomains, type SearchDomains } from "./search-domains.ts";
 
-/** For each try and server; the second try has twice the time. A name server in the same network answers in a few milliseconds. */
+/** Timeout per attempt and server, doubled for the second attempt. A local name server answers in milliseconds. */
 const timeoutMs = 1_000;
 const tries = 2;
 
 /**
- * The default resolver of `dnsRegistry`: c-ares, which asks the servers in `/etc/resolv.conf`. It knows no search domains, so they are read
- * here. Both are read once, when they are first needed.
+ * The default resolver of `dnsRegistry`: c-ares with the servers in `/etc/resolv.conf`. c-ares ignores search domains,
+ * so they are parsed here. Both settings are read once, on first use.
  */
 export function systemResolver(): DnsResolver {
   const { Resolver } = builtin("node:dns").promises;

@@ -12,13 +12,13 @@ export interface EtcdClientOptions {
   readonly clock: Clock;
 }
 
-/** A watch that loses touch with the majority of the cluster ends, instead of falling silent. */
+/** Makes a watch fail, rather than stall, when its server loses contact with the cluster's majority. */
 const hasLeader = { "grpc-metadata-hasleader": "true" };
 
-/** Most characters of an answer that is no JSON in an error. */
+/** Maximum characters of a non-JSON response quoted in an error. */
 const maxShownChars = 200;
 
-/** Codes of gRPC that etcd answers with. */
+/** The gRPC status codes that etcd returns. */
 export const etcdCodes = {
   invalidArgument: 3,
   notFound: 5,
@@ -27,31 +27,27 @@ export const etcdCodes = {
   unauthenticated: 16,
 };
 
-/**
- * How etcd answers a token that is no good any more: it has expired; users or roles have changed since, or authentication was turned on; it was
- * turned off.
- */
+/** Status codes for a stale token: it expired; users or roles changed, or auth was enabled; auth was disabled. */
 const staleTokenCodes: readonly number[] = [
   etcdCodes.unauthenticated,
   etcdCodes.invalidArgument,
   etcdCodes.failedPrecondition,
 ];
 
-/** etcd has answered with an error. */
+/** An error response from etcd. */
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly code: number;
 
   constructor(path: string, code: number, message: string) {
-    super(`etcd answered ${path} with: ${message}`);
+    super(`etcd request ${path} failed: ${message}`);
     this.code = code;
   }
 }
 
 /**
- * Speaks the JSON form of etcd's API, version 3.
- *
- * Keys and values are base64, 64-bit integers come as decimal strings, and fields that are zero, false or empty are absent.
+ * A client for the JSON gateway of etcd's v3 API. Keys and values are base64, 64-bit integers are decimal strings, and
+ * fields with default values are omitted.
  */
 export class EtcdClient {
   readonly #http: HttpClient;
@@ -63,7 +59,7 @@ export class EtcdClient {
     this.#credentials = credentials;
   }
 
-  /** @throws RegistryRefusal if rights are missing, EtcdError for other errors, Error if there is no answer */
+  /** @throws RegistryRefusal if permission is denied, EtcdError for other error responses, Error for no response */
   async call<T>(path: string, body: object): Promise<T> {
     const headers = await this.#authorization();
     const token = this.#token;
@@ -72,13 +68,13 @@ export class EtcdClient {
     } catch (error) {
       const isStale = error instanceof EtcdError && staleTokenCodes.includes(error.code);
       if (!isStale || this.#credentials === undefined) throw error;
-      // Another call may have a new one already.
+      // A concurrent call may already have renewed the token.
       if (this.#token === token) this.#token = undefined;
       return this.#call<T>(path, body, await this.#authorization());
     }
   }
 
-  /** The results of a call that goes on until `signal` fires. */
+  /** Yields the results of a streaming call until `signal` aborts. */
   async *stream<T>(path: string, body: object, signal: AbortSignal): AsyncGenerator<T, void, undefined> {
     const headers = { ...(await this.#authorization()), ...hasLeader };
     for await (const line of this.#http.lines(post(path, body, headers), signal)) {
@@ -118,14 +114,14 @@ export class EtcdClient {
       return (await this.#call<{ token: string }>("/v3/auth/authenticate", body, {})).token;
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
-      // Authentication is not enabled yet: then nobody needs a token.
+      // Authentication is not enabled, so no token is needed.
       if (error.code === etcdCodes.failedPrecondition) return undefined;
       throw new RegistryRefusal(`${error.message} (user "${user}")`, { cause: error });
     }
   }
 }
 
-/** An error as etcd writes it: 3.4 has both texts, 3.5 only `message`. Calls that stream have it all in `error`. */
+/** An etcd error body: 3.4 sets both strings, 3.5 only `message`. Streaming calls nest the error in `error`. */
 interface Failure {
   readonly error?: string | Failure | undefined;
   readonly message?: string;
@@ -143,7 +139,7 @@ function post(path: string, body: object, headers: Record<string, string>): Http
   };
 }
 
-/** A few errors, and those of proxies, are plain text or a page. */
+/** Parses an error body. Some errors, notably from proxies, are plain text or HTML. */
 function readFailure(text: string, status: number): Failure {
   try {
     return JSON.parse(text) as Failure;
@@ -154,7 +150,7 @@ function readFailure(text: string, status: number): Failure {
 
 function toError(path: string, { message, error, grpc_code = 0, code = grpc_code }: Failure): Error {
   if (typeof error === "object") return toError(path, error);
-  const failure = new EtcdError(path, code, message ?? error ?? "an error without a text");
+  const failure = new EtcdError(path, code, message ?? error ?? "no error message");
   if (code !== etcdCodes.permissionDenied) return failure;
   return new RegistryRefusal(failure.message, { cause: failure });
 }

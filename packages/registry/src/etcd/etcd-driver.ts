@@ -8,7 +8,7 @@ import { type EtcdClient, EtcdError, etcdCodes } from "./etcd-client.ts";
 export interface EtcdDriverOptions {
   readonly client: EtcdClient;
   readonly server: string;
-  /** Begins every key. */
+  /** Prefix of every key. */
   readonly prefix: string;
   readonly ttlMs: number;
   readonly clock: Clock;
@@ -26,7 +26,7 @@ interface WatchResult {
   readonly events?: readonly { readonly type?: "DELETE"; readonly kv: KeyValue }[];
 }
 
-/** Keeps entries in etcd: the key `{prefix}{service}/{id}:{generation}` has the entry as JSON, and belongs to the lease of its process. */
+/** Stores each entry as JSON at `{prefix}{service}/{id}:{generation}`, attached to its process's etcd lease. */
 export function etcdDriver({ client, server, prefix, ttlMs, clock }: EtcdDriverOptions): RegistryDriver {
   const folderOf = (service: string): string => `${prefix}${pathPart(service)}/`;
   return {
@@ -57,11 +57,11 @@ async function openSession(
     if (isClosed) return;
     try {
       const { result } = await client.call<{ result?: { TTL?: string } }>("/v3/lease/keepalive", { ID: lease });
-      // An expired lease is no error: it just has no time left.
+      // etcd reports an expired lease as a missing TTL, not as an error.
       if (result?.TTL === undefined) return end();
       renewAfter(ttlMs / 3);
     } catch {
-      // The entries may still be there when the server is back. Whoever writes or follows reports the error.
+      // The lease may survive the outage. Writers and watchers report the error.
       renewAfter(Math.min(ttlMs / 3, 1_000));
     }
   };
@@ -103,21 +103,22 @@ async function follow(
   const first = await client.call<{ header: { revision: string }; kvs?: KeyValue[] }>("/v3/kv/range", range);
   for (const kv of first.kvs ?? []) list.put(nameOf(kv), text(kv.value ?? ""));
   list.tell();
-  // Never from the revision of an earlier connection: a server that has lost its data would be silent until it gets there.
+  // Never resume from an earlier connection's revision: a server that lost its data would send no events until it
+  // reached that revision again.
   const start = { ...range, start_revision: String(BigInt(first.header.revision) + 1n) };
   for await (const result of client.stream<WatchResult>("/v3/watch", { create_request: start }, signal)) {
     if (result.canceled === true)
-      throw new Error(`etcd has ended the watch: ${result.cancel_reason ?? "it is behind"}`);
+      throw new Error(`etcd cancelled the watch: ${result.cancel_reason ?? "its revision was compacted"}`);
     for (const { type, kv } of result.events ?? []) {
       if (type === "DELETE") list.delete(nameOf(kv));
       else list.put(nameOf(kv), text(kv.value ?? ""));
     }
     if (result.events !== undefined) list.tell();
   }
-  if (!signal.aborted) throw new Error("etcd has closed the connection");
+  if (!signal.aborted) throw new Error("etcd closed the connection");
 }
 
-/** The first key after all that begin with `folder`, which ends with a slash. */
+/** The exclusive range end for all keys with the prefix `folder`, which ends with a slash. */
 function endOf(folder: string): string {
   return `${folder.slice(0, -1)}0`;
 }

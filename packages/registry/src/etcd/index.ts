@@ -14,22 +14,22 @@ export type { RemoteRegistryEvent, RemoteRegistryOptions } from "../remote/optio
 export type { Renewable } from "../remote/secrets.ts";
 export type { RegistryTlsOptions } from "../remote/tls.ts";
 
-/** Shorter ones would not survive an election in the cluster. */
+/** A shorter lease would not survive a leader election. */
 const minTtlMs = 2_000;
 
 /** Options of {@link etcdRegistry}. */
 export interface EtcdRegistryOptions extends RemoteRegistryOptions {
   /** URLs of the cluster's members, such as `https://10.0.0.1:2379`. Default `http://127.0.0.1:2379`. */
   readonly endpoints?: readonly string[] | undefined;
-  /** User of etcd, if it asks for one. A client certificate must then have no common name: etcd refuses both together. */
+  /** The etcd user name. A client certificate must then have no common name, because etcd rejects the combination. */
   readonly user?: string | undefined;
   /** Password of `user`: a string, or a function that is called for each login. */
   readonly password?: Renewable<string> | undefined;
   /** Certificates, for endpoints with `https:`. */
   readonly tls?: RegistryTlsOptions | undefined;
-  /** Begins every key. Default `pipit/`. Registries with different prefixes know nothing of each other. */
+  /** Prefix of every key. Default `pipit/`. Registries with different prefixes are isolated from each other. */
   readonly prefix?: string | undefined;
-  /** How long the instances of a process that has vanished stay, in milliseconds. At least 2,000. Default 10,000. */
+  /** Lease TTL: how long a crashed process's instances stay registered, in ms. At least 2,000. Default 10,000. */
   readonly ttlMs?: number | undefined;
 }
 
@@ -43,13 +43,13 @@ const ownOptionNames: Readonly<Record<Exclude<keyof EtcdRegistryOptions, keyof R
 };
 
 /**
- * Creates a registry that is kept in etcd 3.4 or newer.
+ * Creates a registry backed by etcd 3.4 or newer.
  *
- * While etcd is away, the last known instances stay, and calls go on. Own instances are registered again when it is back.
+ * During an etcd outage, calls continue with the last known instances. Local instances are re-registered afterwards.
  *
  * @example
- * const registry = etcdRegistry({ endpoints: ["https://etcd-1:2379", "https://etcd-2:2379"], tls: { ca: () => readFile("ca.pem") } });
- * @throws TypeError or RangeError that names the wrong option
+ * const registry = etcdRegistry({ endpoints: ["https://etcd-1:2379"], tls: { ca: () => readFile("ca.pem") } });
+ * @throws TypeError or RangeError that names the invalid option
  */
 export function etcdRegistry(options: EtcdRegistryOptions = {}): Registry {
   checkRemoteOptions("etcdRegistry", options, ownOptionNames);

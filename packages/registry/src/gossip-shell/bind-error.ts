@@ -1,14 +1,13 @@
 import { joinHostPort } from "../support/address.ts";
 
-/** What is wrong and what to do, by the system's error code. */
+/** Cause and remedy for each system error code. */
 const reasons: Readonly<Record<string, string>> = {
-  EADDRINUSE: "another socket has this port, for UDP or for TCP; choose another, or 0 for any",
-  EADDRNOTAVAIL:
-    "this machine has no such address; bind one that it has, or 0.0.0.0, and say what others reach in `advertise`",
-  EACCES: "this process may not use this port; choose one above 1023",
+  EADDRINUSE: "the UDP or TCP port is already in use; choose another port, or 0 for any free port",
+  EADDRNOTAVAIL: "the address is not local; bind a local address, or 0.0.0.0 with the reachable address in `advertise`",
+  EACCES: "permission denied; choose a port above 1023",
 };
 
-/** An error that says why the port could not be bound, with the system's `code`. Other errors are returned as they are. */
+/** Adds an explanation to a bind error and keeps its `code`. Returns other errors unchanged. */
 export function bindError(error: unknown, host: string, port: number): unknown {
   const { code } = error as { readonly code?: string };
   const reason = code === undefined ? undefined : reasons[code];

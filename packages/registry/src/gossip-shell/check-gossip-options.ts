@@ -11,18 +11,20 @@ export function checkGossipOptions(
 ): void {
   if (ipVersion(self.address) === 0 || self.address === "0.0.0.0" || self.address === "::")
     throw new TypeError(
-      `Cannot advertise "${self.address}" to the cluster: expected an IP address that others can reach, as option advertise or host`,
+      `Cannot advertise "${self.address}" to the cluster: option advertise or host must be a reachable IP address`,
     );
   if (ipVersion(host) === 0) throw new TypeError(`Cannot bind gossip to "${host}": expected an IP address`);
   if (!Number.isInteger(port) || port < 0 || port > 65_535) {
     const got = JSON.stringify(port);
-    throw new RangeError(`Cannot bind gossip to port ${got}: expected a whole number between 0 and 65535`);
+    throw new RangeError(`Cannot bind gossip to port ${got}: expected an integer between 0 and 65535`);
   }
   const { joinTimeoutMs, leaveTimeoutMs, emptyProtection: { windowMs, holdMs } = {} } = options;
   checkTimes({ joinTimeoutMs, leaveTimeoutMs, windowMs, holdMs });
   if (seeds !== undefined) assertSeeds(seeds);
   if (member === false && (seeds ?? []).length === 0 && typeof seeds !== "function")
-    throw new TypeError("Cannot watch a cluster without seeds: no member looks for one that is none (member: false)");
+    throw new TypeError(
+      "Cannot watch a cluster without seeds: an observer (member: false) is never contacted by members",
+    );
   if (keys !== undefined) checkKeys(keys);
   resolveTiming({ ...self, cluster, timing });
 }

@@ -3,17 +3,14 @@ import { ipVersion, parseIpPort } from "../support/address.ts";
 import { builtin } from "../system/builtin.ts";
 import { peerAddress } from "./gossip-streams.ts";
 
-/**
- * Size requested for the kernel's receive buffer: enough for a thousand datagrams at once. The kernel may grant less, and drops what does
- * not fit.
- */
+/** Requested SO_RCVBUF, about 1,000 datagrams. The kernel may grant less, and drops datagrams on overflow. */
 const receiveBufferBytes = 1 << 20;
 
 /** A bound UDP socket, with addresses as `host:port`. */
 export interface DatagramSocket {
   /** Sends a copy of the bytes. Does nothing if `to` is not an IP address with a port. */
   send(to: string, bytes: Uint8Array): void;
-  /** May be called again. */
+  /** Closes the socket. Idempotent. */
   close(): void;
 }
 
@@ -40,7 +37,7 @@ export async function openDatagramSocket(
       resolve();
     });
   });
-  // Errors of sending, and ICMP errors, count as lost datagrams.
+  // Send errors and ICMP errors are treated as packet loss.
   socket.on("error", ignore);
   growReceiveBuffer(socket);
   let closed = false;
@@ -52,7 +49,7 @@ export async function openDatagramSocket(
       if (closed) return;
       const target = parseIpPort(to);
       if (target === undefined) return;
-      // Bound to `::`, a socket reaches IPv4 addresses too, in the form that IPv6 has for them.
+      // A socket bound to `::` reaches IPv4 peers through IPv4-mapped addresses.
       const to4 = version === 6 && ipVersion(target.host) === 4;
       socket.send(Buffer.from(bytes), target.port, to4 ? `::ffff:${target.host}` : target.host, ignore);
     },
@@ -68,7 +65,7 @@ function growReceiveBuffer(socket: Socket): void {
   try {
     socket.setRecvBufferSize(receiveBufferBytes);
   } catch {
-    // The default size must do.
+    // Keep the default size.
   }
 }
 

@@ -10,13 +10,13 @@ import { bindError } from "./bind-error.ts";
 import { type DatagramSocket, openDatagramSocket } from "./datagram-socket.ts";
 import { GossipStreams } from "./gossip-streams.ts";
 
-/** With port 0: how many ports are tried until one is free for both TCP and UDP. */
+/** With port 0, the maximum number of attempts to find a port that is free for both TCP and UDP. */
 const maxPortTries = 16;
-/** If a timer is this late, the process was blocked, and there may be many unread packets in its sockets. */
+/** A timer this late indicates an event loop stall, so the sockets may hold many unread packets. */
 const stallMs = 50;
-/** Least time between two calls of `onStall`: on a busy machine there are many stalls. */
+/** Minimum interval between `onStall` calls. Stalls are frequent on a busy machine. */
 const stallReportPeriodMs = 1_000;
-/** Most times that the sockets are read after a stall. Each time gives about 32 datagrams, so this empties a full receive buffer. */
+/** Maximum socket reads after a stall. At about 32 datagrams each, this drains a full receive buffer. */
 const maxReadPasses = 64;
 
 /** Options of {@link openGossipNode}. */
@@ -26,7 +26,7 @@ export interface GossipNodeOptions {
   readonly host: string;
   /** Port to bind for both UDP and TCP; 0 for any free one. */
   readonly port: number;
-  /** IP address at which others reach this node. */
+  /** IP address advertised to other members. */
   readonly advertise: string;
   readonly generation: number;
   readonly cluster: string | undefined;
@@ -35,15 +35,15 @@ export interface GossipNodeOptions {
   readonly timing: Partial<GossipTiming> | undefined;
   readonly clock: Clock;
   readonly random: Random;
-  /** Called while the core is running, so it must not call the core. */
+  /** Receives core events synchronously. Must not re-enter the core. */
   readonly onEvent: (event: GossipEvent) => void;
-  /** The event loop was blocked for this long, which is longer than other members wait for an ack. At most once per second. */
+  /** Reports an event loop stall longer than the ack timeout. Called at most once per second. */
   readonly onStall: (lateMs: number) => void;
-  /** Called after each call of the core, when its events have been delivered and it may be called again. */
+  /** Called after each call into the core, once its events are delivered and re-entry is safe. */
   readonly onSettled: () => void;
 }
 
-/** A gossip core with UDP and TCP sockets and a timer: the driver that `gossip/types.ts` describes. */
+/** The driver of a gossip core (see `GossipEffects`): UDP and TCP sockets and a timer. */
 export interface GossipNode {
   /** The port that was bound. */
   readonly port: number;
@@ -51,7 +51,7 @@ export interface GossipNode {
   run<T>(use: (core: GossipCore, nowMs: number) => T): T;
   /** Number of open gossip streams. */
   readonly connectionCount: number;
-  /** Closes the sockets at once, without a farewell. May be called again. */
+  /** Closes the sockets immediately, without a leave message. Idempotent. */
   close(): Promise<void>;
 }
 
@@ -132,7 +132,7 @@ class Node implements GossipNode {
     await this.#streams.close();
   }
 
-  /** The core knows an incoming stream only by its key, such as "#7". Replaces that with the address, for the user. */
+  /** Replaces the core's key for an inbound stream, such as "#7", with the remote address. */
   #withAddress(event: GossipEvent): GossipEvent {
     if (event.type !== "keyMismatch" && event.type !== "clusterMismatch") return event;
     const from = this.#streams.remoteAddress(event.from);
@@ -180,8 +180,8 @@ class Node implements GossipNode {
   }
 
   /**
-   * Sets the timer for the core's next `tick`. If it is to be later than the timer is set, the timer stays and is set again when it fires:
-   * the core moves that time with nearly every packet.
+   * Schedules the core's next `tick`. The core moves its wake time on nearly every packet, so a timer that is set too
+   * early is left running and rescheduled when it fires.
    */
   #setTimer(): void {
     if (this.#closed || this.#reading || this.#wakeAtMs >= this.#timerAtMs) return;
@@ -196,8 +196,8 @@ class Node implements GossipNode {
     this.#timerAtMs = Number.POSITIVE_INFINITY;
     if (this.#options.clock.now() < this.#wakeAtMs) return this.#setTimer();
     this.#reportStall(lateMs);
-    // Node runs timers before it reads sockets. So read the sockets before `tick`: an ack may have arrived in time, for a probe that would
-    // otherwise fail. Once is enough, but after a stall they are read until nothing comes any more.
+    // Node runs timers before socket I/O. Read the sockets before `tick`, or a probe whose ack arrived in time would
+    // fail. One pass is normally enough; after a stall, read until the sockets are drained.
     this.#reading = true;
     let passes = lateMs >= stallMs ? maxReadPasses : 1;
     let receivedBefore = -1;

@@ -10,64 +10,64 @@ import type { Seeds } from "./seed-finder.ts";
 export type GossipRegistryEvent =
   | Exclude<GossipEvent, { readonly type: "record" }>
   /**
-   * No seed has answered within `joinTimeoutMs`. This member continues alone, and tries these addresses for ever; the event `joined`
-   * follows when one answers. This is normal for the first member. Otherwise no member listens there, a firewall blocks UDP or TCP, or the
-   * seeds cannot reach this member at `advertise` (or at `host`, if that is absent).
+   * No seed responded within `joinTimeoutMs`. This member runs alone and retries indefinitely; `joined` follows on
+   * success. Expected for the first member. Otherwise no member listens at the seeds, a firewall blocks UDP or TCP, or
+   * the seeds cannot reach this member at `advertise` (default: `host`).
    */
   | { readonly type: "notJoined"; readonly seeds: readonly string[] }
-  /** The host name of a seed has no address, or the function `seeds` has failed. It is tried again. Emitted once until it succeeds. */
+  /** A seed's host name did not resolve, or the `seeds` function threw. Retried; emitted once until it succeeds. */
   | { readonly type: "seedFailed"; readonly seed: string; readonly error: unknown }
   /** A member has announced a record that is not a valid instance. It is ignored. */
   | { readonly type: "recordIgnored"; readonly owner: string; readonly error: Error }
-  /** The event loop was blocked for longer than other members wait for an ack, so that they may suspect this one. */
+  /** The event loop stalled for longer than the ack timeout, so other members may suspect this member. */
   | { readonly type: "stalled"; readonly lateMs: number };
 
-/** Options of `gossipRegistry`. All are optional, but the first member needs `port`, and all others `seeds`. */
+/** Options of `gossipRegistry`. The first member needs `port`; all other members need `seeds`. */
 export interface GossipRegistryOptions {
   /**
-   * `host:port` of some members, or a function that returns them. Host names are resolved to all their addresses, again every 60 s. Seeds
-   * are tried for ever at a low rate, so that the cluster joins again after a partition. This member's own address may be among them.
-   * Default: none, as for the first member.
+   * `host:port` of some members, or a function that returns them. Host names are resolved to all their addresses every
+   * 60 s. Seeds are retried indefinitely at a low rate, so that partitions heal. The list may include this member's own
+   * address. Default: none, for the first member.
    */
   readonly seeds?: Seeds | undefined;
-  /** Port for both UDP and TCP. Default 0: any free one. */
+  /** Port for both UDP and TCP. Default 0: any free port. */
   readonly port?: number | undefined;
   /**
-   * IP address to bind. Default `127.0.0.1`, which other machines cannot reach: for them use an address of this machine, or `0.0.0.0` with
-   * `advertise`.
+   * IP address to bind. Default `127.0.0.1`, which other machines cannot reach. For a cluster across machines, use an
+   * external address, or `0.0.0.0` with `advertise`.
    */
   readonly host?: string | undefined;
-  /** IP address at which others reach this process. Default: `host`. */
+  /** IP address at which other members reach this process. Default: `host`. */
   readonly advertise?: string | undefined;
-  /** Id of this member: unique, printable ASCII, at most 64 characters. Default: the machine's host name and random digits. */
+  /** Unique member id: at most 64 printable ASCII characters. Default: the host name and random digits. */
   readonly id?: string | undefined;
-  /** A number that must rise with each start of this member. Default: the time of the start in ms since 1970. */
+  /** A number that must increase with each restart of this member. Default: the start time in ms since 1970. */
   readonly generation?: number | undefined;
-  /** Name of the cluster. Members of others are ignored, with an event. Default `pipit`. */
+  /** Cluster name. Packets from other clusters are ignored and emit `clusterMismatch`. Default `pipit`. */
   readonly cluster?: string | undefined;
   /**
-   * Keys of the cluster, each of 32 random bytes. The first one encrypts (AES-256-GCM), all decrypt. Default: none, which is safe only in a
-   * network where every machine is trusted.
+   * Encryption keys (AES-256-GCM), 32 random bytes each. The first key encrypts; all keys decrypt. Default: no
+   * encryption, which is safe only if every machine in the network is trusted.
    */
   readonly keys?: readonly Uint8Array[] | undefined;
-  /** False: this process only watches. It cannot register, the other members need not track it, and it needs `seeds`. Default true. */
+  /** If false, this process is an observer: it needs `seeds`, cannot register, and is not probed. Default true. */
   readonly member?: boolean | undefined;
-  /** How long `register` and the first snapshot wait until a seed has answered, in ms. Default 3,000. */
+  /** How long `register` and the first snapshot wait for a seed to respond, in ms. Default 3,000. */
   readonly joinTimeoutMs?: number | undefined;
-  /** How long `close` waits at most until other members know of it, in ms. Default 1,000. */
+  /** How long `close` waits at most for the leave message to spread, in ms. Default 1,000. */
   readonly leaveTimeoutMs?: number | undefined;
   /** When to keep failed instances as `stale`. */
   readonly emptyProtection?: EmptyProtectionOptions | undefined;
-  /** Replaces times and limits of the protocol. Should be the same on all members. */
+  /** Overrides the protocol's timeouts and limits. Should be the same on all members. */
   readonly timing?: Partial<GossipTiming> | undefined;
   /**
-   * Receives events, which are worth a log line or an alarm. Called later in the same turn of the event loop. Default: the first `notJoined`,
-   * `seedFailed`, `keyMismatch`, `clusterMismatch` and `conflict` are process warnings, on stderr.
+   * Receives events for logging and alerting, later in the same event loop turn. Default: the first `notJoined`,
+   * `seedFailed`, `keyMismatch`, `clusterMismatch` and `conflict` are emitted as process warnings.
    */
   readonly onEvent?: ((event: GossipRegistryEvent) => void) | undefined;
-  /** Most open iterators; `watch` refuses further ones. Default 100,000. */
+  /** Maximum number of open `watch` iterators. Default 100,000. */
   readonly maxWatchers?: number | undefined;
-  /** Returns the addresses of a seed's host name. Default: the system's look-up, which also reads the hosts file. */
+  /** Resolves a seed's host name. Default: the system resolver, which also reads the hosts file. */
   readonly lookup?: ((host: string) => Promise<readonly string[]>) | undefined;
   /** Default: the process's clock, with the time in ms since 1970. */
   readonly clock?: Clock | undefined;
@@ -99,43 +99,43 @@ export const gossipOptionNames: OptionNames<GossipRegistryOptions> = {
 
 /** Counters of a gossip registry since its start, and current values. */
 export interface GossipRegistryStats extends Readonly<GossipStats> {
-  /** Lifeguard's local health: 0 if this process answers in time, up to 8 if it is very slow. */
+  /** Lifeguard's local health multiplier: 0 if this process is responsive, up to 8 if it is very slow. */
   readonly localHealth: number;
-  /** Members remembered, in any state. */
+  /** Number of known members, in any state. */
   readonly memberCount: number;
-  /** How many of them are dead or have left. */
+  /** Number of known members that are dead or have left. */
   readonly tombstoneCount: number;
   /** Open gossip streams. */
   readonly connectionCount: number;
 }
 
-/** A {@link Registry} without a server: the processes of the services tell each other, by SWIM gossip. */
+/** A {@link Registry} without a server: service processes discover each other by SWIM gossip. */
 export interface GossipRegistry extends Registry, AsyncDisposable {
   /** Id of this member. */
   readonly id: string;
   /**
-   * Binds the sockets, starts to join, and returns the address. Not needed otherwise: `register`, `watch` and `list` do the same.
+   * Binds the sockets, starts joining, and returns the address. `register`, `watch` and `list` call it implicitly.
    *
-   * @throws Error of the system if the port cannot be bound. It may be called again then.
+   * @throws the system error if the port cannot be bound. The call may be retried.
    */
   open(): Promise<{ readonly host: string; readonly port: number }>;
-  /** Members that are alive or suspect, this one included. */
+  /** Members that are alive or suspect, including the local member. */
   members(): readonly MemberView[];
   /** Names of the services that have instances, sorted. */
   services(): readonly string[];
   /**
-   * Replaces the keys. To change the key of a cluster, add the new one at the end on all members, then put it first on all, then remove the
-   * old one.
+   * Replaces the encryption keys. To rotate a key, append the new key on all members, then move it to the front on all
+   * members, then remove the old key.
    */
   setKeys(keys: readonly Uint8Array[]): Promise<void>;
-  /** Number of live members per id of the key that they last used. The old key may be removed once only the new id is left. */
+  /** Number of live members by the id of the key they last used. An old key can be removed once it is unused. */
   keyUsage(): ReadonlyMap<number, number>;
   /** Counters and current values; `undefined` before `open`. */
   stats(): GossipRegistryStats | undefined;
-  /** Probes the member that has this instance now. At most once per instance and second. Returns at once. */
+  /** Starts an immediate probe of the member that owns the instance. At most once per instance per second. */
   report(instanceId: string, evidence: Evidence): void;
-  /** Tells the other members that this one leaves, for at most `leaveTimeoutMs`, and closes the sockets. */
+  /** Broadcasts a leave message for at most `leaveTimeoutMs`, then closes the sockets. */
   close(): Promise<void>;
-  /** Closes the sockets without telling the other members, as a crash would. */
+  /** Closes the sockets without a leave message, like a crash. */
   destroy(): Promise<void>;
 }

@@ -36,16 +36,15 @@ import { assertService } from "../instances/instance.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
 
-/** Joining takes a few round trips. If no seed answers in this time, it is tried again later anyway. */
+/** Joining takes a few round trips, and is retried in the background after this timeout. */
 const defaultJoinTimeoutMs = 3_000;
-/** Enough members know of a farewell after a few gossip rounds of 200 ms. */
+/** A leave message reaches enough members within a few gossip rounds of 200 ms. */
 const defaultLeaveTimeoutMs = 1_000;
 
 /**
- * Creates a registry that needs no server: each process that serves or calls is a member of a cluster, and the members tell each other
- * which services they have.
+ * Creates a registry that needs no server: clients and servers form a cluster and gossip their service instances.
  *
- * Its sockets are opened at first use, and keep the process alive until `close`.
+ * The sockets open on first use and keep the process alive until `close`.
  *
  * @example
  * const registry = gossipRegistry({ seeds: ["10.0.0.1:7946"], host: "10.0.0.2" });
@@ -81,7 +80,7 @@ class SocketGossipRegistry implements GossipRegistry {
   #seedFinder: SeedFinder | undefined;
   /** The resolved addresses of the seeds. */
   #seeds: readonly string[] = [];
-  /** What the latest event with a fault said. */
+  /** Description of the most recent fault event. */
   #fault: string | undefined;
   #onLeft: (() => void) | undefined;
 
@@ -142,7 +141,7 @@ class SocketGossipRegistry implements GossipRegistry {
     this.#ownInstances.check(registration);
     this.#hub.assertOpen(action);
     await this.#ensureOpen();
-    // Other members must know this one before its records, since they ignore records of unknown members.
+    // Join first: peers ignore the records of unknown members.
     await this.#joinWait.answered;
     this.#hub.assertOpen(action);
     return this.#ownInstances.register(registration);
@@ -242,7 +241,7 @@ class SocketGossipRegistry implements GossipRegistry {
     const { port = 0, cluster, keys, member = true, timing } = this.#options;
     let node: GossipNode;
     try {
-      // Loaded only now: the gossip protocol is most of this package, and many processes never need it.
+      // Loaded lazily: the gossip protocol is most of this package, and many processes never use it.
       const { openGossipNode } = await import("./gossip-node.ts");
       node = await openGossipNode({
         id: this.id,
@@ -375,7 +374,7 @@ class SocketGossipRegistry implements GossipRegistry {
 
   #emit(event: GossipRegistryEvent): void {
     if (event.type !== "notJoined") this.#fault = faultOf(event) ?? this.#fault;
-    // Later in the turn: the listener may call the registry, which must not call the core while the core is running.
+    // Deferred, because the listener may call the registry and the core is not re-entrant.
     this.#clock.soon(() => this.#listener(event));
   }
 
@@ -407,7 +406,7 @@ function hex(bytes: Uint8Array): string {
   return [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-/** Copies keys, so that the caller may clear its own. Validates first: `new Uint8Array("32")` is a key of zeros. */
+/** Copies keys so that the caller may zero its own. Validates first: `new Uint8Array("32")` would be all zeros. */
 function copyKeys(keys: readonly Uint8Array[]): Uint8Array[] {
   checkKeys(keys);
   return keys.map((key) => new Uint8Array(key));

@@ -5,21 +5,19 @@ import type { Clock } from "../system/clock.ts";
 import type { StreamFailure } from "../gossip/interface/types.ts";
 import { encodeFrame, FrameReader } from "./stream-frames.ts";
 
-/** Longest time for connecting. The core has stopped waiting before. */
+/** Connect timeout. Longer than any timeout of the core that depends on the connection. */
 const connectTimeoutMs = 2_000;
-/** Most outgoing connections. Gossip needs streams to a few members at a time. Beyond it the least recently used one is closed. */
+/** Maximum outbound connections; the least recently used is evicted. Gossip needs only a few at a time. */
 const maxOutgoing = 128;
-/** Most incoming connections. */
+/** Maximum inbound connections. */
 const maxIncoming = 512;
-/**
- * Shorter than for incoming ones, so that the side that has connected closes first. A close by the peer then means that something is wrong.
- */
+/** Shorter than the inbound timeout, so the initiator closes first and a close by the peer signals a failure. */
 const outgoingIdleMs = 60_000;
 const incomingIdleMs = 300_000;
 const idleCheckPeriodMs = 15_000;
-/** A connection with more unsent bytes counts as broken. Enough for four of the largest messages. */
+/** A connection with more buffered output is treated as broken. Holds four messages of the maximum size. */
 const maxUnsentBytes = 4 << 20;
-/** Most bytes of incomplete messages, of all peers together. */
+/** Maximum bytes of partly received messages, across all peers. */
 const maxIncompleteBytes = 16 << 20;
 
 /** Options of {@link GossipStreams}. */
@@ -27,14 +25,11 @@ export interface GossipStreamsOptions {
   /** Largest message in either direction, in bytes. */
   readonly maxFrameBytes: number;
   readonly clock: Clock;
-  /**
-   * Receives a message. `from` is the `host:port` connected to, or the key of an incoming connection. The bytes are valid only during the
-   * call.
-   */
+  /** Receives a message, valid only during the call. `from` is `host:port`, or the key of an inbound connection. */
   onMessage(from: string, bytes: Uint8Array): void;
   /** The peer's kernel has accepted a new connection that was opened with `fresh`. */
   onOpened(to: string): void;
-  /** Connecting has failed, or the connection kept for this address broke. */
+  /** A connection attempt failed, or the cached connection to the address broke. */
   onFailed(to: string, reason: StreamFailure): void;
 }
 
@@ -49,8 +44,8 @@ interface Connection {
 }
 
 /**
- * The TCP streams of a gossip node. Each message has its length before it. One connection is kept per address. The number of connections,
- * their idle time, and their unsent and incomplete bytes are limited.
+ * The TCP streams of a gossip node: length-prefixed messages over one cached connection per address. Limits the
+ * connection count, idle time, and buffered input and output.
  */
 export class GossipStreams {
   readonly #options: GossipStreamsOptions;
@@ -75,7 +70,7 @@ export class GossipStreams {
     const server = this.#server;
     return new Promise((resolve, reject) => {
       server.once("error", reject);
-      // Without `exclusive`, the workers of a `node:cluster` would share the port, and get each other's connections.
+      // Without `exclusive`, `node:cluster` workers would share the port and receive each other's connections.
       server.listen({ port, host, backlog: maxIncoming, exclusive: true }, () => {
         server.off("error", reject);
         // Errors such as EMFILE, when accepting a connection, are ignored: gossip continues by datagram.
@@ -97,7 +92,7 @@ export class GossipStreams {
     else this.#write(connection, bytes);
   }
 
-  /** The address of the peer of an incoming connection; `undefined` if there is none with this key. */
+  /** The remote address of an inbound connection, or `undefined` if the key is unknown. */
   remoteAddress(key: string): string | undefined {
     const socket = this.#incoming.get(key)?.socket;
     const { remoteAddress, remotePort } = socket ?? {};
@@ -109,7 +104,7 @@ export class GossipStreams {
     return this.#connections.size;
   }
 
-  /** Closes all connections at once. The kernel still sends the bytes that it has already. May be called again. */
+  /** Closes all connections immediately. The kernel still flushes its send buffers. Idempotent. */
   close(): Promise<void> {
     this.#closed = true;
     this.#cancelIdleTimer?.();
@@ -143,7 +138,7 @@ export class GossipStreams {
       cancelTimeout();
       if (connection.state === "closed") return;
       connection.state = "open";
-      // The newest connection is kept. An older one may still receive answers, and is closed when idle.
+      // Cache the newest connection. An older one may still receive responses, and is closed when idle.
       this.#kept.set(to, connection);
       if (fresh) this.#options.onOpened(to);
     });
@@ -157,7 +152,7 @@ export class GossipStreams {
     this.#connections.add(connection);
     socket.on("data", (chunk) => this.#read(connection, chunk));
     socket.on("error", (error) => this.#fail(connection, failureOf(error, connection)));
-    // When a process is killed, its connections may end without an error. So this also counts as a failure.
+    // A killed process may close its connections without an error, so a close also counts as a failure.
     socket.on("close", () => this.#fail(connection, "reset"));
     this.#cancelIdleTimer ??= clock.after(idleCheckPeriodMs, () => this.#closeIdle());
     return connection;
@@ -198,7 +193,7 @@ export class GossipStreams {
     if (!incoming && (kept || state === "connecting")) this.#reportFailure(peer, reason);
   }
 
-  /** Calls `onFailed` later in this turn: `send` is called by the core, which must not be called before it has returned. */
+  /** Defers `onFailed`, because the core calls `send` and is not re-entrant. */
   #reportFailure(to: string, reason: StreamFailure): void {
     this.#options.clock.soon(() => {
       if (!this.#closed) this.#options.onFailed(to, reason);

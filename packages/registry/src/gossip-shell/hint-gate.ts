@@ -1,16 +1,16 @@
-/** Most ids that are remembered in one period. */
+/** Maximum number of ids tracked per period. */
 const maxIds = 1_024;
 const periodMs = 1_000;
 
 /**
- * Lets one hint per id and second pass. A client may report thousands of failed calls per second, but the instance's owner is searched only
- * once.
+ * Throttles failure reports to one per instance per second. A client may report thousands of failed calls per second,
+ * and each report searches for the instance's owner.
  */
 export class HintGate {
   readonly #passed = new Set<string>();
   #sinceMs = Number.NEGATIVE_INFINITY;
 
-  /** Whether this is the first hint about `id` in this second. */
+  /** Whether this is the first report for `id` in the current second. */
   passes(id: string, nowMs: number): boolean {
     if (nowMs - this.#sinceMs >= periodMs || this.#passed.size >= maxIds) {
       this.#passed.clear();

@@ -99,5 +99,5 @@ test("every malformed record is refused with an InstanceRecordError", () => {
 
 test("names that are too long or malformed for a key are refused", () => {
   assert.throws(() => instanceKey("s".repeat(200), "i".repeat(60)), /take 261 characters encoded, the limit is 255/);
-  assert.throws(() => instanceKey("s", "\ud800"), /a name is not well-formed text/);
+  assert.throws(() => instanceKey("s", "\ud800"), /a name contains a lone surrogate/);
 });

@@ -5,16 +5,16 @@ import { createInstance } from "../instances/instance.ts";
 const maxKeyChars = 255;
 
 /**
- * What a port speaks whose record does not say it. Members that know no other protocol read no `protocols`, but give no calls to an instance of
- * weight 0. So that is what a port without Pipit's protocol has in its record, and its weight stands in `share`.
+ * The protocol assumed when a record has no `protocols`. Older members ignore that field but send no calls to weight 0,
+ * so an instance without the native protocol is encoded with weight 0 and its real weight in `share`.
  */
 const pipit = "pipit";
 
 /** An instance, as its owner announces it to the cluster. */
 export interface InstanceRecord {
-  /** What was registered. */
+  /** The registered instance. */
   readonly instance: Instance;
-  /** Whether it takes no new calls. */
+  /** Whether the instance accepts no new calls. */
   readonly draining: boolean;
 }
 
@@ -24,16 +24,16 @@ export class InstanceRecordError extends Error {
 }
 
 /**
- * The key of an instance's record: service and id, percent-encoded, with a slash between them.
+ * Returns an instance's record key: `service/id`, both percent-encoded.
  *
- * @throws RangeError if service and id are too long together, or contain half a surrogate pair.
+ * @throws RangeError if service and id are too long together, or contain a lone surrogate.
  */
 export function instanceKey(service: string, id: string): string {
   let key: string;
   try {
     key = `${encodeURIComponent(service)}/${encodeURIComponent(id)}`;
   } catch {
-    throw new RangeError(`Cannot register "${id}" for "${service}": a name is not well-formed text`);
+    throw new RangeError(`Cannot register "${id}" for "${service}": a name contains a lone surrogate`);
   }
   if (key.length > maxKeyChars) {
     throw new RangeError(
@@ -45,8 +45,8 @@ export function instanceKey(service: string, id: string): string {
 }
 
 /**
- * The value of an instance's record: JSON in UTF-8, without the fields that have their default. Readers ignore unknown fields. It is JSON
- * so that other tools can read it. This costs little, since a record is encoded once per change, not once per packet.
+ * Encodes an instance as UTF-8 JSON, omitting default values. Readers ignore unknown fields. JSON lets other tools read
+ * the record, and is cheap because a record is encoded once per change, not once per packet.
  */
 export function encodeInstance({ instance, draining }: InstanceRecord): Uint8Array {
   const { host, port, generation, weight, zone, version, metadata, protocols = [pipit] } = instance;

@@ -1,6 +1,6 @@
 import type { Clock } from "../system/clock.ts";
 
-/** After joining, the members are known first, and their records one round trip later. A snapshot before that would be empty. */
+/** Records arrive one round trip after the member list. An earlier snapshot would be empty. */
 const settleMs = 100;
 
 /** Options of {@link JoinWait}. */
@@ -8,7 +8,7 @@ export interface JoinWaitOptions {
   readonly clock: Clock;
   /** Called once, when the first snapshots may be published. */
   readonly onReady: () => void;
-  /** No seed has answered in time. `onReady` is called after this. */
+  /** Called before `onReady` if no seed responds in time. */
   readonly onTimeout: () => void;
 }
 
@@ -18,7 +18,7 @@ export class JoinWait {
   #resolve: () => void = () => {};
   #cancelTimer: (() => void) | undefined;
   #stopped = false;
-  /** Resolves when `register` may continue: once a seed has answered, after the timeout, or when the registry closes. */
+  /** Resolves when `register` may continue: after a seed responds, on timeout, or when the registry closes. */
   readonly answered: Promise<void>;
   /** Whether snapshots may be published. */
   isReady = false;
@@ -47,7 +47,7 @@ export class JoinWait {
     if (!this.isReady && !this.#stopped) this.#arm(settleMs, () => this.end());
   }
 
-  /** Ends the wait: snapshots may be published. Also called if there are no seeds to wait for. */
+  /** Allows snapshots to be published. Also called if there are no seeds to wait for. */
   end(): void {
     if (this.isReady || this.#stopped) return;
     this.isReady = true;

@@ -7,11 +7,11 @@ import { encodeInstance, instanceKey } from "./instance-record.ts";
 
 /** Options of {@link OwnInstances}. */
 export interface OwnInstancesOptions {
-  /** Generation of an instance that is registered for the first time, without one of its own. */
+  /** Default generation of a newly registered instance. */
   readonly generation: number;
-  /** False: this registry only watches, and nothing can be registered. */
+  /** False for an observer, which cannot register instances. */
   readonly member: boolean;
-  /** IP address at which others reach this member. */
+  /** IP address advertised to other members. */
   readonly advertise: string;
   /** Throws if the registry is closed. `action`, such as `drain "a"`, is part of the message. */
   readonly assertOpen: (action: string) => void;
@@ -20,8 +20,8 @@ export interface OwnInstancesOptions {
 }
 
 /**
- * The instances that this member has registered. Each has a lease, and a record in the gossip core unless it is one more
- * for this machine alone.
+ * The instances registered by the local member. Each has a lease and, unless it is an additional local-only endpoint, a
+ * record in the gossip core.
  */
 export class OwnInstances {
   readonly #options: OwnInstancesOptions;
@@ -36,15 +36,15 @@ export class OwnInstances {
     this.#options = options;
   }
 
-  /** @throws TypeError or RangeError if a field is malformed, or if the instance could never be registered or reached. */
+  /** @throws TypeError or RangeError if a field is malformed, or the instance is unregistrable or unreachable. */
   check(registration: Registration): void {
     const { member, advertise, generation } = this.#options;
     const instance = createInstance(registration, generation);
     const { service, id } = instance;
     instanceKey(service, id);
     if (!member)
-      throw new TypeError(`Cannot register "${id}" for "${service}": this registry only watches (member: false)`);
-    // On this machine any address works.
+      throw new TypeError(`Cannot register "${id}" for "${service}": this registry is an observer (member: false)`);
+    // In a loopback-only cluster, every address is reachable.
     if (!isLoopback(advertise)) assertReachable(instance);
   }
 
@@ -61,7 +61,7 @@ export class OwnInstances {
     return createLease(entry, this.#leasePort);
   }
 
-  /** Called when another process has won this member's id: from now on nothing can be registered or changed. */
+  /** Called after losing a member id conflict. Later registrations and changes throw. */
   loseConflict(winner: MemberView): void {
     this.#winner = winner;
   }
@@ -71,7 +71,7 @@ export class OwnInstances {
     return this.#winner !== undefined;
   }
 
-  /** Whether the instance is one more for this machine alone, such as for probes, of a service that others reach at another address. */
+  /** Whether the instance is an additional local-only endpoint (as for health probes) of a reachable service. */
   #isOnlyHere({ service, host }: Instance): boolean {
     if (!isLocal(host) || isLoopback(this.#options.advertise)) return false;
     return [...this.#entries.values()].some(({ instance }) => instance.service === service && !isLocal(instance.host));
@@ -80,10 +80,10 @@ export class OwnInstances {
   #announce(key: string, entry: Readonly<LeaseEntry>): void {
     if (this.#winner !== undefined) {
       const { id, address } = this.#winner;
-      throw new Error(`Cannot announce "${entry.instance.id}": ${address} is member "${id}" too, and has won`);
+      throw new Error(`Cannot announce "${entry.instance.id}": lost the conflict over member id "${id}" to ${address}`);
     }
     if (this.#isOnlyHere(entry.instance)) {
-      this.#options.run((core, nowMs) => core.remove(key, nowMs)); // it may have been at another host before
+      this.#options.run((core, nowMs) => core.remove(key, nowMs)); // its host may have changed
       return;
     }
     this.#options.run((core, nowMs) => core.put(key, encodeInstance(entry), nowMs));

@@ -2,14 +2,14 @@ import { ipVersion, joinHostPort, parseAddress } from "../support/address.ts";
 import { callWithTimeout } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
 
-/** Time between two look-ups while no other member is known. Short, since the first member may just be starting. */
+/** Resolution interval before joining. Short, because the first member may still be starting. */
 const notJoinedPeriodMs = 2_000;
-/** Time between two look-ups later. Then seeds are needed only after a partition, or if the cluster has moved. */
+/** Resolution interval after joining, when seeds matter only after a partition or a move of the cluster. */
 const joinedPeriodMs = 60_000;
-/** Most seed addresses that are used. One that answers is enough. */
+/** Maximum number of seed addresses used. One reachable seed is enough. */
 const maxSeeds = 256;
 
-/** Where to find members: a list of `host:port`, or a function that returns one. Host names are resolved to all their addresses. */
+/** Seed members: a list of `host:port`, or a function that returns the list. Host names expand to all addresses. */
 export type Seeds = readonly string[] | (() => readonly string[] | Promise<readonly string[]>);
 
 /** Options of {@link SeedFinder}. */
@@ -22,11 +22,11 @@ export interface SeedFinderOptions {
   readonly isJoined: () => boolean;
   /** Receives the addresses, as `ip:port` without duplicates. */
   readonly onSeeds: (seeds: readonly string[]) => void;
-  /** A seed could not be resolved. The others are used. Called once per seed, until it can be resolved. */
+  /** Called when a seed fails to resolve, once per seed until it resolves again. */
   readonly onFailed: (seed: string, error: unknown) => void;
 }
 
-/** Resolves the seeds to addresses, periodically: a name may get other addresses, and the cluster may have to be found again. */
+/** Resolves the seeds periodically, since DNS records change and the node may need to rejoin. */
 export class SeedFinder {
   readonly #options: SeedFinderOptions;
   #cancelTimer: (() => void) | undefined;
@@ -37,7 +37,7 @@ export class SeedFinder {
     this.#options = options;
   }
 
-  /** Resolves the seeds now, and then periodically. The returned promise is that of the first time, and never rejects. */
+  /** Resolves the seeds now and then periodically. The promise covers the first resolution and never rejects. */
   async start(): Promise<void> {
     const { clock, isJoined, onSeeds } = this.#options;
     const found = await this.#find();
@@ -96,7 +96,7 @@ export class SeedFinder {
   }
 }
 
-/** Leaves out empty texts, which `"".split(" ")` makes of a variable that is not set. */
+/** Drops empty strings, which `"".split(" ")` produces for an unset environment variable. */
 export function namedSeeds(seeds: readonly string[]): readonly string[] {
   return seeds.filter((seed) => seed !== "");
 }

@@ -38,7 +38,9 @@ test("an address that leads to this machine itself is left out if its owner is o
   assert.deepEqual(show(view), ["a up", "b up"]);
   for (const host of ["127.0.0.1", "::1", "localhost", "unix:/run/a.sock"]) {
     put(view, "node1", "a", { host: "10.0.0.1" });
-    const message = `"a" for "greeter" is on another machine, at ${host} there, which nobody else can reach. Give its \`listen\` a \`host\` or \`advertise\``;
+    const message =
+      `"a" for "greeter" is on another machine with the local-only address ${host}. ` +
+      "Pass `host` or `advertise` to its `listen`";
     assert.throws(() => put(view, "node1", "a", { host }), { name: "InstanceRecordError", message });
     assert.deepEqual(show(view), ["b up"]);
   }

@@ -7,15 +7,14 @@ import { decodeInstance, type InstanceRecord, InstanceRecordError } from "./inst
 interface Entry {
   readonly owner: string;
   readonly record: InstanceRecord;
-  /** The last {@link InstanceView} of it. Used again while its state is the same, so that the snapshot hub sees no change. */
+  /** Cached view, reused while the state is unchanged so that the snapshot hub sees no change. */
   view: InstanceView | undefined;
 }
 
 /**
- * Turns the members and records of the gossip core into the instances of each service.
+ * Derives the instances of each service from the gossip core's member and record events.
  *
- * It gets the core's events, and {@link ServiceView.takeChanged} returns the services that may have changed. If two members announce the
- * same instance, a live one is preferred to a stale one, and then the newer generation.
+ * If two members announce the same instance, a live instance wins over a stale one, then the newer generation wins.
  */
 export class ServiceView {
   readonly #services = new Map<string, EmptyProtection<Entry>>();
@@ -32,10 +31,10 @@ export class ServiceView {
   }
 
   /**
-   * Called for a new or changed record.
+   * Adds or updates a record.
    *
-   * @throws InstanceRecordError if it is not a valid instance, and nothing is changed; or if its address, such as 127.0.0.1, would lead to this
-   * machine instead of its owner's. Then it is left out.
+   * @throws InstanceRecordError if the record is invalid (nothing changes), or if a remote member announces a local
+   * address such as 127.0.0.1 (the instance is removed).
    */
   put(owner: string, ownerGeneration: number, key: string, value: Uint8Array, nowMs: number): void {
     const record = decodeInstance(key, value, ownerGeneration);
@@ -43,7 +42,8 @@ export class ServiceView {
     if (isLocal(host) && this.#elsewhere.has(owner)) {
       this.remove(owner, key, "removed", nowMs);
       throw new InstanceRecordError(
-        `"${id}" for "${service}" is on another machine, at ${host} there, which nobody else can reach. Give its \`listen\` a \`host\` or \`advertise\``,
+        `"${id}" for "${service}" is on another machine with the local-only address ${host}. Pass \`host\` or ` +
+          `\`advertise\` to its \`listen\``,
       );
     }
     let protection = this.#services.get(service);
@@ -61,10 +61,10 @@ export class ServiceView {
     this.#onChanged(service, protection);
   }
 
-  /** Called for a record that is gone. */
+  /** Removes a record. */
   remove(owner: string, key: string, change: Exclude<RecordChange, "put">, nowMs: number): void {
     const keys = this.#servicesByOwner.get(owner);
-    // A record whose owner had failed may be released later, when the owner is back. Then `keys` does not have it any more.
+    // A failed owner may recover and then release the record, which is no longer in `keys`.
     const service = keys?.get(key) ?? serviceOf(key);
     const protection = service === undefined ? undefined : this.#services.get(service);
     if (service === undefined || protection === undefined) return;
@@ -76,7 +76,7 @@ export class ServiceView {
     this.#onChanged(service, protection);
   }
 
-  /** Called when a member has appeared or changed its state. `isElsewhere`: it is on another machine. */
+  /** Records a new member or a state change. `isElsewhere` is true for a member on another machine. */
   setMember(owner: string, state: MemberState, isElsewhere = false): void {
     if (isElsewhere && state !== "dead" && state !== "left") this.#elsewhere.add(owner);
     else this.#elsewhere.delete(owner);
@@ -87,13 +87,13 @@ export class ServiceView {
     for (const service of this.#servicesByOwner.get(owner)?.values() ?? []) this.#changed.add(service);
   }
 
-  /** Makes all instances stale from now on, because the core has stopped and nothing new will be known. */
+  /** Marks all instances as stale permanently, because the core has stopped. */
   markAllStale(): void {
     this.#allStale = true;
     for (const service of this.#services.keys()) this.#changed.add(service);
   }
 
-  /** Drops stale instances that were kept long enough. */
+  /** Drops stale instances whose hold time has expired. */
   expire(nowMs: number): void {
     for (const service of this.#expiring) {
       const protection = this.#services.get(service);
@@ -175,7 +175,7 @@ function keepNewest(found: Map<string, InstanceView>, view: InstanceView): void 
   if (known === undefined || known.state === "stale" || known.generation <= view.generation) found.set(view.id, view);
 }
 
-/** An id for the record. Neither part contains a line feed, since member ids and keys are printable ASCII. */
+/** Returns a unique record id. Member ids and keys are printable ASCII, so neither contains the separator. */
 function entryId(owner: string, key: string): string {
   return `${owner}\n${key}`;
 }

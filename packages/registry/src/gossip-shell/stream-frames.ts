@@ -1,14 +1,12 @@
-/** A frame is its length as a little-endian u32, then as many bytes. */
+/** Size of the length prefix, a little-endian u32. */
 const frameHeadBytes = 4;
 
-/**
- * A peer has announced a frame that is too large: it is hostile, or does not speak gossip. Nothing more can be read from the connection.
- */
+/** A frame exceeds the size limit, so the peer is hostile or uses another protocol. Fatal for the connection. */
 export class FrameTooLargeError extends RangeError {
   override readonly name: string = "FrameTooLargeError";
 }
 
-/** A new buffer with the length of `payload` and `payload`. */
+/** Returns a new buffer with the length prefix followed by `payload`. */
 export function encodeFrame(payload: Uint8Array): Uint8Array {
   const frame = new Uint8Array(frameHeadBytes + payload.length);
   new DataView(frame.buffer).setUint32(0, payload.length, true);
@@ -16,9 +14,7 @@ export function encodeFrame(payload: Uint8Array): Uint8Array {
   return frame;
 }
 
-/**
- * Cuts a byte stream into frames. It allocates memory only for bytes that have arrived, not for the length that a frame announces.
- */
+/** Splits a byte stream into frames. Allocates only for received bytes, never for an announced length. */
 export class FrameReader {
   readonly #maxFrameBytes: number;
   #chunks: Uint8Array[] = [];
@@ -28,15 +24,15 @@ export class FrameReader {
     this.#maxFrameBytes = maxFrameBytes;
   }
 
-  /** Bytes of a frame that is not complete yet. */
+  /** Number of buffered bytes of a partly received frame. */
   get incompleteBytes(): number {
     return this.#incompleteBytes;
   }
 
   /**
-   * Adds the next chunk and returns the payloads that are complete now. They may be views into `chunk`, which must not be changed.
+   * Appends a chunk and returns the completed payloads. They may be views into `chunk`, so do not modify it.
    *
-   * @throws FrameTooLargeError as soon as the length of a frame is too large.
+   * @throws FrameTooLargeError as soon as a length prefix exceeds the limit.
    */
   push(chunk: Uint8Array): Uint8Array[] {
     this.#chunks.push(chunk);
@@ -58,10 +54,7 @@ export class FrameReader {
     return frames;
   }
 
-  /**
-   * The first chunk, after joining all chunks if it has fewer than `bytes`. This happens at most twice per frame: for its length and its
-   * payload.
-   */
+  /** Returns the first chunk, concatenating all chunks if it is shorter than `bytes` (at most twice per frame). */
   #joined(bytes: number): Uint8Array {
     const [first] = this.#chunks as [Uint8Array];
     if (first.length >= bytes) return first;

@@ -2,7 +2,7 @@ import type { SnapshotHub } from "../instances/snapshot-hub.ts";
 import type { Clock } from "../system/clock.ts";
 import type { ServiceView } from "./service-view.ts";
 
-/** Publishes what the view knows: when it is told that something may have changed, and when stale instances expire. */
+/** Publishes the service view to the snapshot hub, after changes and when stale instances expire. */
 export class ViewPublisher {
   readonly #view: ServiceView;
   readonly #hub: SnapshotHub;

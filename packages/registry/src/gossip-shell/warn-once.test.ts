@@ -19,11 +19,13 @@ test("of each fault of the set-up the first is told in words, and events of a he
   ];
   for (const event of events) listener(event);
   assert.deepEqual(told, [
-    "Gossip: no member answers at 10.0.0.1:7946, 10.0.0.2:7946. Expected of the first member of a cluster; for any other, check the address, and that its port is open for UDP and TCP",
-    "Gossip: the seed quotes:7946 has no address: getaddrinfo ENOTFOUND quotes",
+    "Gossip: no member answers at 10.0.0.1:7946, 10.0.0.2:7946. This is expected for the first member of " +
+      "a cluster; otherwise check the address, and that its port is open for UDP and TCP",
+    "Gossip: cannot resolve seed quotes:7946: getaddrinfo ENOTFOUND quotes",
     "Gossip: 10.0.0.1:7946 and this process have different keys (option keys), and ignore each other",
-    "Gossip: 10.0.0.1:7946 belongs to a cluster of another name (option cluster), and is ignored",
-    'Gossip: another process, at 10.0.0.2:7946, has the id "a" too and keeps it; this one has left the cluster. Give each an id and an address of its own, and restart this one',
+    "Gossip: ignoring 10.0.0.1:7946, which has a different cluster name (option cluster)",
+    'Gossip: member id "a" is also used by the process at 10.0.0.2:7946, so this process has left the cluster. ' +
+      "Give each process a unique id and address, then restart this process",
   ]);
 });
 

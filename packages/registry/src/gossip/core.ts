@@ -1,19 +1,17 @@
 /**
- * The gossip core: implements {@link GossipCore} by its parts, and passes each received message to the part that handles it.
- * `docs/membership.md` describes the protocol.
+ * Implements {@link GossipCore} and dispatches each received message to a component. All components share the state in
+ * `Node`. `docs/membership.md` describes the protocol.
  *
- * - `Pinger` sends and answers pings, by datagram and by stream.
- * - `Prober` pings members, one after the other and on hints; `ProbeOrder` says which is next.
- * - `Suspicions` decides whether a member that does not answer is dead.
- * - `Refuter` answers accusations against this node.
- * - `Claims` applies what others say about members to the `MemberTable`.
- * - `GossipRounds` spreads the news in the `NewsQueue`.
- * - `Reconciler` joins the cluster, and decides when to compare views with another member; `ViewExchange` does it (anti-entropy).
- * - `RecordStore` keeps the service records.
- * - `RingWatch` keeps streams open to two members, so that the end of a process is noticed at once.
- * - `Envelope` encrypts and decrypts packets; `Trust` checks that their senders are not replayed.
- *
- * All use the shared state in `Node`.
+ * - `Pinger` sends and acknowledges pings, by datagram and by stream.
+ * - `Prober` is the failure detector; `ProbeOrder` selects the next member to probe.
+ * - `Suspicions` decides whether an unresponsive member is dead.
+ * - `Refuter` refutes accusations against this node.
+ * - `Claims` applies membership updates to the `MemberTable`.
+ * - `GossipRounds` disseminates the `NewsQueue`.
+ * - `Reconciler` joins the cluster and schedules anti-entropy; `ViewExchange` runs the push/pull sync.
+ * - `RecordStore` stores the service records.
+ * - `RingWatch` keeps streams open to two members, to detect a process exit immediately.
+ * - `Envelope` encrypts and decrypts packets; `Trust` rejects replayed senders.
  */
 import type { Random } from "@pipit/core";
 import { Reader } from "./wire/bytes.ts";
@@ -43,9 +41,9 @@ import type {
   StreamFailure,
 } from "./interface/types.ts";
 
-/** Gossip rounds in which a leaving node still spreads its farewell. */
+/** Gossip rounds for which a leaving node keeps broadcasting its leave message. */
 const farewellRounds = 2;
-/** Members to which a leaving node sends its farewell at once. */
+/** Number of members that receive the leave message immediately. */
 const farewellFanout = 8;
 
 /**
@@ -79,7 +77,8 @@ class Core implements GossipCore {
     this.#rounds = new GossipRounds(node);
     this.#pinger = new Pinger(node, {
       viewReceived: (member, high, low, quiet, nowMs) => this.#reconciler.onPeerView(member, high, low, quiet, nowMs),
-      // Those who know the other process by this id and generation would not believe that this one stays, without a later generation.
+      // Peers that know the other process under this id and generation would ignore this node without a higher
+      // generation.
       twinFound: () => refuter.onFormerSelf(node.self.generation, node.nowMs),
     });
     this.#prober = new Prober(node, this.#pinger, {
@@ -140,7 +139,7 @@ class Core implements GossipCore {
     const heap = node.heap;
     node.nowMs = nowMs;
     const lateMs = heap.first === undefined ? 0 : nowMs - heap.first.atMs;
-    // This process was stalled. Answers may have arrived that it has not read yet, so members that seem silent get more time.
+    // After a stall, acks may be waiting unread, so response timeouts are extended.
     const stalled = lateMs > node.timing.ackTimeoutMs && node.timing.localHealth;
     if (stalled) node.adjustHealth(1);
     for (let due = heap.first; due !== undefined && due.atMs <= nowMs; due = heap.first) {
@@ -218,7 +217,7 @@ class Core implements GossipCore {
       }
       const body = this.#bodyReader.reset(reader.bytes, at, at + length);
       if (type === MessageType.ping || type === MessageType.streamPing) {
-        // What follows a ping for another process is not for this one either: it may be the news of another cluster.
+        // Drop the rest of a packet whose ping targets another process: it may carry updates of another cluster.
         if (!this.#pinger.onPing(body, from, byStream, receivedBytes, peer?.salt)) return;
       } else this.#onMessage(type, body, from, byStream, peer, nowMs);
     }

@@ -1,11 +1,11 @@
 /** When a registry keeps failed instances as `stale`. */
 export interface EmptyProtectionOptions {
   /**
-   * Failures within this time count together. Default 15,000 ms: in a cluster of 1,000 members it can take 10 s until all those are
-   * detected that failed at the same moment.
+   * Window in which failures are counted together. Default 15,000 ms: a cluster of 1,000 members can take 10 s to
+   * detect all simultaneous failures.
    */
   readonly windowMs?: number | undefined;
-  /** Protection starts if more than this share of a service has failed within the window. Default 0.5; 1 turns it off. */
+  /** Protection starts when more than this fraction of a service fails within the window. Default 0.5; 1 disables. */
   readonly share?: number | undefined;
   /** How long a failed instance is kept at most. Default 600,000 ms: longer than most partitions. */
   readonly holdMs?: number | undefined;
@@ -28,14 +28,14 @@ interface Lost<T> {
 /**
  * Decides which failed instances of a service to keep as `stale`.
  *
- * If most instances of a service seem to fail at once, it is more likely that this process has lost its network. With L live instances and
- * F that failed within the last `windowMs`, protection starts if F > share · (L + F). From then on each failed instance is kept for
- * `holdMs` after its failure, as long as the same holds for all that are kept. Once enough have come back, or new ones have replaced them,
- * the others are dropped at once. Instances that were released, that were draining, or whose owner has said farewell are never kept.
- * Draining instances do not count as live.
+ * When most instances appear to fail at once, a local network failure is more likely. With L live instances and F
+ * failures within `windowMs`, protection starts if F > share · (L + F). Each failed instance is then kept for `holdMs`,
+ * while the condition holds for the kept instances. Once enough instances recover or are replaced, the rest are
+ * dropped. Instances that were released, were draining or left gracefully are never kept, and draining instances do not
+ * count as live.
  *
- * Envoy's panic threshold and Eureka's self-preservation are similar, but this only marks the instances: the balancer decides whether to
- * use them. The time is passed in with each event.
+ * Similar to Envoy's panic threshold and Eureka's self-preservation, but it only marks instances: the balancer decides
+ * whether to use them.
  */
 export class EmptyProtection<T> {
   readonly #live = new Map<string, Live<T>>();
@@ -52,7 +52,7 @@ export class EmptyProtection<T> {
     this.#holdMs = options.holdMs ?? defaultHoldMs;
   }
 
-  /** The instance is new or has changed. */
+  /** Adds or updates an instance. */
   put(id: string, value: T, draining: boolean, nowMs: number): void {
     this.#dropLive(id);
     this.#lost.delete(id);
@@ -61,14 +61,14 @@ export class EmptyProtection<T> {
     this.expire(nowMs);
   }
 
-  /** The instance was released, or its owner has said farewell. */
+  /** Removes an instance that was released, or whose owner left gracefully. */
   leave(id: string, nowMs: number): void {
     this.#dropLive(id);
     this.#lost.delete(id);
     this.expire(nowMs);
   }
 
-  /** The owner of the instance has failed. */
+  /** Records that the instance's owner failed. */
   fail(id: string, nowMs: number): void {
     const known = this.#live.get(id);
     if (known === undefined) return;
@@ -77,7 +77,7 @@ export class EmptyProtection<T> {
     this.expire(nowMs);
   }
 
-  /** Drops instances whose time is over. Returns whether {@link EmptyProtection.stale} has changed. */
+  /** Drops expired instances. Returns whether {@link EmptyProtection.stale} has changed. */
   expire(nowMs: number): boolean {
     const before = this.#isProtecting;
     const keepMs = before ? this.#holdMs : this.#windowMs;
@@ -101,17 +101,17 @@ export class EmptyProtection<T> {
     return firstMs === undefined ? undefined : firstMs + keepMs;
   }
 
-  /** The live instances and the draining ones. */
+  /** Yields the live and draining instances. */
   *live(): Iterable<[id: string, value: T, draining: boolean]> {
     for (const [id, { value, draining }] of this.#live) yield [id, value, draining];
   }
 
-  /** The failed instances that are kept. */
+  /** Yields the failed instances that are being kept. */
   *stale(): Iterable<[id: string, value: T]> {
     if (this.#isProtecting) for (const [id, { value }] of this.#lost) yield [id, value];
   }
 
-  /** Whether it has no instance at all. */
+  /** Whether no instance, live or failed, is tracked. */
   get isEmpty(): boolean {
     return this.#live.size === 0 && this.#lost.size === 0;
   }

@@ -1,11 +1,11 @@
 import type { Instance, InstanceUpdate, Registration } from "@pipit/core";
 
-/** Most UTF-16 units in an instance id or host. Enough for a host name and a UUID. */
+/** Maximum length of an instance id or host, in UTF-16 units. Enough for a host name and a UUID. */
 const maxIdChars = 255;
-/** Most UTF-16 units in a service name. */
+/** Maximum length of a service name, in UTF-16 units. */
 const maxServiceChars = 255;
 const maxPort = 65_535;
-/** Far more than one port speaks. */
+/** Maximum number of protocols per instance; far above any real use. */
 const maxProtocols = 32;
 
 const noMetadata: Readonly<Record<string, string>> = Object.freeze({});
@@ -47,11 +47,14 @@ export function createInstance(registration: Registration, generation: number): 
   );
 }
 
-/** Refuses the address of a server that listens everywhere: it leads each machine to itself. @throws TypeError */
+/**
+ * Rejects a wildcard address, which every client would resolve to its own machine.
+ * @throws TypeError
+ */
 export function assertReachable({ id, service, host }: Instance): void {
   if (host !== "0.0.0.0" && host !== "::") return;
   throw new TypeError(
-    `Cannot register "${id}" for "${service}" at ${host}: expected an address that others can reach, as \`advertise\` of listen`,
+    `Cannot register "${id}" for "${service}" at ${host}: pass a reachable address as \`advertise\` to listen`,
   );
 }
 
@@ -103,7 +106,7 @@ function copyMetadata(id: string, given: Readonly<Record<string, string>>): Read
   }
   const entries = Object.entries(given);
   for (const [key, value] of entries) assertString(id, `metadata[${JSON.stringify(key)}]`, value);
-  // fromEntries defines properties, so a key such as __proto__ stays an ordinary one.
+  // fromEntries defines own properties, so a key such as __proto__ is safe.
   return Object.freeze(Object.fromEntries(entries));
 }
 

@@ -8,11 +8,11 @@ export interface LeaseEntry {
 }
 
 /**
- * What a lease calls in its registry. Both methods do their work at once, so that `using` has released the lease at the end of its block. Where
- * a server must be told, they return a promise for that.
+ * The registry operations behind a lease. Both take effect synchronously, so that `using` releases the lease at the end
+ * of its block. A registry with a server also returns a promise for the remote write.
  */
 export interface LeasePort {
-  /** Changes `entry` to what `next` says and publishes it, or throws and changes nothing. */
+  /** Applies `next` to `entry` and publishes it, or throws and changes nothing. */
   change(entry: LeaseEntry, next: Readonly<LeaseEntry>, action: "update" | "drain"): void | Promise<void>;
   /** Removes the entry. Does nothing if it has been removed or replaced already. Never throws. */
   remove(entry: LeaseEntry): void | Promise<void>;
@@ -33,14 +33,15 @@ export function createLease(entry: LeaseEntry, port: LeasePort): Lease {
   };
 }
 
-/** The error of a lease that was released or replaced. `current` is what is registered now under its service and id. */
+/** The error for using a released or replaced lease. `current` is the entry now registered under its id. */
 export function lostLeaseError(entry: LeaseEntry, action: string, current: LeaseEntry | undefined): Error {
   const { service, id, generation } = entry.instance;
-  const why = current === undefined ? "its lease was released" : `generation ${generation} was replaced by a newer`;
+  const why =
+    current === undefined ? "its lease was released" : `generation ${generation} was replaced by a newer registration`;
   return new Error(`Cannot ${action} "${id}" of "${service}": ${why}`);
 }
 
-/** @throws Error if `instance` does not have a newer generation than `known`, which is registered under the same service and id. */
+/** @throws Error unless `instance` has a newer generation than `known`, the entry with the same service and id. */
 export function assertNewer(instance: Instance, known: LeaseEntry | undefined): void {
   if (known === undefined || known.instance.generation < instance.generation) return;
   throw new Error(

@@ -1,12 +1,12 @@
 import { syncResult } from "@pipit/core/internal";
 
-/** The names under which services are looked up elsewhere, as an object or a function. */
+/** Maps service names to external names, as an object or a function. */
 export type ServiceNames = Readonly<Record<string, string>> | ((service: string) => string);
 
 /**
- * The name for a service: the service's own if there are no `names`. Inherited keys such as `constructor` do not count.
+ * Maps a service to its external name, by default the service name. Ignores inherited keys such as `constructor`.
  *
- * @throws TypeError if `names` does not have the service
+ * @throws TypeError if `names` has no entry for the service
  */
 export function nameIn(names: ServiceNames | undefined, service: string): string {
   if (names === undefined) return service;
@@ -17,5 +17,5 @@ export function nameIn(names: ServiceNames | undefined, service: string): string
         ? names[service]
         : "";
   if (typeof name === "string" && name !== "") return name;
-  throw new TypeError(`Cannot look up service "${service}": the option names has no name for it`);
+  throw new TypeError(`Cannot look up service "${service}": option names has no entry for it`);
 }

@@ -1,18 +1,18 @@
 import type { InstanceView, Snapshot, WatchOptions } from "@pipit/core";
 import { assertService } from "./instance.ts";
 
-/** A process that needs more iterators probably does not close them. */
+/** More open iterators than this probably indicate a leak. */
 const defaultMaxWatchers = 100_000;
 
 /** Options of {@link SnapshotHub}. */
 export interface SnapshotHubOptions {
-  /** Most open iterators; `watch` refuses further ones. Default 100,000. */
+  /** Maximum number of open `watch` iterators. Default 100,000. */
   readonly maxWatchers?: number | undefined;
   /** Called with `true` when the first iterator of a service opens, and with `false` after the last one has closed. */
   readonly onWatched?: ((service: string, watched: boolean) => void) | undefined;
   /**
-   * Whether a service that was never published is taken for empty. If not, its first snapshot waits until it is published, or until
-   * {@link SnapshotHub.assumeEmpty}. Default true.
+   * Whether an unpublished service counts as empty. If false, its first snapshot waits for `publish` or {@link
+   * SnapshotHub.assumeEmpty}. Default true.
    */
   readonly unpublishedIsEmpty?: boolean | undefined;
   /** Throws for a service that the registry cannot look up, though its name is well-formed. */
@@ -25,11 +25,11 @@ interface Topic {
 }
 
 /**
- * Has the current snapshot of each service, and the iterators that follow it. All registries use it for `watch` and `list`.
+ * Stores each service's current snapshot and its watchers. Implements `watch` and `list` for all registries.
  *
- * An iterator keeps no snapshots, only the last revision that it has returned. So a slow reader uses no memory, and always gets the newest
- * snapshot. All services share one counter for revisions, so that they rise even if a service is forgotten and comes back. Readers
- * run in later microtasks, never inside `publish`.
+ * A watcher stores only the last revision it returned, so a slow reader buffers nothing and always gets the newest
+ * snapshot. All services share one revision counter, so revisions increase even if a service is forgotten and returns.
+ * Readers run in later microtasks, never inside `publish`.
  */
 export class SnapshotHub {
   readonly #topics = new Map<string, Topic>();
@@ -53,10 +53,7 @@ export class SnapshotHub {
     return this.#closed;
   }
 
-  /**
-   * Makes `instances` the current snapshot of `service`. Sorts and freezes the array. Does nothing if the objects in it are the same as
-   * before.
-   */
+  /** Publishes a snapshot, sorting and freezing `instances` in place. Does nothing if all elements are identical. */
   publish(service: string, instances: InstanceView[]): void {
     if (this.#closed) return;
     let topic = this.#topics.get(service);
@@ -64,7 +61,7 @@ export class SnapshotHub {
     if (topic?.snapshot !== undefined && isSame(topic.snapshot.instances, instances)) return;
     const snapshot = createSnapshot(++this.#revision, instances);
     if (topic === undefined) {
-      // Nobody waits for it, and an unknown service counts as empty anyway.
+      // The service has no watchers, and an unknown service already counts as empty.
       if (instances.length === 0 && this.#unpublishedIsEmpty) return;
       topic = { snapshot, watchers: new Set() };
       this.#topics.set(service, topic);
@@ -74,7 +71,7 @@ export class SnapshotHub {
     this.#forgetIfIdle(service, topic);
   }
 
-  /** From now on services that were never published count as empty. Iterators that wait for one get an empty snapshot. */
+  /** Treats unpublished services as empty from now on, and sends their waiting watchers an empty snapshot. */
   assumeEmpty(): void {
     this.#unpublishedIsEmpty = true;
     for (const [service, topic] of this.#topics) if (topic.snapshot === undefined) this.publish(service, []);
@@ -101,8 +98,8 @@ export class SnapshotHub {
   }
 
   /**
-   * See `Registry.list`. If nothing is known yet, watches the service until its first snapshot. `onWait` is then called once the service is
-   * watched, with a function that ends the wait with an error.
+   * See `Registry.list`. Without a current snapshot, it watches the service until the first snapshot, and calls
+   * `onWait` with a function that fails the wait.
    */
   async list(service: string, onWait?: (fail: (error: Error) => void) => void): Promise<Snapshot> {
     assertService(service);
@@ -126,7 +123,7 @@ export class SnapshotHub {
     if (this.#closed) throw new Error(`Cannot ${action}: the registry is closed`);
   }
 
-  /** Ends all iterators. May be called again. */
+  /** Ends all iterators. Idempotent. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -139,11 +136,11 @@ export class SnapshotHub {
       open: (watcher) => {
         if (this.#closed) return false;
         if (this.#watcherCount >= this.#maxWatchers) {
-          throw new Error(`Cannot watch service "${service}": ${this.#watcherCount} watchers are open, the limit`);
+          throw new Error(`Cannot watch service "${service}": ${this.#watcherCount} watchers are open (maxWatchers)`);
         }
         let topic = this.#topics.get(service);
         if (topic === undefined) {
-          // Kept from now on: an empty snapshot created later would have a higher revision, and look like a change.
+          // Store it now: an empty snapshot created later would have a higher revision and look like a change.
           topic = { snapshot: this.current(service), watchers: new Set() };
           this.#topics.set(service, topic);
         }
@@ -172,7 +169,7 @@ export class SnapshotHub {
   }
 }
 
-/** What a {@link Watcher} calls in its hub. */
+/** The hub operations that a {@link Watcher} uses. */
 interface WatchPort {
   open(watcher: Watcher): boolean;
   close(watcher: Watcher): void;
@@ -194,13 +191,13 @@ class Watcher implements AsyncIterator<Snapshot, undefined> {
     this.#signal = signal;
   }
 
-  /** Not an async function: that would wrap the promise in another one, and delay each reader by three microtasks at each change. */
+  /** Not an async function, which would add a promise and delay each reader by three microtasks per change. */
   next(): Promise<IteratorResult<Snapshot, undefined>> {
     return new Promise((resolve) => {
       if (this.#state === "new") this.#open();
       if (this.#state === "ended") return resolve(done);
       if (this.#waiting !== undefined) {
-        throw new Error("Cannot ask for the next snapshot: the previous next() has not settled yet");
+        throw new Error("Cannot request the next snapshot: the previous next() has not settled yet");
       }
       const current = this.#port.current();
       if (current === undefined || current.revision <= this.#seenRevision) {

@@ -13,7 +13,14 @@ test("a version that became too old leads to a new list, but not again and again
       [0, gone],
       [0, gone],
     ]),
-    ["list", "watch from 7", "watch from 8", "list", "watch from 7", "The API server ended the watch at once"],
+    [
+      "list",
+      "watch from 7",
+      "watch from 8",
+      "list",
+      "watch from 7",
+      "The Kubernetes API server closed the watch immediately",
+    ],
   );
 });
 

@@ -4,16 +4,16 @@ import type { HttpClient, HttpRequest } from "../remote/http-client.ts";
 import { type EndpointSlice, mergeSlices, readSlice } from "./endpoint-slice.ts";
 import type { KubernetesService } from "./service-name.ts";
 
-/** How long the server keeps a watch open, in seconds. After that it goes on where it was. */
+/** Server-side timeout of a watch, in seconds. The watch then resumes from the last resource version. */
 const watchSeconds = 300;
 /**
- * Longest watch, in milliseconds. If the server has not ended it by then, something between here and there has lost the connection without a
- * word, such as a load balancer: others may still get answers from the same address.
+ * Client-side timeout of a watch, in milliseconds. Detects a connection silently dropped by a middlebox such as a load
+ * balancer, while other requests to the same address still succeed.
  */
 const longestWatchMs = (watchSeconds + 10) * 1_000;
-/** A watch that ends sooner was cut by something on the way, in milliseconds. */
+/** A watch that ends within this many milliseconds was cut off, for example by a proxy. */
 const shortWatchMs = 1_000;
-/** `resourceVersion` is too old for the server: it must be asked for the whole list again. */
+/** HTTP 410 Gone: the `resourceVersion` is too old, so the client must list again. */
 const goneCode = 410;
 const missingRightsCodes: readonly (number | undefined)[] = [401, 403];
 
@@ -23,13 +23,13 @@ export interface KubernetesDriverOptions {
   readonly server: string;
   /** @throws TypeError if the options have no name for the service */
   readonly resolve: (service: string) => KubernetesService;
-  /** The namespace of services that name none. */
+  /** Returns the default namespace. */
   readonly namespace: () => Promise<string>;
   readonly token: (() => Promise<string>) | undefined;
   readonly clock: Clock;
 }
 
-/** What the API answers if it has no result. */
+/** The error response of the Kubernetes API. */
 interface Status {
   readonly kind: "Status";
   readonly message?: string;
@@ -47,7 +47,7 @@ type WatchEvent =
   | { readonly type: "ERROR"; readonly object: Status }
   | (Status & { readonly type?: undefined });
 
-/** Follows the `EndpointSlice`s of Services. Read-only: Kubernetes itself writes them. */
+/** Watches the `EndpointSlice`s of Services. Read-only, since Kubernetes writes them. */
 export function kubernetesDriver(options: KubernetesDriverOptions): RegistryDriver {
   return {
     server: options.server,
@@ -58,7 +58,7 @@ export function kubernetesDriver(options: KubernetesDriverOptions): RegistryDriv
   };
 }
 
-/** Follows the slices of one Service. */
+/** Watches the EndpointSlices of one Service. */
 class SliceFollower {
   readonly #options: KubernetesDriverOptions;
   readonly #service: string;
@@ -88,7 +88,7 @@ class SliceFollower {
       // Only a version of an earlier watch may be too old for the server.
       const isExpected = this.#version === "" && !needsList;
       if (!isExpected && clock.now() - startedAtMs < shortWatchMs) {
-        throw new Error("The API server ended the watch at once");
+        throw new Error("The Kubernetes API server closed the watch immediately");
       }
     }
   }
@@ -103,7 +103,7 @@ class SliceFollower {
     this.#tell();
   }
 
-  /** Follows changes until the watch ends. If the list is needed again, the version is empty after that. */
+  /** Applies changes until the watch ends. Clears the resource version if a new list is needed. */
   async #watch(path: string, signal: AbortSignal): Promise<void> {
     const query = `&watch=1&allowWatchBookmarks=true&timeoutSeconds=${watchSeconds}&resourceVersion=${this.#version}`;
     for await (const line of this.#options.http.lines(await this.#get(path + query), signal, longestWatchMs)) {
@@ -140,18 +140,18 @@ class SliceFollower {
   }
 }
 
-/** @throws Error if it is no JSON, such as the page of a proxy */
+/** @throws Error if the text is not JSON, such as a proxy's error page */
 function parse<T>(text: string): T {
   try {
     return JSON.parse(text) as T;
   } catch (error) {
-    throw new Error(`The API server answered with something else than JSON: ${text.slice(0, 100).trim()}`, {
+    throw new Error(`The Kubernetes API server sent a non-JSON response: ${text.slice(0, 100).trim()}`, {
       cause: error,
     });
   }
 }
 
-function toError({ message = "an error without a text", code }: Status): Error {
+function toError({ message = "no error message", code }: Status): Error {
   const text = `Kubernetes answered: ${message}`;
   if (!missingRightsCodes.includes(code)) return new Error(text);
   return new RegistryRefusal(`${text}. The pod's service account needs a Role to get, list and watch endpointslices`);

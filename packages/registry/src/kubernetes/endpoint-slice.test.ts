@@ -31,8 +31,8 @@ test("the port is the only one, the named one, or the given number", () => {
     ["quotes:rpc", two, "a 10.0.0.1:50051 up"],
     ["quotes:7", [], "a 10.0.0.1:7 up"],
     ["quotes", two, 'The Service has 2 ports (http:80, rpc:50051): name one of them, as in "quotes:rpc"'],
-    ["quotes:grpc", two, 'The Service has no port named "grpc", but http:80, rpc:50051'],
-    ["quotes:grpc", null, 'The Service has no port named "grpc", but none'],
+    ["quotes:grpc", two, 'The Service has no port named "grpc"; available ports: http:80, rpc:50051'],
+    ["quotes:grpc", null, 'The Service has no port named "grpc"; available ports: none'],
   ] as const) {
     const ignored: string[] = [];
     const entries = read([{ addresses: ["10.0.0.1"], targetRef: { name: "a" } }], text, ports, ignored);

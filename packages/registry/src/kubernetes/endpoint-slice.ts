@@ -22,7 +22,7 @@ interface Port {
   readonly port?: number | null;
 }
 
-/** The pods of a slice that take calls, or have said that they soon will not. */
+/** Returns the ready and the terminating (draining) pods of a slice. */
 export function readSlice(
   slice: EndpointSlice,
   service: string,
@@ -48,7 +48,7 @@ export function readSlice(
   return entries;
 }
 
-/** The entries of all slices. A pod that moves between slices, or has addresses of two families, is in several. */
+/** Merges the entries of all slices. A pod appears in several if it is dual-stack or moving between slices. */
 export function mergeSlices(slices: Iterable<readonly RemoteEntry[]>): RemoteEntry[] {
   const merged = new Map<string, RemoteEntry>();
   for (const entry of [...slices].flat()) {
@@ -58,7 +58,7 @@ export function mergeSlices(slices: Iterable<readonly RemoteEntry[]>): RemoteEnt
   return [...merged.values()];
 }
 
-/** Prefers pods that take calls, and then the shorter address family, so that the choice does not depend on the order. */
+/** Prefers non-draining entries, then IPv4, so that the result does not depend on slice order. */
 function isBetter(entry: RemoteEntry, known: RemoteEntry): boolean {
   if (entry.draining !== known.draining) return known.draining;
   return known.instance.host.includes(":") && !entry.instance.host.includes(":");
@@ -72,6 +72,6 @@ function findPort(ports: readonly Port[], wanted: string | number | undefined): 
   throw new TypeError(
     wanted === undefined
       ? `The Service has ${ports.length} ports (${names}): name one of them, as in "quotes:rpc"`
-      : `The Service has no port named "${wanted}", but ${names === "" ? "none" : names}`,
+      : `The Service has no port named "${wanted}"; available ports: ${names === "" ? "none" : names}`,
   );
 }

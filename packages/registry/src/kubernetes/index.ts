@@ -17,23 +17,23 @@ export type { RemoteRegistryEvent, RemoteRegistryOptions } from "../remote/optio
 export type { Renewable } from "../remote/secrets.ts";
 export type { RegistryTlsOptions } from "../remote/tls.ts";
 
-/** Where Kubernetes puts what a pod needs to use the API. The token there is renewed every hour. */
+/** Mount path of the pod's service account credentials. The token is rotated every hour. */
 const accountFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /** Options of {@link kubernetesRegistry}. In a pod only `names` is needed. */
 export interface KubernetesRegistryOptions extends RemoteRegistryOptions {
   /**
-   * The Kubernetes Service of each service, as an object or a function: `quotes`, `quotes:rpc` with the name of a port, or `quotes.shop:50051`
-   * with a namespace and the port of the pods. Default: the service name is the name of the Service.
+   * Maps each service to a Kubernetes Service, as an object or a function: `quotes`, `quotes:rpc` (port name) or
+   * `quotes.shop:50051` (namespace and pod port). Default: the service name.
    */
   readonly names?: Readonly<Record<string, string>> | ((service: string) => string) | undefined;
-  /** Namespace of Services that name none. Default: that of the pod. */
+  /** Namespace for Service names without one. Default: the pod's namespace. */
   readonly namespace?: string | undefined;
-  /** URL of the API server. Default: that of the pod's cluster. */
+  /** URL of the API server. Default: the in-cluster API server. */
   readonly server?: string | undefined;
-  /** Token for the API: a string, or a function that is called for each request. Default: that of the pod's service account. */
+  /** Bearer token, or a function that returns it for each request. Default: the pod's service account token. */
   readonly token?: Renewable<string> | undefined;
-  /** Certificates. Default: the API server must have one of the pod's cluster. */
+  /** TLS settings for the API server. Default: trust the cluster's CA. */
   readonly tls?: RegistryTlsOptions | undefined;
 }
 
@@ -46,14 +46,14 @@ const ownOptionNames: Readonly<Record<Exclude<keyof KubernetesRegistryOptions, k
 };
 
 /**
- * Creates a registry that follows the pods behind the Services of Kubernetes 1.21 or newer, by their `EndpointSlice`s.
+ * Creates a read-only registry that watches the `EndpointSlice`s of Services in Kubernetes 1.21 or newer.
  *
- * Clients learn of a new pod when its readiness probe succeeds, and of a leaving one when its deletion begins. While the API server is away, the
- * last known pods stay. An instance has the pod's name as its id, and generation 0. `register` rejects: Kubernetes registers the pods.
+ * A pod appears when its readiness probe succeeds, and drains when its deletion begins. During an API server outage,
+ * the last known pods stay in use. An instance has the pod's name as id, and generation 0. `register` rejects.
  *
  * @example
  * const registry = kubernetesRegistry({ names: { "example.Quotes": "quotes:rpc" } });
- * @throws TypeError that names the wrong option, or if this is no pod and `server` is absent
+ * @throws TypeError if an option is invalid, or if `server` is absent outside a pod
  */
 export function kubernetesRegistry(options: KubernetesRegistryOptions = {}): Registry {
   checkRemoteOptions("kubernetesRegistry", options, ownOptionNames);
@@ -64,7 +64,8 @@ export function kubernetesRegistry(options: KubernetesRegistryOptions = {}): Reg
   const endpoint = parseEndpoint("server", options.server ?? podServer());
   const tls = options.tls ?? (isInPod ? { ca: () => readAccount("ca.crt") } : undefined);
   const tokenSource = token ?? (isInPod ? () => readAccount("token") : undefined);
-  if (!isInPod && namespace === undefined) throw new TypeError("Option namespace is needed together with server");
+  if (!isInPod && namespace === undefined)
+    throw new TypeError("Option namespace is required when option server is set");
   const http = new HttpClient({ endpoints: [endpoint], tls, clock, check: { method: "GET", path: "/version" } });
   const driver = kubernetesDriver({
     http,
@@ -77,13 +78,11 @@ export function kubernetesRegistry(options: KubernetesRegistryOptions = {}): Reg
   return remoteRegistry(driver, options);
 }
 
-/** @throws TypeError if this is no pod */
+/** @throws TypeError if the process is not running in a pod */
 function podServer(): string {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = "443" } = process.env;
   if (host !== undefined && host !== "") return `https://${joinHostPort(host, Number(port))}`;
-  throw new TypeError(
-    "This process runs in no pod of Kubernetes (KUBERNETES_SERVICE_HOST is not set): give option server",
-  );
+  throw new TypeError("Not running in a Kubernetes pod (KUBERNETES_SERVICE_HOST is not set): set option server");
 }
 
 function readAccount(file: string): Promise<string> {

@@ -7,19 +7,22 @@ export interface KubernetesService {
   readonly port: string | number | undefined;
 }
 
-const pattern =
-  /^(?<name>[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)(?:\.(?<namespace>[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)(?:\.svc(?:\.[-a-z0-9.]+)?)?)?(?::(?<port>[a-z0-9-]+))?$/;
+const label = "[a-z0-9](?:[-a-z0-9]*[a-z0-9])?";
+const pattern = new RegExp(
+  `^(?<name>${label})(?:\\.(?<namespace>${label})(?:\\.svc(?:\\.[-a-z0-9.]+)?)?)?(?::(?<port>[a-z0-9-]+))?$`,
+);
 
 /**
- * Reads `quotes`, `quotes:rpc`, `quotes.shop:50051` or `quotes.shop.svc.cluster.local:50051`.
+ * Parses `quotes`, `quotes:rpc`, `quotes.shop:50051` or `quotes.shop.svc.cluster.local:50051`.
  *
- * @throws TypeError if it is none of these
+ * @throws TypeError for any other format
  */
 export function parseKubernetesService(text: string): KubernetesService {
   const groups = pattern.exec(text)?.groups;
   if (groups === undefined) {
     throw new TypeError(
-      `Cannot look up ${JSON.stringify(text)} in Kubernetes: expected a Service such as "quotes", "quotes:rpc" or "quotes.shop:50051"`,
+      `Cannot look up ${JSON.stringify(text)} in Kubernetes: expected a Service such as "quotes", "quotes:rpc" ` +
+        `or "quotes.shop:50051"`,
     );
   }
   const { name = "", namespace, port } = groups;

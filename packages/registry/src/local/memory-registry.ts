@@ -3,19 +3,19 @@ import { createInstance } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 
-/** More than any process has. */
+/** Far above the needs of a single process. */
 const defaultMaxInstances = 100_000;
 
 /** Options of {@link memoryRegistry}. */
 export interface MemoryRegistryOptions {
-  /** Most instances; `register` refuses further ones. Default 100,000. */
+  /** Maximum number of registered instances. Default 100,000. */
   readonly maxInstances?: number | undefined;
-  /** Most open iterators; `watch` refuses further ones. Default 100,000. */
+  /** Maximum number of open `watch` iterators. Default 100,000. */
   readonly maxWatchers?: number | undefined;
 }
 
 /**
- * Creates a registry that exists only in this process: for tests, for the simulation, and for clients and servers in one process.
+ * Creates an in-process registry, for tests, simulations, and clients and servers that share a process.
  *
  * @example
  * const registry = memoryRegistry();
@@ -48,7 +48,9 @@ class MemoryRegistry implements Registry {
     const known = this.#services.get(instance.service)?.get(instance.id);
     assertNewer(instance, known);
     if (known === undefined && this.#instanceCount >= this.#maxInstances) {
-      throw new Error(`Cannot register "${instance.id}": ${this.#instanceCount} instances are registered, the limit`);
+      throw new Error(
+        `Cannot register "${instance.id}": ${this.#instanceCount} instances are registered (maxInstances)`,
+      );
     }
     this.#lastGeneration = Math.max(this.#lastGeneration, instance.generation);
     const entry: LeaseEntry = { instance, draining: false };

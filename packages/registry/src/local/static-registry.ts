@@ -3,10 +3,7 @@ import { joinHostPort, parseAddress } from "../support/address.ts";
 import { createInstance } from "../instances/instance.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 
-/**
- * A fixed address: `"host:port"`, `"[v6]:port"` or `"unix:/path"`, or an object with more details. The address is also the instance's id,
- * unless the object has one.
- */
+/** A fixed address (`"host:port"`, `"[v6]:port"` or `"unix:/path"`) or instance. The default id is the address. */
 export type StaticAddress = string | StaticInstance;
 
 /** A fixed instance. Absent fields get the defaults of {@link Registration}. */
@@ -16,13 +13,13 @@ export interface StaticInstance extends Omit<Registration, "id" | "service"> {
 }
 
 /**
- * Creates a registry that never changes from a plain object, such as one from a configuration file.
+ * Creates an immutable registry from a plain object, for example from a configuration file.
  *
- * `register` rejects. A service that the object does not have is empty.
+ * `register` rejects. Unlisted services are empty.
  *
  * @example
  * const registry = staticRegistry({ greeter: ["10.0.0.1:50051", { host: "10.0.0.2", port: 50051, weight: 2 }] });
- * @throws TypeError or RangeError if an address is malformed, or a service has an id twice.
+ * @throws TypeError or RangeError if an address is malformed, or a service has a duplicate id.
  */
 export function staticRegistry(services: Readonly<Record<string, readonly StaticAddress[]>>): Registry {
   return new StaticRegistry(services);

@@ -1,62 +1,62 @@
 import type { Instance } from "@pipit/core";
 
-/** An instance as a registry server keeps it. */
+/** An instance as stored in a registry server. */
 export interface RemoteEntry {
   readonly instance: Instance;
-  /** Whether it takes no new calls, because it is about to leave. */
+  /** Whether the instance is shutting down and accepts no new calls. */
   readonly draining: boolean;
   /** The registry object that wrote the entry; the empty string if it was another program. */
   readonly owner: string;
 }
 
 /**
- * What `remoteRegistry` needs to know of one kind of server, such as etcd.
+ * The adapter between `remoteRegistry` and one kind of server, such as etcd.
  *
- * A driver only talks. When to try again, what to keep while the server is away, and what to tell readers is decided above it. So every
- * method may reject, and each request must end after some seconds.
+ * A driver only performs I/O; `remoteRegistry` handles retries, outages and notifications. Every method may reject, and
+ * every request must time out within seconds.
  */
 export interface RegistryDriver {
   /** The server in error messages, such as `etcd at https://10.0.0.1:2379`. */
   readonly server: string;
-  /** How long the server keeps the entries of a process that has vanished, in milliseconds. */
+  /** How long the server keeps the entries of a crashed process, in milliseconds. */
   readonly ttlMs: number;
   /**
-   * Opens a session, whose entries the server removes when the process vanishes. Read-only registries have no such method.
+   * Opens a session, whose entries the server removes if the process dies. Absent in read-only drivers.
    *
-   * @throws RegistryRefusal if trying again would be of no use
+   * @throws RegistryRefusal if the failure is not retryable
    */
   openSession?(): Promise<EntrySession>;
-  /** @throws TypeError if this service cannot be followed, because the options say nothing about it */
+  /** @throws TypeError if the options do not cover this service */
   assertService?(service: string): void;
-  /** Follows a service until `signal` fires. Rejects when the connection is lost; the service is then followed anew. */
+  /** Watches a service until `signal` aborts. Rejects if the connection is lost, and is then called again. */
   follow(service: string, listener: FollowListener, signal: AbortSignal): Promise<void>;
-  /** Closes all connections. All sessions are closed before. */
+  /** Closes all connections. Called after all sessions are closed. */
   close(): void;
 }
 
-/** What a driver tells about a service that it follows. */
+/** Receives a driver's updates for a watched service. */
 export interface FollowListener {
-  /** All entries of the service: soon, and after each change. */
+  /** Receives all entries of the service, initially and after each change. */
   onEntries(entries: readonly RemoteEntry[]): void;
-  /** An entry is new or has changed, and cannot be read. */
+  /** Called when a new or changed entry cannot be parsed. */
   onIgnored(name: string, error: unknown): void;
 }
 
 /** Entries that live as long as the process that wrote them. */
 export interface EntrySession {
-  /** Resolves when the server has forgotten the session, and its entries with it. */
+  /** Resolves when the session, and with it all its entries, has expired on the server. */
   readonly ended: Promise<void>;
   /** Writes an entry, or replaces it if the same owner wrote one with this service, id and generation. */
   put(entry: RemoteEntry): Promise<void>;
   /** Removes an entry. Does nothing if there is none. */
   remove(entry: RemoteEntry): Promise<void>;
-  /** Whether the server has this entry as it was written. Others may have deleted it. */
+  /** Whether the server still has this entry unchanged. A third party may have deleted it. */
   has(entry: RemoteEntry): Promise<boolean>;
   /** Ends the session, with all its entries. */
   close(): Promise<void>;
 }
 
-/** The server has answered that it will not do this: wrong credentials, missing rights, an entry that is too large. */
+/** A non-retryable rejection by the server: invalid credentials, permission denied, or an oversized entry. */
 export class RegistryRefusal extends Error {
   override readonly name = "RegistryRefusal";
 }

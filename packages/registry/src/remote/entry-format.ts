@@ -2,7 +2,7 @@ import type { Instance } from "@pipit/core";
 import { createInstance } from "../instances/instance.ts";
 import { RegistryRefusal, type RemoteEntry } from "./driver.ts";
 
-/** Longest text of an entry. ZooKeeper drops the connection at a megabyte, and everybody who watches the service reads it. */
+/** Maximum entry length. Every watcher reads the entry, and ZooKeeper drops the connection at 1 MB. */
 const maxEntryChars = 65_536;
 
 /**
@@ -18,7 +18,10 @@ export function encodeEntry({ instance, draining, owner }: RemoteEntry): string 
   );
 }
 
-/** Reads what {@link encodeEntry} has written. @throws SyntaxError, TypeError or RangeError if it is something else */
+/**
+ * Parses the output of {@link encodeEntry}.
+ * @throws SyntaxError, TypeError or RangeError if it is malformed
+ */
 export function decodeEntry(text: string, service: string): RemoteEntry {
   const fields = JSON.parse(text) as Instance & Partial<Omit<RemoteEntry, "instance">>;
   if (typeof fields !== "object" || fields === null) throw new TypeError("Expected a JSON object");
@@ -29,12 +32,12 @@ export function decodeEntry(text: string, service: string): RemoteEntry {
   };
 }
 
-/** The name of an entry among those of its service. Processes that restart with the same id do not overwrite each other's entries. */
+/** An entry's name within its service. Includes the generation, so that restarts do not overwrite each other. */
 export function entryName({ instance }: RemoteEntry): string {
   return `${pathPart(instance.id)}:${instance.generation}`;
 }
 
-/** Text as one part of a path: without slashes, control characters, and names such as `..` that mean something else. */
+/** Escapes text as one path segment, without slashes, control characters or special names such as `..`. */
 export function pathPart(text: string): string {
   return encodeURIComponent(text).replace(/^\.+$/, (dots) => "%2E".repeat(dots.length));
 }

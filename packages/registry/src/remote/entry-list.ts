@@ -1,7 +1,7 @@
 import type { FollowListener, RemoteEntry } from "./driver.ts";
 import { decodeEntry } from "./entry-format.ts";
 
-/** The entries of a service that is followed, by name. Each is read once, when it changes. */
+/** The entries of a watched service, by name. Each entry is parsed once per change. */
 export class EntryList {
   readonly #service: string;
   readonly #listener: FollowListener;
@@ -25,7 +25,7 @@ export class EntryList {
     this.#entries.delete(name);
   }
 
-  /** Tells the listener what there is now. */
+  /** Sends the current entries to the listener. */
   tell(): void {
     this.#listener.onEntries([...this.#entries.values()]);
   }

@@ -96,7 +96,7 @@ test("a stream that goes on for longer than it may ends with an error", async (t
   const { url } = await start(t, (_, response) => response.write("one\n"));
   const lines = open(t, [url], clock).lines({ method: "GET", path: "/watch" }, new AbortController().signal, 1_000);
   assert.deepEqual(await lines.next(), { done: false, value: "one" });
-  const next = assert.rejects(lines.next(), /did not end its response in time/);
+  const next = assert.rejects(lines.next(), /Timed out waiting for .* to end its streaming response/);
   await clock.advance(1_000);
   await next;
 });

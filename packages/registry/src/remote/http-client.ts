@@ -5,20 +5,20 @@ import { sharedLookup } from "./look-up.ts";
 import { type RegistryTlsOptions, type TlsSettings, tlsSettings } from "./tls.ts";
 
 const defaultTimeoutMs = 5_000;
-/** While there are streams, the server is asked something this often, in milliseconds: a stream that is cut says nothing. */
+/** Health check interval while streams are open, in milliseconds. A dropped stream gives no signal by itself. */
 const checkPeriodMs = 10_000;
-/** Most characters of a response, and of a line in a stream. */
+/** Maximum characters in a response, or in one line of a stream. */
 const maxTextChars = 64 * 1024 * 1024;
 
 /** Options of {@link HttpClient}. */
 export interface HttpClientOptions {
-  /** `http://` or `https://` URLs of equal servers. If one cannot be reached or answers with a status from 500, the next one is asked. */
+  /** HTTP(S) URLs of equivalent servers. The client fails over on a connection error or a 5xx status. */
   readonly endpoints: readonly URL[];
   readonly tls: RegistryTlsOptions | undefined;
   readonly clock: Clock;
-  /** Longest time for a request, and until a stream begins, in milliseconds. Default 5,000. */
+  /** Timeout for a request, or for a stream's response headers, in milliseconds. Default 5,000. */
   readonly timeoutMs?: number | undefined;
-  /** A small request, to see whether the server answers at all. */
+  /** A cheap request used as the health check. */
   readonly check: HttpRequest;
 }
 
@@ -36,20 +36,20 @@ export interface HttpResponse {
   readonly text: string;
 }
 
-/** A response whose head has come. Until `done` is called, the time for the whole request runs. */
+/** A response whose headers have arrived. The request timeout runs until `done` is called. */
 interface Answer {
   readonly response: IncomingMessage;
   readonly endpoint: URL;
   readonly done: () => void;
 }
 
-/** Speaks HTTP/1.1 to a cluster of equal servers: short requests, and streams of lines. */
+/** An HTTP/1.1 client with failover, for short requests and line-delimited streams. */
 export class HttpClient {
   readonly #options: HttpClientOptions;
   readonly #tls: () => Promise<TlsSettings>;
-  /** By protocol. */
+  /** Keep-alive agents by URL scheme. */
   readonly #agents = new Map<string, Agent>();
-  /** Each with its server. */
+  /** Open streams and their servers. */
   readonly #streams = new Map<IncomingMessage, URL>();
   #at = 0;
   #cancelCheck: (() => void) | undefined;
@@ -59,7 +59,7 @@ export class HttpClient {
     this.#tls = tlsSettings(options.tls ?? {}, options.clock);
   }
 
-  /** @throws Error if the server does not answer. Any status is an answer. */
+  /** @throws Error if the server does not respond. An HTTP error status does not throw. */
   async request(request: HttpRequest): Promise<HttpResponse> {
     return this.#read(await this.#send(request));
   }
@@ -69,7 +69,7 @@ export class HttpClient {
       let text = "";
       for await (const part of response) {
         text += part as string;
-        if (text.length > maxTextChars) throw new Error("The response is too long");
+        if (text.length > maxTextChars) throw new Error("The registry server's response exceeds the size limit");
       }
       return { status: response.statusCode ?? 0, text };
     } finally {
@@ -78,15 +78,16 @@ export class HttpClient {
   }
 
   /**
-   * The lines of a response that goes on until the server or `signal` ends it. Does not keep the process alive.
+   * Yields the lines of a streaming response until it ends or `signal` aborts. Does not keep the process alive.
    *
-   * @param limitMs when the server has ended the response at the latest. After that the connection is taken for dead.
-   * @throws Error if the connection breaks, or its server does not answer other requests either. If `signal` fires, the lines just end.
+   * @param limitMs time after which an unfinished response is treated as a dead connection.
+   * @throws Error if the connection breaks or its server fails the health check. An abort does not throw.
    */
   async *lines(request: HttpRequest, signal: AbortSignal, limitMs?: number): AsyncGenerator<string, void, undefined> {
     const { response, done, endpoint } = await this.#send(request);
     done();
-    const tooLong = (): void => void response.destroy(new Error(`${endpoint.host} did not end its response in time`));
+    const tooLong = (): void =>
+      void response.destroy(new Error(`Timed out waiting for ${endpoint.host} to end its streaming response`));
     const cancelLimit = limitMs === undefined ? undefined : this.#options.clock.after(limitMs, tooLong);
     const end = (): void => void response.destroy();
     signal.addEventListener("abort", end);
@@ -99,7 +100,8 @@ export class HttpClient {
       for await (const part of response) {
         const lines = (rest + (part as string)).split("\n");
         rest = lines.pop() ?? "";
-        if (rest.length > maxTextChars) throw new Error("A line of the response is too long");
+        if (rest.length > maxTextChars)
+          throw new Error("A line in the registry server's response exceeds the size limit");
         yield* lines;
       }
       if (rest !== "") yield rest;
@@ -119,12 +121,12 @@ export class HttpClient {
     for (const agent of this.#agents.values()) agent.destroy();
   }
 
-  /** Asks the present server, and leaves it if it cannot be reached or says that it is out of order. */
+  /** Sends to the current server, and moves to the next server after a connection error or a 5xx status. */
   async #send(request: HttpRequest): Promise<Answer> {
     const { endpoints } = this.#options;
     const at = this.#at;
     const leave = (): void => {
-      // Others may have moved on already.
+      // A concurrent request may already have failed over.
       if (this.#at === at) this.#at += 1;
     };
     try {
@@ -158,7 +160,7 @@ export class HttpClient {
       request.on("socket", (socket) => socket.setKeepAlive(true, checkPeriodMs));
       request.on("error", (error: NodeJS.ErrnoException) => {
         cancel();
-        // The server has closed an idle connection just when it was needed again.
+        // The server closed the idle keep-alive connection just as it was reused.
         if (request.reusedSocket && error.code === "ECONNRESET") return resolve(this.#sendTo(endpoint, message));
         reject(error);
       });
@@ -170,7 +172,7 @@ export class HttpClient {
     this.#cancelCheck ??= this.#options.clock.after(checkPeriodMs, () => void this.#check());
   }
 
-  /** Asks each server that has a stream: others say nothing about it. */
+  /** Health-checks every server that has an open stream. */
   async #check(): Promise<void> {
     await Promise.all(Array.from(new Set(this.#streams.values()), (endpoint) => this.#checkServer(endpoint)));
     this.#cancelCheck = undefined;
@@ -187,7 +189,7 @@ export class HttpClient {
   }
 }
 
-/** @throws TypeError that does not show the text, which may have a password */
+/** @throws TypeError without quoting the URL, which may contain a password */
 export function parseEndpoint(option: string, text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol) || url.hostname === "") {
@@ -195,7 +197,7 @@ export function parseEndpoint(option: string, text: string): URL {
   }
   if (url.username !== "" || url.password !== "") {
     throw new TypeError(
-      `Option ${option}: expected a URL without a user and password, which have options of their own`,
+      `Option ${option}: expected a URL without a user and password; pass credentials as separate options`,
     );
   }
   return url;

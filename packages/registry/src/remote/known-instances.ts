@@ -9,17 +9,16 @@ export interface KnownInstancesOptions {
 }
 
 /**
- * What is known of one service, from the lists that a server gives. The time is passed in.
+ * The cached instances of one service, built from a registry server's lists.
  *
- * The server is not always right. One that comes back from an outage may have forgotten everything, or have dropped everybody whom it did not
- * hear, until they have registered again. So after an outage, or if more than half of a service vanishes at once, missing instances stay for
- * `settleMs`. If most of the service is still missing then, they are kept as `stale` ({@link EmptyProtection}). An instance that was `draining`
- * has said farewell, and goes at once.
+ * After an outage, the server may have lost its data or expired every session, until processes re-register. So after an
+ * outage, or when more than half of a service vanishes at once, missing instances are kept for `settleMs`. If most are
+ * still missing then, they become `stale` ({@link EmptyProtection}). Draining instances are removed immediately.
  */
 export class KnownInstances {
   readonly #settleMs: number;
   readonly #protection: EmptyProtection<InstanceView>;
-  /** Instances that the list after an outage does not have. */
+  /** Instances missing from the list since an outage. */
   readonly #missing = new Set<string>();
   readonly #staleViews = new WeakMap<InstanceView, InstanceView>();
   #settledAtMs = 0;
@@ -46,7 +45,7 @@ export class KnownInstances {
       const before = known.get(view.id);
       known.delete(view.id);
       this.#missing.delete(view.id);
-      // Readers are only woken if an object is another one.
+      // Keep the existing object if nothing changed, since watchers compare by identity.
       if (before !== view && JSON.stringify(before) !== JSON.stringify(view))
         this.#protection.put(view.id, view, view.state === "draining", nowMs);
     }
@@ -60,7 +59,7 @@ export class KnownInstances {
     }
   }
 
-  /** Drops instances whose time is over. */
+  /** Drops expired instances. */
   expire(nowMs: number): void {
     if (nowMs >= this.#settledAtMs) {
       for (const id of this.#missing) this.#protection.fail(id, nowMs);
@@ -76,7 +75,7 @@ export class KnownInstances {
     return Math.min(this.#settledAtMs, protectedMs ?? Number.POSITIVE_INFINITY);
   }
 
-  /** All instances, in no order. An unchanged one is the same object as before. */
+  /** All instances, unordered. Unchanged instances keep their object identity. */
   views(): InstanceView[] {
     const live = Array.from(this.#protection.live(), ([, view]) => view);
     return live.concat(Array.from(this.#protection.stale(), ([, view]) => this.#staleView(view)));

@@ -4,12 +4,12 @@ import { builtin } from "../system/builtin.ts";
 
 type Answer = (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void;
 
-/** Who waits for the running look-up of a name. */
+/** Callbacks waiting for the in-flight lookup of each host name. */
 const waiting = new Map<string, Answer[]>();
 
 /**
- * The option `lookup` of sockets, with at most one running look-up for each name: an abandoned one keeps its thread until it ends, and there are
- * only four.
+ * A socket `lookup` that deduplicates concurrent lookups of a name. An abandoned `getaddrinfo` keeps one of libuv's
+ * four threads busy until it returns.
  */
 export const sharedLookup: LookupFunction = (host, options, callback) => {
   const answer: Answer = (error, addresses) => {

@@ -3,7 +3,7 @@ import type { Clock } from "../system/clock.ts";
 import { backoffMs } from "./backoff.ts";
 import { type EntrySession, type RegistryDriver, RegistryRefusal, type RemoteEntry } from "./driver.ts";
 
-/** Longest wait of {@link OwnEntries.close}, in milliseconds. If the server is away, the entries expire. */
+/** Timeout of {@link OwnEntries.close}, in milliseconds. If the server is unreachable, the entries expire by TTL. */
 const closePatienceMs = 2_000;
 
 /** Options of {@link OwnEntries}. */
@@ -11,25 +11,25 @@ export interface OwnEntriesOptions {
   readonly openSession: NonNullable<RegistryDriver["openSession"]>;
   readonly clock: Clock;
   readonly random: Random;
-  /** How often to see whether the server still has everything, in milliseconds. */
+  /** Interval for verifying that the server still has all entries, in milliseconds. */
   readonly checkMs: number;
-  /** Writing has failed for the `count`th time in a row, and is tried again. */
+  /** Called when a write has failed for the `count`th consecutive time. The write is retried. */
   readonly onFailed: (error: unknown, count: number) => void;
-  /** The server has everything again. */
+  /** Called when all entries are written again after a failure. */
   readonly onRecovered: () => void;
 }
 
-/** One entry: what the server should have, and what it has. */
+/** The desired and the written state of one entry. */
 interface Slot {
   wanted: RemoteEntry | undefined;
   written: RemoteEntry | undefined;
-  /** Called after each try, without an error if the server now has what is wanted. */
+  /** Callbacks for the next write attempt, called without an error on success. */
   waiting: ((error?: unknown) => void)[];
 }
 
 /**
- * Makes the server have exactly the entries of this process: in one session, again after a failure, and all of them in a new session if the
- * server has forgotten the old one. An entry that somebody has deleted, or a restored backup does not have, is written again.
+ * Reconciles this process's entries with the server. Retries failed writes, rewrites all entries in a new session after
+ * a session expires, and restores entries lost to a deletion or a restored backup.
  */
 export class OwnEntries {
   readonly #options: OwnEntriesOptions;
@@ -45,7 +45,10 @@ export class OwnEntries {
     this.#options = options;
   }
 
-  /** Resolves when the server has the entry. Tries for at most `patienceMs`. @throws the last error; the entry is given up then */
+  /**
+   * Writes an entry, retrying for up to `patienceMs`.
+   * @throws the last error, after abandoning the entry
+   */
   add(key: string, entry: RemoteEntry, patienceMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
       let lastError: unknown = new Error(`No answer within ${patienceMs / 1_000} s`);
@@ -68,7 +71,7 @@ export class OwnEntries {
     });
   }
 
-  /** Changes an entry, or removes it if `entry` is `undefined`. Resolves after the first try, and goes on trying if that has failed. */
+  /** Updates an entry, or removes it if `undefined`. Resolves after the first attempt; retries in the background. */
   set(key: string, entry: RemoteEntry | undefined): Promise<void> {
     return new Promise((resolve) => this.#want(key, entry, () => resolve()));
   }
@@ -97,7 +100,7 @@ export class OwnEntries {
     void this.#run();
   }
 
-  /** Writes until the server has everything. Runs again after the next change in `#want`, and at the end of the session. */
+  /** Writes until the server is up to date. Restarted by the next change or by the end of the session. */
   async #run(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -129,7 +132,7 @@ export class OwnEntries {
     for (const slot of this.#slots.values()) {
       const { written } = slot;
       if (written === undefined || session === undefined) continue;
-      // If the server is away, whoever renews the session learns what has become of it.
+      // Ignore an unreachable server: session renewal detects an expired session.
       const isThere = await session.has(written).catch(() => true);
       if (!isThere && slot.written === written) slot.written = undefined;
     }
@@ -143,7 +146,7 @@ export class OwnEntries {
       try {
         if (isDifferent(slot)) await this.#write(slot);
       } catch (error) {
-        // If the server refuses this entry, it may still take the others.
+        // A rejected entry does not prevent writing the other entries.
         const isOnlyThis = error instanceof RegistryRefusal && this.#session !== undefined;
         for (const { waiting } of isOnlyThis ? [slot] : this.#slots.values()) settle(waiting, error);
         if (!isOnlyThis) return error;
@@ -161,7 +164,7 @@ export class OwnEntries {
     const session = wanted === undefined ? this.#session : await this.#openSession();
     if (wanted !== undefined) await session?.put(wanted);
     else if (written !== undefined) await session?.remove(written);
-    // If the session has ended meanwhile, the server has nothing.
+    // If the session ended in the meantime, the server no longer has the entry.
     if (session === this.#session) slot.written = wanted;
   }
 

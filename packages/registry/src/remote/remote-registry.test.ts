@@ -51,7 +51,7 @@ test("no server is announced at an address that leads each machine to itself", a
   const clock = fakeClock();
   const registry = remoteRegistry(fakeServer(clock).driver(), { clock, ...quiet });
   for (const host of ["0.0.0.0", "::"]) {
-    await assert.rejects(registry.register({ id: "a", service: "greeter", host, port: 1 }), /as `advertise` of listen/);
+    await assert.rejects(registry.register({ id: "a", service: "greeter", host, port: 1 }), /as `advertise` to listen/);
   }
   await registry.close();
 });

@@ -21,19 +21,19 @@ import type { RemoteRegistryEvent, RemoteRegistryOptions } from "./options.ts";
 import { OwnEntries } from "./own-entries.ts";
 import { ServiceFollower } from "./service-follower.ts";
 
-/** How long `register` tries to reach the server, in milliseconds. Less than the 30 s that a Pipit server waits, which knows no cause. */
+/** Timeout of `register`, in milliseconds. Below the Pipit server's 30 s, so that the error includes the cause. */
 const registerPatienceMs = 20_000;
-/** How often to see whether the server still has the own entries, in its TTLs. */
+/** Interval for verifying this process's entries on the server, in multiples of the TTL. */
 const checkTtls = 3;
-/** How long a service is followed after its last watcher has gone, in milliseconds, so that asking `list` again and again costs little. */
+/** How long a watch stays open after its last watcher closes, in milliseconds, to make repeated `list` calls cheap. */
 const lingerMs = 10_000;
 const defaultMaxInstances = 10_000;
 
 /**
- * Creates a registry that is kept by a server, from a driver that talks to it.
+ * Creates a server-backed registry from a driver.
  *
- * Own instances are known at once, and written to the server until it has them. Of other instances the last known ones stay while the server
- * is away, and for one TTL after it is back.
+ * Local instances are visible immediately, and their writes are retried until they succeed. Remote instances stay
+ * cached during a server outage and for one TTL afterwards.
  */
 export function remoteRegistry(driver: RegistryDriver, options: RemoteRegistryOptions = {}): Registry {
   return new RemoteRegistry(driver, options);
@@ -47,13 +47,13 @@ class RemoteRegistry implements Registry {
   readonly #hub: SnapshotHub;
   readonly #onEvent: (event: RemoteRegistryEvent) => void;
   readonly #followers = new Map<string, ServiceFollower>();
-  /** Services that nobody watches any more, each with a function that lets it be followed for longer. */
+  /** Services without watchers, each with a function that cancels its pending shutdown. */
   readonly #lingering = new Map<string, () => void>();
-  /** The own instances, by service and id. */
+  /** Locally registered instances, by service and id. */
   readonly #own = new Map<string, LeaseEntry>();
   readonly #views = new WeakMap<LeaseEntry["instance"], InstanceView>();
   readonly #ownEntries: OwnEntries | undefined;
-  /** Marks the own entries in the server's lists. What this process knows of itself is newer. */
+  /** Identifies this registry's entries in the server's lists, where local state takes precedence. */
   readonly #owner: string;
   readonly #leasePort: LeasePort = {
     change: (entry, next, action) => this.#change(entry, next, action),
@@ -173,7 +173,7 @@ class RemoteRegistry implements Registry {
     this.#lingering.set(service, this.#clock.after(lingerMs, stop));
   }
 
-  /** Publishes what the server says of others, and what this process knows of itself. */
+  /** Publishes the server's remote instances merged with the local instances. */
   #publish(service: string): void {
     const others = this.#followers.get(service)?.instances;
     if (others === undefined) return;
@@ -229,8 +229,8 @@ function serverKeyOf(instance: LeaseEntry["instance"]): string {
 }
 
 /**
- * The listener of a registry without `onEvent`: one warning for each outage, since every service and registration would tell its own, and one for the
- * first entry of a service that is left out, since callers may only get "No endpoints for …".
+ * The default `onEvent`. Warns once per outage rather than per service, and for the first ignored entry of each
+ * service, which would otherwise surface only as calls that find no instance.
  */
 function warnOnce(server: string): (event: RemoteRegistryEvent) => void {
   const failing = new Set<string>();
@@ -238,7 +238,7 @@ function warnOnce(server: string): (event: RemoteRegistryEvent) => void {
   return (event) => {
     if (event.type === "entryIgnored" && !ignoring.has(event.service)) {
       ignoring.add(event.service);
-      process.emitWarning(`${event.name} of ${event.service} in ${server} is left out: ${messageOf(event.error)}`);
+      process.emitWarning(`Ignoring entry ${event.name} of ${event.service} in ${server}: ${messageOf(event.error)}`);
     }
     if (event.type === "recovered") failing.delete(event.action);
     if (event.type !== "failed") return;

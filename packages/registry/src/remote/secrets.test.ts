@@ -42,9 +42,9 @@ test("a first value that cannot be had is an error, and asked for again", async 
 test("wrong values are refused without being shown", () => {
   const clock = fakeClock();
   assert.throws(() => renewing("server.pem", checkPem("tls.ca"), clock), {
-    message: "Option tls.ca: expected PEM text (-----BEGIN …), as the file has it, not the file's name",
+    message: "Option tls.ca: expected PEM text (-----BEGIN …), not a file name",
   });
   assert.throws(() => renewing("", checkSecret("token"), clock), /Option token: expected a non-empty string/);
-  assert.throws(() => credentialsOf({ user: "ada" }, clock), /belong together/);
+  assert.throws(() => credentialsOf({ user: "ada" }, clock), /must be set together/);
   assert.equal(credentialsOf({}, clock), undefined);
 });

@@ -2,17 +2,16 @@ import { boundHere } from "../support/bound-here.ts";
 import { callWithTimeout } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
 
-/** A value, or a function that gives the current one. With a function, a renewed file is used without a restart. */
+/** A value, or a function that returns the current value, so that rotated credentials apply without a restart. */
 export type Renewable<T> = T | (() => T | Promise<T>);
 
 /** Functions are called at most this often, in milliseconds. */
 const minReloadMs = 1_000;
 
 /**
- * Returns a function that gives the current value. If the user's function fails or times out later on,
- * the earlier value stays in use.
+ * Returns a getter for the current value. If a reload fails or times out, the previous value stays in use.
  *
- * @param check returns the value in the form that is needed, or throws an error that does not show it.
+ * @param check validates and converts the value. Its errors must not reveal the secret.
  */
 export function renewing<T, R>(source: Renewable<T>, check: (value: T) => R, clock: Clock): () => Promise<R> {
   if (typeof source !== "function") {
@@ -33,7 +32,7 @@ export function renewing<T, R>(source: Renewable<T>, check: (value: T) => R, clo
   };
 }
 
-/** A user with the password as it is now. */
+/** A user name and a getter for the current password. */
 export interface Credentials {
   readonly user: string;
   readonly password: () => Promise<string>;
@@ -46,12 +45,12 @@ export function credentialsOf(
 ): Credentials | undefined {
   if (user === undefined && password === undefined) return undefined;
   if (user === undefined || password === undefined) {
-    throw new TypeError("Options user and password belong together: only one is given");
+    throw new TypeError("Options user and password must be set together");
   }
   return { user, password: renewing(password, checkSecret("password"), clock) };
 }
 
-/** A token or password as it is meant: files usually end with a line break. @throws TypeError if it is no text */
+/** Returns a validator for a secret, which strips a file's trailing newline and throws TypeError for a non-string. */
 export function checkSecret(option: string): (value: string) => string {
   return (value) => {
     if (typeof value !== "string" || value === "") throw new TypeError(`Option ${option}: expected a non-empty string`);
@@ -59,11 +58,11 @@ export function checkSecret(option: string): (value: string) => string {
   };
 }
 
-/** PEM text as the file has it. @throws TypeError if it is something else, such as the file's name, which OpenSSL would ignore */
+/** Returns a validator that throws TypeError for anything but PEM text. OpenSSL would silently ignore a file name. */
 export function checkPem(option: string): (value: string | Uint8Array) => string {
   return (value) => {
     const text = typeof value === "string" ? value : Buffer.from(value).toString("latin1");
     if (text.includes("-----BEGIN ")) return text;
-    throw new TypeError(`Option ${option}: expected PEM text (-----BEGIN …), as the file has it, not the file's name`);
+    throw new TypeError(`Option ${option}: expected PEM text (-----BEGIN …), not a file name`);
   };
 }

@@ -6,12 +6,12 @@ import type { FollowListener, RegistryDriver, RemoteEntry } from "./driver.ts";
 import { KnownInstances } from "./known-instances.ts";
 import type { RemoteRegistryEvent } from "./options.ts";
 
-/** A connection that lasts for less, in milliseconds, counts as a failed one for the wait before the next. */
+/** A connection that lasts less than this many milliseconds counts as a failure for the backoff. */
 const steadyMs = 10_000;
 
 /**
- * Longest time until a process is back at a server that is up again, in milliseconds: 5 s for a request that gets no answer because the server is
- * still starting, and 5 s until the next one.
+ * Maximum time for a process to reconnect to a recovered server, in milliseconds: a 5 s request timeout while the
+ * server starts, plus 5 s of backoff.
  */
 const returnMs = 10_000;
 
@@ -19,7 +19,7 @@ const returnMs = 10_000;
 export interface ServiceFollowerOptions {
   readonly service: string;
   readonly driver: RegistryDriver;
-  /** Entries of this owner are left out: the registry knows its own instances first-hand. */
+  /** Entries with this owner are skipped, because the registry tracks its own instances locally. */
   readonly owner: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -30,14 +30,14 @@ export interface ServiceFollowerOptions {
   readonly onChange: () => void;
 }
 
-/** Follows a service at the server, again and again, and remembers what is known of it. */
+/** Watches one service on the server, reconnecting with backoff, and caches its instances. */
 export class ServiceFollower {
   readonly #options: ServiceFollowerOptions;
   readonly #known: KnownInstances;
   readonly #abort = new AbortController();
   readonly #failureListeners: ((error: unknown) => void)[] = [];
   #hasAnswer = false;
-  /** Why the server gives no answer. */
+  /** The most recent watch error. */
   #failure: unknown;
   #failures = 0;
   #cancelExpiry: (() => void) | undefined;
@@ -48,12 +48,12 @@ export class ServiceFollower {
     this.#known = new KnownInstances({ settleMs: driver.ttlMs + returnMs, protection: emptyProtection });
   }
 
-  /** The instances of others; `undefined` until the server has answered for the first time. */
+  /** The instances of other processes; `undefined` until the server's first response. */
   get instances(): InstanceView[] | undefined {
     return this.#hasAnswer ? this.#known.views() : undefined;
   }
 
-  /** Why the server has not answered yet; `undefined` if it has, or nothing has failed so far. */
+  /** The error that prevents the first response; `undefined` after a response, or if nothing has failed. */
   get failure(): unknown {
     return this.#hasAnswer ? undefined : this.#failure;
   }
@@ -139,7 +139,7 @@ export class ServiceFollower {
   }
 }
 
-/** The instances of others. If a process has restarted, its old entry may still be there: the newest generation counts. */
+/** Returns other processes' instances. After a restart the old entry may remain, so the newest generation wins. */
 function newestById(entries: readonly RemoteEntry[], owner: string): InstanceView[] {
   const newest = new Map<string, RemoteEntry>();
   for (const entry of entries) {
@@ -150,7 +150,7 @@ function newestById(entries: readonly RemoteEntry[], owner: string): InstanceVie
   return Array.from(newest.values(), viewOf);
 }
 
-/** Drivers give the same object for an unchanged entry, so that one change in a large service costs little. */
+/** View cache. Drivers reuse the object of an unchanged entry, so one change in a large service is cheap. */
 const views = new WeakMap<RemoteEntry, InstanceView>();
 
 function viewOf(entry: RemoteEntry): InstanceView {

@@ -1,11 +1,11 @@
 import type { Clock } from "../system/clock.ts";
 import { checkPem, type Renewable, renewing } from "./secrets.ts";
 
-/** TLS to a registry server. Its certificate is always checked; no option turns that off. */
+/** TLS settings for a registry server. Certificate verification cannot be disabled. */
 export interface RegistryTlsOptions {
-  /** PEM text of the authorities to trust. Default: those that come with Node. */
+  /** Trusted CA certificates, as PEM. Default: Node's bundled CAs. */
   readonly ca?: Renewable<string | Uint8Array> | undefined;
-  /** PEM text of this client's certificate, if the server asks for one. */
+  /** Client certificate for mTLS, as PEM. */
   readonly cert?: Renewable<string | Uint8Array> | undefined;
   /** PEM text of the private key of `cert`. */
   readonly key?: Renewable<string | Uint8Array> | undefined;
@@ -26,7 +26,7 @@ export interface TlsSettings {
   readonly minVersion: "TLSv1.2";
 }
 
-/** Returns a function that gives the settings for a new connection, with certificates as they are now. */
+/** Returns a getter for the TLS settings of a new connection, with the current certificates. */
 export function tlsSettings(options: RegistryTlsOptions, clock: Clock): () => Promise<TlsSettings> {
   const { passphrase, serverName } = options;
   const sources = (["ca", "cert", "key"] as const).flatMap((name) => {
@@ -37,7 +37,7 @@ export function tlsSettings(options: RegistryTlsOptions, clock: Clock): () => Pr
     ...Object.fromEntries(await Promise.all(sources.map(async ([name, load]) => [name, await load()] as const))),
     ...(passphrase === undefined ? {} : { passphrase }),
     ...(serverName === undefined ? {} : { servername: serverName }),
-    rejectUnauthorized: true, // also where the environment says otherwise
+    rejectUnauthorized: true, // overrides NODE_TLS_REJECT_UNAUTHORIZED
     minVersion: "TLSv1.2",
   });
 }

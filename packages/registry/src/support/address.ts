@@ -1,10 +1,10 @@
 import { builtin } from "../system/builtin.ts";
 
 /**
- * Splits `host:port`, `[v6]:port` or `unix:/path`. The last one keeps its whole text as the host, with port 0. Blanks around the address are
- * left out, as in lists with a blank after each comma.
+ * Parses `host:port`, `[v6]:port` or `unix:/path`, ignoring whitespace around `host:port`. A Unix address is returned
+ * whole as the host, with port 0.
  *
- * @throws TypeError if it is none of these.
+ * @throws TypeError for any other format.
  */
 export function parseAddress(text: string): { host: string; port: number } {
   if (text.startsWith("unix:") && text.length > "unix:".length) return { host: text, port: 0 };
@@ -17,8 +17,8 @@ export function parseAddress(text: string): { host: string; port: number } {
 }
 
 /**
- * Splits `ip:port` or `[ipv6]:port`; `undefined` for anything else, such as a host name or port 0. For addresses from the network: a peer
- * must not be able to cause an exception or a name look-up.
+ * Parses `ip:port` or `[ipv6]:port`, and returns `undefined` for anything else, such as a host name or port 0. Safe for
+ * untrusted input: it never throws or triggers a DNS lookup.
  */
 export function parseIpPort(text: string): { host: string; port: number } | undefined {
   const colon = text.lastIndexOf(":");
@@ -43,7 +43,7 @@ export function isLocal(host: string): boolean {
   return isLoopback(host) || host === "localhost" || host.startsWith("unix:");
 }
 
-/** Whether the IP address is one of the machine's addresses for itself. */
+/** Whether the IP address is a loopback address. */
 export function isLoopback(address: string): boolean {
   return address.startsWith("127.") || address === "::1";
 }

@@ -2,9 +2,9 @@
 export type OptionNames<T> = Readonly<Record<keyof T, 1>>;
 
 /**
- * Refuses unknown options. Without this a misspelled one would silently have no effect.
+ * Rejects unknown options, so that a misspelled option is not silently ignored.
  *
- * @throws TypeError that names the unknown option, and lists the known ones.
+ * @throws TypeError that names the unknown option and lists the valid options.
  */
 export function checkOptions(where: string, options: object, names: object): void {
   for (const [name, value] of Object.entries(options)) {
@@ -14,9 +14,9 @@ export function checkOptions(where: string, options: object, names: object): voi
 }
 
 /**
- * Refuses times that are no times. 0 is one, and so is Infinity.
+ * Validates durations. 0 and Infinity are allowed.
  *
- * @throws RangeError that names the option.
+ * @throws RangeError that names a negative or NaN option.
  */
 export function checkTimes(times: Readonly<Record<string, number | undefined>>): void {
   for (const [name, value] of Object.entries(times)) {

@@ -9,7 +9,7 @@ import type * as os from "node:os";
 import type * as tls from "node:tls";
 import { loadBuiltin } from "@pipit/core/internal";
 
-/** The functions of `node:crypto` that this package may use. Random numbers are not among them: they are passed in. */
+/** The parts of `node:crypto` that this package may use. Randomness is excluded because it is injected. */
 interface NodeCrypto {
   readonly createCipheriv: typeof createCipheriv;
   readonly createDecipheriv: typeof createDecipheriv;
@@ -31,8 +31,8 @@ interface Builtins {
 }
 
 /**
- * Loads a module of Node when it is first needed. An `import` would load it together with the package, even in a process that never uses
- * it. Bundlers do not see this, and need not: the module is part of the runtime.
+ * Loads a Node built-in on first use, so that processes that never need it do not pay for it. Bundlers do not see the
+ * dependency, and need not.
  */
 export function builtin<Id extends keyof Builtins>(id: Id): Builtins[Id] {
   return loadBuiltin(id) as Builtins[Id];

@@ -1,13 +1,13 @@
 /**
- * Time and timers. They are always passed in, so that tests and the simulation can replace them. Unlike those of a call's clock (`Clock` of
- * `@pipit/protocol`, which serves here too), its timers never need to keep the process alive.
+ * Injectable time and timers, for tests and simulations. Unlike those of the `Clock` for calls, which also satisfies
+ * this interface, the timers never need to keep the process alive.
  *
- * The clocks of `@pipit/simulation` and of tests have these methods, and need not import this interface.
+ * The clocks of `@pipit/simulation` implement this interface structurally.
  */
 export interface Clock {
-  /** A time in milliseconds, which never goes back. Only differences have a meaning, except where an option says otherwise. */
+  /** Monotonic time in milliseconds. Only differences are meaningful, unless an option says otherwise. */
   now(): number;
-  /** Runs `fn` once after `ms` milliseconds; the returned function cancels it, and may be called at any time. */
+  /** Runs `fn` once after `ms` milliseconds. Returns a cancel function, which is safe to call at any time. */
   after(ms: number, fn: () => void): () => void;
   /** Runs `fn` at the end of this turn of the event loop, before any timer. */
   soon(fn: () => void): void;

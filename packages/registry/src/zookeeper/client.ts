@@ -21,28 +21,28 @@ const recursiveWatch = 1;
 /** Options of {@link ZooKeeperClient}. */
 export interface ZooKeeperClientOptions {
   readonly servers: readonly { readonly host: string; readonly port: number }[];
-  /** Gives the settings for a new connection. Absent without TLS. */
+  /** Returns the TLS settings for a new connection. Absent without TLS. */
   readonly tls: (() => Promise<TlsSettings>) | undefined;
-  /** Gives `user:password` for a new connection. Nodes are then created for this user only. */
+  /** Returns `user:password` for digest auth. Created znodes are then restricted to this user. */
   readonly digest: (() => Promise<string>) | undefined;
   /** How long the session, and with it the ephemeral nodes, outlive the connection, in milliseconds. */
   readonly sessionTimeoutMs: number;
   readonly clock: Clock;
 }
 
-/** What is in a node. */
+/** The data and metadata of a znode. */
 export interface ZooKeeperNode {
   readonly data: string;
-  /** The session that it lives as long as; 0 if it stays for ever. */
+  /** Id of the session that owns this ephemeral znode; 0 if it is persistent. */
   readonly owner: bigint;
-  /** Counts changes of its data. */
+  /** The data version, incremented by each write. */
   readonly version: number;
 }
 
 /**
- * A client for ZooKeeper 3.6 or newer, with what registries need: nodes, ephemeral nodes, and changes below a node.
+ * A minimal client for ZooKeeper 3.6 or newer: persistent and ephemeral znodes, and recursive watches.
  *
- * It connects when it is first used. After that it keeps its session, by connecting again to any of the servers.
+ * It connects on first use, and keeps its session by reconnecting to any of the servers.
  */
 export class ZooKeeperClient {
   readonly #options: ZooKeeperClientOptions;
@@ -59,7 +59,7 @@ export class ZooKeeperClient {
     this.#session = this.#newSession();
   }
 
-  /** Resolves when the present session has ended, and its ephemeral nodes with it. Connects if there is no session yet. */
+  /** Connects if needed. `ended` resolves when the current session, with its ephemeral znodes, has ended. */
   async session(): Promise<{ readonly ended: Promise<void> }> {
     await this.#connect();
     return { ended: new Promise((resolve) => this.#onSessionEnded.push(resolve)) };
@@ -74,13 +74,13 @@ export class ZooKeeperClient {
     });
   }
 
-  /** Creates a node that stays, and those above it, unless they exist. */
+  /** Creates a persistent znode and any missing ancestors. */
   async createFolder(path: string): Promise<void> {
     const create = (): Promise<void> => this.create(path, "", { isEphemeral: false });
     try {
       await unless(zooKeeperCodes.nodeExists, create());
     } catch (error) {
-      // From below, since the user may have no rights above.
+      // Work bottom-up, since the user may lack permissions on ancestors.
       const parent = path.slice(0, path.lastIndexOf("/"));
       if (!hasCode(error, zooKeeperCodes.noNode) || parent === "") throw error;
       await this.createFolder(parent);
@@ -89,10 +89,10 @@ export class ZooKeeperClient {
   }
 
   /**
-   * Replaces the data of a node.
+   * Replaces the data of a znode.
    *
-   * @param version if given, the one that is replaced
-   * @throws ZooKeeperError, with the code `noNode` if it does not exist, and `badVersion` if it has another version
+   * @param version the expected version, for compare-and-set
+   * @throws ZooKeeperError with the code `noNode` if it does not exist, or `badVersion` on a version mismatch
    */
   async write(path: string, data: string, version = -1): Promise<void> {
     await this.#request(operations.setData, path, (to) => to.text(path).text(data).int(version));
@@ -114,14 +114,14 @@ export class ZooKeeperClient {
     );
     if (reader === undefined) return undefined;
     const data = reader.text();
-    // The two transactions and two times of its creation and last change, and three versions.
+    // Stat: czxid, mzxid, ctime, mtime, then version, cversion and aversion.
     for (let count = 0; count < 4; count += 1) reader.long();
     const version = reader.int();
     for (let count = 0; count < 2; count += 1) reader.int();
     return { data, owner: reader.long(), version };
   }
 
-  /** The names of the nodes directly below one; none if it does not exist. */
+  /** Returns the names of a znode's children, or an empty list if it does not exist. */
   async children(path: string): Promise<string[]> {
     const reader = await unless(
       zooKeeperCodes.noNode,
@@ -131,8 +131,8 @@ export class ZooKeeperClient {
   }
 
   /**
-   * Follows all nodes below `path` until `signal` fires. First gives nothing, once the server watches; then the paths that were created,
-   * changed or deleted since.
+   * Watches all znodes below `path` until `signal` aborts. Yields an empty set once the watch is registered, then the
+   * paths created, changed or deleted since the previous yield.
    *
    * @throws Error if the connection breaks
    */
@@ -150,7 +150,7 @@ export class ZooKeeperClient {
     } finally {
       signal.removeEventListener("abort", watch.wake);
       this.#watches.delete(watch);
-      // The server has one watch for all who follow the same path.
+      // All watchers of a path share one watch on the server.
       const isLast = !Array.from(this.#watches).some((other) => other.path === path);
       if (isLast) {
         connection.request(operations.removeWatches, path, (to) => to.text(path).int(anyWatcher)).catch(() => {});
@@ -173,7 +173,9 @@ export class ZooKeeperClient {
   close(): void {
     this.#isClosed = true;
     this.#cancelReconnect?.();
-    this.#connection?.then((connection) => connection.end(new Error("The client was closed"))).catch(() => {});
+    this.#connection
+      ?.then((connection) => connection.end(new Error("The ZooKeeper client was closed")))
+      .catch(() => {});
   }
 
   async #request(operation: number, path: string, write: (to: JuteWriter) => void): Promise<JuteReader> {
@@ -181,7 +183,7 @@ export class ZooKeeperClient {
   }
 
   #connect(): Promise<ZooKeeperConnection> {
-    if (this.#isClosed) return Promise.reject(new Error("The client was closed"));
+    if (this.#isClosed) return Promise.reject(new Error("The ZooKeeper client was closed"));
     this.#connection ??= this.#open().catch((error: unknown) => {
       this.#connection = undefined;
       this.#reconnectLater();
@@ -225,7 +227,7 @@ export class ZooKeeperClient {
     this.#reconnectLater();
   }
 
-  /** While somebody has ephemeral nodes, the session must not expire. */
+  /** Reconnects while ephemeral znodes may exist, so that the session does not expire. */
   #reconnectLater(): void {
     if (this.#isClosed || this.#onSessionEnded.length === 0) return;
     this.#cancelReconnect?.();
@@ -237,7 +239,7 @@ export class ZooKeeperClient {
   }
 }
 
-/** The changes below a path that nobody has taken yet. */
+/** Buffers the changed paths of one watch until they are consumed. */
 class Watch {
   readonly path: string;
   #changed = new Set<string>();

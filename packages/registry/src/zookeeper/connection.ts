@@ -6,15 +6,15 @@ import { sharedLookup } from "../remote/look-up.ts";
 import type { TlsSettings } from "../remote/tls.ts";
 import { JuteFrames, JuteReader, JuteWriter } from "./jute.ts";
 
-/** Longest time until the server has accepted a connection, in milliseconds. */
+/** Connect timeout, including the session handshake, in milliseconds. */
 const connectTimeoutMs = 5_000;
 
 /** A session at the server, which outlives connections. */
 export interface ZooKeeperSession {
-  /** 0 for a new one. */
+  /** The session id; 0 requests a new session. */
   readonly id: bigint;
   readonly password: Uint8Array;
-  /** How long it lives without a connection, in milliseconds. */
+  /** How long the session survives without a connection, in milliseconds. */
   readonly timeoutMs: number;
 }
 
@@ -23,23 +23,23 @@ export interface ConnectionOptions {
   readonly host: string;
   readonly port: number;
   readonly tls: TlsSettings | undefined;
-  /** `user:password`, if the server knows users. */
+  /** `user:password` for digest authentication. */
   readonly digest: string | undefined;
   readonly session: ZooKeeperSession;
   readonly clock: Clock;
   /** A watched node was created, deleted or changed. */
   readonly onEvent: (path: string) => void;
-  /** The connection has ended. All its requests have failed before. */
+  /** Called when the connection ends, after all pending requests have been rejected. */
   readonly onClosed: (error: Error) => void;
 }
 
-/** Numbers of requests that have no answer of their own. */
+/** Reserved xids, for messages that are not responses to ordinary requests. */
 const xids = { event: -1, ping: -2, auth: -4 };
 const operations = { ping: 11, auth: 100 };
-/** The server does not accept the credentials. */
+/** ZooKeeper's AUTHFAILED error code. */
 const authFailed = -115;
 
-/** The server has refused a request. */
+/** An error response from ZooKeeper. */
 export class ZooKeeperError extends Error {
   override readonly name = "ZooKeeperError";
   readonly code: number;
@@ -50,12 +50,12 @@ export class ZooKeeperError extends Error {
   }
 }
 
-/** Codes that callers tell apart. */
+/** The ZooKeeper error codes that callers handle. */
 export const zooKeeperCodes = { noNode: -101, noAuth: -102, badVersion: -103, nodeExists: -110, sessionExpired: -112 };
 const names: Readonly<Record<number, string>> = {
   [-101]: " (no such node)",
   [-102]: " (missing rights)",
-  [-103]: " (changed by others)",
+  [-103]: " (version mismatch)",
   [-110]: " (the node exists)",
   [-112]: " (session expired)",
 };
@@ -68,7 +68,7 @@ interface Waiting {
 
 /** One connection to one server, for one session. */
 export class ZooKeeperConnection {
-  /** As the server has accepted it. */
+  /** The session as negotiated with the server. */
   readonly session: ZooKeeperSession;
   readonly #socket: Socket;
   readonly #clock: Clock;
@@ -99,7 +99,7 @@ export class ZooKeeperConnection {
     return new Promise((resolve, reject) => this.#waiting.set(this.#lastXid, { path, resolve, reject }));
   }
 
-  /** @internal A message has come. */
+  /** @internal Handles a received frame. */
   receive(frame: Buffer, onEvent: (path: string) => void): void {
     this.#heardAtMs = this.#clock.now();
     const reader = new JuteReader(frame);
@@ -133,13 +133,15 @@ export class ZooKeeperConnection {
     this.#onClosed(error);
   }
 
-  /** The server answers each ping. If it has been silent for most of the session's time, the connection is dead. */
+  /** Keepalive: closes the connection if nothing was received for more than half the session timeout. */
   #schedulePing(): void {
     const { timeoutMs } = this.session;
     this.#cancelPing = this.#clock.after(timeoutMs / 3, () => {
       if (this.#clock.now() - this.#heardAtMs > timeoutMs / 2) {
         return this.end(
-          new Error(`ZooKeeper has been silent for ${Math.round(this.#clock.now() - this.#heardAtMs)} ms`),
+          new Error(
+            `ZooKeeper keepalive timeout: no response for ${Math.round(this.#clock.now() - this.#heardAtMs)} ms`,
+          ),
         );
       }
       this.#socket.write(new JuteWriter().int(xids.ping).int(operations.ping).frame());
@@ -151,7 +153,7 @@ export class ZooKeeperConnection {
 /**
  * Opens a connection for a session.
  *
- * @throws ZooKeeperError with the code `sessionExpired` if the server does not know the session any more, Error if it does not answer
+ * @throws ZooKeeperError with the code `sessionExpired`, or Error if the server does not respond
  */
 export function connectZooKeeper(options: ConnectionOptions): Promise<ZooKeeperConnection> {
   const { host, port, tls, digest, session, clock, onEvent } = options;
@@ -188,7 +190,7 @@ export function connectZooKeeper(options: ConnectionOptions): Promise<ZooKeeperC
         fail(error as Error);
       }
     });
-    // The last transaction seen is always 0: a server that has lost its data would refuse a newer one, without a word.
+    // lastZxidSeen is always 0: a server that lost its data would silently reject a higher zxid.
     const hello = new JuteWriter().int(0).long(0n).int(session.timeoutMs).long(session.id).bytes(session.password);
     socket.write(hello.bool(false).frame());
     if (digest === undefined) return;

@@ -8,7 +8,7 @@ import { ZooKeeperError, zooKeeperCodes } from "./connection.ts";
 export interface ZooKeeperDriverOptions {
   readonly client: ZooKeeperClient;
   readonly server: string;
-  /** The node below which all entries are, such as `/pipit`. */
+  /** The parent znode of all entries, such as `/pipit`. */
   readonly root: string;
   readonly ttlMs: number;
 }
@@ -35,7 +35,7 @@ async function openSession(client: ZooKeeperClient, folderOf: (service: string) 
       const data = encodeEntry(entry);
       const known = await client.read(path);
       if (known !== undefined && client.owns(known)) return client.write(path, data);
-      // A node of an earlier session would vanish with it.
+      // A znode of an earlier session would be deleted when that session expires.
       if (known !== undefined) await client.remove(path);
       try {
         await client.create(path, data, { isEphemeral: true });

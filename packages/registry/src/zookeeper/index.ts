@@ -12,18 +12,18 @@ export type { ZooKeeperServerOptions } from "./open-client.ts";
 
 /** Options of {@link zookeeperRegistry}. */
 export interface ZookeeperRegistryOptions extends RemoteRegistryOptions, ZooKeeperServerOptions {
-  /** The node below which all entries are. Default `/pipit`. Registries with different roots know nothing of each other. */
+  /** The parent znode of all entries. Default `/pipit`. Registries with different roots are isolated. */
   readonly root?: string | undefined;
 }
 
 /**
- * Creates a registry that is kept in ZooKeeper 3.6 or newer.
+ * Creates a registry backed by ZooKeeper 3.6 or newer.
  *
- * While ZooKeeper is away, the last known instances stay, and calls go on. Own instances are registered again when it is back.
+ * During an outage, calls continue with the last known instances. Local instances are re-registered afterwards.
  *
  * @example
  * const registry = zookeeperRegistry({ servers: ["zk-1:2181", "zk-2:2181", "zk-3:2181"] });
- * @throws TypeError or RangeError that names the wrong option
+ * @throws TypeError or RangeError that names the invalid option
  */
 export function zookeeperRegistry(options: ZookeeperRegistryOptions = {}): Registry {
   checkRemoteOptions("zookeeperRegistry", options, { ...zooKeeperServerOptionNames, root: 1 });

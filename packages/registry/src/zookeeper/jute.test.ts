@@ -33,7 +33,7 @@ test("a length that cannot be true is refused before memory is taken", () => {
   for (const length of [-1, 2 ** 30]) {
     const bytes = Buffer.alloc(8);
     bytes.writeInt32BE(length);
-    assert.throws(() => new JuteFrames().push(bytes), /is not one of ZooKeeper/);
+    assert.throws(() => new JuteFrames().push(bytes), /Invalid ZooKeeper message length/);
   }
   const short = new JuteWriter().int(100).int(1).frame().subarray(4);
   assert.throws(() => new JuteReader(short).bytes(), RangeError);

@@ -1,4 +1,4 @@
-/** Writes the fields of a ZooKeeper message: big-endian numbers, and texts and bytes with their length before them. */
+/** Writes ZooKeeper's Jute format: big-endian numbers, and length-prefixed strings and bytes. */
 export class JuteWriter {
   readonly #parts: Buffer[] = [];
 
@@ -31,7 +31,7 @@ export class JuteWriter {
     return this.bytes(Buffer.from(value));
   }
 
-  /** The message with its length before it, as it is sent. */
+  /** Returns the message with its length prefix. */
   frame(): Buffer {
     const body = Buffer.concat(this.#parts);
     const length = Buffer.alloc(4);
@@ -62,7 +62,7 @@ export class JuteReader {
   /** A length of −1 stands for no bytes at all. */
   bytes(): Buffer {
     const length = Math.max(0, this.int());
-    if (this.#at + length > this.#bytes.length) throw new RangeError("A ZooKeeper message is shorter than it says");
+    if (this.#at + length > this.#bytes.length) throw new RangeError("Truncated ZooKeeper message");
     this.#at += length;
     return this.#bytes.subarray(this.#at - length, this.#at);
   }
@@ -81,18 +81,21 @@ export class JuteReader {
 /** Longest message that is accepted. A list of a service with 100,000 instances has 8 MB. */
 const maxFrameBytes = 16 * 1024 * 1024;
 
-/** Cuts received bytes into messages. */
+/** Splits a byte stream into length-prefixed messages. */
 export class JuteFrames {
   #rest: Buffer = Buffer.alloc(0);
 
-  /** The messages that are complete now. @throws RangeError if one is too long, or the peer speaks another protocol */
+  /**
+   * Returns the completed messages.
+   * @throws RangeError if a length is invalid, as with a non-ZooKeeper peer
+   */
   push(bytes: Buffer): Buffer[] {
     let rest = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
     const frames: Buffer[] = [];
     while (rest.length >= 4) {
       const length = rest.readInt32BE(0);
       if (length < 0 || length > maxFrameBytes) {
-        throw new RangeError(`Received a message of ${length} bytes, which is not one of ZooKeeper`);
+        throw new RangeError(`Invalid ZooKeeper message length of ${length} bytes`);
       }
       if (rest.length < 4 + length) break;
       frames.push(rest.subarray(4, 4 + length));

@@ -7,7 +7,7 @@ import { type RegistryTlsOptions, tlsSettings } from "../remote/tls.ts";
 import { systemClock } from "../system/system-clock.ts";
 import { ZooKeeperClient } from "./client.ts";
 
-/** Where ZooKeeper is, and how to be let in. */
+/** Connection and authentication options for ZooKeeper. */
 export interface ZooKeeperServerOptions {
   /** The ensemble's servers, such as `zk-1:2181`. Default `127.0.0.1:2181`. */
   readonly servers?: readonly string[] | undefined;
@@ -15,9 +15,9 @@ export interface ZooKeeperServerOptions {
   readonly user?: string | undefined;
   /** Password of `user`: a string, or a function that is called for each connection. */
   readonly password?: Renewable<string> | undefined;
-  /** Certificates, for the servers' secure ports. `{}` trusts the authorities that come with Node. Default: no TLS. */
+  /** TLS settings for the servers' secure ports. `{}` trusts Node's bundled CAs. Default: no TLS. */
   readonly tls?: RegistryTlsOptions | undefined;
-  /** How long the instances of a process that has vanished stay, in milliseconds. The servers have limits for it. Default 10,000. */
+  /** Session timeout: how long a crashed process's instances stay, in ms. Servers may clamp it. Default 10,000. */
   readonly ttlMs?: number | undefined;
 }
 
@@ -30,18 +30,18 @@ export const zooKeeperServerOptionNames: Readonly<Record<keyof ZooKeeperServerOp
   ttlMs: 1,
 };
 
-/** What a driver needs of ZooKeeper. */
+/** A ZooKeeper client with the settings that a driver needs. */
 export interface OpenedZooKeeper {
   readonly client: ZooKeeperClient;
-  /** The servers in error messages. */
+  /** Describes the servers in error messages. */
   readonly server: string;
   readonly ttlMs: number;
 }
 
 /**
- * Makes a client from the options of users, and checks the root of their entries.
+ * Validates the user's options and the root path, and creates a client.
  *
- * @throws TypeError or RangeError that names the wrong option
+ * @throws TypeError or RangeError that names the invalid option
  */
 export function openZooKeeper(
   options: ZooKeeperServerOptions & Pick<RemoteRegistryOptions, "clock" | "random">,

@@ -620,7 +620,7 @@ test("what was removed takes no place: a member may write and remove new keys fo
       wanted,
     );
   for (const key of ["x", "y"]) owner.core.put(key, new Uint8Array([1]), world.nowMs);
-  assert.throws(() => owner.core.put("z", new Uint8Array([1]), world.nowMs), /has 8 records, the limit/);
+  assert.throws(() => owner.core.put("z", new Uint8Array([1]), world.nowMs), /has reached the limit of 8 records/);
 });
 
 test("random writes of all members converge to what their owners hold, under loss", () => {

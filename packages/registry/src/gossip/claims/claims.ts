@@ -1,6 +1,6 @@
 /**
- * Applies what other members claim: {@link Claims.apply} is the only place where an update from outside changes the member table. Also
- * emits the events that follow from a change, and forgets members that have been gone for long.
+ * Applies membership updates from peers. {@link Claims.apply} is the only path by which a remote update changes the
+ * member table. Also emits the resulting events and reaps long-dead members.
  */
 import type { Reader } from "../wire/bytes.ts";
 import { maxGeneration } from "../interface/config.ts";
@@ -22,11 +22,11 @@ import type { Refuter } from "./refuter.ts";
 import type { Prober } from "../probes/prober.ts";
 import { type RecordStore, rumorSubject } from "./record-store.ts";
 
-/** Bounds of the period at which old members and tombstones are dropped. */
+/** Bounds of the interval at which dead members and tombstones are reaped. */
 const minCleanupPeriodMs = 1_000;
 const maxCleanupPeriodMs = 60_000;
 
-/** The parts of the core that must hear of changed members. */
+/** The components that are notified of membership changes. */
 export interface ClaimsParts {
   readonly prober: Prober;
   readonly suspicions: Suspicions;
@@ -46,7 +46,7 @@ export class Claims {
     this.#cleanup = new Deadline((nowMs) => this.#onCleanup(nowMs), false);
   }
 
-  /** Starts to forget members that have been gone for long. */
+  /** Starts the periodic reaping of dead members. */
   start(nowMs: number): void {
     this.#node.heap.set(this.#cleanup, nowMs + this.#cleanupPeriodMs());
   }
@@ -60,7 +60,7 @@ export class Claims {
     const known = node.table.byTag(update.tagHigh, update.tagLow);
     const rank = update.rank & rankBits;
     if (known !== undefined && known !== node.self) {
-      // Most updates are old news. They are dropped before the rest is decoded.
+      // Most updates are stale, and are dropped before the remaining fields are decoded.
       if (update.incarnation < known.incarnation) return;
       if (update.incarnation === known.incarnation && rank <= known.rank) {
         if (rank === Rank.suspect && known.rank === Rank.suspect && reader.ok && known.suspicion !== undefined) {
@@ -78,9 +78,9 @@ export class Claims {
   }
 
   /**
-   * Applies an update if it is newer than what is known of the member. Returns whether it was.
+   * Applies an update if it is newer than the member's known state. Returns whether it was applied.
    *
-   * @param news how to gossip it on: the bytes in which it arrived, "gossip" to encode it anew, or "quiet" for not at all.
+   * @param news how to rebroadcast it: the received bytes, "gossip" to re-encode it, or "quiet" for no broadcast.
    */
   apply(update: Update, news: Uint8Array | "gossip" | "quiet", nowMs: number): boolean {
     const node = this.#node;
@@ -112,12 +112,12 @@ export class Claims {
     this.changed(member, was, generation, records);
     if (news === "gossip") node.gossipMember(member);
     else if (news !== "quiet") node.gossipUpdate(member, news);
-    // An observer only repeats what a member told it. If it remembered this death, it would not believe the next member, which may know better.
+    // An observer keeps no tombstones: they would make it reject a better-informed member's update.
     if (node.observer && !member.live) this.#forget(member, nowMs);
     return true;
   }
 
-  /** Updates the other parts and emits events after a member changed. `was`, `generation` and `records` are those before the change. */
+  /** Notifies components and emits events after a member changed. The other arguments are its previous values. */
   changed(
     member: Member,
     was: number | undefined,
@@ -129,7 +129,7 @@ export class Claims {
     const wasLive = was !== undefined && was <= Rank.suspect;
     if (member.live) prober.add(member);
     else node.news.drop(rumorSubject(member));
-    // The death of a member that was never known here as live is no event.
+    // No event for the death of a member that this node never saw alive.
     if (was === undefined && !member.live) return;
     node.effects.event({
       type: "member",
@@ -142,7 +142,7 @@ export class Claims {
     if (!wasLive && member.live && !isNewLife) recordStore.onOwnerBack(member);
   }
 
-  /** Forgets the member that has been gone longest if the table is full. False if all are live. */
+  /** Evicts the longest-dead member if the table is full. Returns false if all members are live. */
   #makeRoom(nowMs: number): boolean {
     const node = this.#node;
     const table = node.table;

@@ -1,10 +1,10 @@
 /**
- * The service records of all members. Only the owner writes its records. Each write gets the next version of the owner's counter, and a
- * deletion leaves a tombstone.
+ * The service records of all members. Only the owner writes its records. Each write increments the owner's version, and
+ * a deletion leaves a tombstone.
  *
- * Changes spread by rumors. The rumor of a small change contains the records. That of a large change contains only the owner's new version:
- * a member that hears it fetches the records by stream from the sender of the rumor, and only then gossips the rumor on, so that the
- * records are sent to each member once. This has the versions of Scuttlebutt, but not its digests of all members in each round.
+ * Changes spread as rumors. A small change is inlined in the rumor. A large change carries only the new version: the
+ * receiver pulls the records from the sender over a stream before forwarding the rumor, so each member receives them
+ * once. Versioning follows Scuttlebutt, without its per-round digests.
  */
 import { noBytes, type Reader, sameBytes, Writer } from "../wire/bytes.ts";
 import type { Member } from "../node/members.ts";
@@ -22,30 +22,30 @@ import {
 import { type Node, streamChunkBytes } from "../node/node.ts";
 import type { OwnedRecord, RecordChange } from "../interface/types.ts";
 
-/** If a member has sent no records for this long after a request, another one may be asked. */
+/** How long to wait for a pull response before asking another member. */
 const pullTimeoutMs = 2_000;
-/** Most owners whose records one request asks for. */
+/** Maximum number of owners per pull request. */
 const maxPulls = 2_048;
-// Flags of a `records` message: it begins with the owner's first record, to replace all known ones; it is the last of several.
+// Flags of a `records` message: it replaces all known records of the owner; it is the last chunk.
 const resetFlag = 1;
 const lastFlag = 2;
 const scratch = new Writer(2_048, 65_536);
 
 interface StoredRecord extends RecordEntry {
-  /** When it was written or received here. Decides when a tombstone is dropped. */
+  /** Time of the local write or receipt, used to expire tombstones. */
   readonly sinceMs: number;
 }
 
 export class RecordStore {
   readonly #node: Node;
-  /** Records in the current rumor about this node's changes; undefined if they are too long for it. */
+  /** Records inlined in the current rumor about local changes; undefined if they are too large. */
   #inline: RecordEntry[] | undefined = [];
-  /** Version before the first of them. */
+  /** The version preceding the first inlined record. */
   #inlineBase = 0;
   #inlineBytes = 0;
-  /** Records from before a replacement of all that is still arriving. */
+  /** Previous records of owners whose full resync is in progress. */
   readonly #beforeReset = new Map<Member, Map<string, RecordEntry>>();
-  /** Owners whose records are being fetched because of a rumor, which is gossiped on once they have arrived. */
+  /** Owners whose rumor is forwarded once their records have been pulled. */
   readonly #rumorsToForward = new Set<Member>();
 
   constructor(node: Node) {
@@ -77,10 +77,12 @@ export class RecordStore {
       throw new RangeError(`Cannot register "${key}": its record has ${size} bytes, the limit is ${limit}`);
     const stored = node.self.records?.get(key);
     if (stored?.value !== undefined && sameBytes(stored.value, value)) return;
-    // If tombstones take up the limit, they are dropped early. Otherwise an owner that often registers and releases would be refused.
+    // Drop tombstones early at the limit, or an owner that often registers and releases would be rejected.
     if (stored === undefined && this.#isFull(node.self)) this.dropTombstones(node.self, Number.POSITIVE_INFINITY);
     if (stored === undefined && this.#isFull(node.self))
-      throw new RangeError(`Cannot register "${key}": this member has ${node.timing.maxRecords} records, the limit`);
+      throw new RangeError(
+        `Cannot register "${key}": this member has reached the limit of ${node.timing.maxRecords} records`,
+      );
     this.#writeOwn(entry, nowMs);
   }
 
@@ -111,7 +113,7 @@ export class RecordStore {
     this.#gossipRumor(self, this.#inline === undefined ? self.recordVersion : this.#inlineBase, this.#inline ?? []);
   }
 
-  /** Announces all records of this node again, after its start or a change of its generation. */
+  /** Rebroadcasts all local records, after startup or a generation change. */
   gossipAll(nowMs: number): void {
     const self = this.#node.self;
     if (self.recordVersion === 0) return;
@@ -226,7 +228,7 @@ export class RecordStore {
     for (const entry of owner.records?.values() ?? []) if (entry.value !== undefined) this.#emit(owner, entry);
   }
 
-  /** Asks a peer for the records of these owners that are newer than those known here. */
+  /** Requests newer records of `owners` from a peer. */
   pull(owners: readonly Member[], from: string, salt: Uint8Array | undefined, nowMs: number): void {
     const node = this.#node;
     const wanted = owners.filter((member) => nowMs >= member.pullingUntilMs).slice(0, maxPulls);
@@ -254,7 +256,7 @@ export class RecordStore {
     }
   }
 
-  /** Sends an owner's records after `version`; all of them if tombstones after that version have been dropped. */
+  /** Sends an owner's records newer than `version`, or all records if newer tombstones were already dropped. */
   #sendSince(owner: Member, version: number, to: string, salt: Uint8Array | undefined): void {
     const reset = version < owner.forgottenVersion;
     const since = reset ? 0 : version;
@@ -305,10 +307,10 @@ export class RecordStore {
     const forgotten = reader.u32();
     const entries = this.#readRecords(reader, reader.u16());
     if (!reader.ok || entries === undefined || owner === undefined || owner === node.self) return;
-    // An owner that is gone meanwhile has no records to announce.
+    // Ignore the records of an owner that has died or left in the meantime.
     if (!owner.live || version <= owner.recordVersion) return;
     if ((flags & resetFlag) !== 0) {
-      // Includes what was known before an earlier reset that was not completed.
+      // Keep the records saved by an earlier, incomplete resync.
       this.#beforeReset.set(owner, new Map([...(this.#beforeReset.get(owner) ?? []), ...(owner.records ?? [])]));
       owner.records = new Map();
       owner.recordVersion = 0;
@@ -325,7 +327,7 @@ export class RecordStore {
     node.table.rehash(owner, nowMs);
   }
 
-  /** All records of the owner have been replaced: emits the removal of those that are gone. */
+  /** Completes a full resync: emits a removal for each record that no longer exists. */
   #endReset(owner: Member): void {
     const before = this.#beforeReset.get(owner);
     if (before === undefined) return;

@@ -1,11 +1,11 @@
 /**
- * Answers what other members say about this node.
+ * Handles updates about the local node.
  *
- * - Called suspect or dead, it refutes with a higher incarnation (SWIM, section 4.2).
- * - If the cluster remembers an earlier start of it with the same or a later generation, because the clock has gone back since, it continues
- *   with a generation above that.
- * - If another living process has the same id, the newer generation wins, or else the higher address. The other process stops. If both
- *   announce the same address, the one that pings reach there wins.
+ * - A suspect or dead claim is refuted with a higher incarnation (SWIM, section 4.2).
+ * - If the cluster remembers an earlier run with the same or a later generation (the clock went back), the node
+ *   continues with a higher generation.
+ * - If another live process has the same id, the newer generation wins, then the higher address, and the loser stops.
+ *   If both advertise the same address, the process that answers pings there wins.
  */
 import { maxGeneration } from "../interface/config.ts";
 import { Deadline } from "../node/deadline-heap.ts";
@@ -14,31 +14,29 @@ import { Rank, type Update } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";
 import type { Pinger } from "../probes/pinger.ts";
 
-/**
- * Least time between two refutations or changes of the generation, so that two hosts with the same address do not flood the cluster.
- */
+/** Minimum interval between refutations or generation changes, so that an address conflict cannot flood the cluster. */
 const refuteIntervalMs = 100;
 /**
- * The members that remember former selves of this node tell it of them within this time. Shorter than `refuteIntervalMs`, before which no living
- * process answers to a new generation.
+ * Time within which peers report earlier runs of this node. Shorter than `refuteIntervalMs`, the earliest that a live
+ * process can react to a new generation.
  */
 const formerSelvesMs = 50;
 /** The cluster notices any death within this many times `frozenTimeoutMs`. */
 const deathNoticedFactor = 3;
 
-/** Another process that seems to have this node's id, and would win. */
+/** Another process that appears to have this node's id and would win the conflict. */
 interface Rival {
   readonly member: Member;
   readonly sinceMs: number;
   readonly sequence: number;
-  /** Stops this node. Set once the process is known to live: the message that tells so is handled to its end before. */
+  /** Stops this node once the other process proves alive. Deferred so that the current message is fully handled. */
   readonly defeat: Deadline;
 }
 
 export interface RefuterEvents {
   /** This node has a new generation: its records must be announced again. */
   generationChanged(nowMs: number): void;
-  /** Another process has won the id: everything must stop. */
+  /** This node lost an id conflict and must stop. */
   conflictLost(): void;
 }
 
@@ -48,13 +46,13 @@ export class Refuter {
   readonly #events: RefuterEvents;
   readonly #timer: Deadline;
   #lastRefuteMs = Number.NEGATIVE_INFINITY;
-  /** Latest generation of a former start of this member, if it is not below the present one. */
+  /** Highest generation of an earlier run of this member, if it is not below the current generation. */
   #formerGeneration = -1;
-  /** When this node first took the place of its former selves. */
+  /** When this node first superseded an earlier run. */
   #tookPlaceMs = Number.POSITIVE_INFINITY;
   #rival: Rival | undefined;
   #askedRivalMs = Number.NEGATIVE_INFINITY;
-  /** The rival at this node's own address does not answer there: it is another former self. */
+  /** Fires if a conflicting process at this node's own address does not respond, which marks it as an earlier run. */
   readonly #rivalSilence: Deadline;
 
   constructor(node: Node, pinger: Pinger, events: RefuterEvents) {
@@ -75,7 +73,8 @@ export class Refuter {
     if (node.observer || update.generation < self.generation) return;
     if (update.generation === self.generation && update.incarnation < self.incarnation) return;
     const elsewhere = update.address !== self.address;
-    // A former self at this address is dead, and its generation stays as it was. One that was overtaken, and then has a later one, may be alive.
+    // An earlier run at this address is dead and cannot raise its generation. A process that raises it after being
+    // superseded may be alive.
     const mayLive = update.rank <= Rank.suspect && (elsewhere || nowMs - this.#tookPlaceMs > formerSelvesMs);
     if (mayLive && beats(update, self)) this.#askRival(update, nowMs);
     else if (elsewhere || update.generation > self.generation || update.incarnation > self.incarnation)
@@ -84,8 +83,8 @@ export class Refuter {
   }
 
   /**
-   * This member ran before, with a clock that was ahead of the present one, or with the same generation. It takes a later one: otherwise others
-   * would take its records for old versions of those from before.
+   * Handles an earlier run with the same or a higher generation by moving to a higher generation. Otherwise peers would
+   * treat the new records as outdated versions of the old records.
    */
   onFormerSelf(formerGeneration: number, nowMs: number): void {
     if (formerGeneration >= maxGeneration) return;
@@ -123,16 +122,16 @@ export class Refuter {
   }
 
   /**
-   * Another process may have this id and win, or may have had it and be dead already: perhaps this member itself, before it started again here.
-   * So the process is asked. If it is dead, this node will hear so from others, and take a later generation.
+   * Pings a process that has this node's id and would win the conflict. It may already be dead, for example an earlier
+   * run of this member. Peers then report its death, and this node moves to a higher generation.
    */
   #askRival(update: Update, nowMs: number): void {
     const { phase, timing, heap } = this.#node;
-    // One question at a time, whatever the claims: each of them could name another address to connect to.
+    // Rate-limited, because each claim could name a different address to connect to.
     if (phase !== "running" || nowMs - this.#askedRivalMs < timing.reportIntervalMs) return;
     this.#askedRivalMs = nowMs;
     const rival = this.#rivalOf(update, nowMs);
-    // Still said to be alive after so long, it lives, and only this node cannot reach it.
+    // If peers still report it alive after this long, it is alive and only unreachable from this node.
     if (nowMs - rival.sinceMs > deathNoticedFactor * timing.frozenTimeoutMs) heap.set(rival.defeat, nowMs);
     else this.#pinger.streamPing(rival.member, rival.sequence, false);
     if (update.address === this.#node.self.address) heap.set(this.#rivalSilence, nowMs + timing.probeTimeoutMs);
@@ -156,7 +155,7 @@ export class Refuter {
 
   #giveWay(rival: Member): void {
     const node = this.#node;
-    // If it answers late, after this node has taken a later generation, it is the rival that gives way.
+    // If the response arrives after this node moved to a higher generation, the other process loses.
     if (node.phase !== "running" || !beats(rival, node.self)) return;
     node.phase = "stopped";
     this.#events.conflictLost();
@@ -166,7 +165,7 @@ export class Refuter {
   }
 }
 
-/** Whether the first of two living processes with one id keeps it. */
+/** Whether `one` wins the id conflict against `other`. */
 function beats(one: Update | Member, other: Member): boolean {
   return one.generation === other.generation ? one.address > other.address : one.generation > other.generation;
 }

@@ -1,18 +1,17 @@
 /**
- * Decides whether a member that does not answer is dead: a suspicion first, then its confirmation by peers. The accusers of a member are
- * those whose own probes of it have failed.
+ * Decides whether an unresponsive member is dead: first a suspicion, then a confirmation by peers. A member's accusers
+ * are the members whose own probes of it failed.
  *
- *   alive ──accused──▶ suspect ──timeout──▶ being confirmed ──reached by nobody──▶ dead
- *     ▲                   │ ▲                      │
- *     └──── refuted ──────┘ └──── it answered ─────┘
+ * alive → suspect (accused) → confirming (timeout) → dead (reached by no peer). A refutation returns the member to
+ * alive, and a response during confirmation returns it to suspect.
  *
  * Differences from SWIM and Lifeguard:
  *
- * - A member is declared dead only after this node has asked peers about it, and has pinged it once more, over streams.
- * - Members whose own probe failed confirm first; those that only heard of the suspicion wait longer.
- * - If the member's kernel accepts a stream but nothing answers, the process is frozen, not dead, and gets more time. So does every member
- *   if this node itself has received nothing.
- * - If the member's host refuses streams to its port from two members, its process has ended, and it is declared dead at once.
+ * - Before declaring a member dead, this node queries peers and pings the member once more, over streams.
+ * - Accusers confirm first; members that only heard of the suspicion wait longer.
+ * - A member whose kernel accepts a stream but does not respond is frozen, not dead, and gets more time. So does every
+ *   member while this node receives no packets at all.
+ * - If the member's host refuses connections from two members, the process has exited and is declared dead at once.
  */
 import type { Reader } from "../wire/bytes.ts";
 import { Deadline } from "../node/deadline-heap.ts";
@@ -22,23 +21,23 @@ import { suspicionMinMs, suspicionTimeoutMs } from "../interface/config.ts";
 import type { Node } from "../node/node.ts";
 import type { Pinger } from "../probes/pinger.ts";
 
-/** Peers that must have answered before a member is declared dead, if there are so many. */
+/** Peer responses required before a member is declared dead, if the cluster is large enough. */
 const wantedAnswers = 2;
-/** Share of the confirmation timeout after which an asked peer answers that it has not reached the member. */
+/** Fraction of the confirmation timeout after which a queried peer reports the member as unreachable. */
 const answerShare = 0.6;
-/** Share of it after which the asked peer pings the member a second time. */
+/** Fraction of the confirmation timeout after which a queried peer sends a second ping. */
 const secondPingShare = 0.2;
-/** Most members that are checked for other peers at once. */
+/** Maximum number of concurrent checks on behalf of peers. */
 const maxChecksForPeers = 256;
 
-/** What a peer found out about the member that it was asked about. */
+/** The result of a peer's check of a suspect member. */
 const Finding = { unreached: 0, reached: 1, refused: 2 } as const;
 
-/** The confirmation of one suspicion: this node asks peers about the member, and pings it. */
+/** State of a confirmation, in which this node pings the suspect and queries peers about it. */
 interface Confirmation {
   readonly sequence: number;
   readonly generation: number;
-  /** Begun because the member's host refused a stream, not because the suspicion timed out. */
+  /** Whether a refused connection, rather than the suspicion timeout, started the confirmation. */
   readonly urgent: boolean;
   /** Ids of the peers asked. */
   readonly asked: Set<string>;
@@ -47,16 +46,16 @@ interface Confirmation {
   round: number;
   pendingAnswers: number;
   answers: number;
-  /** Peers to which the member's host refused a stream … */
+  /** Number of peers whose connection the member's host refused. */
   refusals: number;
-  /** … and whether it refused one to this node. */
+  /** Whether the member's host refused a connection from this node. */
   refusedHere: boolean;
   /** Whether the member's host accepted a new stream from this node. */
   streamAccepted: boolean;
 }
 
 export interface SuspicionEvents {
-  /** This node has changed the member's state. `was` is its rank before. */
+  /** This node changed the member's state. `was` is the previous rank. */
   changed(member: Member, was: number): void;
 }
 
@@ -88,7 +87,7 @@ export class Suspicions {
     if (refused && !this.#confirmations.has(member)) this.#startConfirmation(member, true, nowMs);
   }
 
-  /** Starts a suspicion against a member that has just become suspect. `accuser` is the id hash of the member that suspects it. */
+  /** Starts the suspicion timer for a newly suspect member. `accuser` is the id hash of the accusing member. */
   start(member: Member, accuser: number, nowMs: number): void {
     const node = this.#node;
     node.stats.suspicions++;
@@ -102,7 +101,7 @@ export class Suspicions {
     this.#schedule(member, nowMs);
   }
 
-  /** Adds another member that suspects this one. Calls `isNews` if others should hear of it. */
+  /** Records an independent accuser of a suspect. Calls `isNews` if the accusation should be rebroadcast. */
   addAccuser(member: Member, accuser: number, nowMs: number, isNews: () => void): void {
     const suspicion = member.suspicion;
     if (suspicion === undefined || suspicion.accusers.includes(accuser)) return;
@@ -180,7 +179,7 @@ export class Suspicions {
     this.#askPeers(member, confirmation);
   }
 
-  /** Asks a few more peers, by stream, what they know of the member. */
+  /** Asks more peers, over streams, to check the member. */
   #askPeers(member: Member, confirmation: Confirmation): void {
     const node = this.#node;
     const peers = node.pickMembers(
@@ -202,7 +201,7 @@ export class Suspicions {
     }
   }
 
-  /** Called for the answer of a peer. If the peer knew something newer, an update before it in the same packet has been applied already. */
+  /** Handles a peer's response. Any newer state preceded it in the same packet and is already applied. */
   onConfirmReply(reader: Reader, nowMs: number): void {
     const sequence = reader.u32();
     const finding = reader.u8();
@@ -239,7 +238,7 @@ export class Suspicions {
       return;
     }
     if (confirmation.urgent) {
-      // No peer was refused too, so the refusal proves little. The suspicion runs its usual time.
+      // No peer was refused, so the refusal is inconclusive. The normal suspicion timeout applies.
       const alone = node.table.live.length <= 2;
       this.#endConfirmation(member);
       if (alone) this.#declareDead(member, nowMs);
@@ -262,13 +261,13 @@ export class Suspicions {
     this.#declareDead(member, nowMs);
   }
 
-  /** Whether this node has received nothing at all since it asked, not even a refusal. Then the fault is probably its own. */
+  /** Whether this node has received nothing, not even a refusal, during the confirmation: it is probably isolated. */
   #isCutOff({ refusedHere, startMs, round }: Confirmation): boolean {
     const { lastReceivedMs, table, timing } = this.#node;
     return !refusedHere && lastReceivedMs < startMs && table.live.length > 2 && round >= timing.confirmRounds;
   }
 
-  /** The member has answered, here or to a peer. The suspicion starts over, and a ping tells the member of it, so that it refutes. */
+  /** Restarts the suspicion after the member responded, and pings the member so that it can refute. */
   #startOver(member: Member, confirmation: Confirmation, nowMs: number): void {
     if (this.#confirmations.get(member) !== confirmation) return;
     this.#endConfirmation(member);
@@ -298,7 +297,7 @@ export class Suspicions {
     node.gossipMember(member);
   }
 
-  /** A peer asks about a member. This node pings the member, and answers with what it found out and what it knows of it. */
+  /** Handles a peer's confirmation request: pings the member and replies with the result and its known state. */
   onConfirm(reader: Reader, from: string, salt: Uint8Array | undefined, nowMs: number): void {
     const node = this.#node;
     const sequence = reader.u32();
@@ -317,7 +316,7 @@ export class Suspicions {
     );
   }
 
-  /** Pings the member up to twice, and calls `answer` with a {@link Finding}. If `urgent`, also tries to open a stream to it. */
+  /** Pings the member up to twice and passes a {@link Finding} to `answer`. If `urgent`, also opens a stream. */
   #checkForPeer(
     member: Member,
     urgent: boolean,

@@ -1,8 +1,7 @@
 /**
- * Decides which senders to trust, if there are keys. An authentic packet from a sender with an unknown salt may be a replay of an old one.
- * So only challenges and echoes in it are read, until the sender has echoed a fresh challenge. (`envelope.ts` knows the senders whose salts
- * were gossiped.) A datagram to a sender that is not trusted is never longer than what it sent: otherwise an attacker could send requests
- * with a forged address, and this node would flood that address.
+ * Replay protection for encrypted clusters. An authentic packet with an unknown salt may be a replay, so only its
+ * challenges and echoes are read until the sender echoes a fresh challenge. (`envelope.ts` trusts gossiped salts.) To
+ * prevent amplification attacks, a datagram to an untrusted sender is never larger than its request.
  */
 import { type Reader, sameBytes, type Writer } from "../wire/bytes.ts";
 import { type Peer, saltBytes } from "../wire/envelope.ts";
@@ -21,11 +20,11 @@ export interface UntrustedPacket {
 }
 
 export interface TrustEvents {
-  /** The sender has echoed a fresh challenge: the rest of its packet is to be handled. */
+  /** The sender echoed a fresh challenge, so the rest of its packet can be handled. */
   trusted(reader: Reader, packet: UntrustedPacket, nowMs: number): void;
-  /** Writes the question to this receiver again: the first one was ignored, since the receiver did not trust this node yet. */
+  /** Rewrites the pending stream request, which the receiver ignored because it did not yet trust this node. */
   resume(writer: Writer, to: string): void;
-  /** The same for a datagram: writes the ping of the pending probe to the member with this salt. */
+  /** Rewrites the pending probe's ping to the member with this salt, after a challenge by datagram. */
   pingAgain(writer: Writer, salt: Uint8Array): void;
 }
 
@@ -40,7 +39,7 @@ export class Trust {
     this.#events = events;
   }
 
-  /** Reads only challenges and echoes. If an echo is right, the rest of the packet is handled as usual; if none is, sends a challenge. */
+  /** Reads only challenges and echoes. Handles the rest of the packet after a valid echo, else sends a challenge. */
   onUntrusted(reader: Reader, packet: UntrustedPacket, nowMs: number): void {
     let theirChallenge: Uint8Array | undefined;
     while (reader.left > 0) {
@@ -72,14 +71,14 @@ export class Trust {
     const node = this.#node;
     const writer = byStream ? node.beginStream() : node.beginDatagram();
     if (theirChallenge !== undefined) writeBlob(writer, MessageType.echo, theirChallenge);
-    // Also if the sender is trusted: the challenge makes it ask again, this time with a packet addressed to this process.
+    // Challenge a trusted sender too: it then repeats its request in a packet addressed to this process.
     peer.challenge ??= node.random.bytes(saltBytes);
     writeBlob(writer, MessageType.challenge, peer.challenge);
     if (byStream) node.endStream(from, peer.salt, false);
     else if (writer.pos + node.envelope.tailBytes <= receivedBytes) node.endDatagramWithoutNews(from, peer.salt);
   }
 
-  /** Writes a challenge before the first question to a receiver whose salt is unknown, so that its answer can be trusted. */
+  /** Writes a challenge before the first request to a peer with an unknown salt, so its response can be trusted. */
   writeChallenge(writer: Writer, salt: Uint8Array | undefined): void {
     const node = this.#node;
     if (node.envelope.salt === undefined || salt !== undefined) return;
@@ -87,7 +86,7 @@ export class Trust {
     writeBlob(writer, MessageType.challenge, this.#openChallenge);
   }
 
-  /** A trusted peer does not trust this node yet. */
+  /** Answers a challenge from a trusted peer that does not yet trust this node. */
   onChallenge(reader: Reader, from: string, byStream: boolean, peer: Peer | undefined): void {
     if (peer === undefined || reader.left !== saltBytes) return;
     this.#answer(new Uint8Array(reader.view(saltBytes)), { from, byStream, peer });

@@ -1,6 +1,6 @@
 /**
- * Sends news to a few random members in each gossip round. There are rounds only while there is news. The first one starts at once, so that
- * news passes from member to member as fast as the network, not once per interval.
+ * Sends queued broadcasts to a few random members per gossip round. Rounds run only while the queue is non-empty. The
+ * first round starts immediately, so updates spread at network speed rather than one hop per interval.
  */
 import { Deadline } from "../node/deadline-heap.ts";
 import type { Member } from "../node/members.ts";
@@ -15,14 +15,14 @@ export class GossipRounds {
     this.#node = node;
     this.#round = new Deadline((nowMs) => this.#run(nowMs), false);
     node.gossip = (subject, type, body, urgent) => {
-      // Only a foreign implementation writes news this long, and no datagram could ever carry it. An exchange of views will transfer it.
+      // Only a third-party implementation sends a broadcast too large for a datagram. Push/pull sync transfers it.
       if (body.length > node.maxNewsBytes) return;
       node.news.add(subject, type, body, urgent);
       this.#schedule();
     };
   }
 
-  /** Sends the news to `fanout` members at once: for farewells. */
+  /** Sends the queued broadcasts to `fanout` members immediately. Used when leaving. */
   burst(fanout: number): void {
     for (const member of this.#node.pickMembers(fanout, isSuspected)) this.#send(member);
   }

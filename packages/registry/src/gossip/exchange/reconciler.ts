@@ -1,14 +1,14 @@
 /**
- * Decides when this node exchanges views with another member (`view-exchange.ts`), and with which.
+ * Schedules push/pull syncs (`view-exchange.ts`) and selects the peer. A sync starts:
  *
- * - To join, with seeds until one has answered.
- * - If an ack shows another view hash while neither view has changed for some gossip rounds: news that is still spreading would remove the
- *   difference by itself. Or if no other member has had the same hash for long.
- * - For ever with dead members and seeds, which reconnects a partitioned cluster.
- * - As an observer, which learns everything by exchanges.
+ * - to join, with seeds until one responds;
+ * - when an ack has a different view hash and both views have been stable for some gossip rounds (so no broadcast is
+ *   about to fix the difference), or when no member's hash has matched for a long time;
+ * - periodically with dead members and seeds, to heal partitions;
+ * - on an observer, which learns everything through syncs.
  *
- * A member that may have gone is asked for first: a process of another cluster may have its address by now, and an exchange would make one of
- * the two clusters. Only a seed is trusted to be of this cluster, since the user says so.
+ * A possibly dead member's identity is verified first: another cluster may have reused its address, and a sync would
+ * merge the two clusters. Only seeds are assumed to belong to this cluster.
  */
 import type { Writer } from "../wire/bytes.ts";
 import { Deadline } from "../node/deadline-heap.ts";
@@ -27,14 +27,14 @@ export class Reconciler {
   readonly #memberAtSeed = new Map<string, Member>();
   readonly #timer: Deadline;
   #joined = false;
-  /** Seeds to which no connection could be made, until that is true of all. The others are tried first. */
+  /** Seeds that failed to connect, which are skipped until all seeds have failed. */
   readonly #unreachable = new Set<string>();
-  /** When another member last had the same view hash, or an exchange started because none had it for long. */
+  /** When a peer's view hash last matched, or an overdue sync last started. */
   #agreedMs = 0;
-  /** The last exchange that started because no other member had the same hash for long. Undefined once one has it. */
+  /** The last sync started because no peer's hash matched for too long. Cleared by a match. */
   #overdue: Exchange | undefined;
 
-  /** The member that was asked for, until its answer comes. */
+  /** The member whose identity check is pending. */
   #asked: { readonly member: Member; readonly sequence: number } | undefined;
 
   constructor(node: Node, exchange: ViewExchange, pinger: Pinger) {
@@ -57,8 +57,8 @@ export class Reconciler {
   }
 
   /**
-   * No connection could be made to `to`, so no answer will come. A member that has not joined yet tries the next seed at once: when all
-   * members start together, some seeds are not up yet.
+   * Handles a failed connection. A joining node tries the next seed immediately, because some seeds are not up yet when
+   * a whole cluster starts at once.
    */
   onStreamFailed(to: string, nowMs: number): void {
     if (this.#joined || this.#exchange.current?.to !== to) return;
@@ -68,7 +68,7 @@ export class Reconciler {
     else this.#node.heap.set(this.#timer, nowMs);
   }
 
-  /** Makes an observer ask for news at once. */
+  /** Makes an observer poll for updates immediately. */
   observeNow(nowMs: number): void {
     if (nowMs - this.#exchange.lastStartMs >= this.#node.timing.syncIntervalMs) this.#node.heap.set(this.#timer, nowMs);
   }
@@ -91,7 +91,7 @@ export class Reconciler {
       this.#reconnect(nowMs);
       nextMs = timing.reconnectPeriodMs;
     }
-    // Randomly 0.5 to 1.5 periods, so that nodes that were cut off together do not all reconnect at once.
+    // Jitter of 0.5 to 1.5 periods, so that partitioned nodes do not all reconnect at once.
     node.heap.set(this.#timer, nowMs + nextMs / 2 + node.randomBelow(nextMs));
   }
 
@@ -105,7 +105,7 @@ export class Reconciler {
   }
 
   #observe(nowMs: number): void {
-    // A member that did not answer may be the last one known here, and gone: then a seed is asked.
+    // An unresponsive member may be the last known member, so fall back to a seed.
     const [member] = this.#node.pickMembers(1, () => false);
     if (member !== undefined && this.#joined && this.#asked === undefined) {
       this.#askFor(member, () => {}); // `onPeerView` gets its view
@@ -133,13 +133,13 @@ export class Reconciler {
     this.#asked = undefined;
   }
 
-  /** Writes the question for a member again, after the process at its address has sent a challenge. */
+  /** Rewrites the pending identity check after a challenge from that address. */
   askAgain(writer: Writer, to: string): void {
     if (this.#asked === undefined || this.#asked.member.address !== to) return;
     this.#pinger.writePing(writer, MessageType.streamPing, this.#asked.member, this.#asked.sequence);
   }
 
-  /** Starts an exchange with a random one of the dead members and of the seeds that are no live members. Repeated for ever. */
+  /** Starts a sync with a random dead member or non-live seed. Runs periodically. */
   #reconnect(nowMs: number): void {
     const node = this.#node;
     const table = node.table;
@@ -147,8 +147,8 @@ export class Reconciler {
     if (table.byId.size > table.live.length)
       for (const member of table.byId.values()) if (member.rank === Rank.dead) lost.push(member);
     const seeds = this.#seeds.filter((seed) => !this.#isLive(seed));
-    // Half of the tries go to seeds. If processes crash and start again under new names, there are soon thousands of dead members, most of them
-    // gone for good, and a partition would take hours to heal.
+    // Half of the attempts go to seeds. When crashed processes restart under new ids, thousands of dead members
+    // accumulate, and a partition would otherwise take hours to heal.
     const isForSeed = seeds.length > 0 && (lost.length === 0 || node.randomBelow(2) === 0);
     if (isForSeed) {
       this.#exchange.start(seeds[node.randomBelow(seeds.length)] as string, undefined, 0, nowMs);
@@ -199,14 +199,12 @@ export class Reconciler {
     this.#overdue = this.#exchange.current;
   }
 
-  /**
-   * Whether the overdue exchange got no answer in time. The next peer is then asked at once: the views have differed for seconds already.
-   */
+  /** Whether the overdue sync timed out. The next peer is then tried at once: the views have long diverged. */
   #hasOverdueTimedOut(nowMs: number): boolean {
     return this.#overdue !== undefined && this.#overdue === this.#exchange.current && nowMs >= this.#overdue.untilMs;
   }
 
-  /** Called when an exchange that this node has started is complete. `same`: the views agreed before. */
+  /** Called when a locally started sync completes. `same` is true if the views already matched. */
   onExchanged(peer: string, same: boolean, nowMs: number): void {
     if (same) this.#agreedMs = nowMs;
     if (this.#joined) return;

@@ -1,12 +1,12 @@
 /**
- * Exchanges views with another member over a stream (anti-entropy). `reconciler.ts` decides when, and with whom.
+ * Push/pull sync of the membership view over a stream (anti-entropy), scheduled by `reconciler.ts`. Messages:
  *
- *   start    view hash, and one 32-bit hash per bucket of ids (without buckets: a request for the whole view)
- *   same     the views agree
- *   entries  the members in those buckets that differ
- *   push     members of which the sender knows something newer. The answer to a push may be another one
+ * - start: the view hash and a 32-bit hash per bucket of ids. Without buckets, it requests the whole view.
+ * - same: the views match.
+ * - entries: the members in the buckets that differ.
+ * - push: members for which the sender has newer state. The receiver may reply with another push.
  *
- * So the size of an exchange depends on how much differs, not on the size of the cluster.
+ * The cost of a sync therefore depends on the size of the difference, not of the cluster.
  */
 import type { Reader, Writer } from "../wire/bytes.ts";
 import { bucketCount } from "../interface/config.ts";
@@ -15,26 +15,26 @@ import { Rank, MessageType, beginMessage, endMessage, writeEntry } from "../wire
 import { type Node, streamChunkBytes } from "../node/node.ts";
 import { type Comparison, emptyComparison, ViewMerger, type ViewMergerEvents } from "./view-merger.ts";
 
-/** Flags of `syncStart`: the sender joins; it is an observer; it only asks whether the views agree (observers of the first release do). */
+/** Flags of `syncStart`: the sender is joining, is an observer, or only compares hashes (first-release observers). */
 export const StartFlag = { join: 1, observer: 2, hashOnly: 4 } as const;
 // Flags of `syncEntries`: the last or the first message of several.
 const lastFlag = 1;
 const firstFlag = 2;
 /** Flag of `syncPush`: do not answer with another push. */
 const finalFlag = 1;
-/** An exchange that has not ended after this time is given up, and another one may start. */
+/** Timeout after which an unfinished sync is abandoned and another may start. */
 const exchangeTimeoutMs = 2_000;
-/** Exchanges that this node answers per `syncIntervalMs`, not counting those of joining members. */
+/** Maximum syncs served per `syncIntervalMs`, excluding joins. */
 const maxServed = 4;
 const maxBuckets = 1_024;
-/** Dead members of which a joining member is told, the latest first, so that it recognises old news about them. */
+/** Maximum tombstones sent to a joining member, newest first, so that it can recognise stale updates. */
 const maxTombstones = 4_096;
 
 /** An exchange that this node has started. */
 export interface Exchange {
   readonly to: string;
   readonly sequence: number;
-  /** Of {@link StartFlag}. */
+  /** A bit set of {@link StartFlag}. */
   readonly flags: number;
   readonly untilMs: number;
   readonly comparison: Comparison;
@@ -48,7 +48,7 @@ export interface ViewExchangeEvents extends ViewMergerEvents {
   pull(owners: readonly Member[], from: string, salt: Uint8Array | undefined, nowMs: number): void;
   /** If there are keys, writes a challenge for a receiver whose salt is unknown. */
   writeChallenge(writer: Writer, salt: Uint8Array | undefined): void;
-  /** An exchange that this node has started is complete. `same`: the views agreed before. */
+  /** Called when a locally started sync completes. `same` is true if the views already matched. */
   ended(peer: string, same: boolean, nowMs: number): void;
 }
 
@@ -68,17 +68,17 @@ export class ViewExchange {
     this.#merger = new ViewMerger(node, events);
   }
 
-  /** The exchange that this node has started last, unless it is complete. Its time may be over. */
+  /** The most recent locally started sync, unless it has completed. It may have timed out. */
   get current(): Exchange | undefined {
     return this.#current;
   }
 
-  /** Ends the current exchange: no answer will come. */
+  /** Abandons the current sync. */
   giveUp(): void {
     this.#current = undefined;
   }
 
-  /** Starts an exchange, with flags of {@link StartFlag}. False if there is one already. */
+  /** Starts a sync with the given {@link StartFlag} bits. Returns false if a sync is in progress. */
   start(to: string, salt: Uint8Array | undefined, flags: number, nowMs: number): boolean {
     if (this.#current !== undefined && nowMs < this.#current.untilMs) return false;
     const node = this.#node;
@@ -100,7 +100,7 @@ export class ViewExchange {
     return true;
   }
 
-  /** Writes the start of the exchange again, after the peer has sent a challenge. False if there is no exchange with that peer. */
+  /** Rewrites the start message after a challenge. Returns false if no sync with that peer is in progress. */
   resume(writer: Writer, from: string): boolean {
     if (this.#current === undefined || this.#current.to !== from) return false;
     this.#writeStart(writer, this.#current);
@@ -133,7 +133,7 @@ export class ViewExchange {
     if (!reader.ok || node.observer || count > maxBuckets || (count & (count - 1)) !== 0 || reader.left < 4 * count)
       return;
     if (same && this.#current?.sequence === sequence) {
-      // Its own question: the seed is another address of this member, or of a load balancer that chose it. The next try may reach another one.
+      // The node reached itself, through an alias or a load balancer. The next attempt may reach another member.
       this.#current = undefined;
       return;
     }
@@ -235,7 +235,7 @@ export class ViewExchange {
       exchange.buckets = new Set();
       for (let n = reader.u16(); n > 0 && reader.ok; n--) exchange.buckets.add(reader.u16());
     }
-    // To a joining member everything is new, but not to others.
+    // Do not rebroadcast on a join: the entries are new only to the joining member.
     const isNews = (exchange.flags & (StartFlag.join | StartFlag.observer)) === 0;
     this.#merger.merge(reader, exchange.comparison, isNews, nowMs);
     if ((flags & lastFlag) === 0) return;
@@ -250,7 +250,7 @@ export class ViewExchange {
     if (toPull.size > 0) this.#events.pull([...toPull], from, salt, nowMs);
     const unlisted = this.#unlisted(exchange);
     if (node.observer) {
-      // An observer probes nobody, and relies on the peer: members that it does not list are gone.
+      // An observer does not probe, so it treats members that the peer omits as dead.
       for (const member of unlisted) this.#events.apply({ ...updateOf(member, 0), rank: Rank.dead }, false, nowMs);
       return;
     }

@@ -1,6 +1,4 @@
-/**
- * Applies what a peer lists in an exchange of views (`view-exchange.ts`), and finds out which of the two nodes knows more about each member.
- */
+/** Merges a peer's member list during a sync (`view-exchange.ts`), and finds which side has newer state per member. */
 import type { Reader } from "../wire/bytes.ts";
 import type { Member } from "../node/members.ts";
 import {
@@ -15,20 +13,20 @@ import {
 } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";
 
-/** Most members that are probed because one message calls them dead. Later exchanges find the others. */
+/** Maximum probes triggered by dead entries in one message. Later syncs handle the remainder. */
 const maxDeathChecks = 32;
-/** Most changes from one exchange that are gossiped on. */
+/** Maximum number of changes rebroadcast per sync. */
 const maxGossiped = 16;
 
 /** How the peer's view differs from this node's, as far as the peer has listed it. */
 export interface Comparison {
   /** Members that the peer has listed. */
   readonly seen: Set<Member>;
-  /** Members of which this node knows something newer. */
+  /** Members for which this node has newer state. */
   readonly toPush: Set<Member>;
   /** Members with newer records at the peer. */
   readonly toPull: Set<Member>;
-  /** Members that the peer's list has changed here. */
+  /** Number of local entries changed by the peer's list. */
   changed: number;
 }
 
@@ -54,9 +52,7 @@ export class ViewMerger {
     this.#events = events;
   }
 
-  /**
-   * Applies the listed members, to the end of the reader, and adds to `comparison`. `isNews`: a few changes may be news, and are gossiped on.
-   */
+  /** Merges all remaining entries and updates `comparison`. If `isNews`, the first few changes are rebroadcast. */
   merge(reader: Reader, comparison: Comparison, isNews: boolean, nowMs: number): void {
     const node = this.#node;
     let deathChecks = 0;
@@ -70,7 +66,7 @@ export class ViewMerger {
         comparison.seen.add(known);
         continue;
       }
-      // Dead for the peer, alive here. The news may be old, so the member is told and probed instead of being taken for dead.
+      // The peer's dead entry may be stale, so notify and probe the member instead of marking it dead.
       if (!node.observer && known?.rank === Rank.alive && known !== node.self && isDeathOf(update, known)) {
         comparison.seen.add(known);
         if (deathChecks++ < maxDeathChecks) this.#checkDeath(known, update, nowMs);
@@ -89,7 +85,7 @@ export class ViewMerger {
     }
   }
 
-  /** Tells a member that a peer calls it dead, so that it can refute that, and probes it. */
+  /** Forwards a dead claim to the member so that it can refute, and probes the member. */
   #checkDeath(member: Member, update: Update, nowMs: number): void {
     const node = this.#node;
     const writer = node.beginDatagram();
@@ -101,14 +97,14 @@ export class ViewMerger {
   }
 }
 
-/** Whether this node knows something newer than the update. Alive and suspect count as equal: gossip settles that difference. */
+/** Whether the update is older than the known state. Alive and suspect rank equally; gossip resolves those. */
 function isOlder(update: Update, known: Member): boolean {
   if (update.generation !== known.generation) return update.generation < known.generation;
   if (update.incarnation !== known.incarnation) return update.incarnation < known.incarnation;
   return rankIgnoringSuspicion(update.rank) < rankIgnoringSuspicion(known.rank);
 }
 
-/** Whether the update is about this member, or about one that ran before it at the same address with the same generation. */
+/** Whether the update has this member's address and generation, as an earlier run of it also could. */
 function looksTheSame(update: Update, member: Member): boolean {
   return update.generation === member.generation && update.address === member.address;
 }

@@ -1,6 +1,6 @@
 /**
- * Authenticated encryption, as the core uses it. The core chooses the key, the nonce and the associated data; the encryption itself is
- * passed in (`node-aead.ts`), so that the core imports nothing from `node:`.
+ * The authenticated encryption interface. The core chooses key, nonce and associated data; the cipher is injected
+ * (`node-aead.ts`) so that the core imports nothing from `node:`.
  */
 
 /** Bytes that encryption adds to a packet. */
@@ -13,7 +13,7 @@ export interface PacketKey {
    * The 96-bit nonce is four zero bytes, then `counter` in 8 bytes (big-endian).
    */
   seal(counter: number, associated: Uint8Array, plain: Uint8Array, out: Uint8Array, offset: number): void;
-  /** Decrypts `sealed` (ciphertext and tag). Undefined if it is not authentic. The next call may overwrite the result. */
+  /** Decrypts `sealed` (ciphertext and tag). Undefined if not authentic. The next call may overwrite the result. */
   open(counter: number, associated: Uint8Array, sealed: Uint8Array): Uint8Array | undefined;
 }
 

@@ -60,7 +60,7 @@ test("a bad configuration is refused with the field, its value and what was expe
     [{ generation: 2 ** 48 }, /generation is/],
     [{ keys: [new Uint8Array(32)] }, /keys need the option aead/],
     [{ keys: [new Uint8Array(31)] }, /gossip key of 31 bytes: expected 32/],
-    [{ keys: [new Uint8Array(0)] }, /empty gossip key: is the variable set/],
+    [{ keys: [new Uint8Array(0)] }, /empty gossip key: is its environment variable set/],
     [{ keys: ["0123456789abcdef0123456789abcdef" as never] }, /a string as a gossip key: expected 32 bytes/],
     [{ keys: [] }, /0 gossip keys: expected 1 to 8/],
     [{ timing: { gossipIntervalMs: -5 } }, /timing.gossipIntervalMs is -5/],

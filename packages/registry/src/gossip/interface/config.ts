@@ -1,79 +1,72 @@
-/**
- * The parameters of the gossip protocol and their defaults. Those that depend on others, such as the suspicion timeout, are functions.
- */
+/** Gossip protocol parameters and defaults. Derived values, such as the suspicion timeout, are functions. */
 import type { Aead } from "./aead.ts";
 
-/**
- * Most bytes that later versions may append to a member's update. Even with the longest names an update then fills only half a datagram.
- */
+/** Maximum bytes that future versions may append to an update. The largest update then fills half a datagram. */
 export const maxExtraBytes = 256;
-/** Largest encoded record that a member accepts from others. `maxRecordBytes` may limit its own records to less. */
+/** Maximum encoded size of a received record. `maxRecordBytes` may set a lower limit for local records. */
 export const recordBytesLimit = 1_024;
 
-/** Highest generation. An update with a higher one is ignored: the real member could never have a newer generation than that. */
+/** Maximum generation. Updates above it are ignored, because the real member could never supersede them. */
 export const maxGeneration: number = 2 ** 48 - 1;
 
 /** Configuration of a gossip core. */
 export interface GossipConfig {
   /** Name of this member, unique in the cluster: 1 to 64 printable ASCII characters. */
   readonly id: string;
-  /** `host:port` at which others reach this node's gossip sockets. */
+  /** `host:port` at which peers reach this node's gossip sockets. */
   readonly address: string;
-  /** A number that rises with each start of this member, such as the time of the start in ms since 1970. Below 2^48. */
+  /** A number below 2^48 that increases with each restart, such as the start time in ms since 1970. */
   readonly generation: number;
   /** Nodes of other clusters are ignored, with an event. Default "pipit". */
   readonly cluster?: string | undefined;
-  /** `host:port` of members to join through. Those that are not live are tried again for ever, at a low rate. */
+  /** `host:port` of members to join through. Unreachable seeds are retried indefinitely at a low rate. */
   readonly seeds?: readonly string[] | undefined;
   /** False makes an observer: it is not probed, owns no records, and no member knows of it. Default true. */
   readonly member?: boolean | undefined;
   /** Cluster keys of 32 bytes. The first one encrypts, all decrypt. Needs `aead`. Default: no encryption. */
   readonly keys?: readonly Uint8Array[] | undefined;
   readonly aead?: Aead | undefined;
-  /** Replaces some of the defaults. */
+  /** Overrides for the default timing. */
   readonly timing?: Partial<GossipTiming> | undefined;
 }
 
-/** Times, counts and limits of the protocol. They should be the same on all members, but the protocol also works if they differ. */
+/** Timeouts, counts and limits of the protocol. They should match on all members, but need not. */
 export interface GossipTiming {
   /**
-   * SWIM's protocol period: one member is probed in each. Half of memberlist's: the time to detect a failure is nearly proportional to it,
-   * and it costs only 4 packets/s.
+   * SWIM's protocol period, in which one member is probed. Half of memberlist's default: failure detection time is
+   * nearly proportional to it, and it costs only 4 packets/s.
    */
   probePeriodMs: number;
-  /** If a ping has no ack after this time, other members and a stream are tried. Longer than any normal round trip within a region. */
+  /** Wait for a direct ack before indirect and TCP pings start. Exceeds any normal round trip within a region. */
   ackTimeoutMs: number;
-  /**
-   * A probe without any answer after this time has failed. Long enough for TCP to send a lost segment again, twice (the first time after
-   * 200 ms).
-   */
+  /** Time after which an unanswered probe fails. Allows two TCP retransmissions (the first after 200 ms). */
   probeTimeoutMs: number;
   /** On a network that loses datagrams, a failed probe is repeated once before the member becomes suspect. */
   retryWhenLossy: boolean;
-  /** Members that are asked to ping a member for this one (SWIM's k). */
+  /** Number of members asked for an indirect ping (SWIM's k). */
   indirectCount: number;
   /**
-   * The shortest suspicion timeout is this × max(1, log10 N) × probePeriodMs. Half of memberlist's 4, since a suspicion is confirmed before
-   * a member is declared dead.
+   * Minimum suspicion timeout = suspicionMult × max(1, log10 N) × probePeriodMs. Half of memberlist's 4, because a
+   * suspicion is confirmed before the member is declared dead.
    */
   suspicionMult: number;
-  /** The longest suspicion timeout, while only one member suspects, is this × the shortest. */
+  /** Ratio of the maximum suspicion timeout (a single accuser) to the minimum. */
   suspicionMaxFactor: number;
-  /** Further members that must suspect, after the first, until the timeout is the shortest (Lifeguard's k). */
+  /** Number of independent suspicions that reduce the timeout to its minimum (Lifeguard's K). */
   suspicionConfirmations: number;
-  /** Members that only heard of a suspicion wait this much longer than those whose own probe failed, which usually confirm it first. */
+  /** Extra suspicion time on members whose own probe did not fail, so that an accuser usually confirms first. */
   witnessGraceMs: number;
   /** False: a member is declared dead when the suspicion times out, as in SWIM. Only for control experiments. */
   confirmBeforeKill: boolean;
   /** Peers that are asked in each round before a member is declared dead. */
   confirmPeers: number;
-  /** How long to wait for their answers. Each of them pings the member meanwhile. */
+  /** How long to wait for the queried peers, each of which pings the suspect. */
   confirmTimeoutMs: number;
-  /** Rounds of asking, each with other peers, if too few have answered. */
+  /** Maximum confirmation rounds, each with different peers, if too few peers respond. */
   confirmRounds: number;
-  /** A member whose kernel accepts streams, but whose process does not answer, is frozen. It is not declared dead before this time. */
+  /** Minimum time before a frozen member (its kernel accepts connections, but it does not ack) is declared dead. */
   frozenTimeoutMs: number;
-  /** A refused stream counts only if the ping by datagram has no answer after this time either. */
+  /** How long to wait for a UDP ack before a refused TCP connection counts as a failed probe. */
   refusedWaitMs: number;
   /** False: members are never pinged by stream. Only for control experiments. */
   streamPing: boolean;
@@ -81,54 +74,51 @@ export interface GossipTiming {
   localHealth: boolean;
   /** Highest local health score. Timeouts and the probe period are multiplied by score + 1. */
   localHealthMax: number;
-  /** Time between gossip rounds. There are none without news. */
+  /** Interval between gossip rounds. Rounds run only while broadcasts are queued. */
   gossipIntervalMs: number;
-  /** Members that news is sent to in each round. */
+  /** Number of members that receive broadcasts in each round. */
   gossipFanout: number;
-  /** Each member sends a piece of news this × ceil(log10(N + 1)) times. */
+  /** Each broadcast is transmitted retransmitMult × ceil(log10(N + 1)) times per member. */
   retransmitMult: number;
-  /** Two members with different views exchange them once neither view has changed for more than this many gossip rounds … */
+  /** Two members with different views sync once both views have been stable for more than this many gossip rounds. */
   syncQuietRounds: number;
-  /** … or once no other member has had the same view for this long. */
+  /** A member also syncs once no peer's view has matched its own for this long. */
   syncDisagreeMs: number;
-  /** Least time between two exchanges that a member starts. */
+  /** Minimum interval between syncs started by one member. */
   syncIntervalMs: number;
   /** False: members exchange whole views all the time, even if they agree. Only for control experiments. */
   syncGate: boolean;
-  /** Period at which a member tries to reach a dead member or a seed, for ever. */
+  /** Interval between attempts to reach a dead member or a seed. */
   reconnectPeriodMs: number;
-  /** Period at which the seeds are tried until one has answered. */
+  /** Interval between join attempts, until a seed responds. */
   joinRetryMs: number;
-  /** Period at which an observer asks a member for news. */
+  /** Interval at which an observer polls a member for updates. */
   observePeriodMs: number;
-  /**
-   * How long dead members are remembered, to recognise old news about them. Must be longer than any partition that the cluster should
-   * survive.
-   */
+  /** How long dead members are kept, to recognise stale updates. Must exceed the longest partition to be survived. */
   deadTtlMs: number;
-  /** The same for members that have left, and for deleted records. */
+  /** How long members that left, and tombstones of deleted records, are kept. */
   leftTtlMs: number;
-  /** Least time between two probes of a member because of hints. */
+  /** Minimum interval between probes of a member that are triggered by failure reports. */
   reportIntervalMs: number;
   /** False: members keep no streams open to their neighbours on the ring. Only for control experiments. */
   ringWatch: boolean;
   /** Period at which a member looks for its neighbours on the ring. */
   ringPeriodMs: number;
-  /** A stream to a neighbour on the ring is used at least this often, so that neither end closes it as idle. */
+  /** Keepalive interval for streams to ring neighbours, so that neither end closes them as idle. */
   ringTouchMs: number;
-  /** Largest datagram. Larger ones would be sent as fragments, of which each may be lost. */
+  /** Maximum datagram size. Larger datagrams risk IP fragmentation, which increases loss. */
   maxDatagramBytes: number;
   /** Largest stream message accepted. */
   maxStreamBytes: number;
-  /** Largest own record, encoded, with its key. */
+  /** Maximum encoded size of a local record, including its key. */
   maxRecordBytes: number;
-  /** Recent changes of a member's records are gossiped in datagrams up to this size together; larger ones are fetched by stream. */
+  /** Maximum total size of record changes inlined in a datagram. Larger changes are pulled over a stream. */
   maxInlineBytes: number;
-  /** Most records of one member. */
+  /** Maximum number of records per member. */
   maxRecords: number;
   /**
-   * Most members remembered, including dead ones. Beyond it the one that has been dead for longest is forgotten; if all live, no new one is
-   * accepted.
+   * Maximum known members, including dead members. When full, the longest-dead member is evicted; if all are live, new
+   * members are rejected.
    */
   maxMembers: number;
 }
@@ -177,13 +167,13 @@ export const defaultTiming: Readonly<GossipTiming> = {
   maxMembers: 32_768,
 };
 
-/** What is repeated for ever: without a pause in between, nothing else would run. */
+/** Intervals of recurring timers. A value of 0 would starve the event loop. */
 const periods = ["probePeriodMs", "reconnectPeriodMs", "joinRetryMs", "observePeriodMs", "ringPeriodMs"] as const;
 
-/** Most bytes in a datagram over IPv4. */
+/** Maximum UDP payload over IPv4. */
 const maxUdpBytes = 65_507;
 
-/** log10, rounded to 4 digits: engines differ in the last digits, and the simulation must give the same trace in all of them. */
+/** log10 rounded to 4 digits, so that simulations give the same trace on every JavaScript engine. */
 function roundedLog10(n: number): number {
   return Math.round(Math.log10(n) * 1e4) / 1e4;
 }
@@ -194,9 +184,8 @@ export function suspicionMinMs(timing: GossipTiming, n: number): number {
 }
 
 /**
- * Lifeguard's suspicion timeout after c `confirmations`, which is the number of further members that suspect:
- * max − (max − min) · ln(c + 1) / ln(k + 1), at least min. In a cluster too small for k further ones it is min from the start (memberlist
- * `suspicion.go`).
+ * Lifeguard's suspicion timeout after c independent `confirmations`: max − (max − min) · ln(c + 1) / ln(k + 1), at
+ * least min. In a cluster too small for k confirmations it is always min (memberlist `suspicion.go`).
  */
 export function suspicionTimeoutMs(timing: GossipTiming, n: number, confirmations: number): number {
   const min = suspicionMinMs(timing, n);
@@ -207,12 +196,12 @@ export function suspicionTimeoutMs(timing: GossipTiming, n: number, confirmation
   return Math.max(min, Math.round(max - (max - min) * share));
 }
 
-/** How often a member sends a piece of news, in a cluster of `n`: mult × ceil(log10(n + 1)). */
+/** Number of transmissions per broadcast in a cluster of `n` members: mult × ceil(log10(n + 1)). */
 export function retransmitLimit(timing: GossipTiming, n: number): number {
   return timing.retransmitMult * Math.max(1, Math.ceil(roundedLog10(n + 1)));
 }
 
-/** Number of buckets in an exchange: a power of two near n / 8, from 16 to 1,024. So a bucket that differs has about 8 members to send. */
+/** Number of sync buckets: a power of two near n / 8, from 16 to 1,024, for about 8 members per bucket. */
 export function bucketCount(n: number): number {
   let buckets = 16;
   while (buckets < 1_024 && buckets * 8 < n) buckets *= 2;
@@ -263,7 +252,7 @@ export function checkKeys(keys: readonly Uint8Array[]): void {
       const text = `Cannot use a ${typeof key} as a gossip key: expected 32 bytes, such as Buffer.from(text, "base64")`;
       throw new TypeError(text);
     }
-    if (key.length === 0) throw new RangeError("Cannot use an empty gossip key: is the variable set that holds it?");
+    if (key.length === 0) throw new RangeError("Cannot use an empty gossip key: is its environment variable set?");
     if (key.length !== 32) throw new RangeError(`Cannot use a gossip key of ${key.length} bytes: expected 32`);
   }
 }

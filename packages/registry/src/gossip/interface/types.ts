@@ -1,50 +1,49 @@
 /**
  * The interface between the gossip core and its driver.
  *
- * The core is a state machine without I/O: the driver calls {@link GossipCore}, and the core calls {@link GossipEffects}. It has no socket,
- * timer, clock or randomness of its own. The driver (the UDP/TCP shell, or a simulation) must do the following:
+ * The core is a state machine with no I/O, timers, clock or randomness of its own. The driver (UDP/TCP sockets, or a
+ * simulation) calls {@link GossipCore}, and the core calls {@link GossipEffects}. The driver must:
  *
- * 1. Call `start(nowMs)` once its sockets are bound.
- * 2. Pass every datagram to `receive` and every stream message to `receiveStream`.
- * 3. Keep one timer, set to the time of the latest `effects.wake`, and call `tick(nowMs)` when it fires. **After a stall it must read its
- *    sockets before it calls `tick`.** Otherwise probes would fail although their answers are waiting in the kernel.
- * 4. For `effects.stream(to, bytes, fresh)`, send `bytes` as one message over a stream, for example with its length as a u32 before it.
- *    `to` is a `host:port`, or the key of an incoming connection that the driver has passed to `receiveStream`. If that connection is gone,
- *    the message is dropped. To a `host:port` the driver uses its open connection, or connects. With `fresh` it always opens a new one, and
- *    calls `streamOpened(to)` when the peer's kernel has accepted it. If connecting fails, it calls `streamFailed(to, reason)`, and if an
- *    open connection breaks, `streamFailed(to, "reset")`.
+ * - Call `start(nowMs)` once its sockets are bound.
+ * - Pass every datagram to `receive` and every stream message to `receiveStream`.
+ * - Keep one timer, set to the latest `effects.wake`, and call `tick(nowMs)` when it fires. **After a stall it must
+ *   read its sockets before calling `tick`**, or probes fail while their acks wait in the kernel.
+ * - For `effects.stream(to, bytes, fresh)`, send `bytes` as one framed message. `to` is a `host:port`, or the key of an
+ *   inbound connection that was passed to `receiveStream`; if that connection is gone, drop the message. For a
+ *   `host:port`, reuse an open connection or connect. With `fresh`, always connect, and call `streamOpened(to)` on
+ *   success. Call `streamFailed(to, reason)` if connecting fails, with "reset" if an open connection breaks.
  *
- * All times are in milliseconds, of one monotonic clock.
+ * All times are milliseconds on one monotonic clock.
  */
 
-/** What the core asks of its driver. Byte arrays are valid only during the call: send or copy them. */
+/** The I/O that the core requests from its driver. Byte arrays are valid only during the call. */
 export interface GossipEffects {
   /** Sends a datagram of at most 1,200 bytes. It may be lost. */
   datagram(to: string, bytes: Uint8Array): void;
-  /** Sends a message over a stream; see the head of this file for `to` and `fresh`. */
+  /** Sends a message over a stream. `to` is a `host:port` or a connection key; `fresh` forces a new connection. */
   stream(to: string, bytes: Uint8Array, fresh: boolean): void;
-  /** Asks for a call of `tick` at this time, instead of any time asked for before. */
+  /** Schedules the next `tick`, replacing any earlier request. */
   wake(atMs: number): void;
-  /** Tells the application of a change or a problem. */
+  /** Notifies the application of a change or a fault. */
   event(event: GossipEvent): void;
 }
 
-/** A member is `dead` if others have declared it dead after it stopped answering, `left` if it has said farewell. */
+/** A member is `dead` if peers declared it failed, and `left` if it left gracefully. */
 export type MemberState = "alive" | "suspect" | "dead" | "left";
 
-/** What this node knows of a member. The object never changes. */
+/** An immutable snapshot of a member's state, as seen by this node. */
 export interface MemberView {
   readonly id: string;
   /** `host:port` of its gossip sockets, for datagrams and streams. */
   readonly address: string;
-  /** Start of this process in milliseconds, or another number that rises with each start. Compared before `incarnation`. */
+  /** A number that increases with each restart, by default the start time in ms. Compared before `incarnation`. */
   readonly generation: number;
   /** Raised only by the member itself, to refute a suspicion. */
   readonly incarnation: number;
   readonly state: MemberState;
 }
 
-/** How a record has changed: written, deleted, or gone together with its owner, which has said farewell (`left`) or failed. */
+/** How a record changed: written, deleted, or dropped because its owner left or failed. */
 export type RecordChange = "put" | "removed" | "left" | "failed";
 
 /** Events for the application. */
@@ -60,27 +59,22 @@ export type GossipEvent =
       readonly value: Uint8Array | undefined;
       readonly change: RecordChange;
     }
-  /** The first exchange with a member has ended: this node knows all that the member knew. */
+  /** The first push/pull sync completed, so this node has the peer's full view. */
   | { readonly type: "joined"; readonly via: string }
-  /**
-   * Another living process has the same id and wins: it has a newer generation, or else a higher address. This core has stopped for good.
-   */
+  /** A live process with the same id won the conflict (newer generation, else higher address). The core stopped. */
   | { readonly type: "conflict"; readonly winner: MemberView }
-  /** The cluster remembers this member with a later generation, since the clock has gone back. It continues with this generation. */
+  /** The cluster knew this member under a later generation (the clock went back), so it moved to `generation`. */
   | { readonly type: "generation"; readonly generation: number }
-  /**
-   * A packet had a key that this node does not have (`keyId` 0: it had none), or a peer does not have this node's key. At most once per
-   * second.
-   */
+  /** A packet used an unknown key (`keyId` 0: unencrypted), or a peer lacks this node's key. At most once a second. */
   | { readonly type: "keyMismatch"; readonly from: string; readonly keyId: number }
   /** A packet came from another cluster. At most once per second. */
   | { readonly type: "clusterMismatch"; readonly from: string }
-  /** This member answers pings by stream but not by datagram: UDP is blocked or lost. At most once per member and minute. */
+  /** The member acks over TCP but not UDP, so UDP is blocked or lossy. At most once per member per minute. */
   | { readonly type: "datagramsLost"; readonly member: MemberView }
-  /** Enough members know of the farewell after `leave`: the process may stop. */
+  /** The leave message has spread far enough for the process to exit. */
   | { readonly type: "left" };
 
-/** Why a stream failed: the peer's host refused it, an open one broke, or connecting got no answer. */
+/** Why a stream failed: connection refused, an open connection broke, or the peer was unreachable. */
 export type StreamFailure = "refused" | "reset" | "unreachable";
 
 /** Counters since the start. */
@@ -116,7 +110,7 @@ export interface GossipCore {
   start(nowMs: number): void;
   /** Handles a datagram. `from` is the sender's `host:port`. */
   receive(from: string, bytes: Uint8Array, nowMs: number): void;
-  /** Handles a stream message. `from` is the `host:port` connected to, or the driver's key for an incoming connection, such as "#7". */
+  /** Handles a stream message. `from` is a `host:port`, or the key of an inbound connection, such as "#7". */
   receiveStream(from: string, bytes: Uint8Array, nowMs: number): void;
   /** The peer's kernel has accepted a `fresh` stream to this address. */
   streamOpened(to: string, nowMs: number): void;
@@ -124,21 +118,19 @@ export interface GossipCore {
   streamFailed(to: string, reason: StreamFailure, nowMs: number): void;
   /** Runs all deadlines up to now. */
   tick(nowMs: number): void;
-  /**
-   * Probes a member now, because something suggests that it has failed, such as a reset RPC connection. At most once per member and second.
-   */
+  /** Probes a member now after a sign of failure, such as a reset connection. At most once per member per second. */
   report(memberId: string, nowMs: number): void;
   /**
-   * Writes a record of this node and gossips it. Does nothing if the value is the same as before.
+   * Writes and broadcasts a local record. Does nothing if the value is unchanged.
    *
-   * @throws RangeError when the record encodes to more than 1,024 bytes (says how many), or the key is not 1 to 255 printable ASCII
+   * @throws RangeError if the encoded record exceeds 1,024 bytes, or the key is not 1 to 255 printable ASCII
    * characters.
-   * @throws TypeError on an observer (`member: false`), which owns nothing.
+   * @throws TypeError on an observer (`member: false`).
    */
   put(key: string, value: Uint8Array, nowMs: number): void;
   /** Deletes a record of this node. Returns false if there was none. */
   remove(key: string, nowMs: number): boolean;
-  /** Says farewell, so that others see this member as `left`. The event "left" tells when the process may stop. */
+  /** Broadcasts a leave message. The "left" event signals when the process may exit. */
   leave(nowMs: number): void;
   /** Replaces the seeds, each a `host:port`. */
   setSeeds(seeds: readonly string[]): void;
@@ -148,7 +140,7 @@ export interface GossipCore {
    * @throws TypeError if the core was created without keys.
    */
   setKeys(keys: readonly Uint8Array[]): void;
-  /** Live members per id of the key that they last used, this node included. An old key may be removed once only the new id is left. */
+  /** Number of live members, including this node, by the id of the key they last used. */
   keyUsage(): ReadonlyMap<number, number>;
   /** Members that are alive or suspect, this node included. */
   members(): MemberView[];
@@ -156,9 +148,9 @@ export interface GossipCore {
   member(id: string): MemberView | undefined;
   /** Records of all members that are alive or suspect, this node included. */
   records(): OwnedRecord[];
-  /** A 64-bit hash of all live members and their record versions, in hex. Two nodes with the same hash have the same view. */
+  /** A 64-bit hex hash of all live members and their record versions. Equal hashes mean equal views. */
   viewHash(): string;
-  /** Local health: 0 is well, 8 very slow (Lifeguard). */
+  /** Lifeguard's local health multiplier, from 0 (healthy) to 8 (very slow). */
   readonly localHealth: number;
   /** Number of remembered members in any state, and how many of them are dead or left. */
   readonly size: { readonly members: number; readonly tombstones: number };

@@ -1,14 +1,14 @@
-/** A function that the core calls at a certain time, once the deadline is set in the {@link DeadlineHeap}. */
+/** A timer of the core: a callback that runs at the time set in the {@link DeadlineHeap}. */
 export class Deadline {
   atMs = 0;
-  /** Deadlines of the same time run in this order. */
+  /** Tie-breaker for deadlines with the same time. */
   order = 0;
   /** Index in the heap; −1 when not set. */
   slot = -1;
   readonly run: (nowMs: number) => void;
   /**
-   * Whether it runs because another member has not answered in time. After a stall of this process such a deadline is postponed: the answer
-   * may have arrived without being read yet.
+   * Whether this is a timeout for a peer's response. Such deadlines are postponed after a local stall, because the
+   * response may be waiting unread.
    */
   readonly judgesSilence: boolean;
 
@@ -23,8 +23,8 @@ export class Deadline {
 }
 
 /**
- * A binary heap of all deadlines of the core. Each deadline knows its index, so that moving or cancelling it costs O(log n). Deadlines of
- * the same time run in the order in which they were set.
+ * An indexed binary heap of all deadlines of the core, so rescheduling and cancelling cost O(log n). Deadlines with the
+ * same time run in the order in which they were set.
  */
 export class DeadlineHeap {
   readonly #heap: Deadline[] = [];
@@ -67,7 +67,7 @@ export class DeadlineHeap {
     this.#heap.length = 0;
   }
 
-  /** Moves the deadline up or down to where it belongs. */
+  /** Sifts the deadline up or down to restore the heap order. */
   #settle(deadline: Deadline): void {
     const heap = this.#heap;
     let slot = deadline.slot;

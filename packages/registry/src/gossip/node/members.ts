@@ -1,6 +1,6 @@
 /**
- * The table of known members, with a hash over the live ones that tells whether two nodes have the same view.
- * It stores what the other parts of the core decide.
+ * The member table, with a hash over the live members for comparing views. It only stores state; other components make
+ * the decisions.
  */
 import { noBytes } from "../wire/bytes.ts";
 import type { Deadline } from "./deadline-heap.ts";
@@ -13,15 +13,14 @@ export interface Suspicion {
   startMs: number;
   /** Id hashes of the members that suspect it, the first one included. */
   readonly accusers: number[];
-  /** Whether this node is one of them. */
+  /** Whether this node is one of the accusers. */
   byThisNode: boolean;
   readonly deadline: Deadline;
 }
 
 /** One member. Only the table changes its state, generation and hashes. */
 export class Member {
-  // The fields that each probe reads come first, to lie close in memory: with thousands of members, loading them is most of the cost of a
-  // probe.
+  // Fields read by every probe come first for cache locality, which dominates probe cost in large clusters.
   rank: number;
   tagHigh: number;
   tagLow: number;
@@ -34,7 +33,7 @@ export class Member {
   readonly idHash: number;
   incarnation: number;
   extra: Uint8Array = noBytes;
-  /** Highest version of its records that is applied here. */
+  /** Highest record version of this member that has been applied locally. */
   recordVersion = 0;
   /** Highest version of a tombstone that was dropped here. A peer with an older version needs all records. */
   forgottenVersion = 0;
@@ -42,11 +41,11 @@ export class Member {
   suspicion: Suspicion | undefined = undefined;
   /** When the state last changed. */
   changedMs = 0;
-  /** Times that only few members need. Apart, so that the others take less memory. */
+  /** Timestamps that few members need, allocated lazily to save memory. */
   rareTimes: { hintProbeMs: number; datagramsLostMs: number } | undefined = undefined;
-  /** Until then its records are being fetched, and are not asked for again. */
+  /** Until this time a pull of the member's records is in flight and is not repeated. */
   pullingUntilMs = 0;
-  /** Its part of the view hash; 0 and 0 unless live. */
+  /** The member's contribution to the view hash; 0 unless live. */
   hashHigh = 0;
   hashLow = 0;
   /** Index in {@link MemberTable.live}; −1 unless live. */
@@ -100,7 +99,7 @@ export class MemberTable {
   changedMs: number = Number.NEGATIVE_INFINITY;
   readonly #byTag = new Map<number, Member>();
 
-  /** The member with this tag, which stands for its id and generation. */
+  /** Looks up a member by tag, the hash of its id and generation. */
   byTag(tagHigh: number, tagLow: number): Member | undefined {
     let member = this.#byTag.get(tagLow);
     while (member !== undefined && (member.tagHigh !== tagHigh || member.tagLow !== tagLow))
@@ -118,7 +117,7 @@ export class MemberTable {
     return member;
   }
 
-  /** Changes the member to what the update says. */
+  /** Overwrites the member's state with the update. */
   assign(member: Member, update: Update, nowMs: number): void {
     if (member.generation !== update.generation) {
       this.#removeTag(member);
@@ -162,7 +161,7 @@ export class MemberTable {
     this.byId.delete(member.id);
   }
 
-  /** Updates the view hash. To be called after each change of generation, incarnation, liveness or record version. */
+  /** Updates the view hash. Call after any change of generation, incarnation, liveness or record version. */
   rehash(member: Member, nowMs: number): void {
     let high = 0;
     let low = 0;
@@ -217,14 +216,14 @@ export class MemberTable {
   }
 }
 
-/** Whether the update is newer than what is known of the member: by generation, then incarnation, then state (SWIM, section 4.2). */
+/** Whether the update supersedes the known state: by generation, incarnation, then state (SWIM, section 4.2). */
 export function isNewer(update: Update, member: Member): boolean {
   if (update.generation !== member.generation) return update.generation > member.generation;
   if (update.incarnation !== member.incarnation) return update.incarnation > member.incarnation;
   return update.rank > member.rank;
 }
 
-/** The member as an update, ready to be written. `accuser` is the id hash of the member that suspects it; unused if it is alive. */
+/** Converts a member to an update. `accuser` is the id hash of the accusing member, unused if the member is alive. */
 export function updateOf(member: Member, accuser: number): Update {
   return {
     tagHigh: member.tagHigh,

@@ -1,18 +1,19 @@
 /**
- * News that is added to outgoing datagrams (SWIM's piggybacking), each piece a limited number of times.
+ * Broadcasts piggybacked on outgoing datagrams, each a limited number of times (memberlist's TransmitLimitedQueue).
  *
- * Urgent news goes first: joins, deaths, farewells and records. Then suspicions and refutations, which settle without gossip too, and of
- * which there are many on a lossy network. Among both, news that was sent least often goes first, and of that the newest.
+ * Urgent broadcasts go first: joins, deaths, leaves and records. Suspicions and refutations follow, since they also
+ * resolve without gossip and are numerous on a lossy network. Within a priority, the least transmitted broadcast goes
+ * first, then the newest.
  *
- * News about a subject replaces older news about the same subject, which bounds the queue. The subject is a member's id, or for its records
- * the id after a line feed.
+ * A broadcast invalidates any older broadcast with the same subject, which bounds the queue. The subject is a member
+ * id, prefixed with a line feed for the member's records.
  */
 import type { Writer } from "../wire/bytes.ts";
 import { messageHeadBytes } from "../wire/messages.ts";
 
-/** Once so many pieces of one row were too long for the rest of the packet, it counts as full. */
+/** A packet counts as full once this many broadcasts of one row did not fit. */
 const maxSkipped = 8;
-/** Replaced pieces are removed once they outnumber the others by this many. */
+/** Invalidated broadcasts are swept once they outnumber the valid broadcasts by this many. */
 const sweepSlack = 256;
 
 interface News {
@@ -26,15 +27,15 @@ interface News {
 }
 
 export class NewsQueue {
-  /** Element t has the news that was sent t times: its row t. */
+  /** Row t holds the broadcasts that were transmitted t times. */
   readonly #urgent: News[][] = [];
   readonly #ordinary: News[][] = [];
   readonly #bySubject = new Map<string, News>();
-  /** News written to the current packet. */
+  /** Broadcasts written to the current packet. */
   readonly #taken: News[] = [];
-  /** News that did not fit into it. */
+  /** Broadcasts too large for the rest of the current packet. */
   readonly #skipped: News[] = [];
-  /** News in the rows, including replaced pieces. */
+  /** Number of queued broadcasts, including invalidated entries. */
   #entryCount = 0;
 
   get size(): number {
@@ -70,12 +71,12 @@ export class NewsQueue {
     this.#entryCount = 0;
   }
 
-  /** Writes as much news as fits, up to position `maxBytes` of the writer. News that was sent `limit` times is dropped. */
+  /** Writes broadcasts up to writer position `maxBytes`. Drops each broadcast after `limit` transmissions. */
   write(writer: Writer, maxBytes: number, limit: number): void {
     if (this.#bySubject.size === 0) return;
     for (const row of this.#urgent) this.#take(row, writer, maxBytes);
     for (const row of this.#ordinary) if (!this.#take(row, writer, maxBytes)) break;
-    // Only now do the written pieces move to their next row, so that none is written twice. Backwards, so that the newest stays last.
+    // Advance rows only now, so that no broadcast is written twice. Iterate backwards to keep the newest last.
     const taken = this.#taken;
     for (let i = taken.length - 1; i >= 0; i--) {
       const news = taken[i] as News;
@@ -89,7 +90,7 @@ export class NewsQueue {
     taken.length = 0;
   }
 
-  /** Writes news of a row, newest first. False if the packet is full. */
+  /** Writes a row's broadcasts, newest first. Returns false if the packet is full. */
   #take(row: News[], writer: Writer, maxBytes: number): boolean {
     const skipped = this.#skipped;
     let i = row.length - 1;
@@ -112,7 +113,7 @@ export class NewsQueue {
     return !full;
   }
 
-  /** Removes replaced news. */
+  /** Removes invalidated broadcasts. */
   #sweep(): void {
     this.#entryCount = this.#bySubject.size;
     for (const lane of [this.#urgent, this.#ordinary])

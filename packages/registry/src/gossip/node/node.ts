@@ -1,6 +1,6 @@
 /**
- * What all parts of the core use: the configuration, the member table, the deadlines, the news to gossip, the buffers for packets, and the
- * counters. `core.ts` lists the parts.
+ * State shared by the components listed in `core.ts`: configuration, member table, deadlines, broadcast queue, packet
+ * buffers and counters.
  */
 import type { Random } from "@pipit/core";
 import { Writer } from "../wire/bytes.ts";
@@ -27,7 +27,7 @@ import type { GossipEffects, GossipStats } from "../interface/types.ts";
 /** Long lists are sent by stream as several messages of about this size. */
 export const streamChunkBytes = 32_768;
 
-/** State that the parts of the core share, and how they send. */
+/** The shared state and send functions of the local gossip node. */
 export class Node {
   readonly config: GossipConfig;
   readonly timing: Readonly<GossipTiming>;
@@ -53,9 +53,9 @@ export class Node {
     deathsAnnounced: 0,
     syncs: 0,
   };
-  /** Lifeguard's local health: 0 is well. See {@link Node.adjustHealth}. */
+  /** Lifeguard's local health multiplier; 0 is healthy. See {@link Node.adjustHealth}. */
   localHealth = 0;
-  /** "leaving" after `leave`; "stopped" after another process has won this member's id. */
+  /** "leaving" after `leave`; "stopped" after losing an id conflict. */
   phase: "new" | "running" | "leaving" | "stopped" = "new";
   /** Time of the latest call from the driver. */
   nowMs = 0;
@@ -94,7 +94,7 @@ export class Node {
     this.self = this.observer ? new Member(me) : this.table.add(me, Number.NEGATIVE_INFINITY);
   }
 
-  /** A number for a new probe, confirmation or exchange. */
+  /** Returns the sequence number for a new probe, confirmation or sync. */
   nextSequence(): number {
     this.#sequence = (this.#sequence + 1) >>> 0;
     return this.#sequence;
@@ -105,7 +105,7 @@ export class Node {
     return Math.floor((this.random.u32() / 2 ** 32) * n);
   }
 
-  /** A timeout or period, longer the worse the local health is (Lifeguard's local health aware probe). */
+  /** Scales a timeout or interval by the local health multiplier (Lifeguard's local health aware probe). */
   stretchByHealth(ms: number): number {
     return ms * (this.localHealth + 1);
   }
@@ -116,7 +116,7 @@ export class Node {
     this.localHealth = Math.min(this.timing.localHealthMax, Math.max(0, this.localHealth + change));
   }
 
-  /** At most `count` random live members, without this one and those for which `skip` returns true. */
+  /** Picks up to `count` random live members, excluding the local node and members matched by `skip`. */
   pickMembers(count: number, skip: (member: Member) => boolean): Member[] {
     const live = this.table.live;
     if (live.length <= 3 * count + 2) {
@@ -138,7 +138,7 @@ export class Node {
     return this.#datagram;
   }
 
-  /** Fills the datagram with news, up to `maxBytes` on the wire, and sends it. `salt` is the receiver's, if known. */
+  /** Piggybacks broadcasts up to a packet size of `maxBytes`, and sends. `salt` is the receiver's, if known. */
   endDatagram(to: string, salt: Uint8Array | undefined, maxBytes: number = this.timing.maxDatagramBytes): void {
     const writer = this.#datagram;
     if (this.news.size > 0)
@@ -175,14 +175,14 @@ export class Node {
     return retransmitLimit(this.timing, this.table.live.length);
   }
 
-  /** Writes an update with what this node knows of the member. If it is suspect or dead, this node is named as the accuser. */
+  /** Writes the member's known state as an update, with this node as the accuser unless the member is alive. */
   writeMember(writer: Writer, member: Member): void {
     const start = beginMessage(writer, MessageType.update);
     writeUpdate(writer, updateOf(member, this.self.idHash));
     endMessage(writer, start);
   }
 
-  /** Gossips what this node knows of the member. */
+  /** Broadcasts the member's known state. */
   gossipMember(member: Member): void {
     const writer = scratch;
     writer.pos = 0;
@@ -190,10 +190,7 @@ export class Node {
     this.gossipUpdate(member, new Uint8Array(writer.bytes.subarray(0, writer.pos)));
   }
 
-  /**
-   * Gossips an update about the member, in the encoding in which it arrived. Joins, deaths and farewells are urgent; suspicions and
-   * refutations are not.
-   */
+  /** Broadcasts an encoded update. Joins, deaths and leaves are urgent; suspicions and refutations are not. */
   gossipUpdate(member: Member, body: Uint8Array): void {
     this.gossip(
       member.id,
@@ -203,7 +200,7 @@ export class Node {
     );
   }
 
-  /** Gossips a message. `GossipRounds` sets this function, since it must start a round. `subject`: see `NewsQueue`. */
+  /** Queues a broadcast (see `NewsQueue`). Assigned by `GossipRounds`, which must also start a round. */
   gossip: (subject: string, type: number, body: Uint8Array, urgent: boolean) => void = () => {};
 }
 

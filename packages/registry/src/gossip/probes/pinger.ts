@@ -1,6 +1,6 @@
 /**
- * Sends and answers pings, by datagram and by stream, and tells who waits for an answer that it has come. Why a member is pinged is decided
- * elsewhere: by `Prober`, `Suspicions`, `Refuter` and `RingWatch`.
+ * Sends and acknowledges pings, by datagram and by stream, and dispatches acks to their listeners. `Prober`,
+ * `Suspicions`, `Refuter` and `RingWatch` decide when to ping.
  */
 import type { Reader, Writer } from "../wire/bytes.ts";
 import { Deadline } from "../node/deadline-heap.ts";
@@ -9,25 +9,25 @@ import { Rank, MessageType, beginMessage, endMessage, writeTag } from "../wire/m
 import type { Node } from "../node/node.ts";
 import type { StreamFailure } from "../interface/types.ts";
 
-/** Most pings for other members at once. */
+/** Maximum concurrent indirect pings on behalf of other members. */
 const maxRelays = 1_024;
 
-/** What to do when a ping is answered. */
+/** Listener for the ack of a ping. */
 export interface AnswerListener {
   readonly member: Member;
   readonly onAnswer: (byStream: boolean, nowMs: number) => void;
 }
 
-/** What to do when a new stream to an address is opened or fails. */
+/** Listener for the outcome of a connection attempt. */
 export interface StreamListener {
   readonly onOpened: (nowMs: number) => void;
   readonly onFailed: (reason: StreamFailure, nowMs: number) => void;
 }
 
 export interface PingerEvents {
-  /** An ack had the hash of the member's view. `quietRounds`: gossip rounds since that view changed. */
+  /** An ack carried the member's view hash. `quietRounds` counts the gossip rounds since that view changed. */
   viewReceived(member: Member, hashHigh: number, hashLow: number, quietRounds: number, nowMs: number): void;
-  /** Another process with this node's id and generation has asked whether this one lives, and gives way. */
+  /** Another process with this node's id and generation pinged this node, and will yield the id. */
   twinFound(): void;
 }
 
@@ -43,7 +43,7 @@ export class Pinger {
     this.#events = events;
   }
 
-  /** Sets what to do when a ping with this number is answered. */
+  /** Registers the listener for the ack with this sequence number. */
   awaitAnswer(sequence: number, awaited: AnswerListener): void {
     this.#awaited.set(sequence, awaited);
   }
@@ -52,9 +52,7 @@ export class Pinger {
     this.#awaited.delete(sequence);
   }
 
-  /**
-   * Pings by datagram. A suspect member is told of the suspicion in the same packet, so that it can refute it (Lifeguard's buddy system).
-   */
+  /** Pings by datagram. A suspect also receives the suspicion, so that it can refute (Lifeguard's buddy system). */
   ping(member: Member, sequence: number): void {
     const node = this.#node;
     const writer = node.beginDatagram();
@@ -63,7 +61,7 @@ export class Pinger {
     node.endDatagram(member.address, member.salt);
   }
 
-  /** Pings by stream: a new one if `fresh`. */
+  /** Pings over a stream. `fresh` forces a new connection. */
   streamPing(member: Member, sequence: number, fresh: boolean): void {
     const node = this.#node;
     const writer = node.beginStream();
@@ -73,8 +71,8 @@ export class Pinger {
   }
 
   /**
-   * Asks by stream whether the process at the member's address is still this member. Tells it nothing else: it may belong to another cluster,
-   * which would learn of this one.
+   * Verifies over a stream that the process at the member's address is still that member. Sends no updates, because the
+   * process may belong to another cluster.
    */
   askForMember(member: Member, sequence: number): void {
     const node = this.#node;
@@ -95,7 +93,7 @@ export class Pinger {
     endMessage(writer, start);
   }
 
-  /** Writes the end of pings and acks: the sender's tag, its view hash, and for how many gossip rounds that has not changed. */
+  /** Writes the trailer of pings and acks: the sender's tag, view hash, and gossip rounds since the view changed. */
   #writeOwnView(writer: Writer): void {
     const node = this.#node;
     const table = node.table;
@@ -105,7 +103,7 @@ export class Pinger {
     writer.u8(Math.min(255, Math.floor((node.nowMs - table.changedMs) / node.timing.gossipIntervalMs)));
   }
 
-  /** Answers a ping, if it is for this id and generation. False if it was for another process, which had this address before. */
+  /** Acks a ping for this id and generation. Returns false if it targets a previous process at this address. */
   onPing(
     reader: Reader,
     from: string,
@@ -118,12 +116,12 @@ export class Pinger {
     const tagHigh = reader.i32();
     const tagLow = reader.i32();
     const sender = node.table.byTag(reader.i32(), reader.i32());
-    reader.skip(9); // its view, which only acks are compared by
+    reader.skip(9); // the sender's view, which is compared only for acks
     if (!reader.ok || node.observer) return true;
     if (tagHigh !== node.self.tagHigh || tagLow !== node.self.tagLow) return false;
     const writer = byStream ? node.beginStream() : node.beginDatagram();
-    // A sender that is suspect or dead in this view is told so, and will refute it. By stream, which is rare, every sender is told how it is
-    // known here: this may be another process with the same id and generation, and they can be told apart only by their addresses.
+    // Notify a sender that is suspect or dead in this view, so that it refutes. Stream pings are rare and always get
+    // the sender's known state: two processes with the same id and generation differ only in their addresses.
     const known = sender !== undefined && (node.envelope.salt !== undefined || sender.address === from);
     if (sender !== undefined && (byStream || (known && sender.rank !== Rank.alive))) node.writeMember(writer, sender);
     if (byStream) node.writeMember(writer, node.self);
@@ -155,7 +153,7 @@ export class Pinger {
     if (sender !== undefined && sender.live) this.#events.viewReceived(sender, hashHigh, hashLow, quiet, nowMs);
   }
 
-  /** Pings a member for another one. Passes on the ack, or sends a nack if none comes in time. */
+  /** Handles a ping-req: pings the target and relays its ack, or sends a nack on timeout. */
   onPingRequest(reader: Reader, from: string, salt: Uint8Array | undefined, nowMs: number): void {
     const node = this.#node;
     const requestSequence = reader.u32();
@@ -205,7 +203,7 @@ export class Pinger {
     node.endDatagram(to, salt);
   }
 
-  /** Sets what to do when the new stream that was just requested to this address is opened or fails. */
+  /** Registers a listener for the connection attempt just made to `address`. */
   addStreamListener(address: string, listener: StreamListener): void {
     const waiting = this.#streamListeners.get(address);
     if (waiting === undefined) this.#streamListeners.set(address, [listener]);

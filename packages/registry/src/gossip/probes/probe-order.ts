@@ -1,18 +1,18 @@
 import type { Member } from "../node/members.ts";
 import { shuffle, swap } from "../../support/shuffle.ts";
 
-/** Members that are gone are removed from the order once they outnumber the live ones by this. */
+/** Dead members are removed from the probe order once they outnumber the live members by this many. */
 const goneSlack = 16;
 
 /**
- * Says which member to probe next. Each lap gives every live member one turn, in a new random order, so that the time between two probes of
- * a member is bounded (SWIM, section 4.3).
+ * Randomized round-robin probe target selection: each pass probes every live member once in a new random order, which
+ * bounds the time between two probes of a member (SWIM, section 4.3).
  */
 export class ProbeOrder {
-  /** Members before `#next` have had their turn in this lap. Members that are gone stay for a while, and get no turn. */
+  /** Members before `#next` were probed in this pass. Dead members remain for a while and are skipped. */
   readonly #order: Member[] = [];
   #next = 0;
-  /** Turns given in this lap. */
+  /** Number of probes in the current pass. */
   #turns = 0;
   /** A uniform integer in [0, n). */
   readonly #randomBelow: (n: number) => number;
@@ -27,9 +27,8 @@ export class ProbeOrder {
   }
 
   /**
-   * Adds a new live member at a random place among those that still have a turn in this lap. But once the lap has given as many turns as
-   * there are live members, new ones wait for the next lap. Otherwise a lap would never end while members join faster than they are probed,
-   * and the others would not be probed again.
+   * Inserts a new live member at a random position in the rest of the current pass. Once the pass has made `live`
+   * probes, new members wait for the next pass. Otherwise fast joins would starve the existing members of probes.
    *
    * @param live number of live members, including this node.
    */

@@ -1,6 +1,7 @@
 /**
- * Probes the members: one per protocol period as in SWIM, and further ones on hints. If a ping is not acknowledged in time, other members
- * ping for this one (with Lifeguard's nacks), and it pings by stream too. If a probe fails, the member becomes suspect (`suspicions.ts`).
+ * The SWIM failure detector: probes one member per protocol period, and more on failure reports. If a direct ping times
+ * out, it sends indirect pings (with Lifeguard's nacks) and a TCP fallback ping. A failed probe makes the member
+ * suspect (`suspicions.ts`).
  */
 import { Deadline } from "../node/deadline-heap.ts";
 import type { Reader, Writer } from "../wire/bytes.ts";
@@ -11,13 +12,13 @@ import type { Pinger, StreamListener } from "./pinger.ts";
 import { ProbeOrder } from "./probe-order.ts";
 import type { StreamFailure } from "../interface/types.ts";
 
-/** Helpers wait for the ack during this share of the time that the probe has left, so that their nack still arrives before its end. */
+/** Fraction of the probe's remaining time that an indirect ping waits, so that its nack arrives in time. */
 const nackShare = 0.8;
-/** Probes in a row that only a stream answers before the event `datagramsLost`. */
+/** Number of consecutive probes acked only over TCP that triggers the `datagramsLost` event. */
 const streamOnlyLimit = 3;
-/** Least time between two such events about one member. */
+/** Minimum interval between `datagramsLost` events for one member. */
 const warningPeriodMs = 60_000;
-/** Datagrams count as lossy if more than this share of the answered probes needed more than the first ping (a moving average). */
+/** The network counts as lossy if more than this fraction of successful probes needed an indirect ping. */
 const lossyShare = 0.04;
 const lossySmoothing = 1 / 16;
 
@@ -28,12 +29,12 @@ interface Probe {
   readonly generation: number;
   readonly startMs: number;
   readonly endMs: number;
-  /** Begun because of a hint, so that it pings by datagram and stream at once. */
+  /** Whether a failure report triggered the probe, which then pings over UDP and TCP simultaneously. */
   readonly hinted: boolean;
   /** Repeats a failed probe, on a lossy network. */
   readonly isRetry: boolean;
   readonly deadline: Deadline;
-  /** Members asked to ping it. */
+  /** Number of members asked for an indirect ping. */
   helpers: number;
   nacks: number;
   /** Whether the first ping was not answered in time. */
@@ -44,7 +45,7 @@ interface Probe {
 }
 
 export interface ProberEvents {
-  /** The probe has failed. `refused`: the member's host refused a stream, since no process listens at the port. */
+  /** A probe failed. `refused` is true if the member's host refused the TCP connection. */
   failed(member: Member, refused: boolean, nowMs: number): void;
 }
 
@@ -55,7 +56,7 @@ export class Prober {
   readonly #period: Deadline;
   readonly #order: ProbeOrder;
   readonly #probes = new Map<number, Probe>();
-  /** Share of the answered probes that needed more than the first ping: a moving average. */
+  /** Moving average of the fraction of successful probes that needed an indirect ping. */
   #indirectShare = 0;
 
   constructor(node: Node, pinger: Pinger, events: ProberEvents) {
@@ -88,7 +89,7 @@ export class Prober {
     node.heap.set(this.#period, nowMs + node.stretchByHealth(node.timing.probePeriodMs));
   }
 
-  /** Probes a member at once because of a hint. Also by stream: a refused stream proves more than a missing ack. */
+  /** Probes a member immediately, also over TCP: a refused connection is stronger evidence than a missing ack. */
   probeNow(member: Member, nowMs: number): void {
     const node = this.#node;
     if (!member.live || member === node.self) return;
@@ -138,7 +139,7 @@ export class Prober {
   #onProbeStreamFailed(probe: Probe, reason: StreamFailure, nowMs: number): void {
     if (reason !== "refused" || this.#probes.get(probe.sequence) !== probe) return;
     probe.refusedMs = nowMs;
-    // The member may still answer the datagram, if only a firewall refused the stream. It gets a short time for it.
+    // A firewall may have refused the connection, so wait briefly for the UDP ack.
     const node = this.#node;
     const at = Math.max(nowMs, probe.startMs + node.timing.refusedWaitMs);
     if (at < probe.deadline.atMs) node.heap.set(probe.deadline, at);
@@ -154,7 +155,7 @@ export class Prober {
       member.streamOnlyAnswers = 0;
       return;
     }
-    // A hinted probe pings by datagram and by stream at once. If the stream is faster, that says nothing about datagrams.
+    // A reported member is pinged over UDP and TCP at once, so a faster TCP ack does not imply UDP loss.
     if (probe.hinted || ++member.streamOnlyAnswers < streamOnlyLimit) return;
     const rareTimes = member.getRareTimes();
     if (nowMs - rareTimes.datagramsLostMs < warningPeriodMs) return;
@@ -169,7 +170,7 @@ export class Prober {
       this.#endProbe(probe);
     } else if (probe.refusedMs >= 0 || (probe.indirect && nowMs >= probe.endMs)) {
       this.#endProbe(probe);
-      // On a lossy network one failed probe says little, and many suspicions would load the whole cluster. So it is repeated once.
+      // On a lossy network, retry once: one failure is weak evidence, and false suspicions load the cluster.
       if (node.timing.retryWhenLossy && !probe.isRetry && probe.refusedMs < 0 && this.#indirectShare > lossyShare) {
         this.#probe(member, probe.hinted, true, nowMs);
         return;
@@ -225,7 +226,7 @@ export class Prober {
     if (reader.ok && probe !== undefined) probe.nacks++;
   }
 
-  /** Writes the ping of the pending probe to the member with this salt again, after the member has sent a challenge. */
+  /** Rewrites the pending probe's ping to the member with this salt, after a challenge. */
   writePingAgain(writer: Writer, salt: Uint8Array): void {
     for (const { member, sequence } of this.#probes.values())
       if (member.salt === salt) return this.#pinger.writePing(writer, MessageType.ping, member, sequence);

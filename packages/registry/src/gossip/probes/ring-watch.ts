@@ -1,9 +1,9 @@
 /**
- * Keeps a gossip stream open from each member to the two that follow it on a ring, ordered by id hash. When a process ends, its kernel
- * resets these streams, and the members at the other ends probe it at once (`Prober.probeNow`).
+ * Keeps a stream open to the two successors of this node on a ring ordered by id hash. When a process exits, its kernel
+ * resets these streams and its neighbours probe it immediately (`Prober.probeNow`).
  *
- * Without this, a dead process is noticed when its turn to be probed comes: even if 20 members probe twice a second, one in seven members
- * is probed by no other for a whole second. Each member watches two others, however large the cluster is.
+ * Periodic probing alone is slower: with 20 members probing twice a second, one member in seven goes unprobed for a
+ * whole second. The cost is two streams per member at any cluster size.
  */
 import { Deadline } from "../node/deadline-heap.ts";
 import { Rank } from "../wire/messages.ts";
@@ -12,7 +12,7 @@ import type { Node } from "../node/node.ts";
 
 const neverUsed = { usedMs: Number.NEGATIVE_INFINITY, generation: -1 };
 
-/** Members that each one watches. With only one, nobody would notice if two neighbours ended together. */
+/** Successors monitored per member. With only one, two neighbours exiting together could go unnoticed. */
 const watchedCount = 2;
 
 export class RingWatch {
@@ -20,7 +20,7 @@ export class RingWatch {
   /** Sends a message over the stream to a member. This opens the stream, or keeps it from being closed as idle. */
   readonly #useStream: (member: Member) => void;
   readonly #timer: Deadline;
-  /** The watched members, when the stream to each was last used, and to which generation: a restart ends the stream. */
+  /** The monitored members, with the last use of each stream and the generation it was opened to. */
   readonly #watched = new Map<Member, { readonly usedMs: number; readonly generation: number }>();
   #lastLookMs = Number.NEGATIVE_INFINITY;
 
@@ -32,7 +32,7 @@ export class RingWatch {
 
   start(nowMs: number): void {
     if (!this.#node.timing.ringWatch) return;
-    // At a random time, so that nodes that start together do not look together.
+    // Random offset, so that nodes started together do not act in lockstep.
     this.#node.heap.set(this.#timer, nowMs + this.#node.randomBelow(this.#node.timing.ringPeriodMs));
   }
 

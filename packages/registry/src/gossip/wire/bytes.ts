@@ -1,6 +1,4 @@
-/**
- * Reads and writes the integers, names and bytes that gossip messages consist of, with bounds checks. Integers are little-endian.
- */
+/** Bounds-checked reading and writing of the fields of gossip messages. Integers are little-endian. */
 
 export const noBytes: Uint8Array = new Uint8Array(0);
 
@@ -10,9 +8,7 @@ export function sameBytes(a: Uint8Array, b: Uint8Array | undefined): boolean {
   return true;
 }
 
-/**
- * Reads from a byte array. It never throws: a read past the end returns 0 and sets `ok` to false, which the caller checks once, at the end.
- */
+/** Reads from a byte array without throwing: a read past the end returns 0 and clears `ok`, to be checked once. */
 export class Reader {
   bytes: Uint8Array = noBytes;
   pos = 0;
@@ -102,10 +98,7 @@ export class Reader {
   }
 }
 
-/**
- * Strings read before, by hash. The same ids and addresses come in many packets, and a string found here need not be created again. Of
- * two names with the same hash the newer one replaces the older.
- */
+/** String cache, direct-mapped by hash. The same ids and addresses recur in many packets, so this saves allocations. */
 const knownNames: string[] = new Array<string>(8_192).fill("");
 
 function textOf(bytes: Uint8Array, at: number, length: number): string {
@@ -127,7 +120,7 @@ export class Writer {
   pos = 0;
   readonly #growsTo: number;
 
-  /** The buffer has `size` bytes and doubles when needed, up to `growsTo`. A write beyond that throws a RangeError: a bug of the caller. */
+  /** The buffer starts at `size` bytes and doubles up to `growsTo`. Writing more is a bug and throws RangeError. */
   constructor(size: number, growsTo: number = size) {
     this.bytes = new Uint8Array(size);
     this.#growsTo = growsTo;

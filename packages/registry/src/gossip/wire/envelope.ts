@@ -1,19 +1,19 @@
 /**
- * The head of packets and, if there are keys, their encryption.
+ * Packet headers and, if keys are configured, packet encryption.
  *
  *   plain    version u8 = 1 | flags u8 | cluster u32 | body
  *   sealed   version u8 = 1 | flags u8 | cluster u32 | key id u32 | salt 16 | counter u48 | encrypted body | tag 16
- *   notice   version u8 = 1 | flags u8 | cluster u32 | reason u8 | key id u32      (not authenticated: causes an event, nothing else)
+ *   notice   version u8 = 1 | flags u8 | cluster u32 | reason u8 | key id u32    (unauthenticated: only emits an event)
  *
- * Each process chooses a random salt when it starts. It encrypts with a key derived from the cluster key and its salt (HKDF), and with a
- * counter as nonce. So no nonce is ever used twice, even if clocks go back or processes restart.
+ * Each process picks a random salt at startup. It encrypts with a key derived from the cluster key and its salt (HKDF),
+ * and a counter as nonce, so no nonce repeats even if clocks go back or processes restart.
  *
- * The associated data are the flags, the cluster's name and the *receiver's* salt. So a packet that is replayed to another receiver, or to
- * the same one after a restart, does not decrypt. If the receiver's salt is not known yet, the packet is sent unaddressed, and the receiver
- * answers it only with a challenge.
+ * The associated data are the flags, the cluster name and the *receiver's* salt, so a packet replayed to another
+ * receiver, or after a restart, does not decrypt. If the receiver's salt is unknown, the packet is sent unaddressed and
+ * is answered only with a challenge.
  *
- * A sender's salt is trusted if a trusted member has gossiped it as part of a member's update, or after the sender has answered a fresh
- * challenge (`trust.ts`). Until then only the challenges and echoes in its packets are read.
+ * A sender's salt is trusted once a trusted member gossips it in an update, or the sender echoes a fresh challenge
+ * (`trust.ts`). Until then only the challenges and echoes in its packets are read.
  */
 import type { Random } from "@pipit/core";
 import { aeadTagBytes, type Aead, type PacketKey } from "../interface/aead.ts";
@@ -40,14 +40,13 @@ export const saltBytes = 16;
 const noticeBytes = 11;
 
 /**
- * Most salts kept that belong to no known member: of joining members and of observers. Beyond it a random one is dropped. If it were the
- * oldest, and more members joined at once than this, each would be dropped before its answer to the challenge arrived, and none would ever
- * join. With random choice some succeed in each round.
+ * Maximum salts kept for non-members (joining nodes and observers). Eviction is random: with oldest-first eviction and
+ * more concurrent joins than this, every salt would be evicted before its challenge was answered.
  */
 export const maxUnnamedPeers = 2_048;
-/** Least time between two events about packets with another key or cluster. Notices are sent up to ten times as often. */
+/** Minimum interval between key or cluster mismatch events. Notices are sent up to ten times as often. */
 const mismatchEventPeriodMs = 1_000;
-/** What did not match, as a notice names it. */
+/** The reason code in a mismatch notice. */
 const Mismatch = { key: 1, cluster: 2 } as const;
 const noSalt = new Uint8Array(saltBytes);
 
@@ -59,7 +58,7 @@ export interface Peer {
   trusted: boolean;
   /** Id of the member that has this salt, if known. */
   memberId: string | undefined;
-  /** What it must send back to be trusted. */
+  /** The challenge that the sender must echo to become trusted. */
   challenge: Uint8Array | undefined;
   lastKeyId: number;
   /** Index in `Envelope.#unnamed`; −1 if `memberId` is known. */
@@ -68,9 +67,7 @@ export interface Peer {
 
 /** Result of {@link Envelope.open}. */
 export type Opened =
-  /**
-   * The body is in `bytes` from `start` to `end`. `peer` is undefined if there are no keys. `addressed`: it was encrypted for this process.
-   */
+  /** The body is `bytes[start..end]`. `peer` needs keys; `addressed` means encrypted for this process. */
   | {
       readonly bytes: Uint8Array;
       readonly start: number;
@@ -78,10 +75,10 @@ export type Opened =
       readonly peer: Peer | undefined;
       readonly addressed: boolean;
     }
-  /** The packet is refused. `notice` is to be sent back (never longer than the packet), `event` to be emitted. */
+  /** Rejected. The caller sends `notice` back (never longer than the packet) and emits `event`. */
   | { readonly notice: Uint8Array | undefined; readonly event: GossipEvent | undefined };
 
-/** The first form of {@link Opened}, for the one object that all calls use. */
+/** The success variant of {@link Opened}, reused across calls. */
 interface MutableOpened {
   bytes: Uint8Array;
   start: number;
@@ -153,7 +150,7 @@ export class Envelope {
     }
   }
 
-  /** Prepares the writer for the body of a packet, after room for the head. */
+  /** Positions the writer at the packet body, reserving space for the header. */
   begin(writer: Writer): void {
     writer.pos = 0;
     const head = this.headBytes;
@@ -161,7 +158,7 @@ export class Envelope {
     writer.pos = head;
   }
 
-  /** Completes the packet, for the receiver with this salt; undefined if it is not known. The next call overwrites the result. */
+  /** Completes the packet for the receiver with this salt, if known. The next call overwrites the result. */
   finish(writer: Writer, receiverSalt: Uint8Array | undefined): Uint8Array {
     const salt = this.salt;
     if (salt === undefined) {
@@ -184,7 +181,7 @@ export class Envelope {
     return out.subarray(0, total);
   }
 
-  /** Checks and decrypts a packet. Undefined if it is malformed, not authentic or a replay. The next call overwrites the result. */
+  /** Verifies and decrypts a packet into a reused result. Undefined if malformed, not authentic or replayed. */
   open(from: string, bytes: Uint8Array, nowMs: number): Opened | undefined {
     if (bytes.length < plainHeadBytes || bytes[0] !== formatVersion) return undefined;
     const flags = bytes[1] as number;
@@ -225,7 +222,7 @@ export class Envelope {
     return this.#result(body, 0, peer, addressed);
   }
 
-  /** The result of `open`: always the same object, to allocate none per packet. */
+  /** Fills the reused result of `open`, to avoid an allocation per packet. */
   #result(bytes: Uint8Array, start: number, peer: Peer | undefined, addressed: boolean): Opened {
     const opened = this.#opened;
     opened.bytes = bytes;
@@ -309,7 +306,7 @@ export class Envelope {
     put32(out, clusterAt, this.#clusterTag);
   }
 
-  /** Refuses a packet with another key or cluster. */
+  /** Rejects a packet with a different key or cluster. */
   #refuse(from: string, bytes: Uint8Array, reason: number, keyId: number, nowMs: number): Opened {
     let notice: Uint8Array | undefined;
     if (bytes.length >= noticeBytes && nowMs - this.#lastNoticeMs >= mismatchEventPeriodMs / 10) {
@@ -352,7 +349,7 @@ function newPeer(salt: Uint8Array): Peer {
   };
 }
 
-/** The first 48 bits of a salt as a number, for use as a key. Should two salts begin alike, packets of the later sender are dropped. */
+/** The first 48 bits of a salt, as a map key. On a collision, the later sender's packets are dropped. */
 function saltIndex(bytes: Uint8Array, at: number): number {
   return get48(bytes, at);
 }

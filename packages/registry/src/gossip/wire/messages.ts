@@ -1,8 +1,8 @@
 /**
- * The messages of the gossip protocol and their encoding (`docs/membership.md`, "Wire").
+ * The gossip messages and their wire format (`docs/membership.md`).
  *
- * The body of a packet is a sequence of messages: type u8, length u16, body. Members of different versions can share a cluster: a message
- * of unknown type is skipped, and bytes after the known fields of a member or record are kept and passed on.
+ * A packet body is a sequence of messages: type u8, length u16, body. For mixed-version clusters, unknown message types
+ * are skipped, and unknown trailing fields of a member or record are preserved and forwarded.
  */
 import { noBytes, Reader, type Writer } from "./bytes.ts";
 import { maxExtraBytes, recordBytesLimit } from "../interface/config.ts";
@@ -30,7 +30,7 @@ export const MessageType = {
   records: 18,
 } as const;
 
-/** Number of a member's state on the wire. Of two claims with equal generation and incarnation the one with the higher rank wins. */
+/** Wire value of a member's state. At equal generation and incarnation, the higher rank wins. */
 export const Rank = { alive: 0, suspect: 1, dead: 2, left: 3 } as const;
 /** The state for each {@link Rank}. */
 export const memberStates: readonly MemberState[] = ["alive", "suspect", "dead", "left"];
@@ -40,7 +40,7 @@ export const rankBits = 3;
 /** Bit of the state byte that is set if the update has a salt. */
 const hasSaltFlag = 4;
 
-/** What a message says about the state of one member. */
+/** A membership update: the state of one member. */
 export interface Update {
   /** The tag: a 64-bit hash of id and generation, as two signed halves. It names a member in 8 bytes instead of 70. */
   tagHigh: number;
@@ -48,14 +48,14 @@ export interface Update {
   incarnation: number;
   /** One of {@link Rank}. */
   rank: number;
-  /** Id hash of the member that suspects it or has declared it dead; 0 for an alive member. */
+  /** Id hash of the member that suspected this member or declared it dead; 0 if alive. */
   accuser: number;
   generation: number;
   id: string;
   address: string;
   /** The salt of the key with which this generation of the member encrypts; undefined if it does not. */
   salt: Uint8Array | undefined;
-  /** Fields of later versions, kept as they are. */
+  /** Unknown fields from newer versions, preserved unchanged. */
   extra: Uint8Array;
 }
 
@@ -64,7 +64,7 @@ export interface RecordEntry {
   version: number;
   key: string;
   value: Uint8Array | undefined;
-  /** Fields of later versions, kept as they are. */
+  /** Unknown fields from newer versions, preserved unchanged. */
   extra: Uint8Array;
 }
 
@@ -78,7 +78,7 @@ export function tagLowOf(id: string, generation: number): number {
   return fold(fold(hashName(id, 0x2545f491), generation >>> 0), Math.floor(generation / 2 ** 32));
 }
 
-/** A signed 32-bit hash of a member id, never 0. Decides its bucket in an exchange and its place on the ring, and names accusers. */
+/** A non-zero signed 32-bit hash of a member id. Determines sync bucket and ring position, and identifies accusers. */
 export function idHash(id: string): number {
   return mix(hashName(id, 0x1b873593)) || 1;
 }
@@ -116,8 +116,8 @@ export function writeUpdate(writer: Writer, update: Update): void {
 }
 
 /**
- * Reads the first fields of an update. They suffice to recognise old news, which most updates are, without decoding the rest. `rank` is the
- * whole state byte until then.
+ * Reads the leading fields of an update, enough to discard stale updates cheaply. `rank` holds the whole state byte
+ * until `readUpdateRest`.
  */
 export function readUpdateHead(reader: Reader, into: Update): void {
   into.tagHigh = reader.i32();
@@ -127,9 +127,7 @@ export function readUpdateHead(reader: Reader, into: Update): void {
   into.accuser = reader.i32();
 }
 
-/**
- * Reads the other fields of an update, to the end of the reader. False if it is malformed or too long, or if the tag does not fit the id.
- */
+/** Reads the remaining fields of an update. Returns false if malformed, too long, or the tag mismatches the id. */
 export function readUpdateRest(reader: Reader, into: Update): boolean {
   into.generation = reader.u48();
   into.id = reader.name();

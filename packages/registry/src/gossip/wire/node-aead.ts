@@ -4,7 +4,7 @@ import { aeadTagBytes, type Aead, type PacketKey } from "../interface/aead.ts";
 
 const nonceBytes = 12;
 
-/** The encryption that real clusters use. */
+/** The production {@link Aead}, based on `node:crypto`. */
 export function nodeAead(): Aead {
   return {
     derive(clusterKey, salt) {

@@ -1,13 +1,13 @@
 /**
- * Recognises packets that one sender has sent before, by their counters. It remembers the highest counter and a bit for it and each of the
- * 63 before it; older ones are refused. This is the idea of RFC 6479, small enough for three numbers: a node has one window per peer.
+ * Sliding anti-replay window over one sender's packet counters (RFC 6479). Tracks the highest counter and the 63 before
+ * it, and rejects older counters. Stored in three numbers, since a node has one window per peer.
  */
 export class ReplayWindow {
   #highest = -1;
   #recent = 0; // bit i is set if counter highest − i was seen, for i in 0..31
   #older = 0; // bit i − 32: the same for i in 32..63
 
-  /** Whether this counter is new. It is remembered. */
+  /** Records the counter and returns whether it is new. */
   accept(counter: number): boolean {
     const ahead = counter - this.#highest;
     if (ahead > 0) {
