@@ -28,5 +28,5 @@ export type { Clock } from "./system/clock.ts";
 export type { EmptyProtectionOptions } from "./instances/empty-protection.ts";
 export type { GossipEvent, GossipStats, GossipTiming, MemberState, MemberView, RecordChange } from "./gossip/index.ts";
 export type { Random as GossipRandom } from "@pipit/core";
-export type { Seeds } from "./gossip-shell/seed-finder.ts";
+export type { Seeds } from "./gossip-shell/seed-resolver.ts";
 export type { AddressRecord, DnsResolver, SrvRecord } from "./dns/dns-lookup.ts";

@@ -1,6 +1,6 @@
 import type { ZooKeeperClient } from "@pipit/registry/internal";
 import { type ApplicationInstance, type ApplicationService, readMetadata } from "./application-instance.ts";
-import { askMetadata } from "./ask-metadata.ts";
+import { askMetadata } from "./fetch-metadata.ts";
 
 /** Maximum number of cached revisions. */
 const maxRevisions = 1_000;

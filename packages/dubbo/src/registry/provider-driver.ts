@@ -1,5 +1,5 @@
 import type { OpenedZooKeeper, RegistryDriver } from "@pipit/registry/internal";
-import { followProviders } from "./follow-providers.ts";
+import { followProviders } from "./watch-providers.ts";
 import { MetadataReader } from "./metadata-reader.ts";
 import { openProviderSession, type ProviderSessionOptions } from "./provider-session.ts";
 

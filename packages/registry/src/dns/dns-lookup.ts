@@ -1,7 +1,7 @@
 import { syncResult } from "@pipit/core/internal";
 import { ipVersion, joinHostPort, parseAddress } from "../support/address.ts";
 import type { Clock } from "../system/clock.ts";
-import { type KnownAnswer, type DnsOutcome, nothingKnown, updateKnownAnswer } from "./dns-known-answer.ts";
+import { type KnownAnswer, type DnsOutcome, nothingKnown, updateKnownAnswer } from "./dns-cached-answer.ts";
 import { withoutDot } from "./search-domains.ts";
 
 /** Maximum number of SRV targets resolved per name. Each costs two queries. */

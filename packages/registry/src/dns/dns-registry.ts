@@ -1,6 +1,6 @@
 import type { InstanceState, InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
 import { messageOf } from "@pipit/core/internal";
-import { boundHere } from "../support/bound-here.ts";
+import { boundHere } from "../support/bind-context.ts";
 import { listenerHere } from "../support/user-function.ts";
 import { checkOptions, type OptionNames } from "../support/check-options.ts";
 import type { Clock } from "../system/clock.ts";

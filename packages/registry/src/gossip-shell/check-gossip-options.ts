@@ -2,7 +2,7 @@ import { checkKeys, resolveTiming } from "../gossip/interface/config.ts";
 import { ipVersion } from "../support/address.ts";
 import { checkTimes } from "../support/check-options.ts";
 import type { GossipRegistryOptions } from "./gossip-options.ts";
-import { assertSeeds } from "./seed-finder.ts";
+import { assertSeeds } from "./seed-resolver.ts";
 
 /** @throws TypeError or RangeError that names the option, before any socket opens. */
 export function checkGossipOptions(

@@ -4,7 +4,7 @@ import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
 import type { GossipTiming } from "../gossip/interface/config.ts";
 import type { GossipEvent, GossipStats, MemberView } from "../gossip/interface/types.ts";
-import type { Seeds } from "./seed-finder.ts";
+import type { Seeds } from "./seed-resolver.ts";
 
 /** Events of `gossipRegistry`. */
 export type GossipRegistryEvent =

@@ -7,7 +7,7 @@ import {
   systemRandom,
   type WatchOptions,
 } from "@pipit/core";
-import { boundHere } from "../support/bound-here.ts";
+import { boundHere } from "../support/bind-context.ts";
 import { listenerHere } from "../support/user-function.ts";
 import { isLoopback, joinHostPort, parseIpPort } from "../support/address.ts";
 import { builtin } from "../system/builtin.ts";
@@ -24,11 +24,11 @@ import {
   type GossipRegistryStats,
 } from "./gossip-options.ts";
 import type { GossipNode } from "./gossip-node.ts";
-import { HintGate } from "./hint-gate.ts";
+import { HintGate } from "./report-throttle.ts";
 import { InstanceRecordError } from "./instance-record.ts";
 import { JoinWait } from "./join-wait.ts";
-import { OwnInstances } from "./own-instances.ts";
-import { namedSeeds, SeedFinder } from "./seed-finder.ts";
+import { OwnInstances } from "./local-instances.ts";
+import { namedSeeds, SeedFinder } from "./seed-resolver.ts";
 import { ServiceView } from "./service-view.ts";
 import { ViewPublisher } from "./view-publisher.ts";
 import { faultOf, warnOnce } from "./warn-once.ts";

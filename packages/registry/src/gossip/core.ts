@@ -15,7 +15,7 @@
  */
 import type { Random } from "@pipit/core";
 import { Reader } from "./wire/bytes.ts";
-import { Claims } from "./claims/claims.ts";
+import { Claims } from "./claims/membership-updates.ts";
 import type { GossipConfig } from "./interface/config.ts";
 import { Deadline } from "./node/deadline-heap.ts";
 import type { Opened, Peer } from "./wire/envelope.ts";
@@ -28,10 +28,10 @@ import { Prober } from "./probes/prober.ts";
 import { Reconciler } from "./exchange/reconciler.ts";
 import { RecordStore } from "./claims/record-store.ts";
 import { Refuter } from "./claims/refuter.ts";
-import { RingWatch } from "./probes/ring-watch.ts";
+import { RingWatch } from "./probes/ring-monitor.ts";
 import { GossipRounds } from "./exchange/gossip-rounds.ts";
 import { Trust } from "./claims/trust.ts";
-import { ViewExchange } from "./exchange/view-exchange.ts";
+import { ViewExchange } from "./exchange/push-pull.ts";
 import type {
   GossipCore,
   GossipEffects,

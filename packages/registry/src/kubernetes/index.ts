@@ -1,6 +1,6 @@
 /// <reference types="node" preserve="true" />
 import type { Registry } from "@pipit/core";
-import { boundHere } from "../support/bound-here.ts";
+import { boundHere } from "../support/bind-context.ts";
 import { builtin } from "../system/builtin.ts";
 import { joinHostPort } from "../support/address.ts";
 import { HttpClient, parseEndpoint } from "../remote/http-client.ts";

@@ -18,8 +18,8 @@ import { systemClock } from "../system/system-clock.ts";
 import { holdProcess } from "../system/system-hold.ts";
 import type { RegistryDriver, RemoteEntry } from "./driver.ts";
 import type { RemoteRegistryEvent, RemoteRegistryOptions } from "./options.ts";
-import { OwnEntries } from "./own-entries.ts";
-import { ServiceFollower } from "./service-follower.ts";
+import { OwnEntries } from "./entry-reconciler.ts";
+import { ServiceFollower } from "./service-watcher.ts";
 
 /** Timeout of `register`, in milliseconds. Below the Pipit server's 30 s, so that the error includes the cause. */
 const registerPatienceMs = 20_000;

@@ -1,4 +1,4 @@
-import { boundHere } from "../support/bound-here.ts";
+import { boundHere } from "../support/bind-context.ts";
 import { callWithTimeout } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
 

@@ -1,6 +1,6 @@
 import { callListener, isPrintableError, messageOf } from "@pipit/core/internal";
 import type { Clock } from "../system/clock.ts";
-import { boundHere } from "./bound-here.ts";
+import { boundHere } from "./bind-context.ts";
 
 /** Time limit of {@link callWithTimeout}, in milliseconds. */
 const timeoutMs = 10_000;

@@ -5,7 +5,7 @@ import { Rank, emptyUpdate } from "../wire/messages.ts";
 import { Node } from "../node/node.ts";
 import { Pinger } from "../probes/pinger.ts";
 import { Reconciler } from "./reconciler.ts";
-import { ViewExchange } from "./view-exchange.ts";
+import { ViewExchange } from "./push-pull.ts";
 
 /** Gossip rounds since the peer's view changed. 0: news is always spreading, as on a network that loses many packets. */
 const notQuiet = 0;

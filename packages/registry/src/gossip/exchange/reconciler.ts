@@ -1,5 +1,5 @@
 /**
- * Schedules push/pull syncs (`view-exchange.ts`) and selects the peer. A sync starts:
+ * Schedules push/pull syncs (`push-pull.ts`) and selects the peer. A sync starts:
  *
  * - to join, with seeds until one responds;
  * - when an ack has a different view hash and both views have been stable for some gossip rounds (so no broadcast is
@@ -16,7 +16,7 @@ import type { Member } from "../node/members.ts";
 import { MessageType, Rank } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";
 import type { Pinger } from "../probes/pinger.ts";
-import { type Exchange, StartFlag, type ViewExchange } from "./view-exchange.ts";
+import { type Exchange, StartFlag, type ViewExchange } from "./push-pull.ts";
 
 export class Reconciler {
   readonly #node: Node;

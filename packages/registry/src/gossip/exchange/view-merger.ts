@@ -1,4 +1,4 @@
-/** Merges a peer's member list during a sync (`view-exchange.ts`), and finds which side has newer state per member. */
+/** Merges a peer's member list during a sync (`push-pull.ts`), and finds which side has newer state per member. */
 import type { Reader } from "../wire/bytes.ts";
 import type { Member } from "../node/members.ts";
 import {

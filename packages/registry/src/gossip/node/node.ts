@@ -20,7 +20,7 @@ import {
   tagLowOf,
   writeUpdate,
 } from "../wire/messages.ts";
-import { NewsQueue } from "./news-queue.ts";
+import { NewsQueue } from "./broadcast-queue.ts";
 import { shuffle } from "../../support/shuffle.ts";
 import type { GossipEffects, GossipStats } from "../interface/types.ts";
 

@@ -3,7 +3,7 @@ import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
 import { backoffMs } from "./backoff.ts";
 import type { FollowListener, RegistryDriver, RemoteEntry } from "./driver.ts";
-import { KnownInstances } from "./known-instances.ts";
+import { KnownInstances } from "./instance-cache.ts";
 import type { RemoteRegistryEvent } from "./options.ts";
 
 /** A connection that lasts less than this many milliseconds counts as a failure for the backoff. */

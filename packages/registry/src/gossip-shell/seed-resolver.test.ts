@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type FakeClock, fakeClock } from "../../test/fake-clock.ts";
-import { assertSeeds, SeedFinder, type Seeds } from "./seed-finder.ts";
+import { assertSeeds, SeedFinder, type Seeds } from "./seed-resolver.ts";
 
 test("host names become all their addresses, IP addresses stay, and duplicates are removed", async () => {
   const { found } = await find(["127.0.0.1:1", "h:2", "[::1]:3", "h:2", "127.0.0.1:1"], { h: ["10.0.0.1", "::2"] });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { InstanceView } from "@pipit/core";
 import { createInstance } from "../instances/instance.ts";
-import { KnownInstances } from "./known-instances.ts";
+import { KnownInstances } from "./instance-cache.ts";
 
 const settleMs = 10_000;
 

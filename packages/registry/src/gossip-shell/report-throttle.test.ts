@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HintGate } from "./hint-gate.ts";
+import { HintGate } from "./report-throttle.ts";
 
 test("one hint per id and second passes the gate", () => {
   const gate = new HintGate();

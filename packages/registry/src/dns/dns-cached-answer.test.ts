@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type KnownAnswer, type DnsOutcome, nothingKnown, updateKnownAnswer } from "./dns-known-answer.ts";
+import { type KnownAnswer, type DnsOutcome, nothingKnown, updateKnownAnswer } from "./dns-cached-answer.ts";
 
 const outcomes: Record<string, DnsOutcome<string>> = {
   A: { type: "answer", records: ["a"], ttlMs: 1 },

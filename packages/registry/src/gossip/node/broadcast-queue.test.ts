@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Writer } from "../wire/bytes.ts";
-import { NewsQueue } from "./news-queue.ts";
+import { NewsQueue } from "./broadcast-queue.ts";
 
 const body = (n: number, size = 1): Uint8Array => Uint8Array.from({ length: size }, () => n);
 
