@@ -1,8 +1,8 @@
 import {
   type EntrySession,
+  hasCode,
   type RemoteEntry,
   type ZooKeeperClient,
-  ZooKeeperError,
   zooKeeperCodes,
 } from "@pipit/registry/internal";
 import { describeInstance } from "./application-instance.ts";
@@ -34,13 +34,6 @@ export async function openProviderSession(options: ProviderSessionOptions): Prom
     JSON.stringify([service, id, generation]);
   const mappingOf = ({ instance }: RemoteEntry): string => `${root}/mapping/${instance.service}`;
 
-  const create = async (path: string, data: string): Promise<void> => {
-    const known = await client.read(path);
-    if (known !== undefined && client.owns(known)) return known.data === data ? undefined : client.write(path, data);
-    // A znode of an earlier session would be deleted when that session expires.
-    if (known !== undefined) await client.remove(path);
-    await withFolder(client, path, () => client.create(path, data, { isEphemeral: true }));
-  };
   /** Deletes znodes that no instance uses. A re-registered instance may reuse its previous znode. */
   const removeUnused = async (paths: Iterable<string>): Promise<void> => {
     for (const path of paths) {
@@ -65,7 +58,7 @@ export async function openProviderSession(options: ProviderSessionOptions): Prom
       const before = written.get(keyOf(entry)) ?? new Map<string, string>();
       // Record the paths first, so that they are cleaned up even if a write fails.
       written.set(keyOf(entry), new Map([...before, ...nodes]));
-      for (const [path, data] of nodes) await create(path, data);
+      for (const [path, data] of nodes) await client.putEphemeral(path, data);
       if (byApplication) await addToMapping(client, mappingOf(entry), application);
       written.set(keyOf(entry), nodes);
       await removeUnused(before.keys());
@@ -77,8 +70,7 @@ export async function openProviderSession(options: ProviderSessionOptions): Prom
     },
     async has(entry) {
       const nodes = [...(written.get(keyOf(entry)) ?? [])];
-      const found = await Promise.all(nodes.map(([path]) => client.read(path)));
-      return found.every((node, i) => node !== undefined && client.owns(node) && node.data === nodes[i]?.[1]);
+      return (await Promise.all(nodes.map(([path, data]) => client.hasEphemeral(path, data)))).every(Boolean);
     },
     close: () => client.closeSession(),
   };
@@ -102,9 +94,7 @@ async function prepareInstance(
 ): Promise<[path: string, data: string]> {
   const { id, data, revision, metadata } = describeInstance(application, urls, sinceMs);
   const path = `${root}/metadata/${application}/${revision}`;
-  if ((await client.read(path)) === undefined) {
-    await unlessExists(withFolder(client, path, () => client.create(path, metadata, { isEphemeral: false })));
-  }
+  if ((await client.read(path)) === undefined) await client.createFolder(path, metadata);
   return [`${applicationRoot}/${application}/${id}`, data];
 }
 
@@ -116,7 +106,7 @@ async function addToMapping(client: ZooKeeperClient, path: string, application: 
     if (applications.some((one) => one.trim() === application)) return;
     const data = [...applications, application].join();
     try {
-      if (known === undefined) await withFolder(client, path, () => client.create(path, data, { isEphemeral: false }));
+      if (known === undefined) await client.createWithParents(path, data, { isEphemeral: false });
       else await client.write(path, data, known.version);
       return;
     } catch (error) {
@@ -124,27 +114,4 @@ async function addToMapping(client: ZooKeeperClient, path: string, application: 
       if (!isRace || tries === maxMappingTries) throw error;
     }
   }
-}
-
-/** Runs `create`, first creating the znode's ancestors if they are missing. */
-async function withFolder(client: ZooKeeperClient, path: string, create: () => Promise<void>): Promise<void> {
-  try {
-    await create();
-  } catch (error) {
-    if (!hasCode(error, zooKeeperCodes.noNode)) throw error;
-    await client.createFolder(path.slice(0, path.lastIndexOf("/")));
-    await create();
-  }
-}
-
-async function unlessExists(created: Promise<void>): Promise<void> {
-  try {
-    await created;
-  } catch (error) {
-    if (!hasCode(error, zooKeeperCodes.nodeExists)) throw error;
-  }
-}
-
-function hasCode(error: unknown, code: number): boolean {
-  return error instanceof ZooKeeperError && error.code === code;
 }

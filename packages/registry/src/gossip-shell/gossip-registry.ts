@@ -1,3 +1,4 @@
+import { toHex } from "@pipit/core/internal";
 import {
   type Evidence,
   type Lease,
@@ -395,15 +396,11 @@ class SocketGossipRegistry implements GossipRegistry {
 /** The machine's host name and random digits. */
 function defaultMemberId(random: Random): string {
   const host = builtin("node:os").hostname();
-  return `${host.replace(/[^\x21-\x7e]/g, "").slice(0, 40)}-${hex(random.bytes(6))}`;
+  return `${host.replace(/[^\x21-\x7e]/g, "").slice(0, 40)}-${toHex(random.bytes(6))}`;
 }
 
 async function lookupAll(host: string): Promise<readonly string[]> {
   return (await builtin("node:dns").promises.lookup(host, { all: true })).map(({ address }) => address);
-}
-
-function hex(bytes: Uint8Array): string {
-  return [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 /** Copies keys so that the caller may zero its own. Validates first: `new Uint8Array("32")` would be all zeros. */

@@ -74,18 +74,36 @@ export class ZooKeeperClient {
     });
   }
 
-  /** Creates a persistent znode and any missing ancestors. */
-  async createFolder(path: string): Promise<void> {
-    const create = (): Promise<void> => this.create(path, "", { isEphemeral: false });
+  /** Creates a persistent znode and any missing ancestors. Does nothing if the znode exists. */
+  async createFolder(path: string, data = ""): Promise<void> {
+    await unless(zooKeeperCodes.nodeExists, this.createWithParents(path, data, { isEphemeral: false }));
+  }
+
+  /** Like {@link create}, but creates missing ancestors, bottom-up since the user may lack permissions above. */
+  async createWithParents(path: string, data: string, options: { readonly isEphemeral: boolean }): Promise<void> {
     try {
-      await unless(zooKeeperCodes.nodeExists, create());
+      await this.create(path, data, options);
     } catch (error) {
-      // Work bottom-up, since the user may lack permissions on ancestors.
       const parent = path.slice(0, path.lastIndexOf("/"));
       if (!hasCode(error, zooKeeperCodes.noNode) || parent === "") throw error;
       await this.createFolder(parent);
-      await unless(zooKeeperCodes.nodeExists, create());
+      await this.create(path, data, options);
     }
+  }
+
+  /** Creates or updates an ephemeral znode of the current session. */
+  async putEphemeral(path: string, data: string): Promise<void> {
+    const known = await this.read(path);
+    if (known?.owner === this.#session.id) return known.data === data ? undefined : this.write(path, data);
+    // A znode of an earlier session would be deleted when that session expires.
+    if (known !== undefined) await this.remove(path);
+    await this.createWithParents(path, data, { isEphemeral: true });
+  }
+
+  /** Whether the current session owns an ephemeral znode with this data. */
+  async hasEphemeral(path: string, data: string): Promise<boolean> {
+    const known = await this.read(path);
+    return known?.owner === this.#session.id && known.data === data;
   }
 
   /**
@@ -156,11 +174,6 @@ export class ZooKeeperClient {
         connection.request(operations.removeWatches, path, (to) => to.text(path).int(anyWatcher)).catch(() => {});
       }
     }
-  }
-
-  /** Whether this client's session owns the node. */
-  owns({ owner }: ZooKeeperNode): boolean {
-    return owner === this.#session.id;
   }
 
   /** Ends the session. Its ephemeral nodes are removed at once. */
@@ -288,6 +301,7 @@ async function unless<T>(code: number, request: Promise<T>): Promise<T | undefin
   }
 }
 
-function hasCode(error: unknown, code: number): boolean {
+/** Whether `error` is a {@link ZooKeeperError} with this code. */
+export function hasCode(error: unknown, code: number): boolean {
   return error instanceof ZooKeeperError && error.code === code;
 }

@@ -2,7 +2,6 @@ import type { EntrySession, FollowListener, RegistryDriver, RemoteEntry } from "
 import { encodeEntry, entryName, pathPart } from "../remote/entry-format.ts";
 import { EntryList } from "../remote/entry-list.ts";
 import type { ZooKeeperClient } from "./client.ts";
-import { ZooKeeperError, zooKeeperCodes } from "./connection.ts";
 
 /** Options of {@link zooKeeperDriver}. */
 export interface ZooKeeperDriverOptions {
@@ -30,26 +29,9 @@ async function openSession(client: ZooKeeperClient, folderOf: (service: string) 
   const pathOf = (entry: RemoteEntry): string => `${folderOf(entry.instance.service)}/${entryName(entry)}`;
   return {
     ended,
-    async put(entry) {
-      const path = pathOf(entry);
-      const data = encodeEntry(entry);
-      const known = await client.read(path);
-      if (known !== undefined && client.owns(known)) return client.write(path, data);
-      // A znode of an earlier session would be deleted when that session expires.
-      if (known !== undefined) await client.remove(path);
-      try {
-        await client.create(path, data, { isEphemeral: true });
-      } catch (error) {
-        if (!(error instanceof ZooKeeperError && error.code === zooKeeperCodes.noNode)) throw error;
-        await client.createFolder(folderOf(entry.instance.service));
-        await client.create(path, data, { isEphemeral: true });
-      }
-    },
+    put: async (entry) => client.putEphemeral(pathOf(entry), encodeEntry(entry)),
     remove: (entry) => client.remove(pathOf(entry)),
-    async has(entry) {
-      const known = await client.read(pathOf(entry));
-      return known !== undefined && client.owns(known) && known.data === encodeEntry(entry);
-    },
+    has: async (entry) => client.hasEphemeral(pathOf(entry), encodeEntry(entry)),
     close: () => client.closeSession(),
   };
 }

@@ -68,13 +68,7 @@ export interface Peer {
 /** Result of {@link Envelope.open}. */
 export type Opened =
   /** The body is `bytes[start..end]`. `peer` needs keys; `addressed` means encrypted for this process. */
-  | {
-      readonly bytes: Uint8Array;
-      readonly start: number;
-      readonly end: number;
-      readonly peer: Peer | undefined;
-      readonly addressed: boolean;
-    }
+  | Readonly<MutableOpened>
   /** Rejected. The caller sends `notice` back (never longer than the packet) and emits `event`. */
   | { readonly notice: Uint8Array | undefined; readonly event: GossipEvent | undefined };
 
