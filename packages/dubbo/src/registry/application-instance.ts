@@ -51,8 +51,8 @@ export function decodeInstance(data: string, application: string): ApplicationIn
   if (typeof address !== "string" || !isPort(port) || typeof revision !== "string") {
     throw new TypeError(`Expected a Dubbo 3 instance with an address, a port and a ${names.revision}`);
   }
-  const told = metadata[names.service];
-  const asked = typeof told === "string" ? fieldsOf(JSON.parse(told)) : {};
+  const reported = metadata[names.service];
+  const asked = typeof reported === "string" ? fieldsOf(JSON.parse(reported)) : {};
   const askedPort = Number(asked["port"]);
   const scheme = asked["protocol"];
   return {

@@ -48,7 +48,7 @@ export class ApplicationProviders {
             ? await client.children(folder)
             : Array.from(changed, (path) => path.slice(folder.length + 1));
         await Promise.all(names.map((name) => this.#read(name)));
-        this.#tell();
+        this.#notify();
       }
     } finally {
       this.#hasEnded = true;
@@ -68,7 +68,7 @@ export class ApplicationProviders {
     }
   }
 
-  #tell(): void {
+  #notify(): void {
     const instances = [...this.#instances.values()];
     const revisions = new Set(instances.map(({ revision }) => revision));
     for (const revision of this.#services.keys()) if (!revisions.has(revision)) this.#services.delete(revision);
@@ -95,13 +95,13 @@ export class ApplicationProviders {
         () => {
           this.#retries.delete(cancel);
           this.#services.delete(revision);
-          this.#tell();
+          this.#notify();
         },
         { background: true },
       );
       this.#retries.add(cancel);
     }
     this.#loading.delete(revision);
-    if (!this.#hasEnded) this.#tell();
+    if (!this.#hasEnded) this.#notify();
   }
 }

@@ -38,13 +38,13 @@ export function decodeUrl(name: string): DubboUrl {
 }
 
 /** The version and group that select a service's providers, or that local providers register with. */
-export interface Wanted {
+export interface ServiceSelector {
   readonly version: string | undefined;
   readonly group: string | undefined;
 }
 
 /** Whether a URL is for this version and group. */
-export function isWanted({ parameters }: DubboUrl, { version, group }: Wanted): boolean {
+export function matchesSelector({ parameters }: DubboUrl, { version, group }: ServiceSelector): boolean {
   return sameName(parameters.get("version"), version) && sameName(parameters.get("group"), group);
 }
 

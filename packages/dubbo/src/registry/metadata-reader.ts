@@ -1,12 +1,12 @@
 import type { ZooKeeperClient } from "@pipit/registry/internal";
 import { type ApplicationInstance, type ApplicationService, readMetadata } from "./application-instance.ts";
-import { askMetadata } from "./fetch-metadata.ts";
+import { fetchMetadata } from "./fetch-metadata.ts";
 
 /** Maximum number of cached revisions. */
 const maxRevisions = 1_000;
 
 /** Maximum instances queried per attempt. A crashed instance stays in ZooKeeper for a minute. */
-const maxAsked = 3;
+const maxQueried = 3;
 
 /** Loads and caches the services of a metadata revision. Revisions are immutable. */
 export class MetadataReader {
@@ -43,9 +43,9 @@ export class MetadataReader {
     if (node !== undefined && node.data !== "") return readMetadata(JSON.parse(node.data));
     const from = this.#failures % instances.length;
     let failure: unknown;
-    for (const instance of [...instances.slice(from), ...instances.slice(0, from)].slice(0, maxAsked)) {
+    for (const instance of [...instances.slice(from), ...instances.slice(0, from)].slice(0, maxQueried)) {
       try {
-        return readMetadata(await askMetadata(instance));
+        return readMetadata(await fetchMetadata(instance));
       } catch (error) {
         failure = error;
         this.#failures++;

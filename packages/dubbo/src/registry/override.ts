@@ -1,4 +1,4 @@
-import { decodeUrl, type DubboUrl, isWanted, type Wanted } from "./dubbo-url.ts";
+import { decodeUrl, type DubboUrl, matchesSelector, type ServiceSelector } from "./dubbo-url.ts";
 
 /*
  * Runtime overrides of providers, as set by Dubbo Admin. Each rule is the name of a znode under `configurators`:
@@ -20,14 +20,14 @@ const names = ["disabled", "weight"] as const;
  */
 export function readOverrides(
   nodes: readonly string[],
-  wanted: Wanted,
+  wanted: ServiceSelector,
   onIgnored: (name: string, error: unknown) => void,
 ): readonly Override[] {
   const overrides = nodes.flatMap((name) => {
     try {
       const url = decodeUrl(name);
       const isOn = url.scheme === "override" && url.parameters.get("enabled") !== "false";
-      return isOn && isWanted(url, wanted) ? [url] : [];
+      return isOn && matchesSelector(url, wanted) ? [url] : [];
     } catch (error) {
       onIgnored(name, error);
       return [];
@@ -39,7 +39,7 @@ export function readOverrides(
 }
 
 /** Returns a provider's parameters after applying the overrides for the consumer `application`. */
-export function changedBy(
+export function applyOverrides(
   overrides: readonly Override[],
   { host, port, parameters }: DubboUrl,
   application: string,

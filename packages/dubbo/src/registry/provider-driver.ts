@@ -1,5 +1,5 @@
 import type { OpenedZooKeeper, RegistryDriver } from "@pipit/registry/internal";
-import { followProviders } from "./watch-providers.ts";
+import { watchProviders } from "./watch-providers.ts";
 import { MetadataReader } from "./metadata-reader.ts";
 import { openProviderSession, type ProviderSessionOptions } from "./provider-session.ts";
 
@@ -15,7 +15,7 @@ export function providerDriver(options: ProviderDriverOptions): RegistryDriver {
     server,
     ttlMs,
     openSession: () => openProviderSession(options),
-    follow: (service, listener, signal) => followProviders(following, service, listener, signal),
+    follow: (service, listener, signal) => watchProviders(following, service, listener, signal),
     close: () => client.close(),
   };
 }

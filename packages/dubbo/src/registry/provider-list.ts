@@ -1,12 +1,12 @@
-import type { FollowListener, RemoteEntry } from "@pipit/registry/internal";
+import type { WatchListener, RemoteEntry } from "@pipit/registry/internal";
 import type { Override } from "./override.ts";
-import { decodeProvider, type Reading, whyUnwanted } from "./provider-url.ts";
+import { decodeProvider, type ConsumerSettings, filterReason } from "./provider-url.ts";
 
 /** The providers of a watched service. Each URL is parsed once. */
 export class ProviderList {
   readonly #service: string;
-  readonly #listener: FollowListener;
-  #reading: Reading;
+  readonly #listener: WatchListener;
+  #reading: ConsumerSettings;
   /** Parsed URLs: null for a filtered provider, undefined for a malformed URL. */
   #known = new Map<string, RemoteEntry | null | undefined>();
   /** Cache of merged providers, keyed by their URLs. */
@@ -14,7 +14,7 @@ export class ProviderList {
   /** Whether the listener was already notified that all providers are filtered out. */
   #hasExplained = false;
 
-  constructor(service: string, reading: Reading, listener: FollowListener) {
+  constructor(service: string, reading: ConsumerSettings, listener: WatchListener) {
     this.#service = service;
     this.#reading = reading;
     this.#listener = listener;
@@ -59,7 +59,7 @@ export class ProviderList {
   #explain(unwanted: string | undefined): void {
     if (unwanted !== undefined && !this.#hasExplained) {
       const [url = ""] = decodeURIComponent(unwanted).split("?");
-      this.#listener.onIgnored(url, whyUnwanted(unwanted, this.#reading));
+      this.#listener.onIgnored(url, filterReason(unwanted, this.#reading));
     }
     this.#hasExplained = unwanted !== undefined;
   }

@@ -6,14 +6,14 @@ import {
   zooKeeperCodes,
 } from "@pipit/registry/internal";
 import { describeInstance } from "./application-instance.ts";
-import { type DubboUrl, encodeUrl, type Wanted } from "./dubbo-url.ts";
-import { providerParameters, spokenSchemes } from "./provider-url.ts";
+import { type DubboUrl, encodeUrl, type ServiceSelector } from "./dubbo-url.ts";
+import { providerParameters, servedSchemes } from "./provider-url.ts";
 
 /** How providers register, which Java calls `dubbo.application.register-mode`. */
 export type RegisterMode = "all" | "interface" | "instance";
 
 /** Options of {@link openProviderSession}. */
-export interface ProviderSessionOptions extends Wanted {
+export interface ProviderSessionOptions extends ServiceSelector {
   readonly client: ZooKeeperClient;
   readonly root: string;
   readonly applicationRoot: string;
@@ -80,7 +80,7 @@ export async function openProviderSession(options: ProviderSessionOptions): Prom
 function urlsOf(entry: RemoteEntry, options: ProviderSessionOptions): DubboUrl[] {
   const { service, host, port } = entry.instance;
   const parameters = providerParameters(entry, options.application, options);
-  return spokenSchemes(entry).map((scheme) => ({ scheme, host, port, service, parameters }));
+  return servedSchemes(entry).map((scheme) => ({ scheme, host, port, service, parameters }));
 }
 
 /**

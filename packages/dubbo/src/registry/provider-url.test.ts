@@ -5,7 +5,7 @@ import { describeInstance, decodeInstance, readMetadata, urlsOf } from "./applic
 import { type DubboUrl, encodeUrl } from "./dubbo-url.ts";
 import { readOverrides } from "./override.ts";
 import { ProviderList } from "./provider-list.ts";
-import { decodeProvider, providerParameters, type Reading, spokenSchemes } from "./provider-url.ts";
+import { decodeProvider, providerParameters, type ConsumerSettings, servedSchemes } from "./provider-url.ts";
 
 const service = "org.acme.UserService";
 const any = { application: "shop", version: undefined, group: undefined, overrides: [] };
@@ -19,7 +19,7 @@ const instance = createInstance(
   7,
 );
 const entry = { instance, draining: false, owner: "me" };
-const urls = spokenSchemes(entry).map(
+const urls = servedSchemes(entry).map(
   (scheme): DubboUrl => ({
     scheme,
     host: "10.0.0.2",
@@ -68,7 +68,7 @@ test("a provider in Java is read with its weight and application", () => {
 
 test("only providers of the wanted version and group, with a protocol that we speak, are there", () => {
   const wanted = { ...any, version: "1.0.0", group: "eu" };
-  const isThere = (scheme: string, query: string, want: Reading = any): boolean =>
+  const isThere = (scheme: string, query: string, want: ConsumerSettings = any): boolean =>
     decodeProvider(java(scheme, query), service, want) !== undefined;
   assert.equal(isThere("tri", "version=1.0.0&group=eu", wanted), true);
   assert.equal(isThere("tri", "version=1.0.0", wanted), false);

@@ -1,6 +1,6 @@
 import { createInstance, type RemoteEntry } from "@pipit/registry/internal";
-import { decodeUrl, isWanted, type Wanted } from "./dubbo-url.ts";
-import { changedBy, type Override } from "./override.ts";
+import { decodeUrl, matchesSelector, type ServiceSelector } from "./dubbo-url.ts";
+import { applyOverrides, type Override } from "./override.ts";
 
 /** The supported URL schemes, which are also Pipit's protocol names. */
 const schemes: ReadonlySet<string> = new Set(["dubbo", "tri"]);
@@ -12,7 +12,7 @@ const weightScale = 100;
 const own = { id: "pipit.id", generation: "pipit.generation", owner: "pipit.owner" } as const;
 
 /** Returns the Dubbo protocols that an instance serves. */
-export function spokenSchemes({ instance }: RemoteEntry): readonly string[] {
+export function servedSchemes({ instance }: RemoteEntry): readonly string[] {
   return (instance.protocols ?? []).filter((protocol) => schemes.has(protocol));
 }
 
@@ -20,7 +20,7 @@ export function spokenSchemes({ instance }: RemoteEntry): readonly string[] {
 export function providerParameters(
   { instance, owner }: RemoteEntry,
   application: string,
-  { version, group }: Wanted,
+  { version, group }: ServiceSelector,
 ): Map<string, string> {
   const parameters: Record<string, string | undefined> = {
     application,
@@ -42,7 +42,7 @@ export function providerParameters(
 }
 
 /** The consumer's settings for filtering and overriding providers. */
-export interface Reading extends Wanted {
+export interface ConsumerSettings extends ServiceSelector {
   /** Name of the client's own application. */
   readonly application: string;
   /** The current override rules. */
@@ -54,11 +54,11 @@ export interface Reading extends Wanted {
  *
  * @throws TypeError, RangeError or URIError if the name is not a valid provider URL
  */
-export function decodeProvider(name: string, service: string, reading: Reading): RemoteEntry | undefined {
+export function decodeProvider(name: string, service: string, reading: ConsumerSettings): RemoteEntry | undefined {
   const url = decodeUrl(name);
-  if (!schemes.has(url.scheme) || !isWanted(url, reading)) return undefined;
+  if (!schemes.has(url.scheme) || !matchesSelector(url, reading)) return undefined;
   const { scheme, host, port } = url;
-  const parameters = changedBy(reading.overrides, url, reading.application);
+  const parameters = applyOverrides(reading.overrides, url, reading.application);
   const isOff = (parameters.get("disabled") ?? String(parameters.get("enabled") === "false")) === "true";
   const weight = Number(parameters.get("weight") ?? weightScale) / weightScale;
   const application = parameters.get("application");
@@ -79,14 +79,14 @@ export function decodeProvider(name: string, service: string, reading: Reading):
 }
 
 /** Explains why {@link decodeProvider} filtered out a provider. */
-export function whyUnwanted(name: string, reading: Reading): Error {
+export function filterReason(name: string, reading: ConsumerSettings): Error {
   const { scheme, parameters } = decodeUrl(name);
   if (!schemes.has(scheme)) return new Error(`The provider uses the unsupported protocol ${scheme}`);
   const its = { version: parameters.get("version"), group: parameters.get("group") };
   return new Error(`The provider has ${describe(its)}, but dubboRegistry() expects ${describe(reading)}`);
 }
 
-function describe({ version = "", group = "" }: Wanted): string {
+function describe({ version = "", group = "" }: ServiceSelector): string {
   const part = (name: string, value: string): string => (value === "" ? `no ${name}` : `the ${name} ${value}`);
   return `${part("version", version)} and ${part("group", group)}`;
 }

@@ -1,19 +1,19 @@
-import type { FollowListener, ZooKeeperClient } from "@pipit/registry/internal";
+import type { WatchListener, ZooKeeperClient } from "@pipit/registry/internal";
 import { ApplicationProviders } from "./application-providers.ts";
 import type { MetadataReader } from "./metadata-reader.ts";
 import { readOverrides } from "./override.ts";
 import { ProviderList } from "./provider-list.ts";
-import type { Reading } from "./provider-url.ts";
+import type { ConsumerSettings } from "./provider-url.ts";
 
-/** Options of {@link followProviders}. */
-export interface FollowOptions {
+/** Options of {@link watchProviders}. */
+export interface WatchProvidersOptions {
   readonly client: ZooKeeperClient;
   readonly metadata: MetadataReader;
   /** The parent znode of interface-level registrations. */
   readonly root: string;
   /** The parent znode of application-level registrations. */
   readonly applicationRoot: string;
-  readonly reading: Reading;
+  readonly reading: ConsumerSettings;
 }
 
 /**
@@ -21,10 +21,10 @@ export interface FollowOptions {
  *
  * @throws Error if the connection breaks
  */
-export async function followProviders(
-  { client, metadata, root, applicationRoot, reading }: FollowOptions,
+export async function watchProviders(
+  { client, metadata, root, applicationRoot, reading }: WatchProvidersOptions,
   service: string,
-  listener: FollowListener,
+  listener: WatchListener,
   signal: AbortSignal,
 ): Promise<void> {
   if (signal.aborted) return;
@@ -36,7 +36,7 @@ export async function followProviders(
   /** Provider URLs by source. `waiting` holds the sources that are still loading. */
   const urls = new Map<string, readonly string[]>();
   const waiting = new Set(["providers", "configurators", "mapping"]);
-  const tell = (source: string, found: readonly string[], isComplete = true): void => {
+  const notify = (source: string, found: readonly string[], isComplete = true): void => {
     if (end.signal.aborted) return;
     urls.set(source, found);
     if (isComplete) waiting.delete(source);
@@ -62,10 +62,10 @@ export async function followProviders(
   run(
     follow(`${folder}/configurators`, async () => {
       list.override(readOverrides(await client.children(`${folder}/configurators`), reading, listener.onIgnored));
-      tell("configurators", []);
+      notify("configurators", []);
     }),
   );
-  run(follow(`${folder}/providers`, async () => tell("providers", await client.children(`${folder}/providers`))));
+  run(follow(`${folder}/providers`, async () => notify("providers", await client.children(`${folder}/providers`))));
 
   const mapping = `${root}/mapping/${service}`;
   run(
@@ -75,19 +75,19 @@ export async function followProviders(
       for (const application of applications.map((name) => name.trim())) {
         const source = `application ${application}`;
         if (application === "" || urls.has(source)) continue;
-        tell(source, [], false);
+        notify(source, [], false);
         const providers = new ApplicationProviders({
           client,
           metadata,
           folder: `${applicationRoot}/${application}`,
           application,
           service,
-          onUrls: (found, isComplete) => tell(source, found, isComplete),
+          onUrls: (found, isComplete) => notify(source, found, isComplete),
           onIgnored: (name, error) => listener.onIgnored(name, error),
         });
         run(providers.follow(end.signal));
       }
-      tell("mapping", []);
+      notify("mapping", []);
     }),
   );
 

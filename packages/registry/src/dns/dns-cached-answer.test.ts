@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type KnownAnswer, type DnsOutcome, nothingKnown, updateKnownAnswer } from "./dns-cached-answer.ts";
+import { type CachedAnswer, type DnsOutcome, nothingCached, updateCachedAnswer } from "./dns-cached-answer.ts";
 
 const outcomes: Record<string, DnsOutcome<string>> = {
   A: { type: "answer", records: ["a"], ttlMs: 1 },
@@ -31,8 +31,8 @@ test("known DNS records stay after failures, and are dropped after three negativ
     ["nA", ["a"]],
   ];
   for (const [steps, records] of table) {
-    let cell: KnownAnswer<string> = nothingKnown;
-    for (const step of steps) cell = updateKnownAnswer(cell, outcomes[step] as DnsOutcome<string>);
+    let cell: CachedAnswer<string> = nothingCached;
+    for (const step of steps) cell = updateCachedAnswer(cell, outcomes[step] as DnsOutcome<string>);
     assert.deepEqual(cell.records, records, steps);
   }
 });

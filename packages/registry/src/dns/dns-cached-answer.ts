@@ -10,7 +10,7 @@ export type DnsOutcome<T> =
   | { readonly type: "failure"; readonly error: unknown };
 
 /** The cached state of one DNS query. */
-export interface KnownAnswer<T> {
+export interface CachedAnswer<T> {
   /** Records of the last answer; empty after negative answers; `undefined` before the first answer. */
   readonly records: readonly T[] | undefined;
   /** Number of consecutive negative answers. */
@@ -20,14 +20,14 @@ export interface KnownAnswer<T> {
 }
 
 /** The initial state of a query. */
-export const nothingKnown: KnownAnswer<never> = { records: undefined, negativeCount: 0, failureCount: 0 };
+export const nothingCached: CachedAnswer<never> = { records: undefined, negativeCount: 0, failureCount: 0 };
 
 /**
  * Applies an outcome to the cached state. An answer replaces the records and a failure keeps them. Cached records are
  * dropped after {@link negativesBeforeEmpty} consecutive negative answers, ignoring failures in between. With nothing
  * cached, the first negative answer applies.
  */
-export function updateKnownAnswer<T>(known: KnownAnswer<T>, outcome: DnsOutcome<T>): KnownAnswer<T> {
+export function updateCachedAnswer<T>(known: CachedAnswer<T>, outcome: DnsOutcome<T>): CachedAnswer<T> {
   switch (outcome.type) {
     case "answer":
       return { records: outcome.records, negativeCount: 0, failureCount: 0 };

@@ -1,7 +1,7 @@
 import { syncResult } from "@pipit/core/internal";
 import { ipVersion, joinHostPort, parseAddress } from "../support/address.ts";
 import type { Clock } from "../system/clock.ts";
-import { type KnownAnswer, type DnsOutcome, nothingKnown, updateKnownAnswer } from "./dns-cached-answer.ts";
+import { type CachedAnswer, type DnsOutcome, nothingCached, updateCachedAnswer } from "./dns-cached-answer.ts";
 import { withoutDot } from "./search-domains.ts";
 
 /** Maximum number of SRV targets resolved per name. Each costs two queries. */
@@ -46,7 +46,7 @@ export interface DnsResolver {
 }
 
 /** The DNS query for a service. */
-export type DnsQuestion =
+export type DnsQuery =
   | { readonly type: "srv"; readonly name: string }
   | { readonly type: "host"; readonly name: string; readonly port: number };
 
@@ -75,11 +75,11 @@ export interface DnsRound {
   /** The failed queries and their errors. */
   readonly failures: readonly { readonly name: string; readonly error: unknown }[];
   /** Whether to retry soon, because a query failed or cached records outlived a negative answer. */
-  readonly askSoon: boolean;
+  readonly retrySoon: boolean;
 }
 
 /** Parses a DNS name into an SRV query (`_service._proto.name`) or an A and AAAA query (`host:port`). */
-export function parseDnsQuestion(text: string): DnsQuestion {
+export function parseDnsQuery(text: string): DnsQuery {
   if (text.startsWith("_")) return { type: "srv", name: text };
   const { host, port } = parseAddress(text);
   if (port === 0) throw new TypeError(`Cannot look up ${JSON.stringify(text)}: expected host:port or an SRV name`);
@@ -88,20 +88,20 @@ export function parseDnsQuestion(text: string): DnsQuestion {
 
 /** Resolves the addresses of one service on each `run`, and caches the result of each query. */
 export class DnsLookup {
-  readonly #question: DnsQuestion;
+  readonly #query: DnsQuery;
   readonly #resolver: DnsResolver;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   /** The fully qualified name that has records. No other name is queried until its records disappear. */
   #fullName: string | undefined;
   /** By full name. */
-  #knownSrv = new Map<string, KnownAnswer<SrvRecord>>();
+  #knownSrv = new Map<string, CachedAnswer<SrvRecord>>();
   /** A key is `4` or `6`, a space and the full host name. */
-  #knownAddresses = new Map<string, KnownAnswer<AddressRecord>>();
+  #knownAddresses = new Map<string, CachedAnswer<AddressRecord>>();
 
   /** @param options `timeoutMs` is the timeout per query. Late answers are ignored. */
-  constructor(question: DnsQuestion, options: { resolver: DnsResolver; clock: Clock; timeoutMs: number }) {
-    this.#question = question;
+  constructor(query: DnsQuery, options: { resolver: DnsResolver; clock: Clock; timeoutMs: number }) {
+    this.#query = query;
     this.#resolver = options.resolver;
     this.#clock = options.clock;
     this.#timeoutMs = options.timeoutMs;
@@ -110,14 +110,14 @@ export class DnsLookup {
   /** Runs all queries once. Never rejects. Calls must not overlap. */
   async run(): Promise<DnsRound> {
     const round = new Round();
-    const question = this.#question;
-    const ask = (name: string) => (question.type === "srv" ? this.#askSrv(name, round) : this.#askHost(name, round));
+    const query = this.#query;
+    const ask = (name: string) => (query.type === "srv" ? this.#querySrv(name, round) : this.#queryHost(name, round));
     const fullName = await this.#search(ask, round);
     this.#fullName = fullName;
     if (fullName === undefined) return round.finish(round.hasFailed ? undefined : [], false);
     const targets = this.#targets(fullName);
     const names = new Set(targets.map(({ name }) => name));
-    if (question.type === "srv") await Promise.all([...names].map((name) => this.#askHost(name, round)));
+    if (query.type === "srv") await Promise.all([...names].map((name) => this.#queryHost(name, round)));
     keepOnly(this.#knownSrv, (name) => name === fullName);
     keepOnly(this.#knownAddresses, (key) => names.has(key.slice(2)));
     const known = [...this.#knownSrv.values(), ...this.#knownAddresses.values()];
@@ -144,7 +144,7 @@ export class DnsLookup {
 
   /** The names to search. If the resolver throws, there are none, and the round has failed. */
   #fullNames(round: Round): readonly string[] {
-    const { name } = this.#question;
+    const { name } = this.#query;
     if (ipVersion(name) !== 0) return [name];
     try {
       return [...(syncResult("resolver.fullNames()", this.#resolver.fullNames?.(name)) ?? [name])];
@@ -154,25 +154,28 @@ export class DnsLookup {
     }
   }
 
-  async #askSrv(name: string, round: Round): Promise<boolean | undefined> {
+  async #querySrv(name: string, round: Round): Promise<boolean | undefined> {
     const outcome = await this.#withTimeout(name, async () => this.#resolver.resolveSrv(name));
     round.add(name, outcome);
-    const known = updateKnownAnswer(this.#knownSrv.get(name) ?? nothingKnown, outcome);
+    const known = updateCachedAnswer(this.#knownSrv.get(name) ?? nothingCached, outcome);
     this.#knownSrv.set(name, known);
     return known.records && known.records.length > 0;
   }
 
-  async #askHost(name: string, round: Round): Promise<boolean | undefined> {
-    const [v4, v6] = await Promise.all([this.#askAddresses("4", name, round), this.#askAddresses("6", name, round)]);
+  async #queryHost(name: string, round: Round): Promise<boolean | undefined> {
+    const [v4, v6] = await Promise.all([
+      this.#queryAddresses("4", name, round),
+      this.#queryAddresses("6", name, round),
+    ]);
     if (v4 === true || v6 === true) return true;
     return v4 === undefined || v6 === undefined ? undefined : false;
   }
 
-  async #askAddresses(family: "4" | "6", name: string, round: Round): Promise<boolean | undefined> {
+  async #queryAddresses(family: "4" | "6", name: string, round: Round): Promise<boolean | undefined> {
     const outcome = ipVersion(name) === 0 ? await this.#resolve(family, name) : literal(family, name);
     round.add(name, outcome);
     const key = `${family} ${name}`;
-    const known = updateKnownAnswer(this.#knownAddresses.get(key) ?? nothingKnown, outcome);
+    const known = updateCachedAnswer(this.#knownAddresses.get(key) ?? nothingCached, outcome);
     this.#knownAddresses.set(key, known);
     return known.records && known.records.length > 0;
   }
@@ -197,15 +200,15 @@ export class DnsLookup {
   }
 
   #targets(fullName: string): readonly SrvRecord[] {
-    const question = this.#question;
-    if (question.type === "host") return [{ name: fullName, port: question.port, priority: 0, weight: 1 }];
+    const query = this.#query;
+    if (query.type === "host") return [{ name: fullName, port: query.port, priority: 0, weight: 1 }];
     const records = this.#knownSrv.get(fullName)?.records ?? [];
     // The target "." means that the service is not available at this domain (RFC 2782).
     return records.filter(({ name }) => name !== "" && name !== ".").slice(0, maxSrvTargets);
   }
 
   #endpoints(targets: readonly SrvRecord[]): DnsEndpoint[] | undefined {
-    const ownName = this.#question.type === "host" ? withoutDot(this.#question.name) : undefined;
+    const ownName = this.#query.type === "host" ? withoutDot(this.#query.name) : undefined;
     let unknown = false;
     const found = new Map<string, DnsEndpoint>();
     const priorities = new Set<number>();
@@ -245,7 +248,7 @@ class Round {
   /** @param keptSome whether known records were kept although the answer was negative. */
   finish(endpoints: readonly DnsEndpoint[] | undefined, keptSome: boolean): DnsRound {
     const failures = this.#failures;
-    return { endpoints, ttlMs: this.#ttlMs, failures, askSoon: keptSome || failures.length > 0 };
+    return { endpoints, ttlMs: this.#ttlMs, failures, retrySoon: keptSome || failures.length > 0 };
   }
 }
 

@@ -1,10 +1,10 @@
 import type { InstanceState, InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
 import { messageOf } from "@pipit/core/internal";
-import { boundHere } from "../support/bind-context.ts";
-import { listenerHere } from "../support/user-function.ts";
+import { bindContext } from "../support/bind-context.ts";
+import { guardListener } from "../support/user-function.ts";
 import { checkOptions, type OptionNames } from "../support/check-options.ts";
 import type { Clock } from "../system/clock.ts";
-import { type DnsEndpoint, DnsLookup, type DnsResolver, type DnsRound, parseDnsQuestion } from "./dns-lookup.ts";
+import { type DnsEndpoint, DnsLookup, type DnsResolver, type DnsRound, parseDnsQuery } from "./dns-lookup.ts";
 import { createInstance } from "../instances/instance.ts";
 import { nameIn } from "../instances/service-names.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
@@ -95,12 +95,12 @@ class DnsRegistry implements Registry {
 
   constructor(options: DnsRegistryOptions) {
     checkOptions("dnsRegistry", options, dnsOptionNames);
-    const names = boundHere(options.names);
+    const names = bindContext(options.names);
     this.#settings = {
       nameOf: (service) => nameIn(names, service),
       resolver: options.resolver ?? systemResolver(),
-      inOwnContext: boundHere((run) => run()),
-      onEvent: listenerHere(options.onEvent) ?? warnOfName,
+      inOwnContext: bindContext((run) => run()),
+      onEvent: guardListener(options.onEvent) ?? warnOfMissingAddress,
       timeoutMs: options.lookupTimeoutMs ?? defaultLookupTimeoutMs,
       maxInstances: options.maxInstances ?? defaultMaxInstances,
       clock: options.clock ?? systemClock,
@@ -108,7 +108,7 @@ class DnsRegistry implements Registry {
     this.#hub = new SnapshotHub({
       maxWatchers: options.maxWatchers,
       unpublishedIsEmpty: false,
-      assertService: (service) => void questionOf(service, this.#settings),
+      assertService: (service) => void queryOf(service, this.#settings),
       onWatched: (service, watched) => (watched ? this.#startPolling(service) : this.#stopPolling(service)),
     });
   }
@@ -170,8 +170,8 @@ interface Settings {
 }
 
 /** @throws TypeError if the service has no DNS name, or the name is malformed. */
-function questionOf(service: string, settings: Settings): ReturnType<typeof parseDnsQuestion> {
-  return parseDnsQuestion(settings.nameOf(service));
+function queryOf(service: string, settings: Settings): ReturnType<typeof parseDnsQuery> {
+  return parseDnsQuery(settings.nameOf(service));
 }
 
 /** Looks up one service periodically, while it is watched. */
@@ -200,7 +200,7 @@ class ServicePoller {
     this.#settings = settings;
     this.#publish = publish;
     this.#name = settings.nameOf(service);
-    this.#lookup = new DnsLookup(parseDnsQuestion(this.#name), settings);
+    this.#lookup = new DnsLookup(parseDnsQuery(this.#name), settings);
   }
 
   start(): void {
@@ -249,7 +249,7 @@ class ServicePoller {
   #periodMs(round: DnsRound): number {
     if (this.#isReported) return minPeriodMs;
     if (this.#failedRounds > 0) return Math.min(minPeriodMs * 2 ** Math.min(this.#failedRounds - 1, 10), maxRetryMs);
-    if (round.askSoon) return minPeriodMs;
+    if (round.retrySoon) return minPeriodMs;
     return Math.min(Math.max(round.ttlMs ?? maxPeriodMs, minPeriodMs), maxPeriodMs);
   }
 
@@ -299,7 +299,7 @@ function createView(service: string, { id, host, port, weight, name, rank }: Dns
 }
 
 /** The default `onEvent`. Without it, a misspelled name would surface only as calls that find no instance. */
-function warnOfName(event: DnsEvent): void {
+function warnOfMissingAddress(event: DnsEvent): void {
   if (event.type !== "noAddress") return;
   process.emitWarning(`DNS has no address for ${JSON.stringify(event.name)}, the name of service "${event.service}"`);
 }

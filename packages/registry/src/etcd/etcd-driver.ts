@@ -1,5 +1,5 @@
 import type { Clock } from "../system/clock.ts";
-import type { EntrySession, FollowListener, RegistryDriver } from "../remote/driver.ts";
+import type { EntrySession, WatchListener, RegistryDriver } from "../remote/driver.ts";
 import { encodeEntry, entryName, pathPart } from "../remote/entry-format.ts";
 import { EntryList } from "../remote/entry-list.ts";
 import { type EtcdClient, EtcdError, etcdCodes } from "./etcd-client.ts";
@@ -94,7 +94,7 @@ async function follow(
   client: EtcdClient,
   folder: string,
   service: string,
-  listener: FollowListener,
+  listener: WatchListener,
   signal: AbortSignal,
 ): Promise<void> {
   const range = { key: base64(folder), range_end: base64(endOf(folder)) };
@@ -102,7 +102,7 @@ async function follow(
   const list = new EntryList(service, listener);
   const first = await client.call<{ header: { revision: string }; kvs?: KeyValue[] }>("/v3/kv/range", range);
   for (const kv of first.kvs ?? []) list.put(nameOf(kv), text(kv.value ?? ""));
-  list.tell();
+  list.notify();
   // Never resume from an earlier connection's revision: a server that lost its data would send no events until it
   // reached that revision again.
   const start = { ...range, start_revision: String(BigInt(first.header.revision) + 1n) };
@@ -113,7 +113,7 @@ async function follow(
       if (type === "DELETE") list.delete(nameOf(kv));
       else list.put(nameOf(kv), text(kv.value ?? ""));
     }
-    if (result.events !== undefined) list.tell();
+    if (result.events !== undefined) list.notify();
   }
   if (!signal.aborted) throw new Error("etcd closed the connection");
 }

@@ -1,4 +1,3 @@
-import { toHex } from "@pipit/core/internal";
 import {
   type Evidence,
   type Lease,
@@ -8,8 +7,9 @@ import {
   systemRandom,
   type WatchOptions,
 } from "@pipit/core";
-import { boundHere } from "../support/bind-context.ts";
-import { listenerHere } from "../support/user-function.ts";
+import { toHex } from "@pipit/core/internal";
+import { bindContext } from "../support/bind-context.ts";
+import { guardListener } from "../support/user-function.ts";
 import { isLoopback, joinHostPort, parseIpPort } from "../support/address.ts";
 import { builtin } from "../system/builtin.ts";
 import { checkOptions } from "../support/check-options.ts";
@@ -25,11 +25,11 @@ import {
   type GossipRegistryStats,
 } from "./gossip-options.ts";
 import type { GossipNode } from "./gossip-node.ts";
-import { HintGate } from "./report-throttle.ts";
+import { ReportThrottle } from "./report-throttle.ts";
 import { InstanceRecordError } from "./instance-record.ts";
 import { JoinWait } from "./join-wait.ts";
-import { OwnInstances } from "./local-instances.ts";
-import { namedSeeds, SeedFinder } from "./seed-resolver.ts";
+import { LocalInstances } from "./local-instances.ts";
+import { namedSeeds, SeedResolver } from "./seed-resolver.ts";
 import { ServiceView } from "./service-view.ts";
 import { ViewPublisher } from "./view-publisher.ts";
 import { faultOf, warnOnce } from "./warn-once.ts";
@@ -73,12 +73,12 @@ class SocketGossipRegistry implements GossipRegistry {
   readonly #hub: SnapshotHub;
   readonly #view: ServiceView;
   readonly #publisher: ViewPublisher;
-  readonly #ownInstances: OwnInstances;
+  readonly #localInstances: LocalInstances;
   readonly #joinWait: JoinWait;
-  readonly #hints = new HintGate();
+  readonly #reportThrottle = new ReportThrottle();
   readonly #listener: (event: GossipRegistryEvent) => void;
   #state: State = { type: "new" };
-  #seedFinder: SeedFinder | undefined;
+  #seedResolver: SeedResolver | undefined;
   /** The resolved addresses of the seeds. */
   #seeds: readonly string[] = [];
   /** Description of the most recent fault event. */
@@ -90,14 +90,14 @@ class SocketGossipRegistry implements GossipRegistry {
     const { lookup } = options;
     const seeds = Array.isArray(options.seeds) ? namedSeeds(options.seeds) : options.seeds;
     const keys = options.keys && copyKeys(options.keys);
-    this.#options = { ...options, keys, seeds: boundHere(seeds), lookup: boundHere(lookup) };
+    this.#options = { ...options, keys, seeds: bindContext(seeds), lookup: bindContext(lookup) };
     this.#clock = options.clock ?? systemClock;
     this.#random = options.random ?? systemRandom;
     this.#generation = options.generation ?? Math.floor(this.#clock.now());
     this.#host = options.host ?? "127.0.0.1";
     this.#advertise = options.advertise ?? this.#host;
     this.id = options.id ?? defaultMemberId(this.#random);
-    this.#listener = listenerHere(options.onEvent) ?? warnOnce((text) => process.emitWarning(text));
+    this.#listener = guardListener(options.onEvent) ?? warnOnce((text) => process.emitWarning(text));
     checkGossipOptions(
       { ...options, seeds },
       {
@@ -113,7 +113,7 @@ class SocketGossipRegistry implements GossipRegistry {
       unpublishedIsEmpty: false,
     });
     this.#publisher = new ViewPublisher(this.#view, this.#hub, this.#clock);
-    this.#ownInstances = new OwnInstances({
+    this.#localInstances = new LocalInstances({
       generation: this.#generation,
       member: options.member ?? true,
       advertise: this.#advertise,
@@ -139,13 +139,13 @@ class SocketGossipRegistry implements GossipRegistry {
 
   async register(registration: Registration): Promise<Lease> {
     const action = `register "${registration.id}"`;
-    this.#ownInstances.check(registration);
+    this.#localInstances.check(registration);
     this.#hub.assertOpen(action);
     await this.#ensureOpen();
     // Join first: peers ignore the records of unknown members.
     await this.#joinWait.answered;
     this.#hub.assertOpen(action);
-    return this.#ownInstances.register(registration);
+    return this.#localInstances.register(registration);
   }
 
   watch(service: string, options?: WatchOptions): AsyncIterable<Snapshot> {
@@ -193,7 +193,7 @@ class SocketGossipRegistry implements GossipRegistry {
 
   report(instanceId: string, _evidence: Evidence): void {
     if (this.#state.type !== "open") return;
-    if (!this.#hints.passes(instanceId, this.#clock.now())) return;
+    if (!this.#reportThrottle.passes(instanceId, this.#clock.now())) return;
     const owners = this.#view.ownersOf(instanceId).filter((owner) => owner !== this.id);
     this.#state.node.run((core, now) => {
       for (const owner of owners) core.report(owner, now);
@@ -201,7 +201,7 @@ class SocketGossipRegistry implements GossipRegistry {
   }
 
   obstacle(): string | undefined {
-    if (this.#seedFinder === undefined || this.#joinWait.hasJoined) return undefined;
+    if (this.#seedResolver === undefined || this.#joinWait.hasJoined) return undefined;
     return this.#fault ?? `no member has answered at ${this.#seeds.join(", ") || "any seed"}`;
   }
 
@@ -280,7 +280,7 @@ class SocketGossipRegistry implements GossipRegistry {
     const self = joinHostPort(this.#advertise, node.port);
     if (typeof seeds !== "function" && seeds.every((seed) => seed === self)) return this.#joinWait.end();
     this.#joinWait.start(joinTimeoutMs);
-    this.#seedFinder = new SeedFinder({
+    this.#seedResolver = new SeedResolver({
       seeds,
       lookup,
       clock: this.#clock,
@@ -291,7 +291,7 @@ class SocketGossipRegistry implements GossipRegistry {
       },
       onFailed: (seed, error) => this.#emit({ type: "seedFailed", seed, error }),
     });
-    void this.#seedFinder.start();
+    void this.#seedResolver.start();
   }
 
   #close(farewell: boolean): Promise<void> {
@@ -299,7 +299,7 @@ class SocketGossipRegistry implements GossipRegistry {
     if (state.type === "closed") return state.done;
     this.#hub.close();
     this.#joinWait.stop();
-    this.#seedFinder?.stop();
+    this.#seedResolver?.stop();
     this.#publisher.stop();
     const done = this.#leaveAndClose(state, farewell);
     this.#state = { type: "closed", done };
@@ -310,7 +310,7 @@ class SocketGossipRegistry implements GossipRegistry {
     // A node that is still opening closes itself after that, in `#openNode`.
     if (state.type === "opening") await state.done.catch(() => {});
     if (state.type !== "open") return;
-    if (farewell && !this.#ownInstances.hasLostConflict) await this.#leave(state.node);
+    if (farewell && !this.#localInstances.hasLostConflict) await this.#leave(state.node);
     await state.node.close();
   }
 
@@ -334,13 +334,13 @@ class SocketGossipRegistry implements GossipRegistry {
       case "record":
         return this.#onRecord(event);
       case "member":
-        this.#view.setMember(event.member.id, event.member.state, this.#isElsewhere(event.member));
+        this.#view.setMember(event.member.id, event.member.state, this.#isRemote(event.member));
         break;
       case "joined":
         this.#joinWait.joined();
         break;
       case "conflict":
-        this.#ownInstances.loseConflict(event.winner);
+        this.#localInstances.loseConflict(event.winner);
         this.#view.markAllStale();
         break;
       case "left":
@@ -368,7 +368,7 @@ class SocketGossipRegistry implements GossipRegistry {
     }
   }
 
-  #isElsewhere({ address }: MemberView): boolean {
+  #isRemote({ address }: MemberView): boolean {
     const host = parseIpPort(address)?.host ?? this.#advertise;
     return host !== this.#advertise && !isLoopback(host);
   }

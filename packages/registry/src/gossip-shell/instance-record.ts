@@ -50,14 +50,14 @@ export function instanceKey(service: string, id: string): string {
  */
 export function encodeInstance({ instance, draining }: InstanceRecord): Uint8Array {
   const { host, port, generation, weight, zone, version, metadata, protocols = [pipit] } = instance;
-  const speaksPipit = protocols.includes(pipit);
+  const servesNative = protocols.includes(pipit);
   const fields = {
     host,
     port,
     generation,
-    ...(!speaksPipit && { weight: 0, share: weight }),
-    ...(speaksPipit && weight !== 1 && { weight }),
-    ...((protocols.length !== 1 || !speaksPipit) && { protocols }),
+    ...(!servesNative && { weight: 0, share: weight }),
+    ...(servesNative && weight !== 1 && { weight }),
+    ...((protocols.length !== 1 || !servesNative) && { protocols }),
     ...(zone !== "" && { zone }),
     ...(version !== "" && { version }),
     ...(Object.keys(metadata).length > 0 && { metadata }),

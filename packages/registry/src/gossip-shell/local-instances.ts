@@ -5,8 +5,8 @@ import { assertReachable, createInstance } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
 import { encodeInstance, instanceKey } from "./instance-record.ts";
 
-/** Options of {@link OwnInstances}. */
-export interface OwnInstancesOptions {
+/** Options of {@link LocalInstances}. */
+export interface LocalInstancesOptions {
   /** Default generation of a newly registered instance. */
   readonly generation: number;
   /** False for an observer, which cannot register instances. */
@@ -23,8 +23,8 @@ export interface OwnInstancesOptions {
  * The instances registered by the local member. Each has a lease and, unless it is an additional local-only endpoint, a
  * record in the gossip core.
  */
-export class OwnInstances {
-  readonly #options: OwnInstancesOptions;
+export class LocalInstances {
+  readonly #options: LocalInstancesOptions;
   readonly #entries = new Map<string, LeaseEntry>(); // by record key
   #winner: MemberView | undefined;
   readonly #leasePort: LeasePort = {
@@ -32,7 +32,7 @@ export class OwnInstances {
     remove: (entry) => this.#remove(entry),
   };
 
-  constructor(options: OwnInstancesOptions) {
+  constructor(options: LocalInstancesOptions) {
     this.#options = options;
   }
 
@@ -66,13 +66,13 @@ export class OwnInstances {
     this.#winner = winner;
   }
 
-  /** Whether {@link OwnInstances.loseConflict} was called. */
+  /** Whether {@link LocalInstances.loseConflict} was called. */
   get hasLostConflict(): boolean {
     return this.#winner !== undefined;
   }
 
   /** Whether the instance is an additional local-only endpoint (as for health probes) of a reachable service. */
-  #isOnlyHere({ service, host }: Instance): boolean {
+  #isLocalOnly({ service, host }: Instance): boolean {
     if (!isLocal(host) || isLoopback(this.#options.advertise)) return false;
     return [...this.#entries.values()].some(({ instance }) => instance.service === service && !isLocal(instance.host));
   }
@@ -82,7 +82,7 @@ export class OwnInstances {
       const { id, address } = this.#winner;
       throw new Error(`Cannot announce "${entry.instance.id}": lost the conflict over member id "${id}" to ${address}`);
     }
-    if (this.#isOnlyHere(entry.instance)) {
+    if (this.#isLocalOnly(entry.instance)) {
       this.#options.run((core, nowMs) => core.remove(key, nowMs)); // its host may have changed
       return;
     }

@@ -6,7 +6,7 @@ const periodMs = 1_000;
  * Throttles failure reports to one per instance per second. A client may report thousands of failed calls per second,
  * and each report searches for the instance's owner.
  */
-export class HintGate {
+export class ReportThrottle {
   readonly #passed = new Set<string>();
   #sinceMs = Number.NEGATIVE_INFINITY;
 

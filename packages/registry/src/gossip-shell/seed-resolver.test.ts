@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type FakeClock, fakeClock } from "../../test/fake-clock.ts";
-import { assertSeeds, SeedFinder, type Seeds } from "./seed-resolver.ts";
+import { assertSeeds, SeedResolver, type Seeds } from "./seed-resolver.ts";
 
 test("host names become all their addresses, IP addresses stay, and duplicates are removed", async () => {
   const { found } = await find(["127.0.0.1:1", "h:2", "[::1]:3", "h:2", "127.0.0.1:1"], { h: ["10.0.0.1", "::2"] });
@@ -56,7 +56,7 @@ test("a malformed seed is refused at once", () => {
 });
 
 interface Found {
-  readonly finder: SeedFinder;
+  readonly finder: SeedResolver;
   readonly clock: FakeClock;
   readonly found: (readonly string[])[];
   readonly failed: string[];
@@ -64,7 +64,7 @@ interface Found {
 
 async function find(seeds: Seeds, hosts: Record<string, string[]> = {}, joined: boolean = false): Promise<Found> {
   const [clock, found, failed] = [fakeClock(), [] as (readonly string[])[], [] as string[]];
-  const finder = new SeedFinder({
+  const finder = new SeedResolver({
     seeds,
     clock,
     lookup: async (host) => hosts[host] ?? Promise.reject(new Error(`no ${host}`)),

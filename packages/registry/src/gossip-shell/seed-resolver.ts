@@ -12,8 +12,8 @@ const maxSeeds = 256;
 /** Seed members: a list of `host:port`, or a function that returns the list. Host names expand to all addresses. */
 export type Seeds = readonly string[] | (() => readonly string[] | Promise<readonly string[]>);
 
-/** Options of {@link SeedFinder}. */
-export interface SeedFinderOptions {
+/** Options of {@link SeedResolver}. */
+export interface SeedResolverOptions {
   readonly seeds: Seeds;
   /** Returns all IP addresses of a host name. */
   readonly lookup: (host: string) => Promise<readonly string[]>;
@@ -27,13 +27,13 @@ export interface SeedFinderOptions {
 }
 
 /** Resolves the seeds periodically, since DNS records change and the node may need to rejoin. */
-export class SeedFinder {
-  readonly #options: SeedFinderOptions;
+export class SeedResolver {
+  readonly #options: SeedResolverOptions;
   #cancelTimer: (() => void) | undefined;
   #stopped = false;
   readonly #failing = new Set<string>();
 
-  constructor(options: SeedFinderOptions) {
+  constructor(options: SeedResolverOptions) {
     this.#options = options;
   }
 

@@ -21,7 +21,7 @@ export class ServiceView {
   readonly #expiring = new Set<string>();
   readonly #servicesByOwner = new Map<string, Map<string, string>>(); // owner → key → service
   readonly #suspects = new Set<string>();
-  readonly #elsewhere = new Set<string>(); // members on other machines
+  readonly #remote = new Set<string>(); // members on other machines
   readonly #changed = new Set<string>();
   readonly #protection: EmptyProtectionOptions;
   #allStale = false;
@@ -39,7 +39,7 @@ export class ServiceView {
   put(owner: string, ownerGeneration: number, key: string, value: Uint8Array, nowMs: number): void {
     const record = decodeInstance(key, value, ownerGeneration);
     const { id, service, host } = record.instance;
-    if (isLocal(host) && this.#elsewhere.has(owner)) {
+    if (isLocal(host) && this.#remote.has(owner)) {
       this.remove(owner, key, "removed", nowMs);
       throw new InstanceRecordError(
         `"${id}" for "${service}" is on another machine with the local-only address ${host}. Pass \`host\` or ` +
@@ -76,10 +76,10 @@ export class ServiceView {
     this.#onChanged(service, protection);
   }
 
-  /** Records a new member or a state change. `isElsewhere` is true for a member on another machine. */
-  setMember(owner: string, state: MemberState, isElsewhere = false): void {
-    if (isElsewhere && state !== "dead" && state !== "left") this.#elsewhere.add(owner);
-    else this.#elsewhere.delete(owner);
+  /** Records a new member or a state change. `isRemote` is true for a member on another machine. */
+  setMember(owner: string, state: MemberState, isRemote = false): void {
+    if (isRemote && state !== "dead" && state !== "left") this.#remote.add(owner);
+    else this.#remote.delete(owner);
     const suspect = state === "suspect";
     if (this.#suspects.has(owner) === suspect) return;
     if (suspect) this.#suspects.add(owner);

@@ -1,5 +1,5 @@
 /** Size of the length prefix, a little-endian u32. */
-const frameHeadBytes = 4;
+const frameHeaderBytes = 4;
 
 /** A frame exceeds the size limit, so the peer is hostile or uses another protocol. Fatal for the connection. */
 export class FrameTooLargeError extends RangeError {
@@ -8,9 +8,9 @@ export class FrameTooLargeError extends RangeError {
 
 /** Returns a new buffer with the length prefix followed by `payload`. */
 export function encodeFrame(payload: Uint8Array): Uint8Array {
-  const frame = new Uint8Array(frameHeadBytes + payload.length);
+  const frame = new Uint8Array(frameHeaderBytes + payload.length);
   new DataView(frame.buffer).setUint32(0, payload.length, true);
-  frame.set(payload, frameHeadBytes);
+  frame.set(payload, frameHeaderBytes);
   return frame;
 }
 
@@ -38,16 +38,16 @@ export class FrameReader {
     this.#chunks.push(chunk);
     this.#incompleteBytes += chunk.length;
     const frames: Uint8Array[] = [];
-    while (this.#incompleteBytes >= frameHeadBytes) {
-      const head = this.#joined(frameHeadBytes);
+    while (this.#incompleteBytes >= frameHeaderBytes) {
+      const head = this.#joined(frameHeaderBytes);
       const length = new DataView(head.buffer, head.byteOffset).getUint32(0, true);
       if (length > this.#maxFrameBytes) {
         throw new FrameTooLargeError(`Cannot read a frame of ${length} bytes: the limit is ${this.#maxFrameBytes}`);
       }
-      const frameBytes = frameHeadBytes + length;
+      const frameBytes = frameHeaderBytes + length;
       if (this.#incompleteBytes < frameBytes) break;
       const joined = this.#joined(frameBytes);
-      frames.push(joined.subarray(frameHeadBytes, frameBytes));
+      frames.push(joined.subarray(frameHeaderBytes, frameBytes));
       this.#chunks[0] = joined.subarray(frameBytes);
       this.#incompleteBytes -= frameBytes;
     }

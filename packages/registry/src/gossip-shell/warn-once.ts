@@ -6,13 +6,13 @@ import type { GossipRegistryEvent } from "./gossip-options.ts";
  * would surface only as calls that find no instance.
  */
 export function warnOnce(warn: (text: string) => void): (event: GossipRegistryEvent) => void {
-  const told = new Set<GossipRegistryEvent["type"]>();
+  const reported = new Set<GossipRegistryEvent["type"]>();
   return (event) => {
     // An earlier mismatch or resolution failure already explains why no seed responded.
-    if (told.has(event.type) || (event.type === "notJoined" && told.size > 0)) return;
+    if (reported.has(event.type) || (event.type === "notJoined" && reported.size > 0)) return;
     const text = faultOf(event);
     if (text === undefined) return;
-    told.add(event.type);
+    reported.add(event.type);
     warn(`Gossip: ${text}`);
   };
 }

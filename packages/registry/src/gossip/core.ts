@@ -6,16 +6,16 @@
  * - `Prober` is the failure detector; `ProbeOrder` selects the next member to probe.
  * - `Suspicions` decides whether an unresponsive member is dead.
  * - `Refuter` refutes accusations against this node.
- * - `Claims` applies membership updates to the `MemberTable`.
- * - `GossipRounds` disseminates the `NewsQueue`.
- * - `Reconciler` joins the cluster and schedules anti-entropy; `ViewExchange` runs the push/pull sync.
+ * - `MembershipUpdates` applies membership updates to the `MemberTable`.
+ * - `GossipRounds` disseminates the `BroadcastQueue`.
+ * - `Reconciler` joins the cluster and schedules anti-entropy; `PushPull` runs the push/pull sync.
  * - `RecordStore` stores the service records.
- * - `RingWatch` keeps streams open to two members, to detect a process exit immediately.
+ * - `RingMonitor` keeps streams open to two members, to detect a process exit immediately.
  * - `Envelope` encrypts and decrypts packets; `Trust` rejects replayed senders.
  */
 import type { Random } from "@pipit/core";
 import { Reader } from "./wire/bytes.ts";
-import { Claims } from "./claims/membership-updates.ts";
+import { MembershipUpdates } from "./claims/membership-updates.ts";
 import type { GossipConfig } from "./interface/config.ts";
 import { Deadline } from "./node/deadline-heap.ts";
 import type { Opened, Peer } from "./wire/envelope.ts";
@@ -28,10 +28,10 @@ import { Prober } from "./probes/prober.ts";
 import { Reconciler } from "./exchange/reconciler.ts";
 import { RecordStore } from "./claims/record-store.ts";
 import { Refuter } from "./claims/refuter.ts";
-import { RingWatch } from "./probes/ring-monitor.ts";
+import { RingMonitor } from "./probes/ring-monitor.ts";
 import { GossipRounds } from "./exchange/gossip-rounds.ts";
 import { Trust } from "./claims/trust.ts";
-import { ViewExchange } from "./exchange/push-pull.ts";
+import { PushPull } from "./exchange/push-pull.ts";
 import type {
   GossipCore,
   GossipEffects,
@@ -42,9 +42,9 @@ import type {
 } from "./interface/types.ts";
 
 /** Gossip rounds for which a leaving node keeps broadcasting its leave message. */
-const farewellRounds = 2;
+const leaveRounds = 2;
 /** Number of members that receive the leave message immediately. */
-const farewellFanout = 8;
+const leaveFanout = 8;
 
 /**
  * Creates a core. It does nothing until `start`.
@@ -60,12 +60,12 @@ class Core implements GossipCore {
   readonly #rounds: GossipRounds;
   readonly #pinger: Pinger;
   readonly #prober: Prober;
-  readonly #ring: RingWatch;
+  readonly #ring: RingMonitor;
   readonly #suspicions: Suspicions;
-  readonly #exchange: ViewExchange;
+  readonly #exchange: PushPull;
   readonly #reconciler: Reconciler;
   readonly #recordStore: RecordStore;
-  readonly #claims: Claims;
+  readonly #claims: MembershipUpdates;
   readonly #trust: Trust;
   readonly #packetReader = new Reader();
   readonly #bodyReader = new Reader();
@@ -79,20 +79,20 @@ class Core implements GossipCore {
       viewReceived: (member, high, low, quiet, nowMs) => this.#reconciler.onPeerView(member, high, low, quiet, nowMs),
       // Peers that know the other process under this id and generation would ignore this node without a higher
       // generation.
-      twinFound: () => refuter.onFormerSelf(node.self.generation, node.nowMs),
+      duplicateFound: () => refuter.onEarlierRun(node.self.generation, node.nowMs),
     });
     this.#prober = new Prober(node, this.#pinger, {
       failed: (member, refused, nowMs) => this.#suspicions.accuse(member, refused, nowMs),
     });
-    this.#ring = new RingWatch(node, (member) => this.#pinger.streamPing(member, node.nextSequence(), false));
+    this.#ring = new RingMonitor(node, (member) => this.#pinger.streamPing(member, node.nextSequence(), false));
     this.#suspicions = new Suspicions(node, this.#pinger, {
       changed: (member, was) => this.#claims.changed(member, was, member.generation, member.records),
     });
-    this.#exchange = new ViewExchange(node, {
+    this.#exchange = new PushPull(node, {
       apply: (update, gossip, nowMs) => this.#claims.apply(update, gossip ? "gossip" : "quiet", nowMs),
       pull: (owners, from, salt, nowMs) => this.#recordStore.pull(owners, from, salt, nowMs),
       probeNow: (member, nowMs) => this.#prober.probeNow(member, nowMs),
-      formerSelfFound: (nowMs) => refuter.onFormerSelf(node.self.generation, nowMs),
+      earlierRunFound: (nowMs) => refuter.onEarlierRun(node.self.generation, nowMs),
       writeChallenge: (writer, salt) => this.#trust.writeChallenge(writer, salt),
       ended: (peer, same, nowMs) => this.#reconciler.onExchanged(peer, same, nowMs),
     });
@@ -102,7 +102,7 @@ class Core implements GossipCore {
       generationChanged: (nowMs) => this.#recordStore.gossipAll(nowMs),
       conflictLost: () => this.#stop(),
     });
-    this.#claims = new Claims(node, {
+    this.#claims = new MembershipUpdates(node, {
       prober: this.#prober,
       suspicions: this.#suspicions,
       recordStore: this.#recordStore,
@@ -112,7 +112,7 @@ class Core implements GossipCore {
       trusted: (reader, { from, byStream, receivedBytes, peer }, nowMs) =>
         this.#onMessages(reader, from, byStream, receivedBytes, peer, nowMs),
       resume: (writer, to) => {
-        if (!this.#exchange.resume(writer, to)) this.#reconciler.askAgain(writer, to);
+        if (!this.#exchange.resume(writer, to)) this.#reconciler.verifyAgain(writer, to);
       },
       pingAgain: (writer, salt) => this.#prober.writePingAgain(writer, salt),
     });
@@ -143,7 +143,7 @@ class Core implements GossipCore {
     const stalled = lateMs > node.timing.ackTimeoutMs && node.timing.localHealth;
     if (stalled) node.adjustHealth(1);
     for (let due = heap.first; due !== undefined && due.atMs <= nowMs; due = heap.first) {
-      if (stalled && due.judgesSilence && nowMs - due.atMs > node.timing.ackTimeoutMs) {
+      if (stalled && due.isResponseTimeout && nowMs - due.atMs > node.timing.ackTimeoutMs) {
         heap.set(due, nowMs + node.timing.ackTimeoutMs);
         continue;
       }
@@ -326,9 +326,9 @@ class Core implements GossipCore {
     if (!node.observer) {
       node.table.setRank(node.self, Rank.left, nowMs);
       node.gossipMember(node.self);
-      this.#rounds.burst(farewellFanout);
+      this.#rounds.burst(leaveFanout);
     }
-    node.heap.set(farewell, nowMs + (node.observer ? 0 : farewellRounds * node.timing.gossipIntervalMs));
+    node.heap.set(farewell, nowMs + (node.observer ? 0 : leaveRounds * node.timing.gossipIntervalMs));
     this.#updateWake();
   }
 

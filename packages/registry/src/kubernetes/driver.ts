@@ -1,5 +1,5 @@
 import type { Clock } from "../system/clock.ts";
-import { type FollowListener, type RegistryDriver, RegistryRefusal, type RemoteEntry } from "../remote/driver.ts";
+import { type WatchListener, type RegistryDriver, RegistryRefusal, type RemoteEntry } from "../remote/driver.ts";
 import type { HttpClient, HttpRequest } from "../remote/http-client.ts";
 import { type EndpointSlice, mergeSlices, readSlice } from "./endpoint-slice.ts";
 import type { KubernetesService } from "./service-name.ts";
@@ -15,7 +15,7 @@ const longestWatchMs = (watchSeconds + 10) * 1_000;
 const shortWatchMs = 1_000;
 /** HTTP 410 Gone: the `resourceVersion` is too old, so the client must list again. */
 const goneCode = 410;
-const missingRightsCodes: readonly (number | undefined)[] = [401, 403];
+const permissionDeniedCodes: readonly (number | undefined)[] = [401, 403];
 
 /** Options of {@link kubernetesDriver}. */
 export interface KubernetesDriverOptions {
@@ -53,21 +53,21 @@ export function kubernetesDriver(options: KubernetesDriverOptions): RegistryDriv
     server: options.server,
     ttlMs: 0, // nothing expires: the server has the whole list again when it is back
     assertService: (service) => void options.resolve(service),
-    follow: (service, listener, signal) => new SliceFollower(options, service, listener).run(signal),
+    follow: (service, listener, signal) => new SliceWatcher(options, service, listener).run(signal),
     close: () => options.http.close(),
   };
 }
 
 /** Watches the EndpointSlices of one Service. */
-class SliceFollower {
+class SliceWatcher {
   readonly #options: KubernetesDriverOptions;
   readonly #service: string;
   readonly #target: KubernetesService;
-  readonly #listener: FollowListener;
+  readonly #listener: WatchListener;
   readonly #slices = new Map<string, readonly RemoteEntry[]>();
   #version = "";
 
-  constructor(options: KubernetesDriverOptions, service: string, listener: FollowListener) {
+  constructor(options: KubernetesDriverOptions, service: string, listener: WatchListener) {
     this.#options = options;
     this.#service = service;
     this.#target = options.resolve(service);
@@ -100,7 +100,7 @@ class SliceFollower {
     this.#slices.clear();
     for (const slice of list.items) this.#put(slice);
     this.#version = list.metadata.resourceVersion;
-    this.#tell();
+    this.#notify();
   }
 
   /** Applies changes until the watch ends. Clears the resource version if a new list is needed. */
@@ -120,7 +120,7 @@ class SliceFollower {
       if (type === "BOOKMARK") continue;
       if (type === "DELETED") this.#slices.delete(object.metadata.name);
       else this.#put(object);
-      this.#tell();
+      this.#notify();
     }
   }
 
@@ -129,7 +129,7 @@ class SliceFollower {
     this.#slices.set(name, readSlice(slice, this.#service, this.#target, this.#listener.onIgnored));
   }
 
-  #tell(): void {
+  #notify(): void {
     this.#listener.onEntries(mergeSlices(this.#slices.values()));
   }
 
@@ -153,6 +153,6 @@ function parse<T>(text: string): T {
 
 function toError({ message = "no error message", code }: Status): Error {
   const text = `Kubernetes answered: ${message}`;
-  if (!missingRightsCodes.includes(code)) return new Error(text);
+  if (!permissionDeniedCodes.includes(code)) return new Error(text);
   return new RegistryRefusal(`${text}. The pod's service account needs a Role to get, list and watch endpointslices`);
 }

@@ -1,5 +1,5 @@
 import { createInstance } from "../instances/instance.ts";
-import type { FollowListener, RemoteEntry } from "../remote/driver.ts";
+import type { WatchListener, RemoteEntry } from "../remote/driver.ts";
 import type { KubernetesService } from "./service-name.ts";
 
 /** The parts of an `EndpointSlice` (`discovery.k8s.io/v1`) that are used here. */
@@ -27,7 +27,7 @@ export function readSlice(
   slice: EndpointSlice,
   service: string,
   { port }: KubernetesService,
-  onIgnored: FollowListener["onIgnored"],
+  onIgnored: WatchListener["onIgnored"],
 ): RemoteEntry[] {
   const entries: RemoteEntry[] = [];
   for (const { addresses, conditions = {}, targetRef, zone } of slice.endpoints ?? []) {

@@ -1,6 +1,6 @@
 /// <reference types="node" preserve="true" />
 import type { Registry } from "@pipit/core";
-import { boundHere } from "../support/bind-context.ts";
+import { bindContext } from "../support/bind-context.ts";
 import { builtin } from "../system/builtin.ts";
 import { joinHostPort } from "../support/address.ts";
 import { HttpClient, parseEndpoint } from "../remote/http-client.ts";
@@ -58,7 +58,7 @@ const ownOptionNames: Readonly<Record<Exclude<keyof KubernetesRegistryOptions, k
 export function kubernetesRegistry(options: KubernetesRegistryOptions = {}): Registry {
   checkRemoteOptions("kubernetesRegistry", options, ownOptionNames);
   const { namespace, token } = options;
-  const names = boundHere(options.names);
+  const names = bindContext(options.names);
   const clock = options.clock ?? systemClock;
   const isInPod = options.server === undefined;
   const endpoint = parseEndpoint("server", options.server ?? podServer());

@@ -29,13 +29,13 @@ export interface RegistryDriver {
   /** @throws TypeError if the options do not cover this service */
   assertService?(service: string): void;
   /** Watches a service until `signal` aborts. Rejects if the connection is lost, and is then called again. */
-  follow(service: string, listener: FollowListener, signal: AbortSignal): Promise<void>;
+  follow(service: string, listener: WatchListener, signal: AbortSignal): Promise<void>;
   /** Closes all connections. Called after all sessions are closed. */
   close(): void;
 }
 
 /** Receives a driver's updates for a watched service. */
-export interface FollowListener {
+export interface WatchListener {
   /** Receives all entries of the service, initially and after each change. */
   onEntries(entries: readonly RemoteEntry[]): void;
   /** Called when a new or changed entry cannot be parsed. */

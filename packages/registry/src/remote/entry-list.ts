@@ -1,13 +1,13 @@
-import type { FollowListener, RemoteEntry } from "./driver.ts";
+import type { WatchListener, RemoteEntry } from "./driver.ts";
 import { decodeEntry } from "./entry-format.ts";
 
 /** The entries of a watched service, by name. Each entry is parsed once per change. */
 export class EntryList {
   readonly #service: string;
-  readonly #listener: FollowListener;
+  readonly #listener: WatchListener;
   readonly #entries = new Map<string, RemoteEntry>();
 
-  constructor(service: string, listener: FollowListener) {
+  constructor(service: string, listener: WatchListener) {
     this.#service = service;
     this.#listener = listener;
   }
@@ -26,7 +26,7 @@ export class EntryList {
   }
 
   /** Sends the current entries to the listener. */
-  tell(): void {
+  notify(): void {
     this.#listener.onEntries([...this.#entries.values()]);
   }
 }

@@ -3,11 +3,11 @@ import type { Clock } from "../system/clock.ts";
 import { backoffMs } from "./backoff.ts";
 import { type EntrySession, type RegistryDriver, RegistryRefusal, type RemoteEntry } from "./driver.ts";
 
-/** Timeout of {@link OwnEntries.close}, in milliseconds. If the server is unreachable, the entries expire by TTL. */
-const closePatienceMs = 2_000;
+/** Timeout of {@link EntryReconciler.close}, in ms. If the server is unreachable, the entries expire by TTL. */
+const closeTimeoutMs = 2_000;
 
-/** Options of {@link OwnEntries}. */
-export interface OwnEntriesOptions {
+/** Options of {@link EntryReconciler}. */
+export interface EntryReconcilerOptions {
   readonly openSession: NonNullable<RegistryDriver["openSession"]>;
   readonly clock: Clock;
   readonly random: Random;
@@ -31,8 +31,8 @@ interface Slot {
  * Reconciles this process's entries with the server. Retries failed writes, rewrites all entries in a new session after
  * a session expires, and restores entries lost to a deletion or a restored backup.
  */
-export class OwnEntries {
-  readonly #options: OwnEntriesOptions;
+export class EntryReconciler {
+  readonly #options: EntryReconcilerOptions;
   readonly #slots = new Map<string, Slot>();
   #session: EntrySession | undefined;
   #isRunning = false;
@@ -41,23 +41,23 @@ export class OwnEntries {
   #endWait: (() => void) | undefined;
   #cancelCheck: (() => void) | undefined;
 
-  constructor(options: OwnEntriesOptions) {
+  constructor(options: EntryReconcilerOptions) {
     this.#options = options;
   }
 
   /**
-   * Writes an entry, retrying for up to `patienceMs`.
+   * Writes an entry, retrying for up to `timeoutMs`.
    * @throws the last error, after abandoning the entry
    */
-  add(key: string, entry: RemoteEntry, patienceMs: number): Promise<void> {
+  add(key: string, entry: RemoteEntry, timeoutMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
-      let lastError: unknown = new Error(`No answer within ${patienceMs / 1_000} s`);
+      let lastError: unknown = new Error(`No answer within ${timeoutMs / 1_000} s`);
       const giveUp = (error: unknown): void => {
         cancel();
         if (this.#slots.get(key)?.wanted === entry) void this.set(key, undefined);
         reject(error);
       };
-      const cancel = this.#options.clock.after(patienceMs, () => giveUp(lastError));
+      const cancel = this.#options.clock.after(timeoutMs, () => giveUp(lastError));
       const afterTry = (error?: unknown): void => {
         if (error === undefined) {
           cancel();
@@ -86,7 +86,7 @@ export class OwnEntries {
     const session = this.#session;
     if (session === undefined) return;
     await new Promise<void>((resolve) => {
-      const cancel = this.#options.clock.after(closePatienceMs, resolve);
+      const cancel = this.#options.clock.after(closeTimeoutMs, resolve);
       session.close().then(resolve, resolve).finally(cancel);
     });
   }

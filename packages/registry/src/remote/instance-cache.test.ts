@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { InstanceView } from "@pipit/core";
 import { createInstance } from "../instances/instance.ts";
-import { KnownInstances } from "./instance-cache.ts";
+import { InstanceCache } from "./instance-cache.ts";
 
 const settleMs = 10_000;
 
@@ -66,8 +66,8 @@ test("a service that stays empty is stale, and then forgotten", () => {
   assert.equal(known.nextExpiryMs, undefined);
 });
 
-function open(names: string): KnownInstances {
-  const known = new KnownInstances({ settleMs });
+function open(names: string): InstanceCache {
+  const known = new InstanceCache({ settleMs });
   known.update(views(names), 0);
   return known;
 }
@@ -80,7 +80,7 @@ function views(names: string): InstanceView[] {
   });
 }
 
-function show(known: KnownInstances): string {
+function show(known: InstanceCache): string {
   const texts = known.views().map(({ id, state }) => `${id} ${state}`);
   return texts.sort().join(", ");
 }

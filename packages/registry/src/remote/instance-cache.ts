@@ -1,8 +1,8 @@
 import type { InstanceView } from "@pipit/core";
 import { EmptyProtection, type EmptyProtectionOptions } from "../instances/empty-protection.ts";
 
-/** Options of {@link KnownInstances}. */
-export interface KnownInstancesOptions {
+/** Options of {@link InstanceCache}. */
+export interface InstanceCacheOptions {
   /** How long missing instances stay after an outage of the server, in milliseconds. */
   readonly settleMs: number;
   readonly protection?: EmptyProtectionOptions | undefined;
@@ -15,7 +15,7 @@ export interface KnownInstancesOptions {
  * outage, or when more than half of a service vanishes at once, missing instances are kept for `settleMs`. If most are
  * still missing then, they become `stale` ({@link EmptyProtection}). Draining instances are removed immediately.
  */
-export class KnownInstances {
+export class InstanceCache {
   readonly #settleMs: number;
   readonly #protection: EmptyProtection<InstanceView>;
   /** Instances missing from the list since an outage. */
@@ -24,7 +24,7 @@ export class KnownInstances {
   #settledAtMs = 0;
   #isInterrupted = false;
 
-  constructor({ settleMs, protection }: KnownInstancesOptions) {
+  constructor({ settleMs, protection }: InstanceCacheOptions) {
     this.#settleMs = settleMs;
     this.#protection = new EmptyProtection(protection);
   }
@@ -68,7 +68,7 @@ export class KnownInstances {
     this.#protection.expire(nowMs);
   }
 
-  /** When to call {@link KnownInstances.expire} next; `undefined` for never. */
+  /** When to call {@link InstanceCache.expire} next; `undefined` for never. */
   get nextExpiryMs(): number | undefined {
     const protectedMs = this.#protection.nextExpiryMs;
     if (this.#missing.size === 0) return protectedMs;

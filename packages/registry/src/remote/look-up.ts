@@ -22,6 +22,6 @@ export const sharedLookup: LookupFunction = (host, options, callback) => {
   waiting.set(host, all);
   builtin("node:dns").lookup(host, { all: true, verbatim: true }, (error, addresses) => {
     waiting.delete(host);
-    for (const tell of all) tell(error, addresses);
+    for (const notify of all) notify(error, addresses);
   });
 };

@@ -9,7 +9,7 @@ import {
   type WatchOptions,
 } from "@pipit/core";
 import { messageOf } from "@pipit/core/internal";
-import { listenerHere } from "../support/user-function.ts";
+import { guardListener } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
 import { assertReachable, createInstance } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
@@ -18,11 +18,11 @@ import { systemClock } from "../system/system-clock.ts";
 import { holdProcess } from "../system/system-hold.ts";
 import type { RegistryDriver, RemoteEntry } from "./driver.ts";
 import type { RemoteRegistryEvent, RemoteRegistryOptions } from "./options.ts";
-import { OwnEntries } from "./entry-reconciler.ts";
-import { ServiceFollower } from "./service-watcher.ts";
+import { EntryReconciler } from "./entry-reconciler.ts";
+import { ServiceWatcher } from "./service-watcher.ts";
 
 /** Timeout of `register`, in milliseconds. Below the Pipit server's 30 s, so that the error includes the cause. */
-const registerPatienceMs = 20_000;
+const registerTimeoutMs = 20_000;
 /** Interval for verifying this process's entries on the server, in multiples of the TTL. */
 const checkTtls = 3;
 /** How long a watch stays open after its last watcher closes, in milliseconds, to make repeated `list` calls cheap. */
@@ -46,13 +46,13 @@ class RemoteRegistry implements Registry {
   readonly #random: Random;
   readonly #hub: SnapshotHub;
   readonly #onEvent: (event: RemoteRegistryEvent) => void;
-  readonly #followers = new Map<string, ServiceFollower>();
+  readonly #watchers = new Map<string, ServiceWatcher>();
   /** Services without watchers, each with a function that cancels its pending shutdown. */
   readonly #lingering = new Map<string, () => void>();
   /** Locally registered instances, by service and id. */
   readonly #own = new Map<string, LeaseEntry>();
   readonly #views = new WeakMap<LeaseEntry["instance"], InstanceView>();
-  readonly #ownEntries: OwnEntries | undefined;
+  readonly #reconciler: EntryReconciler | undefined;
   /** Identifies this registry's entries in the server's lists, where local state takes precedence. */
   readonly #owner: string;
   readonly #leasePort: LeasePort = {
@@ -66,7 +66,7 @@ class RemoteRegistry implements Registry {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
     this.#random = options.random ?? systemRandom;
-    this.#onEvent = listenerHere(options.onEvent) ?? warnOnce(driver.server);
+    this.#onEvent = guardListener(options.onEvent) ?? warnOnce(driver.server);
     this.#owner = `${this.#random.u32().toString(36)}${this.#random.u32().toString(36)}`;
     this.#hub = new SnapshotHub({
       maxWatchers: options.maxWatchers,
@@ -77,7 +77,7 @@ class RemoteRegistry implements Registry {
     const openSession = driver.openSession?.bind(driver);
     if (openSession === undefined) return;
     const action = "register";
-    this.#ownEntries = new OwnEntries({
+    this.#reconciler = new EntryReconciler({
       openSession,
       clock: this.#clock,
       random: this.#random,
@@ -88,7 +88,7 @@ class RemoteRegistry implements Registry {
   }
 
   async register(registration: Registration): Promise<Lease> {
-    if (this.#ownEntries === undefined) {
+    if (this.#reconciler === undefined) {
       throw new Error(`Cannot register "${registration.id}": ${this.#driver.server} is read-only`);
     }
     const instance = createInstance(registration, Math.max(Math.floor(this.#clock.now()), this.#lastGeneration + 1));
@@ -99,7 +99,7 @@ class RemoteRegistry implements Registry {
     this.#lastGeneration = Math.max(this.#lastGeneration, instance.generation);
     const entry: LeaseEntry = { instance, draining: false };
     try {
-      await holdProcess(this.#ownEntries.add(serverKeyOf(instance), this.#record(entry), registerPatienceMs));
+      await holdProcess(this.#reconciler.add(serverKeyOf(instance), this.#record(entry), registerTimeoutMs));
     } catch (error) {
       this.#hub.assertOpen(`register "${instance.id}"`);
       throw new Error(`Cannot register "${instance.id}" in ${this.#driver.server}: ${messageOf(error)}`, {
@@ -108,7 +108,7 @@ class RemoteRegistry implements Registry {
     }
     this.#hub.assertOpen(`register "${instance.id}"`);
     const replaced = this.#own.get(key);
-    if (replaced !== undefined) void this.#ownEntries.set(serverKeyOf(replaced.instance), undefined);
+    if (replaced !== undefined) void this.#reconciler.set(serverKeyOf(replaced.instance), undefined);
     this.#own.set(key, entry);
     this.#publish(instance.service);
     return createLease(entry, this.#leasePort);
@@ -121,7 +121,7 @@ class RemoteRegistry implements Registry {
   list(service: string): Promise<Snapshot> {
     const { server } = this.#driver;
     const snapshot = this.#hub.list(service, (fail) =>
-      this.#followers.get(service)?.onceFailed((cause) => {
+      this.#watchers.get(service)?.onceFailed((cause) => {
         fail(new Error(`Cannot list service "${service}" in ${server}: ${messageOf(cause)}`, { cause }));
       }),
     );
@@ -129,7 +129,7 @@ class RemoteRegistry implements Registry {
   }
 
   obstacle(service: string): string | undefined {
-    const failure = this.#followers.get(service)?.failure;
+    const failure = this.#watchers.get(service)?.failure;
     return failure === undefined ? undefined : `${this.#driver.server}: ${messageOf(failure)}`;
   }
 
@@ -137,10 +137,10 @@ class RemoteRegistry implements Registry {
     if (this.#hub.closed) return;
     this.#hub.close();
     for (const cancel of this.#lingering.values()) cancel();
-    for (const follower of this.#followers.values()) follower.stop();
-    this.#followers.clear();
+    for (const watcher of this.#watchers.values()) watcher.stop();
+    this.#watchers.clear();
     this.#own.clear();
-    await this.#ownEntries?.close();
+    await this.#reconciler?.close();
     this.#driver.close();
   }
 
@@ -148,7 +148,7 @@ class RemoteRegistry implements Registry {
     this.#lingering.get(service)?.();
     if (this.#lingering.delete(service)) return this.#publish(service);
     const { maxInstances = defaultMaxInstances, emptyProtection } = this.#options;
-    const follower = new ServiceFollower({
+    const watcher = new ServiceWatcher({
       service,
       driver: this.#driver,
       owner: this.#owner,
@@ -159,15 +159,15 @@ class RemoteRegistry implements Registry {
       onEvent: this.#onEvent,
       onChange: () => this.#publish(service),
     });
-    this.#followers.set(service, follower);
-    follower.start();
+    this.#watchers.set(service, watcher);
+    watcher.start();
   }
 
   #unfollow(service: string): void {
     const stop = (): void => {
       this.#lingering.delete(service);
-      this.#followers.get(service)?.stop();
-      this.#followers.delete(service);
+      this.#watchers.get(service)?.stop();
+      this.#watchers.delete(service);
       this.#hub.forget(service);
     };
     this.#lingering.set(service, this.#clock.after(lingerMs, stop));
@@ -175,7 +175,7 @@ class RemoteRegistry implements Registry {
 
   /** Publishes the server's remote instances merged with the local instances. */
   #publish(service: string): void {
-    const others = this.#followers.get(service)?.instances;
+    const others = this.#watchers.get(service)?.instances;
     if (others === undefined) return;
     const merged = new Map(others.map((view) => [view.id, view]));
     for (const entry of this.#own.values()) {
@@ -204,7 +204,7 @@ class RemoteRegistry implements Registry {
     if (next.instance === instance && next.draining === entry.draining) return;
     Object.assign(entry, next);
     this.#publish(instance.service);
-    await this.#ownEntries?.set(serverKeyOf(instance), this.#record(entry));
+    await this.#reconciler?.set(serverKeyOf(instance), this.#record(entry));
   }
 
   async #remove(entry: LeaseEntry): Promise<void> {
@@ -212,7 +212,7 @@ class RemoteRegistry implements Registry {
     if (this.#own.get(key) !== entry) return;
     this.#own.delete(key);
     this.#publish(entry.instance.service);
-    await this.#ownEntries?.set(serverKeyOf(entry.instance), undefined);
+    await this.#reconciler?.set(serverKeyOf(entry.instance), undefined);
   }
 
   #record({ instance, draining }: LeaseEntry): RemoteEntry {

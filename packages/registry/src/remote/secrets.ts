@@ -1,4 +1,4 @@
-import { boundHere } from "../support/bind-context.ts";
+import { bindContext } from "../support/bind-context.ts";
 import { callWithTimeout } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
 
@@ -18,7 +18,7 @@ export function renewing<T, R>(source: Renewable<T>, check: (value: T) => R, clo
     const value = check(source);
     return async () => value;
   }
-  const load = boundHere(source as () => T | Promise<T>);
+  const load = bindContext(source as () => T | Promise<T>);
   let loadedAtMs = Number.NEGATIVE_INFINITY;
   let current: Promise<R> | undefined;
   return () => {

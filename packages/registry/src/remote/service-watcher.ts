@@ -2,8 +2,8 @@ import type { InstanceView, Random } from "@pipit/core";
 import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
 import { backoffMs } from "./backoff.ts";
-import type { FollowListener, RegistryDriver, RemoteEntry } from "./driver.ts";
-import { KnownInstances } from "./instance-cache.ts";
+import type { WatchListener, RegistryDriver, RemoteEntry } from "./driver.ts";
+import { InstanceCache } from "./instance-cache.ts";
 import type { RemoteRegistryEvent } from "./options.ts";
 
 /** A connection that lasts less than this many milliseconds counts as a failure for the backoff. */
@@ -15,8 +15,8 @@ const steadyMs = 10_000;
  */
 const returnMs = 10_000;
 
-/** Options of {@link ServiceFollower}. */
-export interface ServiceFollowerOptions {
+/** Options of {@link ServiceWatcher}. */
+export interface ServiceWatcherOptions {
   readonly service: string;
   readonly driver: RegistryDriver;
   /** Entries with this owner are skipped, because the registry tracks its own instances locally. */
@@ -26,14 +26,14 @@ export interface ServiceFollowerOptions {
   readonly maxInstances: number;
   readonly emptyProtection: EmptyProtectionOptions | undefined;
   readonly onEvent: (event: RemoteRegistryEvent) => void;
-  /** {@link ServiceFollower.instances} may have changed. */
+  /** {@link ServiceWatcher.instances} may have changed. */
   readonly onChange: () => void;
 }
 
 /** Watches one service on the server, reconnecting with backoff, and caches its instances. */
-export class ServiceFollower {
-  readonly #options: ServiceFollowerOptions;
-  readonly #known: KnownInstances;
+export class ServiceWatcher {
+  readonly #options: ServiceWatcherOptions;
+  readonly #known: InstanceCache;
   readonly #abort = new AbortController();
   readonly #failureListeners: ((error: unknown) => void)[] = [];
   #hasAnswer = false;
@@ -42,10 +42,10 @@ export class ServiceFollower {
   #failures = 0;
   #cancelExpiry: (() => void) | undefined;
 
-  constructor(options: ServiceFollowerOptions) {
+  constructor(options: ServiceWatcherOptions) {
     this.#options = options;
     const { driver, emptyProtection } = options;
-    this.#known = new KnownInstances({ settleMs: driver.ttlMs + returnMs, protection: emptyProtection });
+    this.#known = new InstanceCache({ settleMs: driver.ttlMs + returnMs, protection: emptyProtection });
   }
 
   /** The instances of other processes; `undefined` until the server's first response. */
@@ -74,7 +74,7 @@ export class ServiceFollower {
 
   async #run(signal: AbortSignal): Promise<void> {
     const { service, driver, clock, random, onEvent } = this.#options;
-    const listener: FollowListener = {
+    const listener: WatchListener = {
       onEntries: (entries) => this.#onEntries(entries),
       onIgnored: (name, error) => onEvent({ type: "entryIgnored", service, name, error }),
     };

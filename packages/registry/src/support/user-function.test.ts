@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
-import { listenerHere } from "./user-function.ts";
+import { guardListener } from "./user-function.ts";
 
 test("a listener runs where it was given, and is warned of if it throws or rejects", async () => {
   const place = new AsyncLocalStorage<string>();
@@ -9,11 +9,11 @@ test("a listener runs where it was given, and is warned of if it throws or rejec
   const warned = (warning: Error): void => void seen.push(warning.message);
   process.on("warning", warned);
   const listeners = place.run("home", () => [
-    listenerHere((event: string) => seen.push(`${event} at ${place.getStore()}`)),
-    listenerHere((event: string) => {
+    guardListener((event: string) => seen.push(`${event} at ${place.getStore()}`)),
+    guardListener((event: string) => {
       throw new Error(`${event} throws`);
     }),
-    listenerHere((event: string) => Promise.reject(new Error(`${event} rejects`))),
+    guardListener((event: string) => Promise.reject(new Error(`${event} rejects`))),
   ]);
   place.run("a call", () => {
     for (const listener of listeners) listener?.("failed");
@@ -21,5 +21,5 @@ test("a listener runs where it was given, and is warned of if it throws or rejec
   await new Promise(setImmediate);
   process.off("warning", warned);
   assert.deepEqual(seen, ["failed at home", "failed throws", "failed rejects"]);
-  assert.equal(listenerHere(undefined), undefined);
+  assert.equal(guardListener(undefined), undefined);
 });

@@ -1,6 +1,6 @@
 import { callListener, isPrintableError, messageOf } from "@pipit/core/internal";
 import type { Clock } from "../system/clock.ts";
-import { boundHere } from "./bind-context.ts";
+import { bindContext } from "./bind-context.ts";
 
 /** Time limit of {@link callWithTimeout}, in milliseconds. */
 const timeoutMs = 10_000;
@@ -9,9 +9,9 @@ const timeoutMs = 10_000;
  * Wraps a listener option. It runs in the current async context. If it throws or rejects, the error becomes a process
  * warning, and the registry continues.
  */
-export function listenerHere<E>(listen: ((event: E) => unknown) | undefined): ((event: E) => void) | undefined {
+export function guardListener<E>(listen: ((event: E) => unknown) | undefined): ((event: E) => void) | undefined {
   if (listen === undefined) return undefined;
-  const bound = boundHere(listen);
+  const bound = bindContext(listen);
   return (event) => callListener(() => bound(event));
 }
 

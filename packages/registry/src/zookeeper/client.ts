@@ -228,7 +228,7 @@ export class ZooKeeperClient {
     } catch (error) {
       if (!hasCode(error, zooKeeperCodes.sessionExpired)) throw error;
       this.#session = this.#newSession();
-      for (const tell of this.#onSessionEnded.splice(0)) tell();
+      for (const notify of this.#onSessionEnded.splice(0)) notify();
       return this.#open();
     }
   }

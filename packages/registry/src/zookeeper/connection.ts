@@ -74,7 +74,7 @@ export class ZooKeeperConnection {
   readonly #clock: Clock;
   readonly #onClosed: (error: Error) => void;
   readonly #waiting = new Map<number, Waiting>();
-  #heardAtMs: number;
+  #lastReceivedMs: number;
   #lastXid = 0;
   #error: Error | undefined;
   #cancelPing: (() => void) | undefined;
@@ -84,7 +84,7 @@ export class ZooKeeperConnection {
     this.session = session;
     this.#clock = clock;
     this.#onClosed = onClosed;
-    this.#heardAtMs = clock.now();
+    this.#lastReceivedMs = clock.now();
     this.#schedulePing();
   }
 
@@ -101,7 +101,7 @@ export class ZooKeeperConnection {
 
   /** @internal Handles a received frame. */
   receive(frame: Buffer, onEvent: (path: string) => void): void {
-    this.#heardAtMs = this.#clock.now();
+    this.#lastReceivedMs = this.#clock.now();
     const reader = new JuteReader(frame);
     const xid = reader.int();
     reader.long(); // the server's last transaction
@@ -137,10 +137,10 @@ export class ZooKeeperConnection {
   #schedulePing(): void {
     const { timeoutMs } = this.session;
     this.#cancelPing = this.#clock.after(timeoutMs / 3, () => {
-      if (this.#clock.now() - this.#heardAtMs > timeoutMs / 2) {
+      if (this.#clock.now() - this.#lastReceivedMs > timeoutMs / 2) {
         return this.end(
           new Error(
-            `ZooKeeper keepalive timeout: no response for ${Math.round(this.#clock.now() - this.#heardAtMs)} ms`,
+            `ZooKeeper keepalive timeout: no response for ${Math.round(this.#clock.now() - this.#lastReceivedMs)} ms`,
           ),
         );
       }

@@ -1,4 +1,4 @@
-import type { EntrySession, FollowListener, RegistryDriver, RemoteEntry } from "../remote/driver.ts";
+import type { EntrySession, WatchListener, RegistryDriver, RemoteEntry } from "../remote/driver.ts";
 import { encodeEntry, entryName, pathPart } from "../remote/entry-format.ts";
 import { EntryList } from "../remote/entry-list.ts";
 import type { ZooKeeperClient } from "./client.ts";
@@ -40,7 +40,7 @@ async function follow(
   client: ZooKeeperClient,
   folder: string,
   service: string,
-  listener: FollowListener,
+  listener: WatchListener,
   signal: AbortSignal,
 ): Promise<void> {
   const list = new EntryList(service, listener);
@@ -57,6 +57,6 @@ async function follow(
         else list.put(name, node.data);
       }),
     );
-    list.tell();
+    list.notify();
   }
 }

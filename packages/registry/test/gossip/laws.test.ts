@@ -14,7 +14,7 @@ import {
   MessageType,
   type RecordEntry,
   readRecord,
-  readUpdateHead,
+  readUpdateHeader,
   readUpdateRest,
   tagHighOf,
   tagLowOf,
@@ -695,7 +695,7 @@ function updatesOf(bytes: Uint8Array): { id: string; extra: Uint8Array }[] {
     const u = emptyUpdate();
     const inner = new Reader().reset(r.bytes, r.pos, r.pos + length);
     r.skip(length);
-    readUpdateHead(inner, u);
+    readUpdateHeader(inner, u);
     if (readUpdateRest(inner, u)) found.push({ id: u.id, extra: u.extra });
   }
   return found;

@@ -1,5 +1,5 @@
 import type { Clock } from "../../src/system/clock.ts";
-import type { EntrySession, FollowListener, RegistryDriver, RemoteEntry } from "../../src/remote/driver.ts";
+import type { EntrySession, WatchListener, RegistryDriver, RemoteEntry } from "../../src/remote/driver.ts";
 import { decodeEntry, encodeEntry, entryName } from "../../src/remote/entry-format.ts";
 
 /** A registry server in memory. */
@@ -40,11 +40,11 @@ export function fakeServer(clock: Clock): FakeServer {
 
   /** Renews the session each second, as a driver of a real server does, until the server does not know it any more. */
   const keepAlive = (session: Session): void => {
-    let heardAtMs = clock.now();
+    let lastReceivedMs = clock.now();
     const renew = (): void => {
       if (isUp && !sessions.has(session)) return session.end();
-      if (isUp) heardAtMs = clock.now();
-      else if (clock.now() - heardAtMs >= ttlMs) sessions.delete(session);
+      if (isUp) lastReceivedMs = clock.now();
+      else if (clock.now() - lastReceivedMs >= ttlMs) sessions.delete(session);
       clock.after(1_000, renew);
     };
     clock.after(1_000, renew);
@@ -80,7 +80,7 @@ export function fakeServer(clock: Clock): FakeServer {
     };
   };
 
-  const follow = (service: string, listener: FollowListener, signal: AbortSignal): Promise<void> =>
+  const follow = (service: string, listener: WatchListener, signal: AbortSignal): Promise<void> =>
     new Promise((resolve, reject) => {
       assertUp();
       const watcher = {

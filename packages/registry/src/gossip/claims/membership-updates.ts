@@ -1,5 +1,5 @@
 /**
- * Applies membership updates from peers. {@link Claims.apply} is the only path by which a remote update changes the
+ * Applies membership updates from peers. `apply` is the only path by which a remote update changes the
  * member table. Also emits the resulting events and reaps long-dead members.
  */
 import type { Reader } from "../wire/bytes.ts";
@@ -14,7 +14,7 @@ import {
   rankBits,
   type Update,
   emptyUpdate,
-  readUpdateHead,
+  readUpdateHeader,
   readUpdateRest,
 } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";
@@ -27,20 +27,20 @@ const minCleanupPeriodMs = 1_000;
 const maxCleanupPeriodMs = 60_000;
 
 /** The components that are notified of membership changes. */
-export interface ClaimsParts {
+export interface MembershipUpdatesParts {
   readonly prober: Prober;
   readonly suspicions: Suspicions;
   readonly recordStore: RecordStore;
   readonly refuter: Refuter;
 }
 
-export class Claims {
+export class MembershipUpdates {
   readonly #node: Node;
-  readonly #parts: ClaimsParts;
+  readonly #parts: MembershipUpdatesParts;
   readonly #update: Update = emptyUpdate();
   readonly #cleanup: Deadline;
 
-  constructor(node: Node, parts: ClaimsParts) {
+  constructor(node: Node, parts: MembershipUpdatesParts) {
     this.#node = node;
     this.#parts = parts;
     this.#cleanup = new Deadline((nowMs) => this.#onCleanup(nowMs), false);
@@ -56,7 +56,7 @@ export class Claims {
     const node = this.#node;
     const update = this.#update;
     const start = reader.pos;
-    readUpdateHead(reader, update);
+    readUpdateHeader(reader, update);
     const known = node.table.byTag(update.tagHigh, update.tagLow);
     const rank = update.rank & rankBits;
     if (known !== undefined && known !== node.self) {
@@ -80,9 +80,9 @@ export class Claims {
   /**
    * Applies an update if it is newer than the member's known state. Returns whether it was applied.
    *
-   * @param news how to rebroadcast it: the received bytes, "gossip" to re-encode it, or "quiet" for no broadcast.
+   * @param rebroadcast the received bytes, "gossip" to re-encode it, or "quiet" for no broadcast.
    */
-  apply(update: Update, news: Uint8Array | "gossip" | "quiet", nowMs: number): boolean {
+  apply(update: Update, rebroadcast: Uint8Array | "gossip" | "quiet", nowMs: number): boolean {
     const node = this.#node;
     if (update.id === node.self.id) {
       this.#parts.refuter.onClaim(update, nowMs);
@@ -95,7 +95,7 @@ export class Claims {
     const generation = member?.generation ?? update.generation;
     const records = member?.records;
     if (member === undefined) {
-      if (!this.#makeRoom(nowMs)) return false;
+      if (!this.#evictIfFull(nowMs)) return false;
       member = node.table.add(update, nowMs);
     } else {
       if (update.generation !== member.generation) {
@@ -110,8 +110,8 @@ export class Claims {
     if (update.salt !== undefined && member.live) node.envelope.trustSalt(update.salt, update.id);
     if (update.rank === Rank.suspect) this.#parts.suspicions.start(member, update.accuser, nowMs);
     this.changed(member, was, generation, records);
-    if (news === "gossip") node.gossipMember(member);
-    else if (news !== "quiet") node.gossipUpdate(member, news);
+    if (rebroadcast === "gossip") node.gossipMember(member);
+    else if (rebroadcast !== "quiet") node.gossipUpdate(member, rebroadcast);
     // An observer keeps no tombstones: they would make it reject a better-informed member's update.
     if (node.observer && !member.live) this.#forget(member, nowMs);
     return true;
@@ -128,7 +128,7 @@ export class Claims {
     const { prober, recordStore } = this.#parts;
     const wasLive = was !== undefined && was <= Rank.suspect;
     if (member.live) prober.add(member);
-    else node.news.drop(rumorSubject(member));
+    else node.broadcasts.drop(rumorSubject(member));
     // No event for the death of a member that this node never saw alive.
     if (was === undefined && !member.live) return;
     node.effects.event({
@@ -143,7 +143,7 @@ export class Claims {
   }
 
   /** Evicts the longest-dead member if the table is full. Returns false if all members are live. */
-  #makeRoom(nowMs: number): boolean {
+  #evictIfFull(nowMs: number): boolean {
     const node = this.#node;
     const table = node.table;
     if (table.byId.size < node.timing.maxMembers) return true;
@@ -159,7 +159,7 @@ export class Claims {
     if (member.salt !== undefined) this.#node.envelope.forgetSalt(member.salt);
     this.#parts.suspicions.clear(member);
     this.#parts.recordStore.forget(member);
-    this.#node.news.drop(member.id);
+    this.#node.broadcasts.drop(member.id);
     this.#node.table.remove(member, nowMs);
   }
 

@@ -102,7 +102,7 @@ export class RecordStore {
     node.table.rehash(self, nowMs);
     this.#emit(self, entry);
     const size = recordBytes(entry);
-    if (!node.news.has(rumorSubject(self))) {
+    if (!node.broadcasts.has(rumorSubject(self))) {
       this.#inline = [];
       this.#inlineBase = entry.version - 1;
       this.#inlineBytes = 0;
@@ -358,7 +358,7 @@ export class RecordStore {
   }
 }
 
-/** The subject of the rumors about a member's records in the `NewsQueue`. */
+/** The subject of the rumors about a member's records in the `BroadcastQueue`. */
 export function rumorSubject(owner: Member): string {
   return `\n${owner.id}`;
 }

@@ -20,12 +20,12 @@ const refuteIntervalMs = 100;
  * Time within which peers report earlier runs of this node. Shorter than `refuteIntervalMs`, the earliest that a live
  * process can react to a new generation.
  */
-const formerSelvesMs = 50;
+const earlierRunsMs = 50;
 /** The cluster notices any death within this many times `frozenTimeoutMs`. */
 const deathNoticedFactor = 3;
 
 /** Another process that appears to have this node's id and would win the conflict. */
-interface Rival {
+interface ConflictingProcess {
   readonly member: Member;
   readonly sinceMs: number;
   readonly sequence: number;
@@ -47,21 +47,21 @@ export class Refuter {
   readonly #timer: Deadline;
   #lastRefuteMs = Number.NEGATIVE_INFINITY;
   /** Highest generation of an earlier run of this member, if it is not below the current generation. */
-  #formerGeneration = -1;
+  #earlierGeneration = -1;
   /** When this node first superseded an earlier run. */
-  #tookPlaceMs = Number.POSITIVE_INFINITY;
-  #rival: Rival | undefined;
-  #askedRivalMs = Number.NEGATIVE_INFINITY;
+  #supersededMs = Number.POSITIVE_INFINITY;
+  #conflicting: ConflictingProcess | undefined;
+  #conflictPingMs = Number.NEGATIVE_INFINITY;
   /** Fires if a conflicting process at this node's own address does not respond, which marks it as an earlier run. */
-  readonly #rivalSilence: Deadline;
+  readonly #conflictTimeout: Deadline;
 
   constructor(node: Node, pinger: Pinger, events: RefuterEvents) {
     this.#node = node;
     this.#pinger = pinger;
     this.#events = events;
     this.#timer = new Deadline((nowMs) => this.#refute(nowMs), false);
-    this.#rivalSilence = new Deadline(
-      (nowMs) => this.onFormerSelf(this.#rival?.member.generation ?? node.self.generation, nowMs),
+    this.#conflictTimeout = new Deadline(
+      (nowMs) => this.onEarlierRun(this.#conflicting?.member.generation ?? node.self.generation, nowMs),
       true,
     );
   }
@@ -75,10 +75,10 @@ export class Refuter {
     const elsewhere = update.address !== self.address;
     // An earlier run at this address is dead and cannot raise its generation. A process that raises it after being
     // superseded may be alive.
-    const mayLive = update.rank <= Rank.suspect && (elsewhere || nowMs - this.#tookPlaceMs > formerSelvesMs);
-    if (mayLive && beats(update, self)) this.#askRival(update, nowMs);
+    const mayLive = update.rank <= Rank.suspect && (elsewhere || nowMs - this.#supersededMs > earlierRunsMs);
+    if (mayLive && beats(update, self)) this.#pingConflicting(update, nowMs);
     else if (elsewhere || update.generation > self.generation || update.incarnation > self.incarnation)
-      this.onFormerSelf(update.generation, nowMs);
+      this.onEarlierRun(update.generation, nowMs);
     else if (update.rank !== Rank.alive && node.phase !== "leaving") this.#refuteWhenAllowed(nowMs);
   }
 
@@ -86,9 +86,9 @@ export class Refuter {
    * Handles an earlier run with the same or a higher generation by moving to a higher generation. Otherwise peers would
    * treat the new records as outdated versions of the old records.
    */
-  onFormerSelf(formerGeneration: number, nowMs: number): void {
-    if (formerGeneration >= maxGeneration) return;
-    this.#formerGeneration = Math.max(this.#formerGeneration, formerGeneration);
+  onEarlierRun(earlierGeneration: number, nowMs: number): void {
+    if (earlierGeneration >= maxGeneration) return;
+    this.#earlierGeneration = Math.max(this.#earlierGeneration, earlierGeneration);
     this.#refuteWhenAllowed(nowMs);
   }
 
@@ -101,8 +101,8 @@ export class Refuter {
     const node = this.#node;
     node.heap.cancel(this.#timer);
     this.#lastRefuteMs = nowMs;
-    if (this.#formerGeneration >= node.self.generation) {
-      this.#takeGeneration(this.#formerGeneration + 1, nowMs);
+    if (this.#earlierGeneration >= node.self.generation) {
+      this.#takeGeneration(this.#earlierGeneration + 1, nowMs);
       return;
     }
     node.stats.refutations++;
@@ -114,7 +114,7 @@ export class Refuter {
 
   #takeGeneration(generation: number, nowMs: number): void {
     const node = this.#node;
-    this.#tookPlaceMs = Math.min(this.#tookPlaceMs, nowMs);
+    this.#supersededMs = Math.min(this.#supersededMs, nowMs);
     node.table.changeGeneration(node.self, generation, 0, nowMs);
     node.effects.event({ type: "generation", generation });
     node.gossipMember(node.self);
@@ -125,43 +125,43 @@ export class Refuter {
    * Pings a process that has this node's id and would win the conflict. It may already be dead, for example an earlier
    * run of this member. Peers then report its death, and this node moves to a higher generation.
    */
-  #askRival(update: Update, nowMs: number): void {
+  #pingConflicting(update: Update, nowMs: number): void {
     const { phase, timing, heap } = this.#node;
     // Rate-limited, because each claim could name a different address to connect to.
-    if (phase !== "running" || nowMs - this.#askedRivalMs < timing.reportIntervalMs) return;
-    this.#askedRivalMs = nowMs;
-    const rival = this.#rivalOf(update, nowMs);
+    if (phase !== "running" || nowMs - this.#conflictPingMs < timing.reportIntervalMs) return;
+    this.#conflictPingMs = nowMs;
+    const conflicting = this.#conflictingOf(update, nowMs);
     // If peers still report it alive after this long, it is alive and only unreachable from this node.
-    if (nowMs - rival.sinceMs > deathNoticedFactor * timing.frozenTimeoutMs) heap.set(rival.defeat, nowMs);
-    else this.#pinger.streamPing(rival.member, rival.sequence, false);
-    if (update.address === this.#node.self.address) heap.set(this.#rivalSilence, nowMs + timing.probeTimeoutMs);
+    if (nowMs - conflicting.sinceMs > deathNoticedFactor * timing.frozenTimeoutMs) heap.set(conflicting.defeat, nowMs);
+    else this.#pinger.streamPing(conflicting.member, conflicting.sequence, false);
+    if (update.address === this.#node.self.address) heap.set(this.#conflictTimeout, nowMs + timing.probeTimeoutMs);
   }
 
-  #rivalOf(update: Update, nowMs: number): Rival {
-    const known = this.#rival;
+  #conflictingOf(update: Update, nowMs: number): ConflictingProcess {
+    const known = this.#conflicting;
     if (known?.member.generation === update.generation && known.member.address === update.address) return known;
     if (known !== undefined) this.#pinger.stopAwaiting(known.sequence);
     const member = new Member(update);
     const sequence = this.#node.nextSequence();
-    const defeat = new Deadline(() => this.#giveWay(member), false);
+    const defeat = new Deadline(() => this.#loseConflict(member), false);
     const onAnswer = (_byStream: boolean, at: number): void => {
-      this.#node.heap.cancel(this.#rivalSilence);
+      this.#node.heap.cancel(this.#conflictTimeout);
       this.#node.heap.set(defeat, at);
     };
     this.#pinger.awaitAnswer(sequence, { member, onAnswer });
-    this.#rival = { member, sinceMs: nowMs, sequence, defeat };
-    return this.#rival;
+    this.#conflicting = { member, sinceMs: nowMs, sequence, defeat };
+    return this.#conflicting;
   }
 
-  #giveWay(rival: Member): void {
+  #loseConflict(conflicting: Member): void {
     const node = this.#node;
     // If the response arrives after this node moved to a higher generation, the other process loses.
-    if (node.phase !== "running" || !beats(rival, node.self)) return;
+    if (node.phase !== "running" || !beats(conflicting, node.self)) return;
     node.phase = "stopped";
     this.#events.conflictLost();
     node.heap.clear();
-    node.news.clear();
-    node.effects.event({ type: "conflict", winner: rival.view() });
+    node.broadcasts.clear();
+    node.effects.event({ type: "conflict", winner: conflicting.view() });
   }
 }
 

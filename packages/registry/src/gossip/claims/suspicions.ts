@@ -24,14 +24,14 @@ import type { Pinger } from "../probes/pinger.ts";
 /** Peer responses required before a member is declared dead, if the cluster is large enough. */
 const wantedAnswers = 2;
 /** Fraction of the confirmation timeout after which a queried peer reports the member as unreachable. */
-const answerShare = 0.6;
+const answerFraction = 0.6;
 /** Fraction of the confirmation timeout after which a queried peer sends a second ping. */
-const secondPingShare = 0.2;
+const secondPingFraction = 0.2;
 /** Maximum number of concurrent checks on behalf of peers. */
 const maxChecksForPeers = 256;
 
 /** The result of a peer's check of a suspect member. */
-const Finding = { unreached: 0, reached: 1, refused: 2 } as const;
+const CheckResult = { unreached: 0, reached: 1, refused: 2 } as const;
 
 /** State of a confirmation, in which this node pings the suspect and queries peers about it. */
 interface Confirmation {
@@ -101,13 +101,13 @@ export class Suspicions {
     this.#schedule(member, nowMs);
   }
 
-  /** Records an independent accuser of a suspect. Calls `isNews` if the accusation should be rebroadcast. */
-  addAccuser(member: Member, accuser: number, nowMs: number, isNews: () => void): void {
+  /** Records an independent accuser of a suspect. Calls `shouldBroadcast` if the accusation should be rebroadcast. */
+  addAccuser(member: Member, accuser: number, nowMs: number, shouldBroadcast: () => void): void {
     const suspicion = member.suspicion;
     if (suspicion === undefined || suspicion.accusers.includes(accuser)) return;
     if (suspicion.accusers.length <= this.#node.timing.suspicionConfirmations) {
       suspicion.accusers.push(accuser);
-      isNews();
+      shouldBroadcast();
     }
     if (accuser === this.#node.self.idHash) suspicion.byThisNode = true;
     if (!this.#confirmations.has(member)) this.#schedule(member, nowMs);
@@ -159,7 +159,7 @@ export class Suspicions {
     if (member.suspicion !== undefined) node.heap.cancel(member.suspicion.deadline);
     this.#pinger.awaitAnswer(sequence, {
       member,
-      onAnswer: (_byStream, at) => this.#startOver(member, confirmation, at),
+      onAnswer: (_byStream, at) => this.#restartSuspicion(member, confirmation, at),
     });
     node.heap.set(confirmation.deadline, nowMs + node.timing.confirmTimeoutMs);
     this.#pinger.ping(member, sequence);
@@ -176,11 +176,11 @@ export class Suspicions {
         },
       });
     }
-    this.#askPeers(member, confirmation);
+    this.#queryPeers(member, confirmation);
   }
 
   /** Asks more peers, over streams, to check the member. */
-  #askPeers(member: Member, confirmation: Confirmation): void {
+  #queryPeers(member: Member, confirmation: Confirmation): void {
     const node = this.#node;
     const peers = node.pickMembers(
       node.timing.confirmPeers,
@@ -208,13 +208,13 @@ export class Suspicions {
     const member = this.#bySequence.get(sequence);
     const confirmation = member === undefined ? undefined : this.#confirmations.get(member);
     if (!reader.ok || member === undefined || confirmation === undefined) return;
-    if (finding === Finding.reached) {
-      this.#startOver(member, confirmation, nowMs);
+    if (finding === CheckResult.reached) {
+      this.#restartSuspicion(member, confirmation, nowMs);
       return;
     }
     confirmation.pendingAnswers--;
     confirmation.answers++;
-    if (finding === Finding.refused) confirmation.refusals++;
+    if (finding === CheckResult.refused) confirmation.refusals++;
     this.#checkAnswers(member, confirmation, nowMs);
   }
 
@@ -245,7 +245,7 @@ export class Suspicions {
       else this.#schedule(member, nowMs);
       return;
     }
-    const mayLive = confirmation.streamAccepted || this.#isCutOff(confirmation);
+    const mayLive = confirmation.streamAccepted || this.#isIsolated(confirmation);
     if (mayLive && nowMs - suspicion.startMs < node.timing.frozenTimeoutMs) {
       this.#endConfirmation(member);
       node.heap.set(suspicion.deadline, nowMs + suspicionMinMs(node.timing, node.table.live.length));
@@ -254,7 +254,7 @@ export class Suspicions {
     const wanted = Math.min(wantedAnswers, node.table.live.length - 2);
     if (confirmation.answers < wanted && confirmation.round < node.timing.confirmRounds) {
       confirmation.round++;
-      this.#askPeers(member, confirmation);
+      this.#queryPeers(member, confirmation);
       node.heap.set(confirmation.deadline, nowMs + node.timing.confirmTimeoutMs);
       return;
     }
@@ -262,13 +262,13 @@ export class Suspicions {
   }
 
   /** Whether this node has received nothing, not even a refusal, during the confirmation: it is probably isolated. */
-  #isCutOff({ refusedHere, startMs, round }: Confirmation): boolean {
+  #isIsolated({ refusedHere, startMs, round }: Confirmation): boolean {
     const { lastReceivedMs, table, timing } = this.#node;
     return !refusedHere && lastReceivedMs < startMs && table.live.length > 2 && round >= timing.confirmRounds;
   }
 
   /** Restarts the suspicion after the member responded, and pings the member so that it can refute. */
-  #startOver(member: Member, confirmation: Confirmation, nowMs: number): void {
+  #restartSuspicion(member: Member, confirmation: Confirmation, nowMs: number): void {
     if (this.#confirmations.get(member) !== confirmation) return;
     this.#endConfirmation(member);
     const suspicion = member.suspicion;
@@ -308,7 +308,7 @@ export class Suspicions {
     if (!reader.ok || node.observer) return;
     const member = node.table.byTag(tagHigh, tagLow);
     if (member === undefined || member === node.self || !member.live || this.#checksForPeers >= maxChecksForPeers) {
-      this.#reply(member, sequence, member === node.self ? Finding.reached : Finding.unreached, from, salt);
+      this.#reply(member, sequence, member === node.self ? CheckResult.reached : CheckResult.unreached, from, salt);
       return;
     }
     this.#checkForPeer(member, urgent, timeoutMs, nowMs, (finding) =>
@@ -316,7 +316,7 @@ export class Suspicions {
     );
   }
 
-  /** Pings the member up to twice and passes a {@link Finding} to `answer`. If `urgent`, also opens a stream. */
+  /** Pings the member up to twice and passes a {@link CheckResult} to `answer`. If `urgent`, also opens a stream. */
   #checkForPeer(
     member: Member,
     urgent: boolean,
@@ -329,7 +329,7 @@ export class Suspicions {
     const incarnation = member.incarnation;
     const generation = member.generation;
     const sequence = node.nextSequence();
-    const endMs = nowMs + timeoutMs * answerShare;
+    const endMs = nowMs + timeoutMs * answerFraction;
     let pinged = 1;
     let refused = false;
     let ended = false;
@@ -344,14 +344,14 @@ export class Suspicions {
     };
     const deadline = new Deadline((at) => {
       const known = member.generation !== generation || member.incarnation !== incarnation || !member.live;
-      if (known || at >= endMs) end(refused ? Finding.refused : Finding.unreached);
-      else if (refused) end(Finding.refused);
+      if (known || at >= endMs) end(refused ? CheckResult.refused : CheckResult.unreached);
+      else if (refused) end(CheckResult.refused);
       else {
         if (pinged++ === 1) pinger.ping(member, sequence);
         node.heap.set(deadline, endMs);
       }
     }, false);
-    pinger.awaitAnswer(sequence, { member, onAnswer: () => end(Finding.reached) });
+    pinger.awaitAnswer(sequence, { member, onAnswer: () => end(CheckResult.reached) });
     pinger.ping(member, sequence);
     if (urgent) {
       pinger.streamPing(member, sequence, true);
@@ -364,7 +364,7 @@ export class Suspicions {
         },
       });
     }
-    node.heap.set(deadline, Math.min(endMs, nowMs + timeoutMs * secondPingShare));
+    node.heap.set(deadline, Math.min(endMs, nowMs + timeoutMs * secondPingFraction));
   }
 
   #reply(

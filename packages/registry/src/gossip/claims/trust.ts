@@ -75,7 +75,8 @@ export class Trust {
     peer.challenge ??= node.random.bytes(saltBytes);
     writeBlob(writer, MessageType.challenge, peer.challenge);
     if (byStream) node.endStream(from, peer.salt, false);
-    else if (writer.pos + node.envelope.tailBytes <= receivedBytes) node.endDatagramWithoutNews(from, peer.salt);
+    else if (writer.pos + node.envelope.trailerBytes <= receivedBytes)
+      node.endDatagramWithoutBroadcasts(from, peer.salt);
   }
 
   /** Writes a challenge before the first request to a peer with an unknown salt, so its response can be trusted. */
@@ -102,7 +103,7 @@ export class Trust {
       return;
     }
     this.#events.pingAgain(writer, peer.salt);
-    node.endDatagramWithoutNews(from, peer.salt);
+    node.endDatagramWithoutBroadcasts(from, peer.salt);
   }
 }
 

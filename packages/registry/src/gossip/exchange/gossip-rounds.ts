@@ -16,8 +16,8 @@ export class GossipRounds {
     this.#round = new Deadline((nowMs) => this.#run(nowMs), false);
     node.gossip = (subject, type, body, urgent) => {
       // Only a third-party implementation sends a broadcast too large for a datagram. Push/pull sync transfers it.
-      if (body.length > node.maxNewsBytes) return;
-      node.news.add(subject, type, body, urgent);
+      if (body.length > node.maxBroadcastBytes) return;
+      node.broadcasts.add(subject, type, body, urgent);
       this.#schedule();
     };
   }
@@ -37,14 +37,14 @@ export class GossipRounds {
     const node = this.#node;
     this.#lastRoundMs = nowMs;
     if (node.table.live.length < 2) {
-      node.news.clear();
+      node.broadcasts.clear();
       return;
     }
     for (const member of node.pickMembers(node.timing.gossipFanout, isSuspected)) {
-      if (node.news.size === 0) break;
+      if (node.broadcasts.size === 0) break;
       this.#send(member);
     }
-    if (node.news.size > 0) node.heap.set(this.#round, nowMs + node.timing.gossipIntervalMs);
+    if (node.broadcasts.size > 0) node.heap.set(this.#round, nowMs + node.timing.gossipIntervalMs);
   }
 
   #send(member: Member): void {

@@ -44,7 +44,7 @@ export interface Exchange {
   bucketMask: number;
 }
 
-export interface ViewExchangeEvents extends ViewMergerEvents {
+export interface PushPullEvents extends ViewMergerEvents {
   pull(owners: readonly Member[], from: string, salt: Uint8Array | undefined, nowMs: number): void;
   /** If there are keys, writes a challenge for a receiver whose salt is unknown. */
   writeChallenge(writer: Writer, salt: Uint8Array | undefined): void;
@@ -52,9 +52,9 @@ export interface ViewExchangeEvents extends ViewMergerEvents {
   ended(peer: string, same: boolean, nowMs: number): void;
 }
 
-export class ViewExchange {
+export class PushPull {
   readonly #node: Node;
-  readonly #events: ViewExchangeEvents;
+  readonly #events: PushPullEvents;
   readonly #merger: ViewMerger;
   #current: Exchange | undefined;
   /** When this node last started an exchange. */
@@ -62,7 +62,7 @@ export class ViewExchange {
   #servedSinceMs = Number.NEGATIVE_INFINITY;
   #served = 0;
 
-  constructor(node: Node, events: ViewExchangeEvents) {
+  constructor(node: Node, events: PushPullEvents) {
     this.#node = node;
     this.#events = events;
     this.#merger = new ViewMerger(node, events);
@@ -236,8 +236,8 @@ export class ViewExchange {
       for (let n = reader.u16(); n > 0 && reader.ok; n--) exchange.buckets.add(reader.u16());
     }
     // Do not rebroadcast on a join: the entries are new only to the joining member.
-    const isNews = (exchange.flags & (StartFlag.join | StartFlag.observer)) === 0;
-    this.#merger.merge(reader, exchange.comparison, isNews, nowMs);
+    const shouldBroadcast = (exchange.flags & (StartFlag.join | StartFlag.observer)) === 0;
+    this.#merger.merge(reader, exchange.comparison, shouldBroadcast, nowMs);
     if ((flags & lastFlag) === 0) return;
     this.#current = undefined;
     this.#finish(exchange, from, salt, nowMs);

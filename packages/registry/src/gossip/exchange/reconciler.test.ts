@@ -5,7 +5,7 @@ import { Rank, emptyUpdate } from "../wire/messages.ts";
 import { Node } from "../node/node.ts";
 import { Pinger } from "../probes/pinger.ts";
 import { Reconciler } from "./reconciler.ts";
-import { ViewExchange } from "./push-pull.ts";
+import { PushPull } from "./push-pull.ts";
 
 /** Gossip rounds since the peer's view changed. 0: news is always spreading, as on a network that loses many packets. */
 const notQuiet = 0;
@@ -22,15 +22,15 @@ beforeEach(() => {
     { u32: () => 1, bytes: (n) => new Uint8Array(n) },
     { datagram() {}, stream: (to) => void asked.push(to), wake() {}, event() {} },
   );
-  const exchange = new ViewExchange(node, {
+  const exchange = new PushPull(node, {
     apply: () => false,
     pull() {},
     probeNow() {},
-    formerSelfFound() {},
+    earlierRunFound() {},
     writeChallenge() {},
     ended() {},
   });
-  reconciler = new Reconciler(node, exchange, new Pinger(node, { viewReceived() {}, twinFound() {} }));
+  reconciler = new Reconciler(node, exchange, new Pinger(node, { viewReceived() {}, duplicateFound() {} }));
   peers = ["b", "c", "d"].map((id, i) =>
     node.table.add({ ...emptyUpdate(), id, address: `10.0.0.${i + 2}:1`, generation: 1, rank: Rank.alive }, 0),
   );

@@ -16,11 +16,11 @@ import type { Member } from "../node/members.ts";
 import { MessageType, Rank } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";
 import type { Pinger } from "../probes/pinger.ts";
-import { type Exchange, StartFlag, type ViewExchange } from "./push-pull.ts";
+import { type Exchange, StartFlag, type PushPull } from "./push-pull.ts";
 
 export class Reconciler {
   readonly #node: Node;
-  readonly #exchange: ViewExchange;
+  readonly #exchange: PushPull;
   readonly #pinger: Pinger;
   #seeds: readonly string[];
   /** The member last found at a seed's address, so that not all members are searched each time. */
@@ -37,7 +37,7 @@ export class Reconciler {
   /** The member whose identity check is pending. */
   #asked: { readonly member: Member; readonly sequence: number } | undefined;
 
-  constructor(node: Node, exchange: ViewExchange, pinger: Pinger) {
+  constructor(node: Node, exchange: PushPull, pinger: Pinger) {
     this.#node = node;
     this.#exchange = exchange;
     this.#pinger = pinger;
@@ -108,33 +108,33 @@ export class Reconciler {
     // An unresponsive member may be the last known member, so fall back to a seed.
     const [member] = this.#node.pickMembers(1, () => false);
     if (member !== undefined && this.#joined && this.#asked === undefined) {
-      this.#askFor(member, () => {}); // `onPeerView` gets its view
+      this.#verify(member, () => {}); // `onPeerView` gets its view
       return;
     }
-    this.#stopAsking();
+    this.#stopVerifying();
     const seed = this.#seedToTry();
     if (seed !== undefined) this.#exchange.start(seed, undefined, StartFlag.observer | StartFlag.join, nowMs);
   }
 
-  #askFor(member: Member, onFound: (nowMs: number) => void): void {
-    this.#stopAsking();
+  #verify(member: Member, onFound: (nowMs: number) => void): void {
+    this.#stopVerifying();
     const sequence = this.#node.nextSequence();
     this.#asked = { member, sequence };
     const onAnswer = (_byStream: boolean, nowMs: number): void => {
-      this.#stopAsking();
+      this.#stopVerifying();
       onFound(nowMs);
     };
     this.#pinger.awaitAnswer(sequence, { member, onAnswer });
-    this.#pinger.askForMember(member, sequence);
+    this.#pinger.verifyIdentity(member, sequence);
   }
 
-  #stopAsking(): void {
+  #stopVerifying(): void {
     if (this.#asked !== undefined) this.#pinger.stopAwaiting(this.#asked.sequence);
     this.#asked = undefined;
   }
 
   /** Rewrites the pending identity check after a challenge from that address. */
-  askAgain(writer: Writer, to: string): void {
+  verifyAgain(writer: Writer, to: string): void {
     if (this.#asked === undefined || this.#asked.member.address !== to) return;
     this.#pinger.writePing(writer, MessageType.streamPing, this.#asked.member, this.#asked.sequence);
   }
@@ -156,7 +156,7 @@ export class Reconciler {
     }
     const member = lost[node.randomBelow(lost.length)];
     if (member === undefined || this.#isLive(member.address)) return;
-    this.#askFor(member, (answeredMs) => this.#exchange.start(member.address, member.salt, 0, answeredMs));
+    this.#verify(member, (answeredMs) => this.#exchange.start(member.address, member.salt, 0, answeredMs));
   }
 
   #isLive(address: string): boolean {

@@ -39,7 +39,7 @@ export interface ViewMergerEvents {
   apply(update: Update, gossip: boolean, nowMs: number): boolean;
   probeNow(member: Member, nowMs: number): void;
   /** A peer knows records of this node's generation that this process never wrote. */
-  formerSelfFound(nowMs: number): void;
+  earlierRunFound(nowMs: number): void;
 }
 
 export class ViewMerger {
@@ -52,8 +52,8 @@ export class ViewMerger {
     this.#events = events;
   }
 
-  /** Merges all remaining entries and updates `comparison`. If `isNews`, the first few changes are rebroadcast. */
-  merge(reader: Reader, comparison: Comparison, isNews: boolean, nowMs: number): void {
+  /** Merges the remaining entries into `comparison`. If `shouldBroadcast`, the first few changes are rebroadcast. */
+  merge(reader: Reader, comparison: Comparison, shouldBroadcast: boolean, nowMs: number): void {
     const node = this.#node;
     let deathChecks = 0;
     while (reader.left > 0) {
@@ -72,12 +72,13 @@ export class ViewMerger {
         if (deathChecks++ < maxDeathChecks) this.#checkDeath(known, update, nowMs);
         continue;
       }
-      if (this.#events.apply(update, isNews && comparison.changed < maxGossiped, nowMs)) comparison.changed++;
+      if (this.#events.apply(update, shouldBroadcast && comparison.changed < maxGossiped, nowMs)) comparison.changed++;
       const member = node.table.byId.get(update.id);
       if (member === undefined) continue;
       comparison.seen.add(member);
       if (member === node.self) {
-        if (recordVersion > member.recordVersion && looksTheSame(update, member)) this.#events.formerSelfFound(nowMs);
+        if (recordVersion > member.recordVersion && hasSameIdentity(update, member))
+          this.#events.earlierRunFound(nowMs);
       } else if (member.live && member.generation === update.generation) {
         if (recordVersion > member.recordVersion) comparison.toPull.add(member);
         else if (recordVersion < member.recordVersion) comparison.toPush.add(member);
@@ -105,7 +106,7 @@ function isOlder(update: Update, known: Member): boolean {
 }
 
 /** Whether the update has this member's address and generation, as an earlier run of it also could. */
-function looksTheSame(update: Update, member: Member): boolean {
+function hasSameIdentity(update: Update, member: Member): boolean {
   return update.generation === member.generation && update.address === member.address;
 }
 

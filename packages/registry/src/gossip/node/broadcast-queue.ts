@@ -9,32 +9,32 @@
  * id, prefixed with a line feed for the member's records.
  */
 import type { Writer } from "../wire/bytes.ts";
-import { messageHeadBytes } from "../wire/messages.ts";
+import { messageHeaderBytes } from "../wire/messages.ts";
 
 /** A packet counts as full once this many broadcasts of one row did not fit. */
 const maxSkipped = 8;
 /** Invalidated broadcasts are swept once they outnumber the valid broadcasts by this many. */
 const sweepSlack = 256;
 
-interface News {
+interface Broadcast {
   readonly subject: string;
   readonly type: number;
   readonly body: Uint8Array;
   /** `#urgent` or `#ordinary` of the queue. */
-  readonly lane: News[][];
+  readonly lane: Broadcast[][];
   sent: number;
   replaced: boolean;
 }
 
-export class NewsQueue {
+export class BroadcastQueue {
   /** Row t holds the broadcasts that were transmitted t times. */
-  readonly #urgent: News[][] = [];
-  readonly #ordinary: News[][] = [];
-  readonly #bySubject = new Map<string, News>();
+  readonly #urgent: Broadcast[][] = [];
+  readonly #ordinary: Broadcast[][] = [];
+  readonly #bySubject = new Map<string, Broadcast>();
   /** Broadcasts written to the current packet. */
-  readonly #taken: News[] = [];
+  readonly #taken: Broadcast[] = [];
   /** Broadcasts too large for the rest of the current packet. */
-  readonly #skipped: News[] = [];
+  readonly #skipped: Broadcast[] = [];
   /** Number of queued broadcasts, including invalidated entries. */
   #entryCount = 0;
 
@@ -47,9 +47,9 @@ export class NewsQueue {
     const old = this.#bySubject.get(subject);
     if (old !== undefined) old.replaced = true;
     const lane = urgent ? this.#urgent : this.#ordinary;
-    const news: News = { subject, type, body, lane, sent: 0, replaced: false };
-    this.#bySubject.set(subject, news);
-    rowOf(lane, 0).push(news);
+    const broadcast: Broadcast = { subject, type, body, lane, sent: 0, replaced: false };
+    this.#bySubject.set(subject, broadcast);
+    rowOf(lane, 0).push(broadcast);
     if (++this.#entryCount > 2 * this.#bySubject.size + sweepSlack) this.#sweep();
   }
 
@@ -79,11 +79,11 @@ export class NewsQueue {
     // Advance rows only now, so that no broadcast is written twice. Iterate backwards to keep the newest last.
     const taken = this.#taken;
     for (let i = taken.length - 1; i >= 0; i--) {
-      const news = taken[i] as News;
-      news.sent++;
-      if (news.sent < limit) rowOf(news.lane, news.sent).push(news);
+      const broadcast = taken[i] as Broadcast;
+      broadcast.sent++;
+      if (broadcast.sent < limit) rowOf(broadcast.lane, broadcast.sent).push(broadcast);
       else {
-        this.#bySubject.delete(news.subject);
+        this.#bySubject.delete(broadcast.subject);
         this.#entryCount--;
       }
     }
@@ -91,25 +91,25 @@ export class NewsQueue {
   }
 
   /** Writes a row's broadcasts, newest first. Returns false if the packet is full. */
-  #take(row: News[], writer: Writer, maxBytes: number): boolean {
+  #take(row: Broadcast[], writer: Writer, maxBytes: number): boolean {
     const skipped = this.#skipped;
     let i = row.length - 1;
     for (; i >= 0 && skipped.length < maxSkipped; i--) {
-      const news = row[i] as News;
-      if (news.replaced) {
+      const broadcast = row[i] as Broadcast;
+      if (broadcast.replaced) {
         this.#entryCount--;
-      } else if (writer.pos + messageHeadBytes + news.body.length > maxBytes) {
-        skipped.push(news);
+      } else if (writer.pos + messageHeaderBytes + broadcast.body.length > maxBytes) {
+        skipped.push(broadcast);
       } else {
-        writer.u8(news.type);
-        writer.u16(news.body.length);
-        writer.raw(news.body);
-        this.#taken.push(news);
+        writer.u8(broadcast.type);
+        writer.u16(broadcast.body.length);
+        writer.raw(broadcast.body);
+        this.#taken.push(broadcast);
       }
     }
     if (row.length !== i + 1) row.length = i + 1;
     const full = skipped.length === maxSkipped;
-    while (skipped.length > 0) row.push(skipped.pop() as News);
+    while (skipped.length > 0) row.push(skipped.pop() as Broadcast);
     return !full;
   }
 
@@ -117,11 +117,12 @@ export class NewsQueue {
   #sweep(): void {
     this.#entryCount = this.#bySubject.size;
     for (const lane of [this.#urgent, this.#ordinary])
-      for (let t = 0; t < lane.length; t++) lane[t] = (lane[t] as News[]).filter((news) => !news.replaced);
+      for (let t = 0; t < lane.length; t++)
+        lane[t] = (lane[t] as Broadcast[]).filter((broadcast) => !broadcast.replaced);
   }
 }
 
-function rowOf(lane: News[][], sent: number): News[] {
+function rowOf(lane: Broadcast[][], sent: number): Broadcast[] {
   while (lane.length <= sent) lane.push([]);
-  return lane[sent] as News[];
+  return lane[sent] as Broadcast[];
 }

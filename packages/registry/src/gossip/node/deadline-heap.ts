@@ -10,11 +10,11 @@ export class Deadline {
    * Whether this is a timeout for a peer's response. Such deadlines are postponed after a local stall, because the
    * response may be waiting unread.
    */
-  readonly judgesSilence: boolean;
+  readonly isResponseTimeout: boolean;
 
-  constructor(run: (nowMs: number) => void, judgesSilence: boolean) {
+  constructor(run: (nowMs: number) => void, isResponseTimeout: boolean) {
     this.run = run;
-    this.judgesSilence = judgesSilence;
+    this.isResponseTimeout = isResponseTimeout;
   }
 
   get isSet(): boolean {

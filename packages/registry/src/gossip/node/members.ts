@@ -42,7 +42,7 @@ export class Member {
   /** When the state last changed. */
   changedMs = 0;
   /** Timestamps that few members need, allocated lazily to save memory. */
-  rareTimes: { hintProbeMs: number; datagramsLostMs: number } | undefined = undefined;
+  rareTimes: { reportProbeMs: number; datagramsLostMs: number } | undefined = undefined;
   /** Until this time a pull of the member's records is in flight and is not repeated. */
   pullingUntilMs = 0;
   /** The member's contribution to the view hash; 0 unless live. */
@@ -73,8 +73,8 @@ export class Member {
   }
 
   /** {@link Member.rareTimes}, created if needed. */
-  getRareTimes(): { hintProbeMs: number; datagramsLostMs: number } {
-    this.rareTimes ??= { hintProbeMs: Number.NEGATIVE_INFINITY, datagramsLostMs: Number.NEGATIVE_INFINITY };
+  getRareTimes(): { reportProbeMs: number; datagramsLostMs: number } {
+    this.rareTimes ??= { reportProbeMs: Number.NEGATIVE_INFINITY, datagramsLostMs: Number.NEGATIVE_INFINITY };
     return this.rareTimes;
   }
 

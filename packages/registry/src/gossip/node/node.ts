@@ -10,7 +10,7 @@ import { Envelope } from "../wire/envelope.ts";
 import { Member, MemberTable, updateOf } from "./members.ts";
 import {
   Rank,
-  messageHeadBytes,
+  messageHeaderBytes,
   MessageType,
   type Update,
   beginMessage,
@@ -20,7 +20,7 @@ import {
   tagLowOf,
   writeUpdate,
 } from "../wire/messages.ts";
-import { NewsQueue } from "./broadcast-queue.ts";
+import { BroadcastQueue } from "./broadcast-queue.ts";
 import { shuffle } from "../../support/shuffle.ts";
 import type { GossipEffects, GossipStats } from "../interface/types.ts";
 
@@ -36,7 +36,7 @@ export class Node {
   readonly envelope: Envelope;
   readonly table: MemberTable = new MemberTable();
   readonly heap: DeadlineHeap = new DeadlineHeap();
-  readonly news: NewsQueue = new NewsQueue();
+  readonly broadcasts: BroadcastQueue = new BroadcastQueue();
   readonly self: Member;
   readonly observer: boolean;
   readonly stats: GossipStats = {
@@ -66,7 +66,7 @@ export class Node {
   readonly #stream: Writer;
   readonly #maxBody: number;
   /** Longest message body that fits into a datagram. */
-  readonly maxNewsBytes: number;
+  readonly maxBroadcastBytes: number;
 
   constructor(config: GossipConfig, random: Random, effects: GossipEffects) {
     this.timing = resolveTiming(config);
@@ -76,8 +76,8 @@ export class Node {
     this.observer = config.member === false;
     const max = this.timing.maxDatagramBytes;
     this.envelope = new Envelope(config.cluster ?? "pipit", config.aead, config.keys, random, max);
-    this.#maxBody = max - this.envelope.tailBytes;
-    this.maxNewsBytes = this.#maxBody - this.envelope.headBytes - messageHeadBytes;
+    this.#maxBody = max - this.envelope.trailerBytes;
+    this.maxBroadcastBytes = this.#maxBody - this.envelope.headerBytes - messageHeaderBytes;
     this.#datagram = new Writer(max);
     this.#stream = new Writer(4_096, this.timing.maxStreamBytes);
     this.#sequence = random.u32();
@@ -106,7 +106,7 @@ export class Node {
   }
 
   /** Scales a timeout or interval by the local health multiplier (Lifeguard's local health aware probe). */
-  stretchByHealth(ms: number): number {
+  scaleByHealth(ms: number): number {
     return ms * (this.localHealth + 1);
   }
 
@@ -141,12 +141,16 @@ export class Node {
   /** Piggybacks broadcasts up to a packet size of `maxBytes`, and sends. `salt` is the receiver's, if known. */
   endDatagram(to: string, salt: Uint8Array | undefined, maxBytes: number = this.timing.maxDatagramBytes): void {
     const writer = this.#datagram;
-    if (this.news.size > 0)
-      this.news.write(writer, Math.min(this.#maxBody, maxBytes - this.envelope.tailBytes), this.newsLimit());
+    if (this.broadcasts.size > 0)
+      this.broadcasts.write(
+        writer,
+        Math.min(this.#maxBody, maxBytes - this.envelope.trailerBytes),
+        this.transmitLimit(),
+      );
     this.sendDatagram(to, this.envelope.finish(writer, salt));
   }
 
-  endDatagramWithoutNews(to: string, salt: Uint8Array | undefined): void {
+  endDatagramWithoutBroadcasts(to: string, salt: Uint8Array | undefined): void {
     this.sendDatagram(to, this.envelope.finish(this.#datagram, salt));
   }
 
@@ -171,7 +175,7 @@ export class Node {
     this.effects.stream(to, bytes, fresh);
   }
 
-  newsLimit(): number {
+  transmitLimit(): number {
     return retransmitLimit(this.timing, this.table.live.length);
   }
 
@@ -200,7 +204,7 @@ export class Node {
     );
   }
 
-  /** Queues a broadcast (see `NewsQueue`). Assigned by `GossipRounds`, which must also start a round. */
+  /** Queues a broadcast (see `BroadcastQueue`). Assigned by `GossipRounds`, which must also start a round. */
   gossip: (subject: string, type: number, body: Uint8Array, urgent: boolean) => void = () => {};
 }
 

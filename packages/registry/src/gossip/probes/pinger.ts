@@ -1,6 +1,6 @@
 /**
  * Sends and acknowledges pings, by datagram and by stream, and dispatches acks to their listeners. `Prober`,
- * `Suspicions`, `Refuter` and `RingWatch` decide when to ping.
+ * `Suspicions`, `Refuter` and `RingMonitor` decide when to ping.
  */
 import type { Reader, Writer } from "../wire/bytes.ts";
 import { Deadline } from "../node/deadline-heap.ts";
@@ -28,7 +28,7 @@ export interface PingerEvents {
   /** An ack carried the member's view hash. `quietRounds` counts the gossip rounds since that view changed. */
   viewReceived(member: Member, hashHigh: number, hashLow: number, quietRounds: number, nowMs: number): void;
   /** Another process with this node's id and generation pinged this node, and will yield the id. */
-  twinFound(): void;
+  duplicateFound(): void;
 }
 
 export class Pinger {
@@ -74,7 +74,7 @@ export class Pinger {
    * Verifies over a stream that the process at the member's address is still that member. Sends no updates, because the
    * process may belong to another cluster.
    */
-  askForMember(member: Member, sequence: number): void {
+  verifyIdentity(member: Member, sequence: number): void {
     const node = this.#node;
     const writer = node.beginStream();
     this.writePing(writer, MessageType.streamPing, member, sequence);
@@ -132,7 +132,7 @@ export class Pinger {
     if (byStream) node.endStream(from, salt, false);
     else if (known) node.endDatagram(from, salt);
     else node.endDatagram(from, salt, Math.min(receivedBytes, node.timing.maxDatagramBytes));
-    if (sender === node.self) this.#events.twinFound();
+    if (sender === node.self) this.#events.duplicateFound();
     return true;
   }
 

@@ -13,13 +13,13 @@ import { ProbeOrder } from "./probe-order.ts";
 import type { StreamFailure } from "../interface/types.ts";
 
 /** Fraction of the probe's remaining time that an indirect ping waits, so that its nack arrives in time. */
-const nackShare = 0.8;
+const nackFraction = 0.8;
 /** Number of consecutive probes acked only over TCP that triggers the `datagramsLost` event. */
 const streamOnlyLimit = 3;
 /** Minimum interval between `datagramsLost` events for one member. */
 const warningPeriodMs = 60_000;
 /** The network counts as lossy if more than this fraction of successful probes needed an indirect ping. */
-const lossyShare = 0.04;
+const lossyFraction = 0.04;
 const lossySmoothing = 1 / 16;
 
 /** One probe of a member, from the first ping until an answer or its end. */
@@ -30,7 +30,7 @@ interface Probe {
   readonly startMs: number;
   readonly endMs: number;
   /** Whether a failure report triggered the probe, which then pings over UDP and TCP simultaneously. */
-  readonly hinted: boolean;
+  readonly isReported: boolean;
   /** Repeats a failed probe, on a lossy network. */
   readonly isRetry: boolean;
   readonly deadline: Deadline;
@@ -57,7 +57,7 @@ export class Prober {
   readonly #order: ProbeOrder;
   readonly #probes = new Map<number, Probe>();
   /** Moving average of the fraction of successful probes that needed an indirect ping. */
-  #indirectShare = 0;
+  #indirectFraction = 0;
 
   constructor(node: Node, pinger: Pinger, events: ProberEvents) {
     this.#node = node;
@@ -86,7 +86,7 @@ export class Prober {
     const node = this.#node;
     const member = this.#order.next(node.table.live.length);
     if (member !== undefined) this.#probe(member, false, false, nowMs);
-    node.heap.set(this.#period, nowMs + node.stretchByHealth(node.timing.probePeriodMs));
+    node.heap.set(this.#period, nowMs + node.scaleByHealth(node.timing.probePeriodMs));
   }
 
   /** Probes a member immediately, also over TCP: a refused connection is stronger evidence than a missing ack. */
@@ -94,12 +94,12 @@ export class Prober {
     const node = this.#node;
     if (!member.live || member === node.self) return;
     const rareTimes = member.getRareTimes();
-    if (nowMs - rareTimes.hintProbeMs < node.timing.reportIntervalMs) return;
-    rareTimes.hintProbeMs = nowMs;
+    if (nowMs - rareTimes.reportProbeMs < node.timing.reportIntervalMs) return;
+    rareTimes.reportProbeMs = nowMs;
     this.#probe(member, true, false, nowMs);
   }
 
-  #probe(member: Member, hinted: boolean, isRetry: boolean, nowMs: number): void {
+  #probe(member: Member, isReported: boolean, isRetry: boolean, nowMs: number): void {
     const node = this.#node;
     node.stats.probes++;
     const sequence = node.nextSequence();
@@ -108,8 +108,8 @@ export class Prober {
       sequence,
       generation: member.generation,
       startMs: nowMs,
-      endMs: nowMs + node.stretchByHealth(node.timing.probeTimeoutMs),
-      hinted,
+      endMs: nowMs + node.scaleByHealth(node.timing.probeTimeoutMs),
+      isReported,
       isRetry,
       deadline: new Deadline((at) => this.#onTimeout(probe, at), true),
       helpers: 0,
@@ -121,11 +121,11 @@ export class Prober {
     this.#probes.set(sequence, probe);
     this.#pinger.awaitAnswer(sequence, { member, onAnswer: (byStream, at) => this.#onAnswer(probe, byStream, at) });
     this.#pinger.ping(member, sequence);
-    if (hinted && node.timing.streamPing) {
+    if (isReported && node.timing.streamPing) {
       this.#pinger.streamPing(member, sequence, true);
       this.#listenForRefusal(probe);
     }
-    node.heap.set(probe.deadline, nowMs + node.stretchByHealth(node.timing.ackTimeoutMs));
+    node.heap.set(probe.deadline, nowMs + node.scaleByHealth(node.timing.ackTimeoutMs));
   }
 
   #listenForRefusal(probe: Probe): void {
@@ -150,13 +150,13 @@ export class Prober {
     const member = probe.member;
     this.#endProbe(probe);
     node.adjustHealth(-1);
-    this.#indirectShare += ((probe.indirect ? 1 : 0) - this.#indirectShare) * lossySmoothing;
+    this.#indirectFraction += ((probe.indirect ? 1 : 0) - this.#indirectFraction) * lossySmoothing;
     if (!byStream) {
       member.streamOnlyAnswers = 0;
       return;
     }
     // A reported member is pinged over UDP and TCP at once, so a faster TCP ack does not imply UDP loss.
-    if (probe.hinted || ++member.streamOnlyAnswers < streamOnlyLimit) return;
+    if (probe.isReported || ++member.streamOnlyAnswers < streamOnlyLimit) return;
     const rareTimes = member.getRareTimes();
     if (nowMs - rareTimes.datagramsLostMs < warningPeriodMs) return;
     rareTimes.datagramsLostMs = nowMs;
@@ -171,19 +171,24 @@ export class Prober {
     } else if (probe.refusedMs >= 0 || (probe.indirect && nowMs >= probe.endMs)) {
       this.#endProbe(probe);
       // On a lossy network, retry once: one failure is weak evidence, and false suspicions load the cluster.
-      if (node.timing.retryWhenLossy && !probe.isRetry && probe.refusedMs < 0 && this.#indirectShare > lossyShare) {
-        this.#probe(member, probe.hinted, true, nowMs);
+      if (
+        node.timing.retryWhenLossy &&
+        !probe.isRetry &&
+        probe.refusedMs < 0 &&
+        this.#indirectFraction > lossyFraction
+      ) {
+        this.#probe(member, probe.isReported, true, nowMs);
         return;
       }
       node.stats.probesFailed++;
       if (probe.refusedMs < 0) node.adjustHealth(probe.helpers > 0 ? probe.helpers - probe.nacks : 1);
       this.#events.failed(member, probe.refusedMs >= 0, nowMs);
     } else {
-      this.#askHelpers(probe, nowMs);
+      this.#pingIndirectly(probe, nowMs);
     }
   }
 
-  #askHelpers(probe: Probe, nowMs: number): void {
+  #pingIndirectly(probe: Probe, nowMs: number): void {
     const node = this.#node;
     const member = probe.member;
     probe.indirect = true;
@@ -199,14 +204,14 @@ export class Prober {
       writer.u32(probe.sequence);
       writeTag(writer, member);
       writeTag(writer, node.self);
-      writer.u16(Math.min(0xffff, Math.round((endMs - nowMs) * nackShare)));
+      writer.u16(Math.min(0xffff, Math.round((endMs - nowMs) * nackFraction)));
       endMessage(writer, start);
       node.endDatagram(helper.address, helper.salt);
     }
     probe.helpers = helpers.length;
     // A second ping: it halves the share of probes that fail only because of packet loss.
     this.#pinger.ping(member, probe.sequence);
-    if (node.timing.streamPing && !probe.hinted) {
+    if (node.timing.streamPing && !probe.isReported) {
       this.#pinger.streamPing(member, probe.sequence, false);
       this.#listenForRefusal(probe);
     }

@@ -13,16 +13,16 @@ import type { Node } from "../node/node.ts";
 const neverUsed = { usedMs: Number.NEGATIVE_INFINITY, generation: -1 };
 
 /** Successors monitored per member. With only one, two neighbours exiting together could go unnoticed. */
-const watchedCount = 2;
+const monitoredCount = 2;
 
-export class RingWatch {
+export class RingMonitor {
   readonly #node: Node;
   /** Sends a message over the stream to a member. This opens the stream, or keeps it from being closed as idle. */
   readonly #useStream: (member: Member) => void;
   readonly #timer: Deadline;
   /** The monitored members, with the last use of each stream and the generation it was opened to. */
   readonly #watched = new Map<Member, { readonly usedMs: number; readonly generation: number }>();
-  #lastLookMs = Number.NEGATIVE_INFINITY;
+  #lastScanMs = Number.NEGATIVE_INFINITY;
 
   constructor(node: Node, useStream: (member: Member) => void) {
     this.#node = node;
@@ -43,8 +43,8 @@ export class RingWatch {
 
   #onTimer(nowMs: number): void {
     const { table, timing, heap } = this.#node;
-    if (table.changedMs >= this.#lastLookMs) this.#updateWatched();
-    this.#lastLookMs = nowMs;
+    if (table.changedMs >= this.#lastScanMs) this.#updateMonitored();
+    this.#lastScanMs = nowMs;
     for (const [member, { usedMs, generation }] of this.#watched) {
       if (generation === member.generation && nowMs - usedMs < timing.ringTouchMs) continue;
       this.#watched.set(member, { usedMs: nowMs, generation: member.generation });
@@ -53,7 +53,7 @@ export class RingWatch {
     heap.set(this.#timer, nowMs + timing.ringPeriodMs);
   }
 
-  #updateWatched(): void {
+  #updateMonitored(): void {
     const next = this.#nextOnRing();
     for (const member of this.#watched.keys()) if (!next.includes(member)) this.#watched.delete(member);
     for (const member of next) if (!this.#watched.has(member)) this.#watched.set(member, neverUsed);
@@ -67,8 +67,8 @@ export class RingWatch {
       if (member === self || member.rank !== Rank.alive) continue;
       let at = next.length;
       while (at > 0 && distance(self, member) < distance(self, next[at - 1] as Member)) at--;
-      if (at < watchedCount) next.splice(at, 0, member);
-      if (next.length > watchedCount) next.pop();
+      if (at < monitoredCount) next.splice(at, 0, member);
+      if (next.length > monitoredCount) next.pop();
     }
     return next;
   }

@@ -29,11 +29,11 @@ const addressedFlag = 2;
 const noticeFlag = 4;
 // Positions in a packet. Version, flags and cluster are in the first 6 bytes of all kinds.
 const clusterAt = 2;
-const plainHeadBytes = 6;
+const plainHeaderBytes = 6;
 const keyIdAt = 6;
 const saltAt = 10;
 const counterAt = 26;
-const sealedHeadBytes = 32;
+const sealedHeaderBytes = 32;
 const reasonAt = 6;
 const noticeKeyIdAt = 7;
 export const saltBytes = 16;
@@ -117,12 +117,12 @@ export class Envelope {
   }
 
   /** Bytes before the body. */
-  get headBytes(): number {
-    return this.salt === undefined ? plainHeadBytes : sealedHeadBytes;
+  get headerBytes(): number {
+    return this.salt === undefined ? plainHeaderBytes : sealedHeaderBytes;
   }
 
   /** Bytes after the body. */
-  get tailBytes(): number {
+  get trailerBytes(): number {
     return this.salt === undefined ? 0 : aeadTagBytes;
   }
 
@@ -147,7 +147,7 @@ export class Envelope {
   /** Positions the writer at the packet body, reserving space for the header. */
   begin(writer: Writer): void {
     writer.pos = 0;
-    const head = this.headBytes;
+    const head = this.headerBytes;
     while (writer.bytes.length < head) writer.u8(0);
     writer.pos = head;
   }
@@ -156,7 +156,7 @@ export class Envelope {
   finish(writer: Writer, receiverSalt: Uint8Array | undefined): Uint8Array {
     const salt = this.salt;
     if (salt === undefined) {
-      this.#writeHead(writer.bytes, 0);
+      this.#writeHeader(writer.bytes, 0);
       return writer.bytes.subarray(0, writer.pos);
     }
     const total = writer.pos + aeadTagBytes;
@@ -165,30 +165,30 @@ export class Envelope {
     const flags = receiverSalt === undefined ? sealedFlag : sealedFlag | addressedFlag;
     const keyId = this.primaryKeyId;
     const counter = this.#counter++;
-    this.#writeHead(out, flags);
+    this.#writeHeader(out, flags);
     put32(out, keyIdAt, keyId);
     for (let i = 0; i < saltBytes; i++) out[saltAt + i] = salt[i] as number;
     put48(out, counterAt, counter);
     const key = this.#ownKeys.get(keyId) as PacketKey;
-    const plain = writer.bytes.subarray(sealedHeadBytes, writer.pos);
-    key.seal(counter, this.#associatedData(flags, receiverSalt), plain, out, sealedHeadBytes);
+    const plain = writer.bytes.subarray(sealedHeaderBytes, writer.pos);
+    key.seal(counter, this.#associatedData(flags, receiverSalt), plain, out, sealedHeaderBytes);
     return out.subarray(0, total);
   }
 
   /** Verifies and decrypts a packet into a reused result. Undefined if malformed, not authentic or replayed. */
   open(from: string, bytes: Uint8Array, nowMs: number): Opened | undefined {
-    if (bytes.length < plainHeadBytes || bytes[0] !== formatVersion) return undefined;
+    if (bytes.length < plainHeaderBytes || bytes[0] !== formatVersion) return undefined;
     const flags = bytes[1] as number;
     if (flags > 7) return undefined;
     if ((flags & noticeFlag) !== 0) return this.#onNotice(from, bytes, flags, nowMs);
     if (get32(bytes, clusterAt) !== this.#clusterTag) return this.#refuse(from, bytes, Mismatch.cluster, 0, nowMs);
     if (this.salt === undefined) {
-      if (flags === 0) return this.#result(bytes, plainHeadBytes, undefined, true);
+      if (flags === 0) return this.#result(bytes, plainHeaderBytes, undefined, true);
       const keyId = bytes.length >= keyIdAt + 4 ? get32(bytes, keyIdAt) >>> 0 : 0;
       return this.#refuse(from, bytes, Mismatch.key, keyId, nowMs);
     }
     if ((flags & sealedFlag) === 0) return this.#refuse(from, bytes, Mismatch.key, 0, nowMs);
-    if (bytes.length < sealedHeadBytes + aeadTagBytes) return undefined;
+    if (bytes.length < sealedHeaderBytes + aeadTagBytes) return undefined;
     const keyId = get32(bytes, keyIdAt) >>> 0;
     if (!this.#ownKeys.has(keyId)) return this.#refuse(from, bytes, Mismatch.key, keyId, nowMs);
     return this.#unseal(bytes, flags, keyId);
@@ -203,7 +203,7 @@ export class Envelope {
     const counter = get48(bytes, counterAt);
     const addressed = (flags & addressedFlag) !== 0;
     const associated = this.#associatedData(flags, addressed ? this.salt : undefined);
-    const body = key.open(counter, associated, bytes.subarray(sealedHeadBytes));
+    const body = key.open(counter, associated, bytes.subarray(sealedHeaderBytes));
     if (body === undefined) return undefined;
     if (peer === undefined) {
       peer = newPeer(new Uint8Array(bytes.subarray(saltAt, saltAt + saltBytes)));
@@ -294,7 +294,7 @@ export class Envelope {
     return data;
   }
 
-  #writeHead(out: Uint8Array, flags: number): void {
+  #writeHeader(out: Uint8Array, flags: number): void {
     out[0] = formatVersion;
     out[1] = flags;
     put32(out, clusterAt, this.#clusterTag);
@@ -306,7 +306,7 @@ export class Envelope {
     if (bytes.length >= noticeBytes && nowMs - this.#lastNoticeMs >= mismatchEventPeriodMs / 10) {
       this.#lastNoticeMs = nowMs;
       notice = new Uint8Array(noticeBytes);
-      this.#writeHead(notice, noticeFlag);
+      this.#writeHeader(notice, noticeFlag);
       notice[reasonAt] = reason;
       put32(notice, noticeKeyIdAt, keyId);
     }

@@ -9,7 +9,7 @@ import {
   emptyUpdate,
   idHash,
   readRecord,
-  readUpdateHead,
+  readUpdateHeader,
   readUpdateRest,
   recordBytes,
   tagHighOf,
@@ -56,7 +56,7 @@ function written(write: (w: Writer) => void): Uint8Array {
 function readUpdate(bytes: Uint8Array): Update | undefined {
   const r = new Reader().reset(bytes, 0, bytes.length);
   const u = emptyUpdate();
-  readUpdateHead(r, u);
+  readUpdateHeader(r, u);
   return readUpdateRest(r, u) ? u : undefined;
 }
 

@@ -95,7 +95,7 @@ export function endMessage(writer: Writer, start: number): void {
 }
 
 /** Type and length of a message. */
-export const messageHeadBytes = 3;
+export const messageHeaderBytes = 3;
 
 /** Writes the tag of a member. */
 export function writeTag(writer: Writer, member: { readonly tagHigh: number; readonly tagLow: number }): void {
@@ -119,7 +119,7 @@ export function writeUpdate(writer: Writer, update: Update): void {
  * Reads the leading fields of an update, enough to discard stale updates cheaply. `rank` holds the whole state byte
  * until `readUpdateRest`.
  */
-export function readUpdateHead(reader: Reader, into: Update): void {
+export function readUpdateHeader(reader: Reader, into: Update): void {
   into.tagHigh = reader.i32();
   into.tagLow = reader.i32();
   into.incarnation = reader.u32();
@@ -178,7 +178,7 @@ export function readEntry(reader: Reader, into: Update): number {
   reader.skip(length);
   if (!reader.ok) return -1;
   const inner = entryReader.reset(reader.bytes, at, at + length);
-  readUpdateHead(inner, into);
+  readUpdateHeader(inner, into);
   return readUpdateRest(inner, into) ? recordVersion : -1;
 }
 
