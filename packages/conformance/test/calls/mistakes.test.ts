@@ -364,7 +364,7 @@ test("a call fails with the registry's error if the registry refuses to look up 
   const clock = fakeClock();
   const calls = createClient({ target: { registry: dnsRegistry({ names: { "laws.Prob": "quotes:50051" } }) }, clock });
   const error = await clock.runUntil(failure(calls.call(Probe.methods.safe, { text: "" }, { timeoutMs: 1000 })));
-  const reason = 'Cannot look up service "laws.Probe": the option names has no name for it';
+  const reason = 'Cannot look up service "laws.Probe": option names has no entry for it';
   assert.ok(error.message.includes(`Service laws.Probe is not resolved yet: ${reason}`), error.message);
   await clock.runUntil(calls.close());
 });
