@@ -6,7 +6,7 @@ import type { Random } from "@pipit/protocol";
 import { Dice } from "./support/dice.ts";
 import { StackScene } from "./support/stack-scene.ts";
 
-/** One scene; throws when a law is broken. */
+/** One scene; throws when a guarantee is broken. */
 export async function round(random: Random): Promise<void> {
   const dice = new Dice(random);
   const scene = new StackScene(dice);

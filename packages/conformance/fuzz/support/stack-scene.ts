@@ -183,7 +183,7 @@ export class StackScene {
     const call = new ModelledCall(id, this.#dice, this.#network.host("client").clock);
     this.#calls.set(id, call);
     const made = call.make(client);
-    // What breaks a law before the end is told at the end.
+    // What breaks a guarantee before the end is told at the end.
     made.catch(() => undefined);
     this.#settling.push(made);
   }

@@ -322,7 +322,7 @@ holdsEverywhere((it) => {
     await assert.rejects(world.run(forking(client, Probe.methods.plain, { text: "" })), /neither safe nor idempotent/);
   });
 
-  it("failover retries where law 4 allows it, failfast does not retry, and failsafe returns undefined", async (world) => {
+  it("failover retries where guarantee 4 allows it, failfast does not retry, and failsafe returns undefined", async (world) => {
     let runs = 0;
     const address = await world.listen(
       world.server().handle(Probe, { safe: () => (++runs % 2 === 1 ? down() : { text: "up" }), plain: down } as never),

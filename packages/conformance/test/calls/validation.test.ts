@@ -27,7 +27,7 @@ import {
 } from "pipit";
 import * as v from "valibot";
 import { z } from "zod";
-import { holdsEverywhere, type Law, type Promised } from "../support/suite.ts";
+import { holdsEverywhere, type Guarantee, type Promised } from "../support/suite.ts";
 import { collect, deferred, failure } from "../support/outcome.ts";
 import { type MakeTransport, type MakeWorld, type World, worldsOf } from "../support/world.ts";
 
@@ -122,7 +122,7 @@ const brokenSchemas: Readonly<Record<string, StandardSchemaV1>> = {
   })),
 };
 
-const validation: Law = (it) => {
+const validation: Guarantee = (it) => {
   for (const [what, broken] of Object.entries(brokenSchemas)) {
     it(`${what} fails the call, and only the server's log says why`, async (world) => {
       const methods = [

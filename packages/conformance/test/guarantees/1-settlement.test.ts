@@ -1,4 +1,4 @@
 import { holdsEverywhere } from "../support/suite.ts";
-import { lawOne } from "./1-settlement.ts";
+import { settlementGuarantee } from "./1-settlement.ts";
 
-holdsEverywhere(lawOne);
+holdsEverywhere(settlementGuarantee);

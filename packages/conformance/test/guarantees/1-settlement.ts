@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { seededRandom } from "@pipit/simulation";
 import { channel, type Context, memoryRegistry, RpcError } from "pipit";
-import type { Law } from "../support/suite.ts";
+import type { Guarantee } from "../support/suite.ts";
 import { Probe } from "../support/contracts.ts";
 import { collect, deferred, failure, outcome } from "../support/outcome.ts";
 
 /** Every call settles, exactly once. */
-export const lawOne: Law = (it) => {
+export const settlementGuarantee: Guarantee = (it) => {
   it("a reply settles a call of each kind", { needs: ["streams"] }, async (world) => {
     const notes: string[] = [];
     const server = world.server().handle(Probe, {

@@ -5,9 +5,9 @@ import { Probe } from "../support/contracts.ts";
 import { holdsEverywhere } from "../support/suite.ts";
 import { deferred, outcome } from "../support/outcome.ts";
 import { worlds } from "../support/world.ts";
-import { lawTwo } from "./2-deadlines.ts";
+import { deadlineGuarantee } from "./2-deadlines.ts";
 
-holdsEverywhere(lawTwo);
+holdsEverywhere(deadlineGuarantee);
 
 /** A clock for a process that stalls: timers that become due during the stall fire at its end. */
 class StallingClock implements Clock {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Context, currentContext, serverStream, service, string, struct, unary } from "pipit";
 import { Probe } from "../support/contracts.ts";
-import type { Law } from "../support/suite.ts";
+import type { Guarantee } from "../support/suite.ts";
 import { collect, deferred, failure, outcome } from "../support/outcome.ts";
 import type { World } from "../support/world.ts";
 
@@ -18,7 +18,7 @@ function compute({ isVirtual, clock }: World, ms: number): void {
 }
 
 /** Every call has a deadline, both ends keep it, and nested calls inherit it. */
-export const lawTwo: Law = (it) => {
+export const deadlineGuarantee: Guarantee = (it) => {
   it("both ends enforce the deadline: the call fails, and the handler's signal is aborted", {
     needs: ["cancels"],
   }, async (world) => {

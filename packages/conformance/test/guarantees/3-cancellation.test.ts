@@ -1,4 +1,4 @@
 import { holdsEverywhere } from "../support/suite.ts";
-import { lawThree } from "./3-cancellation.ts";
+import { cancellationGuarantee } from "./3-cancellation.ts";
 
-holdsEverywhere(lawThree);
+holdsEverywhere(cancellationGuarantee);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Context, memoryRegistry } from "pipit";
 import { Probe } from "../support/contracts.ts";
-import type { Law } from "../support/suite.ts";
+import type { Guarantee } from "../support/suite.ts";
 import { deferred, failure, outcome } from "../support/outcome.ts";
 
 const never = (): Promise<never> => new Promise(() => undefined);
@@ -14,7 +14,7 @@ function abortCode({ signal }: Context): Promise<string> {
 }
 
 /** A cancel reaches the handler's signal, and all nested calls. */
-export const lawThree: Law = (it) => {
+export const cancellationGuarantee: Guarantee = (it) => {
   it("aborting the signal rejects the call with cancelled and the reason as cause, and reaches the handler", {
     needs: ["cancels"],
   }, async (world) => {

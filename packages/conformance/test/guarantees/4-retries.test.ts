@@ -1,4 +1,4 @@
 import { holdsEverywhere } from "../support/suite.ts";
-import { lawFour } from "./4-retries.ts";
+import { retryGuarantee } from "./4-retries.ts";
 
-holdsEverywhere(lawFour);
+holdsEverywhere(retryGuarantee);

@@ -14,7 +14,7 @@ import {
 } from "pipit";
 import { roundRobin } from "pipit/balancer";
 import { Probe } from "../support/contracts.ts";
-import type { Law } from "../support/suite.ts";
+import type { Guarantee } from "../support/suite.ts";
 import { collect, deferred, failure } from "../support/outcome.ts";
 import type { World } from "../support/world.ts";
 
@@ -46,8 +46,8 @@ function adding(world: World, options?: ServerOptions): Server {
   } as never);
 }
 
-/** No call is sent twice, unless law 4 allows it. */
-export const lawFour: Law = (it) => {
+/** No call is sent twice, unless guarantee 4 allows it. */
+export const retryGuarantee: Guarantee = (it) => {
   it("a safe call whose connection is lost is retried at another endpoint, within its deadline", {
     needs: ["deadlines"],
   }, async (world) => {

@@ -1,4 +1,4 @@
 import { holdsEverywhere } from "../support/suite.ts";
-import { lawFive } from "./5-once.ts";
+import { onceGuarantee } from "./5-once.ts";
 
-holdsEverywhere(lawFive);
+holdsEverywhere(onceGuarantee);

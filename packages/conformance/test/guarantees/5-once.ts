@@ -15,11 +15,11 @@ import {
 } from "pipit";
 import { memoryReplyStore, type ReplyStore } from "@pipit/server";
 import { Probe } from "../support/contracts.ts";
-import type { Law } from "../support/suite.ts";
+import type { Guarantee } from "../support/suite.ts";
 import { deferred, failure, outcome } from "../support/outcome.ts";
 
 /** The handler of a `once` call runs once, even if the connection is lost. */
-export const lawFive: Law = (it) => {
+export const onceGuarantee: Guarantee = (it) => {
   it("if the connection breaks at any byte, the reply comes from the store, and the handler runs once", {
     needs: ["once"],
   }, async (world) => {

@@ -1,4 +1,4 @@
 import { holdsEverywhere } from "../support/suite.ts";
-import { lawSix } from "./6-backpressure.ts";
+import { backpressureGuarantee } from "./6-backpressure.ts";
 
-holdsEverywhere(lawSix);
+holdsEverywhere(backpressureGuarantee);

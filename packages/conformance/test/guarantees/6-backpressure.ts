@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { bytes, channel, clientStream, serverStream, service, struct, u32, unary } from "pipit";
-import type { Law } from "../support/suite.ts";
+import type { Guarantee } from "../support/suite.ts";
 import { deferred, failure } from "../support/outcome.ts";
 import { bindAny, clientPreface, frame, framesOf, u32le } from "../../../protocol/test/support/raw-peer.ts";
 
@@ -17,7 +17,7 @@ const Flow = service("laws.Flow", {
 });
 
 /** A fast producer waits for a slow reader, in both directions, and every queue has a bound. */
-export const lawSix: Law = (it) => {
+export const backpressureGuarantee: Guarantee = (it) => {
   it("a handler is asked for no more items than fit into the reader's window", {
     needs: ["streams"],
   }, async (world) => {

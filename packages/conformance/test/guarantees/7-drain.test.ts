@@ -1,4 +1,4 @@
 import { holdsEverywhere } from "../support/suite.ts";
-import { lawSeven } from "./7-drain.ts";
+import { drainGuarantee } from "./7-drain.ts";
 
-holdsEverywhere(lawSeven);
+holdsEverywhere(drainGuarantee);

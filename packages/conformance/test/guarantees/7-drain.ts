@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { type Context, memoryRegistry } from "pipit";
 import { Probe } from "../support/contracts.ts";
-import type { Law } from "../support/suite.ts";
+import type { Guarantee } from "../support/suite.ts";
 import { collect, deferred, failure, outcome } from "../support/outcome.ts";
 
 /** A draining server completes all calls that end within `graceMs`. */
-export const lawSeven: Law = (it) => {
+export const drainGuarantee: Guarantee = (it) => {
   it("running calls of every kind end with their replies while the server closes", {
     needs: ["streams"],
   }, async (world) => {

@@ -1,4 +1,4 @@
 import { holdsEverywhere } from "../support/suite.ts";
-import { lawEight } from "./8-error-details.ts";
+import { errorDetailsGuarantee } from "./8-error-details.ts";
 
-holdsEverywhere(lawEight);
+holdsEverywhere(errorDetailsGuarantee);

@@ -3,11 +3,11 @@ import { type CallEnd, isRpcError, type Registry, RpcError } from "pipit";
 import { broadcast } from "@pipit/client";
 import type { InstanceView } from "@pipit/registry";
 import { Probe } from "../support/contracts.ts";
-import type { Law } from "../support/suite.ts";
+import type { Guarantee } from "../support/suite.ts";
 import { failure } from "../support/outcome.ts";
 
 /** An error has the target, method, attempt and time of its call, and its record. */
-export const lawEight: Law = (it) => {
+export const errorDetailsGuarantee: Guarantee = (it) => {
   it("an error that a handler throws arrives with code, message, trailers, target, method, attempt and time", {
     needs: ["metadata"],
   }, async (world) => {

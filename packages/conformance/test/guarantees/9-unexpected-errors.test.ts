@@ -1,4 +1,4 @@
 import { holdsEverywhere } from "../support/suite.ts";
-import { lawNine } from "./9-unexpected-errors.ts";
+import { unexpectedErrorGuarantee } from "./9-unexpected-errors.ts";
 
-holdsEverywhere(lawNine);
+holdsEverywhere(unexpectedErrorGuarantee);

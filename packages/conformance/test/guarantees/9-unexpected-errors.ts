@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { type Context, type HandlerFailure, isRpcError, RpcError } from "pipit";
 import { Probe } from "../support/contracts.ts";
-import type { Law } from "../support/suite.ts";
+import type { Guarantee } from "../support/suite.ts";
 import { collect, failure } from "../support/outcome.ts";
 
 /** An unexpected error of a handler reaches the caller only as `internal` with an id. Declared errors arrive typed. */
-export const lawNine: Law = (it) => {
+export const unexpectedErrorGuarantee: Guarantee = (it) => {
   it("for a bug in a handler, the caller gets only an id, which is also in the log", {
     needs: ["streams"],
   }, async (world) => {

@@ -1,27 +1,27 @@
-import type { Law } from "../support/suite.ts";
+import type { Guarantee } from "../support/suite.ts";
 import { authentication } from "./authentication.ts";
 import { bufferOwnership } from "./buffer-ownership.ts";
-import { lawOne } from "./1-settlement.ts";
-import { lawTwo } from "./2-deadlines.ts";
-import { lawThree } from "./3-cancellation.ts";
-import { lawFour } from "./4-retries.ts";
-import { lawFive } from "./5-once.ts";
-import { lawSix } from "./6-backpressure.ts";
-import { lawSeven } from "./7-drain.ts";
-import { lawEight } from "./8-error-details.ts";
-import { lawNine } from "./9-unexpected-errors.ts";
+import { settlementGuarantee } from "./1-settlement.ts";
+import { deadlineGuarantee } from "./2-deadlines.ts";
+import { cancellationGuarantee } from "./3-cancellation.ts";
+import { retryGuarantee } from "./4-retries.ts";
+import { onceGuarantee } from "./5-once.ts";
+import { backpressureGuarantee } from "./6-backpressure.ts";
+import { drainGuarantee } from "./7-drain.ts";
+import { errorDetailsGuarantee } from "./8-error-details.ts";
+import { unexpectedErrorGuarantee } from "./9-unexpected-errors.ts";
 
-/** The call guarantees, for another protocol: `holdsOver({ transport, cannot }, laws)`. */
-export const laws: readonly Law[] = [
-  lawOne,
-  lawTwo,
-  lawThree,
-  lawFour,
-  lawFive,
-  lawSix,
-  lawSeven,
-  lawEight,
-  lawNine,
+/** The call guarantees, for another protocol: `holdsOver({ transport, cannot }, guarantees)`. */
+export const guarantees: readonly Guarantee[] = [
+  settlementGuarantee,
+  deadlineGuarantee,
+  cancellationGuarantee,
+  retryGuarantee,
+  onceGuarantee,
+  backpressureGuarantee,
+  drainGuarantee,
+  errorDetailsGuarantee,
+  unexpectedErrorGuarantee,
   authentication,
   bufferOwnership,
 ];

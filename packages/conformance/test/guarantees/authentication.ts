@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type Context, type IdentifyRequest, RpcError } from "pipit";
 import { Probe } from "../support/contracts.ts";
-import type { Law } from "../support/suite.ts";
+import type { Guarantee } from "../support/suite.ts";
 import { collect, deferred, failure, outcome } from "../support/outcome.ts";
 import { warningsOf } from "../support/warnings.ts";
 
@@ -16,7 +16,7 @@ const withToken = (token: string) => ({ metadata: { authorization: `Bearer ${tok
 const idOf = ({ user }: Context): string => (user as { id: string }).id;
 const empty = { text: "" };
 
-export const authentication: Law = (it) => {
+export const authentication: Guarantee = (it) => {
   it("handlers and interceptors get the user that identify returned", { needs: ["metadata"] }, async (world) => {
     const seen: string[] = [];
     const server = world.server({ identify: async (request) => byToken(request) });

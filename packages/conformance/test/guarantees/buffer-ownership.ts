@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { bytes, type ServerOptions, service, struct, unary } from "pipit";
 import { memoryReplyStore, type ReplyStore } from "@pipit/server";
-import type { Law } from "../support/suite.ts";
+import type { Guarantee } from "../support/suite.ts";
 import { failure } from "../support/outcome.ts";
 import type { World } from "../support/world.ts";
 
@@ -26,7 +26,7 @@ const waits: Readonly<Record<string, (world: World) => ServerOptions>> = {
 };
 
 /** A message keeps its bytes after the transport has reused the buffer that it was read into. */
-export const bufferOwnership: Law = (it) => {
+export const bufferOwnership: Guarantee = (it) => {
   for (const [label, size] of sizes) {
     for (const [wait, optionsOf] of Object.entries(waits)) {
       it(`requests of ${label} keep their bytes while they wait for ${wait}`, async (world) => {

@@ -1,7 +1,7 @@
 // The call guarantees over a protocol that uses only the stable interfaces, and not the connection layer.
 import { holdsOver } from "../support/suite.ts";
 import { lines } from "../protocols/line-wire.ts";
-import { laws } from "./all.ts";
+import { guarantees } from "./all.ts";
 
 holdsOver(
   {
@@ -21,5 +21,5 @@ holdsOver(
       "room",
     ],
   },
-  laws,
+  guarantees,
 );

@@ -1,7 +1,7 @@
 // The call guarantees over the example of docs/wires.md, except those that it documents as unsupported.
 import { holdsOver } from "../support/suite.ts";
 import { textProtocol } from "../protocols/text-protocol.ts";
-import { laws } from "./all.ts";
+import { guarantees } from "./all.ts";
 
 holdsOver(
   {
@@ -21,5 +21,5 @@ holdsOver(
       "room",
     ],
   },
-  laws,
+  guarantees,
 );

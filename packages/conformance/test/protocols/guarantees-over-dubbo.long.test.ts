@@ -1,5 +1,5 @@
-import { laws } from "../guarantees/all.ts";
+import { guarantees } from "../guarantees/all.ts";
 import { holdsOver } from "../support/suite.ts";
 import { protocols } from "../support/protocols.ts";
 
-holdsOver(protocols.dubbo, laws);
+holdsOver(protocols.dubbo, guarantees);

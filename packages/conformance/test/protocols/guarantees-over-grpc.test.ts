@@ -1,5 +1,5 @@
-import { laws } from "../guarantees/all.ts";
+import { guarantees } from "../guarantees/all.ts";
 import { holdsOver } from "../support/suite.ts";
 import { protocols } from "../support/protocols.ts";
 
-holdsOver(protocols.grpc, laws);
+holdsOver(protocols.grpc, guarantees);

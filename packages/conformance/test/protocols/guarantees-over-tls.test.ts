@@ -2,10 +2,10 @@ import { readFileSync } from "node:fs";
 import { tcpStreams } from "@pipit/transport-tcp";
 import { holdsEverywhere } from "../support/suite.ts";
 import { realWorld } from "../support/world.ts";
-import { lawOne } from "../guarantees/1-settlement.ts";
-import { lawSeven } from "../guarantees/7-drain.ts";
+import { settlementGuarantee } from "../guarantees/1-settlement.ts";
+import { drainGuarantee } from "../guarantees/7-drain.ts";
 
-// To test another transport with the suites of the laws, only its byte streams are needed.
+// To test another transport with the suites of the guarantees, only its byte streams are needed.
 const pem = (name: string): Buffer =>
   readFileSync(new URL(`../../../transport-tcp/test/certificates/${name}.pem`, import.meta.url));
 const key = readFileSync(new URL("../../../transport-tcp/test/certificates/server.key", import.meta.url));
@@ -14,4 +14,4 @@ const overTls = {
     realWorld(tcpStreams({ tls: { cert: pem("server"), key } }), tcpStreams({ tls: { ca: pem("authority") } })),
 };
 
-for (const law of [lawOne, lawSeven]) holdsEverywhere(law, overTls);
+for (const guarantee of [settlementGuarantee, drainGuarantee]) holdsEverywhere(guarantee, overTls);

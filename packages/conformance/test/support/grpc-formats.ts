@@ -2,7 +2,7 @@ import { any } from "@pipit/codec";
 import type { Formats } from "@pipit/grpc/wire";
 import type { MessageFormat } from "@pipit/connection/unstable";
 
-/** Messages in Pipit's own encoding, since the contracts of the laws have no `.proto`. */
+/** Messages in Pipit's own encoding, since the contracts of the guarantees have no `.proto`. */
 export const grpcFormats: Formats = {
   of: ({ service, name, request, response, errors }) => ({
     path: `/${service}/${name}`,

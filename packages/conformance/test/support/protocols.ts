@@ -7,13 +7,13 @@ import { createGrpcTransport } from "@pipit/grpc/wire";
 import { createTransport } from "@pipit/protocol";
 import { createThriftTransport } from "../../../thrift/src/transport/create-thrift-transport.ts";
 import { grpcFormats } from "./grpc-formats.ts";
-import type { WireUnderTest } from "./suite.ts";
+import type { ProtocolUnderTest } from "./suite.ts";
 import { thriftFormats } from "./thrift-formats.ts";
 
 const share = new DubboShare(new Signatures(), undefined, undefined);
 
 /** Every protocol, with the guarantees that it cannot give. Each package's README lists the same. */
-export const protocols: Readonly<Record<"native" | "grpc" | "thrift" | "dubbo" | "triple", WireUnderTest>> = {
+export const protocols: Readonly<Record<"native" | "grpc" | "thrift" | "dubbo" | "triple", ProtocolUnderTest>> = {
   native: { transport: createTransport, cannot: [] },
   grpc: { transport: (streams) => createGrpcTransport(streams, grpcFormats), cannot: ["schemas", "room"] },
   thrift: {

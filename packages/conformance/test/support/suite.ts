@@ -35,8 +35,8 @@ export type Promised =
   | "schemas"
   | "room";
 
-/** Options for one test of a law. */
-export interface LawTestOptions {
+/** Options for one test of a guarantee. */
+export interface GuaranteeTestOptions {
   /** Why the test needs Node over TCP. In other runtimes it is then skipped over TCP. */
   readonly tcpNeedsNode?: string;
   /** What the wire must be able to promise. */
@@ -45,14 +45,14 @@ export interface LawTestOptions {
 
 type Body = (world: World) => Promise<void>;
 
-/** The tests of a law. Each runs in a new world. */
-export type Law = (it: {
+/** The tests of a guarantee. Each runs in a new world. */
+export type Guarantee = (it: {
   (name: string, body: Body): void;
-  (name: string, options: LawTestOptions, body: Body): void;
+  (name: string, options: GuaranteeTestOptions, body: Body): void;
 }) => void;
 
-/** A wire protocol that the laws are tried on. */
-export interface WireUnderTest {
+/** A wire protocol that the guarantees are tried on. */
+export interface ProtocolUnderTest {
   readonly transport: MakeTransport;
   /** What it cannot promise. Its documentation names the same. */
   readonly cannot: readonly Promised[];
@@ -60,15 +60,15 @@ export interface WireUnderTest {
 
 const isNode = !("Bun" in globalThis || "Deno" in globalThis);
 
-/** Runs the tests of a law in every world, or in those of `over`. */
+/** Runs the tests of a guarantee in every world, or in those of `over`. */
 export function holdsEverywhere(
-  law: Law,
+  guarantee: Guarantee,
   over: Readonly<Record<string, MakeWorld>> = worlds,
   cannot: readonly Promised[] = [],
 ): void {
   for (const [place, make] of Object.entries(over)) {
-    law((name: string, ...rest: readonly [Body] | readonly [LawTestOptions, Body]) => {
-      const [{ tcpNeedsNode, needs = [] }, body] = rest.length === 1 ? [{} as LawTestOptions, rest[0]] : rest;
+    guarantee((name: string, ...rest: readonly [Body] | readonly [GuaranteeTestOptions, Body]) => {
+      const [{ tcpNeedsNode, needs = [] }, body] = rest.length === 1 ? [{} as GuaranteeTestOptions, rest[0]] : rest;
       const lacking = needs.find((need) => cannot.includes(need));
       const skip =
         lacking !== undefined
@@ -86,7 +86,7 @@ export function holdsEverywhere(
   }
 }
 
-/** Runs the tests of these laws over a wire protocol: in memory, on a simulated network, and over TCP. */
-export function holdsOver({ transport, cannot }: WireUnderTest, laws: readonly Law[]): void {
-  for (const law of laws) holdsEverywhere(law, worldsOf(transport), cannot);
+/** Runs the tests of these guarantees over a wire protocol: in memory, on a simulated network, and over TCP. */
+export function holdsOver({ transport, cannot }: ProtocolUnderTest, guarantees: readonly Guarantee[]): void {
+  for (const guarantee of guarantees) holdsEverywhere(guarantee, worldsOf(transport), cannot);
 }

@@ -12,7 +12,7 @@ interface Codec {
 /** The type of text and bytes. */
 const stringType = 11;
 
-/** Messages in Pipit's own encoding, each as the bytes in one field of a struct, since the contracts of the laws have no `.thrift`. */
+/** Messages in Pipit's own encoding, each as the bytes in one field of a struct, since the contracts of the guarantees have no `.thrift`. */
 export const thriftFormats: Formats = {
   of({ service, name, kind, request, response, errors }) {
     if (kind !== "unary" && kind !== "oneway") {

@@ -4,7 +4,7 @@ import { virtualClock } from "@pipit/simulation";
 import { type CallEnd, isRpcError } from "pipit";
 import { Probe } from "./contracts.ts";
 import { FailingHook, type FailureMode, secret } from "./failing-hook.ts";
-import type { WireUnderTest } from "./suite.ts";
+import type { ProtocolUnderTest } from "./suite.ts";
 import { protocols } from "./protocols.ts";
 import { type CallRow, callRows, message } from "./user-functions-in-calls.ts";
 import { otherRows } from "./user-functions-outside-calls.ts";
@@ -63,7 +63,7 @@ function replaceListeners(event: string, listener: () => void): () => void {
   };
 }
 
-async function checkCall(row: CallRow, hook: FailingHook, { transport, cannot }: WireUnderTest): Promise<void> {
+async function checkCall(row: CallRow, hook: FailingHook, { transport, cannot }: ProtocolUnderTest): Promise<void> {
   const world = (worldsOf(transport)["memory"] as MakeWorld)();
   const { kind } = hook.mode;
   const setup = row.setup(hook, world);

@@ -13,7 +13,7 @@ import { type Faults, FaultyStreams } from "./faulty-streams.ts";
 import { lendingStreams } from "./lending-streams.ts";
 import { type RawPeer, rawPeer } from "../../../protocol/test/support/raw-peer.ts";
 
-/** An environment for servers and clients: a transport, a clock and faults. The tests of the laws run in several. */
+/** An environment for servers and clients: a transport, a clock and faults. The tests of the guarantees run in several. */
 export interface World {
   readonly name: string;
   readonly clock: Clock;
@@ -50,7 +50,7 @@ export type MakeWorld = () => World;
 /** Makes the transport under test over byte streams. */
 export type MakeTransport = (streams: ByteTransport) => Transport;
 
-/** The tests of the laws run in each of these. */
+/** The tests of the guarantees run in each of these. */
 export const worlds: Readonly<Record<string, MakeWorld>> = worldsOf(createTransport);
 
 /** The same worlds for another wire protocol. */
@@ -91,7 +91,7 @@ export function worldsOf(transport: MakeTransport): Readonly<Record<string, Make
   };
 }
 
-/** Creates a world in real time from byte streams. With this, the tests of the laws can run over any transport. */
+/** Creates a world in real time from byte streams. With this, the tests of the guarantees can run over any transport. */
 export function realWorld(
   server: ByteTransport,
   client: ByteTransport = server,
