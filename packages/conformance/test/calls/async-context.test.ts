@@ -155,6 +155,7 @@ function serverOf(world: World, registry: Registry, seen: Seen, { firstAttempt }
     replyStore: seen.noting("ServerOptions.replyStore", memoryReplyStore({ clock: world.clock })),
     observer: { serverCall: () => (seen.note("ServerOptions.observer"), undefined) },
     authenticate: () => seen.note("ServerOptions.authenticate"),
+    identify: () => (seen.note("ServerOptions.identify"), "user"),
     authorize: () => seen.note("ServerOptions.authorize"),
     callerKey: () => (seen.note("ServerOptions.callerKey"), ""),
     onError: () => seen.note("ServerOptions.onError"),

@@ -35,6 +35,7 @@ export const functions: Readonly<Record<string, Whose>> = {
   "ResilienceOptions.fallback": "call",
   "ServerListenOptions.transport": "server",
   "ServerOptions.authenticate": "server",
+  "ServerOptions.identify": "server",
   "ServerOptions.authorize": "server",
   "ServerOptions.callerKey": "server",
   "ServerOptions.onError": "handler",

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 
 /** Packages whose options users give to clients, servers, calls, registries and transports. */
-const callPackages = ["balancer", "client", "protocol", "registry", "server", "transport-tcp"];
+const callPackages = ["balancer", "client", "core", "protocol", "registry", "server", "transport-tcp"];
 
 /** Types of options that hold no function. */
 const data = `string number boolean undefined null unknown true false readonly in N Name Readonly Record Partial Uint8Array
