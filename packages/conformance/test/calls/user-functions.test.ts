@@ -9,7 +9,9 @@ import { otherRows } from "../support/user-functions-outside-calls.ts";
 import { testUserFunctions } from "../support/user-functions-suite.ts";
 
 test("every option that takes a function has a row", () => {
-  const packages = readdirSync(new URL("../../../", import.meta.url)).filter((name) => name !== "simulation");
+  const packages = readdirSync(new URL("../../../", import.meta.url)).filter(
+    (name) => !["conformance", "simulation"].includes(name),
+  );
   const tested = new Set([...callRows, ...otherRows].map(({ name }) => /^\w+\.\w+/.exec(name)?.[0]));
   const missing = functionOptions(packages).filter((option) => !tested.has(option));
   assert.deepEqual(missing, []);
