@@ -94,9 +94,9 @@ export class DnsLookup {
   readonly #timeoutMs: number;
   /** The fully qualified name that has records. No other name is queried until its records disappear. */
   #fullName: string | undefined;
-  /** By full name. */
+  /** Cached SRV answers, by fully qualified name. */
   #knownSrv = new Map<string, CachedAnswer<SrvRecord>>();
-  /** A key is `4` or `6`, a space and the full host name. */
+  /** Cached address answers, keyed by `4` or `6`, a space and the fully qualified host name. */
   #knownAddresses = new Map<string, CachedAnswer<AddressRecord>>();
 
   /** @param options `timeoutMs` is the timeout per query. Late answers are ignored. */
@@ -121,8 +121,8 @@ export class DnsLookup {
     keepOnly(this.#knownSrv, (name) => name === fullName);
     keepOnly(this.#knownAddresses, (key) => names.has(key.slice(2)));
     const known = [...this.#knownSrv.values(), ...this.#knownAddresses.values()];
-    const keptSome = known.some(({ records, negativeCount }) => negativeCount > 0 && records?.length !== 0);
-    return round.finish(this.#endpoints(targets), keptSome);
+    const servedStale = known.some(({ records, negativeCount }) => negativeCount > 0 && records?.length !== 0);
+    return round.finish(this.#endpoints(targets), servedStale);
   }
 
   /**
@@ -142,7 +142,7 @@ export class DnsLookup {
     return undefined;
   }
 
-  /** The names to search. If the resolver throws, there are none, and the round has failed. */
+  /** Expands the name with the search domains. If the resolver throws, returns no names and fails the round. */
   #fullNames(round: Round): readonly string[] {
     const { name } = this.#query;
     if (ipVersion(name) !== 0) return [name];
@@ -245,10 +245,10 @@ class Round {
     }
   }
 
-  /** @param keptSome whether known records were kept although the answer was negative. */
-  finish(endpoints: readonly DnsEndpoint[] | undefined, keptSome: boolean): DnsRound {
+  /** @param servedStale whether known records were kept although the answer was negative. */
+  finish(endpoints: readonly DnsEndpoint[] | undefined, servedStale: boolean): DnsRound {
     const failures = this.#failures;
-    return { endpoints, ttlMs: this.#ttlMs, failures, retrySoon: keptSome || failures.length > 0 };
+    return { endpoints, ttlMs: this.#ttlMs, failures, retrySoon: servedStale || failures.length > 0 };
   }
 }
 

@@ -55,7 +55,7 @@ export interface DnsRegistryOptions {
   readonly maxInstances?: number | undefined;
   /** Maximum number of open `watch` iterators. Default 100,000. */
   readonly maxWatchers?: number | undefined;
-  /** Default: the process's clock. */
+  /** The clock for timers. Default: the system clock. */
   readonly clock?: Clock | undefined;
 }
 
@@ -186,9 +186,9 @@ class ServicePoller {
   #publishedKey: string | undefined;
   #publishedIds: ReadonlySet<string> = new Set();
   #failedRounds = 0;
-  /** When the last look-up began. */
+  /** Start time of the last lookup. */
   #startedAtMs = 0;
-  /** Why the last look-up gave no address. */
+  /** Why the last lookup returned no address. */
   obstacle: string | undefined;
   /** Whether a broken connection was reported since the last lookup began, so its answer may be outdated. */
   #isReported = false;

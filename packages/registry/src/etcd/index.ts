@@ -25,7 +25,7 @@ export interface EtcdRegistryOptions extends RemoteRegistryOptions {
   readonly user?: string | undefined;
   /** Password of `user`: a string, or a function that is called for each login. */
   readonly password?: Renewable<string> | undefined;
-  /** Certificates, for endpoints with `https:`. */
+  /** TLS settings for `https:` endpoints. */
   readonly tls?: RegistryTlsOptions | undefined;
   /** Prefix of every key. Default `pipit/`. Registries with different prefixes are isolated from each other. */
   readonly prefix?: string | undefined;

@@ -24,7 +24,7 @@ export interface GossipNodeOptions {
   readonly id: string;
   /** Address to bind, an IP address. */
   readonly host: string;
-  /** Port to bind for both UDP and TCP; 0 for any free one. */
+  /** Port to bind for both UDP and TCP; 0 for any free port. */
   readonly port: number;
   /** IP address advertised to other members. */
   readonly advertise: string;

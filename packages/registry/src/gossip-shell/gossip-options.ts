@@ -69,9 +69,9 @@ export interface GossipRegistryOptions {
   readonly maxWatchers?: number | undefined;
   /** Resolves a seed's host name. Default: the system resolver, which also reads the hosts file. */
   readonly lookup?: ((host: string) => Promise<readonly string[]>) | undefined;
-  /** Default: the process's clock, with the time in ms since 1970. */
+  /** The clock for timers, in ms since 1970. Default: the system clock. */
   readonly clock?: Clock | undefined;
-  /** Source of random numbers. With keys they must be unpredictable. Default: the system's. */
+  /** The random number generator, which must be cryptographically secure if `keys` is set. Default: the system's. */
   readonly random?: Random | undefined;
 }
 

@@ -65,7 +65,7 @@ export class GossipStreams {
     this.#server = builtin("node:net").createServer({ noDelay: true }, (socket) => this.#accept(socket));
   }
 
-  /** Binds a port and returns it. Port 0 means any free one. */
+  /** Binds a port and returns it. Port 0 selects any free port. */
   listen(port: number, host: string): Promise<number> {
     const server = this.#server;
     return new Promise((resolve, reject) => {
@@ -99,7 +99,7 @@ export class GossipStreams {
     return remoteAddress === undefined || remotePort === undefined ? undefined : peerAddress(remoteAddress, remotePort);
   }
 
-  /** Number of connections in both directions, including those that are not open yet. */
+  /** Number of inbound and outbound connections, including pending connections. */
   get connectionCount(): number {
     return this.#connections.size;
   }

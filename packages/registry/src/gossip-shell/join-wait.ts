@@ -32,7 +32,7 @@ export class JoinWait {
     });
   }
 
-  /** Starts to wait. */
+  /** Starts the join timeout. */
   start(timeoutMs: number): void {
     this.#arm(timeoutMs, () => {
       this.#options.onTimeout();

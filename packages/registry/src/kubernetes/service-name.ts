@@ -1,9 +1,9 @@
 /** A Service of Kubernetes, and which port of its pods to call. */
 export interface KubernetesService {
   readonly name: string;
-  /** Absent for the registry's own namespace. */
+  /** The namespace; undefined for the registry's default namespace. */
   readonly namespace: string | undefined;
-  /** A port's name or number. Absent for the only port. */
+  /** The port's name or number; undefined if the Service has a single port. */
   readonly port: string | number | undefined;
 }
 

@@ -8,7 +8,7 @@ export type StaticAddress = string | StaticInstance;
 
 /** A fixed instance. Absent fields get the defaults of {@link Registration}. */
 export interface StaticInstance extends Omit<Registration, "id" | "service"> {
-  /** Default: the address. */
+  /** The instance id. Default: the address. */
   readonly id?: string | undefined;
 }
 

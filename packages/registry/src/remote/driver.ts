@@ -16,7 +16,7 @@ export interface RemoteEntry {
  * every request must time out within seconds.
  */
 export interface RegistryDriver {
-  /** The server in error messages, such as `etcd at https://10.0.0.1:2379`. */
+  /** Describes the server in error messages, such as `etcd at https://10.0.0.1:2379`. */
   readonly server: string;
   /** How long the server keeps the entries of a crashed process, in milliseconds. */
   readonly ttlMs: number;
@@ -46,7 +46,7 @@ export interface WatchListener {
 export interface EntrySession {
   /** Resolves when the session, and with it all its entries, has expired on the server. */
   readonly ended: Promise<void>;
-  /** Writes an entry, or replaces it if the same owner wrote one with this service, id and generation. */
+  /** Writes an entry, replacing any entry of the same owner, service, id and generation. */
   put(entry: RemoteEntry): Promise<void>;
   /** Removes an entry. Does nothing if there is none. */
   remove(entry: RemoteEntry): Promise<void>;

@@ -139,7 +139,7 @@ export class EntryReconciler {
     void this.#run();
   }
 
-  /** Writes each entry that differs. Returns an error if one could not be written. */
+  /** Writes each outdated entry. Returns the error if a write failed. */
   async #writeAll(): Promise<unknown> {
     let refusal: unknown;
     for (const [key, slot] of this.#slots) {

@@ -30,7 +30,7 @@ export interface HttpRequest {
   readonly body?: string | undefined;
 }
 
-/** A response with its whole text. */
+/** A response with its complete body. */
 export interface HttpResponse {
   readonly status: number;
   readonly text: string;

@@ -10,7 +10,7 @@ export type RemoteRegistryEvent =
    * instances stay in use. `action` names the failed operation, such as `follow "greeter"`.
    */
   | { readonly type: "failed"; readonly action: string; readonly error: unknown; readonly count: number }
-  /** The first success after one or more failures. */
+  /** A request succeeded after one or more failures. */
   | { readonly type: "recovered"; readonly action: string }
   /** An entry of the service cannot be parsed and is ignored. */
   | { readonly type: "entryIgnored"; readonly service: string; readonly name: string; readonly error: unknown }
@@ -30,9 +30,9 @@ export interface RemoteRegistryOptions {
   readonly maxInstances?: number | undefined;
   /** Maximum number of open `watch` iterators. Default 100,000. */
   readonly maxWatchers?: number | undefined;
-  /** Default: the process's clock. */
+  /** The clock for timers. Default: the system clock. */
   readonly clock?: Clock | undefined;
-  /** Default: the system's random numbers. */
+  /** The random number generator, for backoff jitter and server order. Default: the system's. */
   readonly random?: Random | undefined;
 }
 

@@ -5,7 +5,7 @@ import type { Clock } from "../system/clock.ts";
 /** A value, or a function that returns the current value, so that rotated credentials apply without a restart. */
 export type Renewable<T> = T | (() => T | Promise<T>);
 
-/** Functions are called at most this often, in milliseconds. */
+/** Minimum interval between reloads of a {@link Renewable}, in milliseconds. */
 const minReloadMs = 1_000;
 
 /**
@@ -38,7 +38,10 @@ export interface Credentials {
   readonly password: () => Promise<string>;
 }
 
-/** The credentials of the options `user` and `password`, if they are given. @throws TypeError if only one is */
+/**
+ * Returns the credentials from the options, if set.
+ * @throws TypeError unless both or neither are set
+ */
 export function credentialsOf(
   { user, password }: { readonly user?: string | undefined; readonly password?: Renewable<string> | undefined },
   clock: Clock,

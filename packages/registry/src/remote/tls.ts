@@ -9,9 +9,9 @@ export interface RegistryTlsOptions {
   readonly cert?: Renewable<string | Uint8Array> | undefined;
   /** PEM text of the private key of `cert`. */
   readonly key?: Renewable<string | Uint8Array> | undefined;
-  /** Decrypts `key`. */
+  /** The passphrase that decrypts `key`. */
   readonly passphrase?: string | undefined;
-  /** The name that the server's certificate must be for. Default: the host of the address. */
+  /** The name to verify in the server's certificate. Default: the host of the address. */
   readonly serverName?: string | undefined;
 }
 

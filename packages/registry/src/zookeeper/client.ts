@@ -291,7 +291,7 @@ class Watch {
   }
 }
 
-/** The result, or `undefined` if the server refuses the request with this code. */
+/** Returns the result, or `undefined` if the request fails with this error code. */
 async function unless<T>(code: number, request: Promise<T>): Promise<T | undefined> {
   try {
     return await request;

@@ -88,7 +88,10 @@ export class ZooKeeperConnection {
     this.#schedulePing();
   }
 
-  /** @param path for errors. @throws ZooKeeperError if the server refuses, Error if the connection breaks */
+  /**
+   * Sends a request; `path` is for error messages.
+   * @throws ZooKeeperError, or Error if the connection breaks
+   */
   request(operation: number, path: string, write: (to: JuteWriter) => void): Promise<JuteReader> {
     if (this.#error !== undefined) return Promise.reject(this.#error);
     this.#lastXid += 1;

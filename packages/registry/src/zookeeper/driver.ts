@@ -12,7 +12,7 @@ export interface ZooKeeperDriverOptions {
   readonly ttlMs: number;
 }
 
-/** Keeps entries in ZooKeeper: the ephemeral node `{root}/{service}/{id}:{generation}` has the entry as JSON. */
+/** Stores each entry as JSON in the ephemeral znode `{root}/{service}/{id}:{generation}`. */
 export function zooKeeperDriver({ client, server, root, ttlMs }: ZooKeeperDriverOptions): RegistryDriver {
   const folderOf = (service: string): string => `${root}/${pathPart(service)}`;
   return {

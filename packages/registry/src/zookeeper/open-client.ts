@@ -11,7 +11,7 @@ import { ZooKeeperClient } from "./client.ts";
 export interface ZooKeeperServerOptions {
   /** The ensemble's servers, such as `zk-1:2181`. Default `127.0.0.1:2181`. */
   readonly servers?: readonly string[] | undefined;
-  /** User for the scheme `digest`. Then only this user can read and write the entries. */
+  /** User name for `digest` authentication. Only this user can then read and write the entries. */
   readonly user?: string | undefined;
   /** Password of `user`: a string, or a function that is called for each connection. */
   readonly password?: Renewable<string> | undefined;

@@ -176,7 +176,7 @@ export class RecordStore {
     for (const entry of entries) {
       if (entry.version <= owner.recordVersion) continue;
       if (!owner.records?.has(entry.key) && this.#isFull(owner)) {
-        // Once is enough: the records of an owner within its limit fit when all tombstones are gone.
+        // One sweep is enough: without tombstones, a well-behaved owner's records are within the limit.
         if (!tombstonesDropped) this.dropTombstones(owner, Number.POSITIVE_INFINITY);
         tombstonesDropped = true;
         if (this.#isFull(owner)) continue;

@@ -21,7 +21,7 @@ const refuteIntervalMs = 100;
  * process can react to a new generation.
  */
 const earlierRunsMs = 50;
-/** The cluster notices any death within this many times `frozenTimeoutMs`. */
+/** Any failure is detected within this multiple of `frozenTimeoutMs`. */
 const deathNoticedFactor = 3;
 
 /** Another process that appears to have this node's id and would win the conflict. */

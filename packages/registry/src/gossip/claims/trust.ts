@@ -11,7 +11,7 @@ import type { Node } from "../node/node.ts";
 /** A packet that is not from a trusted sender, or was not encrypted for this process. */
 export interface UntrustedPacket {
   readonly peer: Peer;
-  /** Whether it was encrypted for this process. */
+  /** Whether the packet was encrypted for this process. */
   readonly addressed: boolean;
   readonly from: string;
   readonly byStream: boolean;

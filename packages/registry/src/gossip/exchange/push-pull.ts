@@ -30,7 +30,7 @@ const maxBuckets = 1_024;
 /** Maximum tombstones sent to a joining member, newest first, so that it can recognise stale updates. */
 const maxTombstones = 4_096;
 
-/** An exchange that this node has started. */
+/** State of a push/pull sync that this node started. */
 export interface Exchange {
   readonly to: string;
   readonly sequence: number;
@@ -57,7 +57,7 @@ export class PushPull {
   readonly #events: PushPullEvents;
   readonly #merger: ViewMerger;
   #current: Exchange | undefined;
-  /** When this node last started an exchange. */
+  /** When this node last started a sync. */
   lastStartMs: number = Number.NEGATIVE_INFINITY;
   #servedSinceMs = Number.NEGATIVE_INFINITY;
   #served = 0;
@@ -159,7 +159,7 @@ export class PushPull {
     this.#send(MessageType.syncEntries, sequence, members, 0, { count, differing }, from, salt);
   }
 
-  /** Whether one more exchange may be answered in this interval. */
+  /** Whether the rate limit allows serving another sync in this interval. */
   #mayServe(nowMs: number): boolean {
     if (nowMs - this.#servedSinceMs >= this.#node.timing.syncIntervalMs) {
       this.#servedSinceMs = nowMs;
@@ -258,7 +258,7 @@ export class PushPull {
     if (toPush.size > 0) this.#send(MessageType.syncPush, exchange.sequence, [...toPush], 0, undefined, from, salt);
   }
 
-  /** Live members in the buckets that differ which the peer has not listed. */
+  /** Returns the live members of the differing buckets that the peer did not list. */
   #unlisted({ comparison, buckets, bucketMask }: Exchange): Member[] {
     return this.#node.table.live.filter(
       (member) => !comparison.seen.has(member) && (bucketMask < 0 || buckets?.has(member.idHash & bucketMask) === true),

@@ -23,7 +23,7 @@ export class Reconciler {
   readonly #exchange: PushPull;
   readonly #pinger: Pinger;
   #seeds: readonly string[];
-  /** The member last found at a seed's address, so that not all members are searched each time. */
+  /** Cache of the member at each seed address, to avoid scanning all members. */
   readonly #memberAtSeed = new Map<string, Member>();
   readonly #timer: Deadline;
   #joined = false;
@@ -168,7 +168,7 @@ export class Reconciler {
     return found !== undefined;
   }
 
-  /** Called for each ack: compares the sender's view hash with this node's, and starts an exchange if needed. */
+  /** Compares the view hash in an ack with the local hash, and starts a sync if needed. */
   onPeerView(member: Member, hashHigh: number, hashLow: number, quietRounds: number, nowMs: number): void {
     const node = this.#node;
     const timing = node.timing;

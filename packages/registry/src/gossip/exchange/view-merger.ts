@@ -35,7 +35,7 @@ export function emptyComparison(): Comparison {
 }
 
 export interface ViewMergerEvents {
-  /** Applies an update from an exchange. Returns whether it changed the view. */
+  /** Applies an update from a sync. Returns whether it changed the view. */
   apply(update: Update, gossip: boolean, nowMs: number): boolean;
   probeNow(member: Member, nowMs: number): void;
   /** A peer knows records of this node's generation that this process never wrote. */

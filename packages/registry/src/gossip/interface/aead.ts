@@ -17,7 +17,7 @@ export interface PacketKey {
   open(counter: number, associated: Uint8Array, sealed: Uint8Array): Uint8Array | undefined;
 }
 
-/** Derives keys. */
+/** Key derivation for packet encryption. */
 export interface Aead {
   /** HKDF-SHA-256 of the cluster key with the sender's 128-bit salt. */
   derive(clusterKey: Uint8Array, salt: Uint8Array): PacketKey;

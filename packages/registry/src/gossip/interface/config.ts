@@ -23,7 +23,7 @@ export interface GossipConfig {
   readonly seeds?: readonly string[] | undefined;
   /** False makes an observer: it is not probed, owns no records, and no member knows of it. Default true. */
   readonly member?: boolean | undefined;
-  /** Cluster keys of 32 bytes. The first one encrypts, all decrypt. Needs `aead`. Default: no encryption. */
+  /** Cluster keys of 32 bytes. The first key encrypts; all keys decrypt. Needs `aead`. Default: no encryption. */
   readonly keys?: readonly Uint8Array[] | undefined;
   readonly aead?: Aead | undefined;
   /** Overrides for the default timing. */
@@ -41,7 +41,7 @@ export interface GossipTiming {
   ackTimeoutMs: number;
   /** Time after which an unanswered probe fails. Allows two TCP retransmissions (the first after 200 ms). */
   probeTimeoutMs: number;
-  /** On a network that loses datagrams, a failed probe is repeated once before the member becomes suspect. */
+  /** Whether a failed probe is retried once on a lossy network before the member becomes suspect. */
   retryWhenLossy: boolean;
   /** Number of members asked for an indirect ping (SWIM's k). */
   indirectCount: number;
@@ -58,7 +58,7 @@ export interface GossipTiming {
   witnessGraceMs: number;
   /** False: a member is declared dead when the suspicion times out, as in SWIM. Only for control experiments. */
   confirmBeforeKill: boolean;
-  /** Peers that are asked in each round before a member is declared dead. */
+  /** Number of peers queried per confirmation round, before a member is declared dead. */
   confirmPeers: number;
   /** How long to wait for the queried peers, each of which pings the suspect. */
   confirmTimeoutMs: number;
@@ -86,7 +86,7 @@ export interface GossipTiming {
   syncDisagreeMs: number;
   /** Minimum interval between syncs started by one member. */
   syncIntervalMs: number;
-  /** False: members exchange whole views all the time, even if they agree. Only for control experiments. */
+  /** False: members sync their full views periodically, even if they match. Only for control experiments. */
   syncGate: boolean;
   /** Interval between attempts to reach a dead member or a seed. */
   reconnectPeriodMs: number;
@@ -102,13 +102,13 @@ export interface GossipTiming {
   reportIntervalMs: number;
   /** False: members keep no streams open to their neighbours on the ring. Only for control experiments. */
   ringWatch: boolean;
-  /** Period at which a member looks for its neighbours on the ring. */
+  /** Interval at which a member recomputes its neighbours on the ring. */
   ringPeriodMs: number;
   /** Keepalive interval for streams to ring neighbours, so that neither end closes them as idle. */
   ringTouchMs: number;
   /** Maximum datagram size. Larger datagrams risk IP fragmentation, which increases loss. */
   maxDatagramBytes: number;
-  /** Largest stream message accepted. */
+  /** Maximum size of a received stream message. */
   maxStreamBytes: number;
   /** Maximum encoded size of a local record, including its key. */
   maxRecordBytes: number;

@@ -135,7 +135,7 @@ export interface GossipCore {
   /** Replaces the seeds, each a `host:port`. */
   setSeeds(seeds: readonly string[]): void;
   /**
-   * Replaces the keys. The first one encrypts, all of them decrypt.
+   * Replaces the keys. The first key encrypts; all keys decrypt.
    *
    * @throws TypeError if the core was created without keys.
    */
@@ -152,7 +152,7 @@ export interface GossipCore {
   viewHash(): string;
   /** Lifeguard's local health multiplier, from 0 (healthy) to 8 (very slow). */
   readonly localHealth: number;
-  /** Number of remembered members in any state, and how many of them are dead or left. */
+  /** Number of known members in any state, and how many are dead or have left. */
   readonly size: { readonly members: number; readonly tombstones: number };
   readonly self: MemberView;
   readonly stats: GossipStats;

@@ -11,7 +11,7 @@ import type { MemberView } from "../interface/types.ts";
 /** A suspicion against a member, as this node knows it. */
 export interface Suspicion {
   startMs: number;
-  /** Id hashes of the members that suspect it, the first one included. */
+  /** Id hashes of all members that suspect this member. */
   readonly accusers: number[];
   /** Whether this node is one of the accusers. */
   byThisNode: boolean;
@@ -27,7 +27,7 @@ export class Member {
   address: string;
   salt: Uint8Array | undefined;
   generation: number;
-  /** Probes in a row that were answered only by stream. */
+  /** Number of consecutive probes that were acked only over TCP. */
   streamOnlyAnswers = 0;
   readonly id: string;
   readonly idHash: number;
@@ -67,7 +67,7 @@ export class Member {
     this.extra = update.extra;
   }
 
-  /** Alive or suspect. */
+  /** Whether the member is alive or suspect. */
   get live(): boolean {
     return this.rank <= Rank.suspect;
   }

@@ -21,7 +21,7 @@ export class ProbeOrder {
     this.#randomBelow = randomBelow;
   }
 
-  /** Members in the order, including those that are gone. */
+  /** Number of members in the probe order, including dead members. */
   get size(): number {
     return this.#order.length;
   }

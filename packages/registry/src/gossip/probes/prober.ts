@@ -209,7 +209,7 @@ export class Prober {
       node.endDatagram(helper.address, helper.salt);
     }
     probe.helpers = helpers.length;
-    // A second ping: it halves the share of probes that fail only because of packet loss.
+    // A second direct ping halves the false failures caused by packet loss.
     this.#pinger.ping(member, probe.sequence);
     if (node.timing.streamPing && !probe.isReported) {
       this.#pinger.streamPing(member, probe.sequence, false);

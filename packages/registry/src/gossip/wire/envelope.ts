@@ -116,12 +116,12 @@ export class Envelope {
     if (keys !== undefined) this.setKeys(keys);
   }
 
-  /** Bytes before the body. */
+  /** Size of the packet header. */
   get headerBytes(): number {
     return this.salt === undefined ? plainHeaderBytes : sealedHeaderBytes;
   }
 
-  /** Bytes after the body. */
+  /** Size of the packet trailer (the authentication tag). */
   get trailerBytes(): number {
     return this.salt === undefined ? 0 : aeadTagBytes;
   }

@@ -15,7 +15,7 @@ export function mix(h: number): number {
   return x ^ (x >>> 16);
 }
 
-/** The hash `h` continued with `value`. */
+/** Mixes `value` into the hash `h`. */
 export function fold(h: number, value: number): number {
   return mix(Math.imul(h, 31) + value + 0x9e3779b9);
 }

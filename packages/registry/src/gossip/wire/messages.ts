@@ -94,7 +94,7 @@ export function endMessage(writer: Writer, start: number): void {
   writer.patchU16(start - 2, writer.pos - start);
 }
 
-/** Type and length of a message. */
+/** Size of a message header: type and length. */
 export const messageHeaderBytes = 3;
 
 /** Writes the tag of a member. */
@@ -161,7 +161,7 @@ export function emptyUpdate(): Update {
   };
 }
 
-/** Writes one member of an exchange of views: the version of its records, and its update with the length before it. */
+/** Writes a sync entry: the member's record version and its length-prefixed update. */
 export function writeEntry(writer: Writer, recordVersion: number, update: Update): void {
   writer.u32(recordVersion);
   const at = writer.pos;
@@ -170,7 +170,7 @@ export function writeEntry(writer: Writer, recordVersion: number, update: Update
   writer.patchU16(at, writer.pos - at - 2);
 }
 
-/** Reads one member of an exchange. Returns the version of its records, or −1 if it is malformed. */
+/** Reads a sync entry. Returns the member's record version, or −1 if the entry is malformed. */
 export function readEntry(reader: Reader, into: Update): number {
   const recordVersion = reader.u32();
   const length = reader.u16();
