@@ -1,6 +1,6 @@
 /**
- * Parts that other packages of Pipit build their own formats from, so that all formats refuse the same values with the same errors. They are
- * not for users: any release may change them.
+ * Building blocks for Pipit's other wire formats, so that all formats reject the same values with the same errors. Not
+ * public API: any release may change them.
  */
 export { classNameOf, describeValue, fieldSegment } from "./bytes/codec-error.ts";
 export { mayCompile } from "./engine/compile.ts";

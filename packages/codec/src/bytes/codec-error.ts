@@ -1,22 +1,21 @@
 /**
- * Why a codec refused a value, bytes or a schema: all values of {@link CodecError.code}.
+ * The reason that a value, a message or a schema was rejected. See {@link CodecError.code}.
  *
- * - `type`: a value of another type than the schema has (encode)
- * - `range`: a number, length or date outside the range of its type (both)
+ * - `type`: the value's type does not match the schema (encode)
+ * - `range`: a number, length or date is out of range for its type (both)
  * - `missing`: a required field is absent (encode)
  * - `variant`: an unknown enumeration value or union tag (both)
- * - `text`: a key with a lone surrogate, which UTF-8 cannot represent (encode), or bytes that are not UTF-8 (decode)
+ * - `text`: a key has a lone surrogate, which UTF-8 cannot represent (encode), or the bytes are not UTF-8 (decode)
  * - `cycle`: the value contains itself (encode)
- * - `depth`: nested deeper than the limit (both)
- * - `truncated`: the bytes end inside the value (decode)
+ * - `depth`: the nesting limit is exceeded (both)
+ * - `truncated`: the input ends in the middle of a value (decode)
  * - `trailing`: bytes are left over after the value (decode)
- * - `malformed`: bytes that no encoder writes: unused bits set, over-long integers, duplicate keys, reserved values
- *   (decode)
- * - `limit`: a value that would take much more memory than its bytes, or past a limit set by an option (both)
- * - `schema`: an invalid schema, or one past the limits for schemas
- * - `incompatible`: a writer's schema whose values this reader cannot read
- * - `invalid`: a decoded value that the validator of `checked` refused
- * - `getter`: code of the value itself (a getter, a proxy, an iterator) threw while it was encoded; see `cause`
+ * - `malformed`: an invalid encoding: unused bits set, over-long integers, duplicate keys, reserved values (decode)
+ * - `limit`: the value would take far more memory than its encoded size, or exceeds a configured limit (both)
+ * - `schema`: the schema is invalid or exceeds the schema limits
+ * - `incompatible`: the reader cannot read values of the writer's schema
+ * - `invalid`: the validator of `checked` rejected a decoded value
+ * - `getter`: a getter, proxy or iterator of the value threw during encoding; see `cause`
  */
 export type CodecErrorCode =
   | "type"
@@ -35,22 +34,21 @@ export type CodecErrorCode =
   | "invalid"
   | "getter";
 
-/** Marks the errors of all copies of this package. */
+/** Identifies a CodecError across multiple installed copies of this package. */
 const brand: symbol = Symbol.for("@pipit/codec.CodecError");
 
 /**
- * The only error that this package throws for wrong values, bytes and schemas. Its message is `path: detail`, such as
- * `$.orders[3].price: expected f64, got string "x"`. Nothing is left half done: a writer is back at the position where
- * it was.
+ * The error thrown for invalid values, bytes and schemas. Its message is `path: detail`, such as
+ * `$.orders[3].price: expected f64, got string "x"`. After a failed encode, the writer's position is unchanged.
  *
- * `instanceof` also holds for errors of another copy of this package.
+ * `instanceof` also matches errors from another copy of this package.
  */
 export class CodecError extends Error {
-  /** The reason, for programs. */
+  /** The machine-readable reason. */
   declare readonly code: CodecErrorCode;
-  /** Where in the value the error is: `$` is the whole value, then `.field`, `["odd field"]`, `[index]`. */
+  /** The location of the error in the value: `$` is the root, followed by `.field`, `["odd field"]` or `[index]`. */
   declare readonly path: string;
-  /** Where in the bytes decoding failed, counted from the start of the message. Absent for errors of encoding. */
+  /** The byte offset in the message at which decoding failed. Undefined for encoding errors. */
   declare readonly offset: number | undefined;
   /** The message without the path. */
   declare readonly detail: string;
@@ -72,19 +70,17 @@ export function isCodecError(value: unknown): value is CodecError {
   return typeof value === "object" && value !== null && brand in value;
 }
 
-/**
- * A field in the path of an error: `.name`, or `["name"]` if the name is not an identifier. Cut after 64 characters.
- */
+/** Formats a field for an error path: `.name`, or `["name"]` for a non-identifier. Truncates at 64 characters. */
 export function fieldSegment(name: string): string {
   return /^[A-Za-z_$][\w$]{0,63}$/.test(name) ? `.${name}` : `[${quote(name, 64)}]`;
 }
 
-/** The built-in class of a value, such as `Object`, `Map` or `Date`. Also works for objects of another realm. */
+/** Returns the built-in class of a value, such as `Object`, `Map` or `Date`. Works across realms. */
 export function classNameOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice(8, -1);
 }
 
-/** A value as error messages name it: with its type, and with the value itself if that is short. */
+/** Describes a value for an error message: its type, and the value itself if it is short. */
 export function describeValue(value: unknown): string {
   if (value === null || typeof value === "boolean") return String(value);
   if (typeof value === "string") return `string ${quote(value, 40)}`;

@@ -1,16 +1,16 @@
 import { CodecError, type CodecErrorCode, describeValue, isCodecError } from "./codec-error.ts";
 
-/** Marks faults, also those that another copy of this package threw. */
+/** Identifies a Fault across multiple installed copies of this package. */
 const brand: symbol = /* @__PURE__ */ Symbol.for("@pipit/codec.Fault");
 
 /**
- * What is thrown while a value is encoded or decoded. Each container on the way out adds its part of the path, and
- * `toCodecError` makes a {@link CodecError} of it. It is not an `Error` itself, as a stack trace takes time to make.
+ * The internal exception of encoding and decoding. Each enclosing container adds its path segment, and `toCodecError`
+ * converts it to a {@link CodecError}. It does not extend `Error`, because capturing a stack trace is slow.
  */
 export class Fault {
   declare readonly code: CodecErrorCode;
   declare readonly detail: string;
-  /** Parts of the path, the innermost first. */
+  /** Path segments, innermost first. */
   readonly path: string[] = [];
   declare cause: unknown;
 
@@ -31,41 +31,36 @@ export function fail(code: CodecErrorCode, detail: string): never {
   throw new Fault(code, detail);
 }
 
-/** Refuses `value`, where `what` was expected. `undefined` counts as missing. */
+/** Throws "expected `what`, got `value`". The code is `missing` if `value` is `undefined`. */
 export function expected(what: string, value: unknown, code: CodecErrorCode = "type"): never {
   fail(value === undefined ? "missing" : code, `expected ${what}, got ${describeValue(value)}`);
 }
 
-/**
- * Refuses `value`, where a number of the type `what` was expected: numbers as out of range, all else as of a wrong
- * type.
- */
+/** Like {@link expected}, for a numeric type: the code is `range` if `value` is numeric, and `type` otherwise. */
 export function expectedNumber(what: string, value: unknown): never {
   expected(what, value, typeof value === "number" || typeof value === "bigint" ? "range" : "type");
 }
 
-/** Refuses bytes that end too soon. */
+/** Throws a `truncated` fault: the input ends too early. */
 export function failTruncated(): never {
   fail("truncated", "the bytes end inside the value");
 }
 
-/** Adds a part to the path of an error, and returns it to be thrown again. */
+/** Adds a segment to an error's path, and returns the error for rethrowing. */
 export function withSegment(error: unknown, segment: string): unknown {
   const fault = isFault(error) ? error : toFault(error);
   fault.path.push(segment);
   return fault;
 }
 
-/** The public error for anything that was thrown while encoding or decoding. */
+/** Converts anything thrown during encoding or decoding to the public {@link CodecError}. */
 export function toCodecError(error: unknown, offset?: number): CodecError {
   const { code, detail, path, cause } = isFault(error) ? error : toFault(error);
   const where = `$${path.reverse().join("")}`;
   return new CodecError(code, detail, where, offset, cause === undefined ? undefined : { cause });
 }
 
-/**
- * Makes a fault of any other error: one of an inner codec, a stack overflow, or one that a getter of the value threw.
- */
+/** Converts a nested codec's error, a stack overflow, or an exception from a getter to a fault. */
 function toFault(error: unknown): Fault {
   if (isCodecError(error)) {
     const fault = new Fault(error.code, error.detail);

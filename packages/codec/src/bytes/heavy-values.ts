@@ -1,19 +1,19 @@
 /**
- * Counts the values that take a hundred times their bytes in memory, and as long to make as a long text: byte strings, typed arrays, Maps
- * and Sets. Without a limit a message of nothing but empty ones would take gigabytes. Encoding has the same limit as decoding, so that
- * whatever encodes also decodes.
+ * Limits the number of *heavy values* per message: byte strings, typed arrays, Maps and Sets. They are slow to create
+ * and take about 100 times their encoded size in memory, so a message full of empty ones could take gigabytes. The
+ * encoder applies the same limit, so that every encoded message can be decoded.
  */
 import { fail } from "./fault.ts";
 
-/** How many heavy values any message may have. Each takes a byte, so only longer messages need a look at the count. */
+/** The heavy values allowed in any message. Each takes at least a byte, so only longer messages need checking. */
 const minHeavyValues = 1_048_576;
-/** Longer messages may have one for each so many bytes. */
+/** Longer messages may contain one heavy value per this many bytes. */
 const bytesPerHeavyValue = 4;
 
-/** How many heavy values there were since the process began, and at which number decoding stops. */
+/** The process-wide count of heavy values, and the count at which the current decode fails. */
 const seen: { count: number; stop: number } = { count: 0, stop: Infinity };
 
-/** How many heavy values a message of this size may have. */
+/** The maximum number of heavy values in a message of `size` bytes. */
 function heavyValuesIn(size: number): number {
   return Math.max(minHeavyValues, Math.floor(size / bytesPerHeavyValue));
 }
@@ -22,32 +22,32 @@ function refuse(): never {
   fail("limit", "more byte strings, typed arrays, Maps and Sets than the message's size allows");
 }
 
-/** Counts a heavy value, before it is made or written. */
+/** Counts a heavy value. Call it before the value is created or written. */
 export function countHeavyValue(): void {
   if (++seen.count > seen.stop) refuse();
 }
 
-/** How many there were so far: for {@link checkHeavyValues}, and to read the same bytes again. */
+/** The current count, for {@link checkHeavyValues} and {@link recountHeavyValues}. */
 export function heavyValuesSoFar(): number {
   return seen.count;
 }
 
-/** Forgets what was counted after `count`. */
+/** Resets the counter to `count`, before the same bytes are decoded again. */
 export function recountHeavyValues(count: number): void {
   seen.count = count;
 }
 
-/** Whether that is why decoding ended. The same bytes are then not read again to say where: that would take as long once more. */
+/** Whether the limit stopped decoding. If so, the slow second pass that finds the error's path is skipped. */
 export function hadTooManyHeavyValues(): boolean {
   return seen.count > seen.stop;
 }
 
-/** Refuses a message that was written if it has too many. `before` is how many there were before it. */
+/** Throws if the message just written has too many heavy values. `before` is the count at its start. */
 export function checkHeavyValues(before: number, size: number): void {
   if (size > minHeavyValues && seen.count - before > heavyValuesIn(size)) refuse();
 }
 
-/** Begins to read a message. Returns what {@link endHeavyValues} takes at its end, as a default may read another one meanwhile. */
+/** Sets the limit for a message. Returns the previous limit for {@link endHeavyValues}, because decodes can nest. */
 export function beginHeavyValues(size: number): number {
   const { stop } = seen;
   if (size > minHeavyValues) seen.stop = seen.count + heavyValuesIn(size);

@@ -1,12 +1,12 @@
 let lastBytes: Uint8Array | undefined;
-/** Length of `lastBytes` when its view was made: it changes with the size of a resizable buffer. */
+/** The length of `lastBytes` when its view was created. It can change if the buffer is resizable. */
 let lastLength = 0;
 let lastView: DataView;
 
-/** Views of longer arrays are not kept, as a view keeps the memory of its array alive. */
+/** Views of longer arrays are not cached, because a view keeps its array's memory alive. */
 const maxCachedBytes = 65_536;
 
-/** A view of all of `bytes`. The last view is kept, for callers that read one array several times. */
+/** Returns a `DataView` of `bytes`. The last view is cached, for callers that read one array repeatedly. */
 export function viewOf(bytes: Uint8Array): DataView {
   if (lastBytes !== bytes || lastLength !== bytes.length) {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -18,7 +18,7 @@ export function viewOf(bytes: Uint8Array): DataView {
   return lastView;
 }
 
-/** A window on received bytes, with one message between `pos` and `end`. Decoding moves `pos`. */
+/** A window on received bytes that holds one message between `pos` and `end`. Decoding advances `pos`. */
 export class Reader {
   declare bytes: Uint8Array;
   declare view: DataView;
@@ -30,7 +30,7 @@ export class Reader {
   }
 
   /**
-   * Moves the window to other bytes. The view is kept if they are the same memory, as with messages in one chunk.
+   * Points the reader at other bytes. Reuses the `DataView` if the memory is the same, as for messages in one chunk.
    *
    * @throws RangeError when `start` or `end` is outside `bytes`
    */

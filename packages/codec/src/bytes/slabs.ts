@@ -2,33 +2,32 @@ import { makeUntransferable } from "./untransferable.ts";
 import { startNewBuffer, Writer } from "./writer.ts";
 
 /**
- * Size of the smallest slabs: buffers that the messages of `encode` share. Slabs have 64 KiB, 512 KiB or 4 MiB, so that
- * at least three messages fit into one; larger messages have buffers of their own. To allocate a buffer takes as long
- * as to write some kilobytes, and each is more work for the garbage collector.
+ * The smallest slab size. Slabs are buffers shared by the messages that `encode` returns, because allocating a buffer
+ * costs as much as writing several kilobytes and adds garbage collection work. Slabs are 64 KiB, 512 KiB or 4 MiB, so
+ * that at least three messages fit in each. Larger messages get their own buffer.
  */
 const smallestSlabBytes = 65_536;
 
 /**
- * The writer for each size of slab. It is taken out while an `encode` uses it, so that an `encode` inside another (in a
- * getter) makes its own. The writers are kept, and get one slab after the other: V8 has to record each reference from
- * an old object to a new one, and new writers would add to these.
+ * One writer per slab size. It is removed while in use, so that a nested `encode` (from a getter) creates its own.
+ * Writers are reused across slabs: new writers would add old-to-new references, each of which V8 has to record.
  */
 const slabWriters: (Writer | undefined)[] = [];
 
-/** Whether messages can share slabs without harm: see {@link makeUntransferable}. If not, each is copied. */
+/** Whether messages can safely share slabs: see {@link makeUntransferable}. If not, each message is copied. */
 let canShare = true;
 
-/** What writes the messages. */
+/** The part of a codec that {@link Slabs} needs. */
 interface MessageWriter {
   encodeTo(writer: Writer, value: unknown): void;
 }
 
 /** Encodes the messages of one codec into slabs, which all codecs share. */
 export class Slabs {
-  /** How many bytes the next message may take, estimated from those before. It decides only which buffer is used. */
+  /** The expected size of the next message, estimated from earlier messages. It only selects the slab size. */
   #sizeHint = 128;
 
-  /** The bytes of a message. `copy` gives them a buffer of their own. */
+  /** Encodes a message. With `copy`, the result gets its own buffer. */
   encode(codec: MessageWriter, value: unknown, copy: boolean): Uint8Array {
     const hint = this.#sizeHint;
     // The limits are thirds of the slab sizes.
@@ -48,11 +47,11 @@ export class Slabs {
     }
     const size = writer.pos - start;
     const wanted = size + (size >> 3) + 64;
-    // The estimate goes down slowly, as sizes vary; but fast after a very long message, or short ones would go on
-    // taking megabytes each.
+    // The estimate decays slowly because sizes vary, but quickly after a huge message: otherwise the small messages
+    // that follow would take megabytes each.
     this.#sizeHint = Math.max(hint - (hint >> (wanted * 64 < hint ? 1 : 6)), wanted);
     const message = new Uint8Array(writer.buffer, start, size);
-    // A short message in a large slab is copied, too: the slab is freed only when no message in it is used any more.
+    // Also copy a small message out of a large slab, which it would otherwise keep alive.
     const isLarge = writer.bytes.length > smallestSlabBytes + size * 64;
     return copy || isLarge || (slabBytes > 0 && !canShare) ? new Uint8Array(message) : message;
   }

@@ -1,7 +1,4 @@
-/**
- * Converts text between strings and Latin-1, UTF-8 and UTF-16. Uses the native methods of `Buffer` if there is one,
- * else portable code.
- */
+/** Converts strings to and from Latin-1, UTF-8 and UTF-16, with the native `Buffer` methods where available. */
 import { fail } from "./fault.ts";
 
 /** The methods that `write` and `toString` of Node's `Buffer` call for each encoding. */
@@ -19,57 +16,51 @@ interface Globals {
   readonly TextEncoder: new () => { encodeInto(text: string, bytes: Uint8Array): { written: number } };
 }
 
-/** For shorter text a loop over its characters is faster than a native call. Measured on Node 20. */
+/** Below this length, a JavaScript loop is faster than a native call. Measured on Node 20. */
 const loopChars = 24;
-/**
- * From this length on it is faster to search text for wide characters and then copy it than to convert it to UTF-8.
- * Measured on Node 20.
- */
+/** From this length, scanning for wide characters and copying is faster than UTF-8 conversion. Measured on Node 20. */
 const longChars = 1024;
-/** Without native methods, strings are made in pieces of this many bytes. */
+/** Without native methods, strings are built in chunks of this many bytes. */
 const pieceBytes = 8192;
 
 const { Buffer, TextEncoder } = globalThis as unknown as Globals;
-/** The native methods of `Buffer`. Browsers have none, and neither have its imitations there. */
+/** The native text methods of `Buffer`. Undefined in browsers, even with a `Buffer` polyfill. */
 export const native: NativeText | undefined = Buffer?.prototype.utf8Write && Buffer.prototype;
 /**
- * UTF-8 up to this size is read by a loop. Before Node 24 the loop takes a third of the time of the native method, at
- * any length. Since then that is vectorized, and faster for all but short text. `Float16Array` came with the same
- * version of V8, which is how this is told.
+ * UTF-8 up to this size is decoded by a loop. Before Node 24, the loop is three times as fast as the native method at
+ * any length. From Node 24, the native method is vectorized and wins except for short text. `Float16Array` shipped in
+ * the same V8 version, so it serves as the feature test.
  */
 const maxLoopBytes = "Float16Array" in globalThis ? 32 : 0x7fffffff;
-/** Matches text with a character past U+00FF. */
+/** Matches a character above U+00FF. */
 export const wideCharacter: RegExp = /[^\x00-\xff]/;
 
 /**
- * Whether `text` has a character past U+00FF. The first is checked before, as most such texts begin with one. For
- * strings that V8 stores with one byte per character, the pattern fails at once.
+ * Whether `text` has a character above U+00FF. Tests the first character first, because most wide strings start with a
+ * wide character. The regular expression fails immediately for V8's one-byte strings.
  */
 export function isWide(text: string): boolean {
   return text.charCodeAt(0) > 255 || wideCharacter.test(text);
 }
 
-/** Matches a lone surrogate: one half of a surrogate pair without the other. Hermes does not know `\p{Cs}`. */
+/** Matches a lone (unpaired) surrogate. Hermes does not support `\p{Cs}`. */
 const loneSurrogates = /[\ud800-\udfff]/gu;
 
-/**
- * The text with U+FFFD in place of each lone surrogate, as every encoder of UTF-8 writes it. Programs make such text when they cut an emoji in
- * half. Its length stays the same.
- */
+/** Replaces each lone surrogate (from cutting an emoji in half, say) with U+FFFD, as UTF-8 encoders do. */
 export function wellFormed(text: string): string {
   const { isWellFormed } = text as { isWellFormed?: () => boolean };
   return isWellFormed?.call(text) ? text : text.replace(loneSurrogates, "\ufffd");
 }
 
-/** Refuses text with a lone surrogate. */
+/** Throws if `text` contains a lone surrogate. */
 export function refuseLoneSurrogates(text: string): void {
   if (wellFormed(text) !== text) fail("text", "expected text, got a lone surrogate");
 }
 
 /**
- * Writes one byte for each character. The caller has reserved at least 4 bytes more than that.
+ * Writes one byte per character. The caller must reserve `text.length + 4` bytes.
  *
- * @returns the position after them, or -1 if a character is past U+00FF
+ * @returns the end position, or -1 if a character is above U+00FF
  */
 export function writeLatin1(bytes: Uint8Array, start: number, text: string): number {
   const units = text.length;
@@ -81,8 +72,8 @@ export function writeLatin1(bytes: Uint8Array, start: number, text: string): num
 
 function writeLatin1Natively(to: NativeText, bytes: Uint8Array, start: number, text: string): number {
   const units = text.length;
-  // If UTF-8 takes as many bytes as there are characters, the text is ASCII, and done. With 4 spare bytes no other text
-  // can be cut off at just this length. Long text is not tried as UTF-8, as to search and copy it is faster.
+  // If the UTF-8 size equals the length, the text is ASCII and already written. The 4 spare bytes rule out other text
+  // being truncated to exactly that size. For long text, scanning and copying is faster.
   if (units >= longChars || to.utf8Write.call(bytes, text, start) !== units) {
     if (isWide(text)) return -1;
     to.latin1Write.call(bytes, text, start);
@@ -96,7 +87,7 @@ export function writeUtf16(bytes: Uint8Array, view: DataView, start: number, tex
   else for (let i = 0; i < text.length; i++) view.setUint16(start + 2 * i, text.charCodeAt(i), true);
 }
 
-/** `bytes[start..end]` as text, from UTF-16. */
+/** Decodes `bytes[start..end]` as UTF-16. */
 export function readUtf16(bytes: Uint8Array, view: DataView, start: number, end: number): string {
   if (native !== undefined) return native.ucs2Slice.call(bytes, start, end);
   let text = "";
@@ -105,9 +96,8 @@ export function readUtf16(bytes: Uint8Array, view: DataView, start: number, end:
 }
 
 /**
- * Refuses UTF-16 with a lone surrogate. Most text has no unit from U+C000 on, where the surrogates are, and that is
- * faster to see in the bytes, two units at a time: both upper bits of a unit are set. Only text with such a unit is
- * checked as a string.
+ * Throws if UTF-16 text contains a lone surrogate. Surrogates have their two top bits set (U+C000 and up), which is
+ * rare and cheap to test in the bytes, two code units at a time. Only text with such a unit is checked as a string.
  */
 export function refuseLoneSurrogatesUtf16(view: DataView, start: number, end: number, text: string): void {
   let upperBits = 0;
@@ -135,22 +125,21 @@ export function refuseLoneSurrogatesUtf16(view: DataView, start: number, end: nu
   if ((upperBits & 0x80008000) !== 0) refuseLoneSurrogates(text);
 }
 
-/** `bytes[start..end]` as text, from UTF-8. Refuses invalid UTF-8. */
+/** Decodes `bytes[start..end]` as UTF-8. Throws if it is invalid. */
 export function readUtf8(bytes: Uint8Array, start: number, end: number): string {
-  // The native method is fast for ASCII in all versions. Whether long text is ASCII is estimated from some 16 of its
-  // bytes.
+  // The native method is fast for ASCII in all Node versions. Sample about 16 bytes to guess if long text is ASCII.
   const step = (end - start) >> 4;
   let sampleBits = step < 16 ? 0x80 : 0;
   if (sampleBits === 0) for (let i = start; i < end; i += step) sampleBits |= bytes[i] as number;
   if (native !== undefined && (sampleBits < 0x80 || end - start > maxLoopBytes)) {
     const text = native.utf8Slice.call(bytes, start, end);
-    // Node replaces invalid bytes with U+FFFD. Text with one may also be valid: the loop finds out.
+    // Node replaces invalid bytes with U+FFFD, which is also a valid character, so the loop has to decide.
     if (!text.includes("\ufffd")) return text;
   }
   return readUtf8ByLoop(bytes, start, end) ?? fail("text", "expected UTF-8");
 }
 
-/** Memory for the UTF-16 units of a piece of text, made at first use. */
+/** Scratch memory for one chunk of UTF-16 code units, allocated on first use. */
 let units: DataView | undefined;
 let unitBytes: Uint8Array;
 
@@ -164,7 +153,7 @@ function readUtf8ByLoop(bytes: Uint8Array, start: number, end: number): string |
   let text = "";
   let pos = start;
   while (pos < end) {
-    // One less than fits, as the last character may take two units.
+    // Leave one code unit spare, because the last character may take two.
     const stop = Math.min(end, pos + pieceBytes / 2 - 1);
     let size = 0;
     while (pos < stop) {
@@ -198,14 +187,14 @@ function readUtf8ByLoop(bytes: Uint8Array, start: number, end: number): string |
   return pos === end ? text : undefined;
 }
 
-/** Writes text without lone surrogates as UTF-8, as far as it fits. Returns the number of bytes. */
+/** Writes as much of `text` as fits, as UTF-8. Returns the number of bytes written. */
 export function writeUtf8(bytes: Uint8Array, pos: number, text: string): number {
   return native !== undefined
     ? native.utf8Write.call(bytes, text, pos)
     : new TextEncoder().encodeInto(text, bytes.subarray(pos)).written;
 }
 
-/** `bytes[start..end]` as text, from Latin-1. */
+/** Decodes `bytes[start..end]` as Latin-1. */
 export function readLatin1(bytes: Uint8Array, start: number, end: number): string {
   const size = end - start;
   if (size <= 12) return readTiny(bytes, start, size);

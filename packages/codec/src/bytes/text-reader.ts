@@ -3,20 +3,17 @@ import { fail, failTruncated } from "./fault.ts";
 import { viewOf } from "./reader.ts";
 import { readLatin1, readUtf8, readUtf16, refuseLoneSurrogatesUtf16 } from "./text-encodings.ts";
 
-/**
- * Narrow text is converted in pages of this size, from which strings are cut. A short string that is kept also keeps
- * its page in memory.
- */
+/** Narrow text is decoded in pages of this size, and strings are sliced from them. A slice keeps its page alive. */
 const pageBytes = 4096;
-/** Strings from this length on are converted by themselves. */
+/** Strings of at least this length are decoded individually. */
 const minDirectBytes = 1024;
 
-/** Longer wide text is cut from pages, too, as a short string would otherwise keep all of it. In UTF-16 units. */
+/** Wide text with more code units is also split into pages, so that a short slice does not keep all of it alive. */
 const maxWholeUnits = 32_768;
-/** Size of such a page, in UTF-16 units. */
+/** The page size for wide text, in UTF-16 code units. */
 const pageUnits = 4096;
 
-/** The same text in memory of its own: V8 makes a substring a reference to the whole string. */
+/** Copies a string. In V8, a substring is a reference that keeps the whole parent string alive. */
 function copyOf(text: string): string {
   return ` ${text}`.slice(1);
 }
@@ -25,27 +22,25 @@ function copyOf(text: string): string {
 export class TextReader {
   #bytes!: Uint8Array;
   #view: DataView | undefined;
-  /**
-   * Start and end of the narrow text that no string has taken. Compiled code takes narrow strings without this class.
-   */
+  /** The range of narrow text that is not consumed yet. Compiled code reads narrow strings without this class. */
   start = 0;
   end = 0;
-  /** The last page, and where it is in the bytes. */
+  /** The current page, and its byte range. */
   #page = "";
   #pageStart = 0;
   #pageEnd = 0;
-  /** The wide text, converted when a string first needs it. */
+  /** The wide text, decoded on first use. */
   #wide: string | undefined;
   #wideStart = 0;
   #wideEnd = 0;
   #utf16 = false;
-  /** The last page of a long wide text, and where it is in that. */
+  /** The current page of a long wide text, and its range in that text. */
   #widePage = "";
   #widePageStart = 0;
   #widePageEnd = 0;
-  /** How much of the wide text strings have taken. */
+  /** The number of wide code units consumed. */
   #wideTaken = 0;
-  /** Where the length begins that {@link #readLengthBackwards} has read. */
+  /** The start position of the length that {@link #readLengthBackwards} last read. */
   #lengthStart = 0;
 
   /** Finds the text sections of the message `bytes[start..end]`. Returns the position where its data ends. */
@@ -68,7 +63,7 @@ export class TextReader {
     return this.start;
   }
 
-  /** Does the same for a narrow text of more than 63 characters, or if there is wide text. */
+  /** The slow path of {@link open}: more than 63 narrow characters, or any wide text. */
   #openLong(start: number, end: number): number {
     const narrow = this.#readLengthBackwards(start, end);
     const narrowSize = Math.floor(narrow / 2);
@@ -126,7 +121,7 @@ export class TextReader {
     this.#wide ??= this.#readWide();
     const end = this.#wideTaken + units;
     if (end > this.#wide.length || this.#wideStart === this.#wideEnd) failTruncated();
-    // The whole text has no lone surrogate, so a string splits a pair only if the second half of one comes after it.
+    // The text has no lone surrogates, so a string splits a pair only if a low surrogate follows it.
     if (units === 0 || (end < this.#wide.length && (this.#wide.charCodeAt(end) & 0xfc00) === 0xdc00)) {
       fail("malformed", "wide string that is empty or splits a surrogate pair");
     }
@@ -135,7 +130,7 @@ export class TextReader {
     return this.#wide.length > maxWholeUnits ? this.#cutWide(this.#wide, start, end) : this.#wide.substring(start, end);
   }
 
-  /** A part of a long wide text which does not keep all of that in memory. */
+  /** Slices a long wide text without keeping all of it alive. */
   #cutWide(wide: string, start: number, end: number): string {
     if (end - start >= minDirectBytes) return copyOf(wide.substring(start, end));
     if (end > this.#widePageEnd) {
@@ -146,7 +141,7 @@ export class TextReader {
     return this.#widePage.substring(start - this.#widePageStart, end - this.#widePageStart);
   }
 
-  /** Converts the wide section, and checks it. */
+  /** Decodes and validates the wide section. */
   #readWide(): string {
     const bytes = this.#bytes;
     const start = this.#wideStart;
@@ -158,13 +153,13 @@ export class TextReader {
     return text;
   }
 
-  /** Ends the message. Refuses text that no string has taken. */
+  /** Finishes the message. Throws if any text is unconsumed. */
   close(): void {
     if (this.start !== this.end) fail("trailing", "text is left over that no string took");
     this.closeWide();
   }
 
-  /** Ends the wide text. Compiled code calls only this, as it takes narrow strings itself. */
+  /** Finishes the wide text. Compiled code calls only this method, because it reads narrow strings itself. */
   closeWide(): void {
     const taken = this.#wide?.length;
     // Compiled code reuses its reader, which would otherwise keep the message in memory.

@@ -1,9 +1,8 @@
 /**
- * Writes the text sections at the end of a message (docs/codec-format.md, section 5). They have the characters of all
- * strings, so that one native call converts the text of a message, and not one for each string.
+ * Writes the text sections at the end of a message (docs/codec-format.md, section 5). They hold the characters of all
+ * strings, so that one native call converts a whole message instead of one call per string.
  *
- * *Narrow* text has no character past U+00FF, *wide* text has some. A *unit* is one element of a JavaScript string: 16
- * bits of UTF-16.
+ * *Narrow* text has no character above U+00FF; *wide* text has at least one. A *unit* is a UTF-16 code unit.
  */
 import {
   refuseLoneSurrogates,
@@ -14,19 +13,16 @@ import {
 } from "./text-encodings.ts";
 import type { Writer } from "./writer.ts";
 
-/** How many units of a wide text decide between UTF-8 and UTF-16. A part of the format. */
+/** The number of code units sampled to choose between UTF-8 and UTF-16. Part of the wire format. */
 const sampleUnits = 256;
-/**
- * Generated code collects narrow text in strings of about this length. V8 allocates much longer ones in new memory
- * pages of their own each time.
- */
+/** Generated code collects narrow text in strings of about this length: V8 allocates new pages for much longer ones. */
 export const textPieceLength = 16_384;
 
 /**
  * Writes both text sections and their lengths at `start`.
  *
  * @param pieces earlier parts of the narrow text, if it was collected in several strings
- * @returns the position after them, or -1 if `narrow` or `pieces` has a wide character
+ * @returns the end position, or -1 if `narrow` or `pieces` has a wide character
  */
 export function writeText(
   writer: Writer,
@@ -43,24 +39,22 @@ export function writeText(
   return units < 64 ? ((writer.bytes[pos] = units << 1), pos + 1) : writeLengthBackwards(writer.bytes, pos, units, 0);
 }
 
-/**
- * Writes one byte for each character. Returns the position after them, or -1 if one is wide, or if `pos` is -1 already.
- */
+/** Writes one byte per character. Returns the end position, or -1 if a character is wide or `pos` is already -1. */
 function writeNarrow(writer: Writer, pos: number, narrow: string): number {
   if (pos < 0) return pos;
   writer.pos = pos;
-  // Room for the lengths, too, and what `writeLatin1` asks for.
+  // Also reserve space for the lengths, and the spare bytes that `writeLatin1` needs.
   writer.reserve(narrow.length + 16);
   return writeLatin1(writer.bytes, pos, narrow);
 }
 
-/** Writes the wide section and the lengths of both. Returns the position after them. */
+/** Writes the wide section and both section lengths. Returns the end position. */
 function writeWide(writer: Writer, start: number, strings: readonly string[], narrowUnits: number): number {
   let length = 0;
   for (const each of strings) {
     length += each.length;
-    // Lone surrogates are searched for in the joined text. There two strings could form a pair with one half each, so a
-    // string that begins with a second half is refused here.
+    // The lone surrogate check runs on the joined text, where halves from two strings could form a pair. So reject a
+    // string that starts with a low surrogate here.
     if ((each.charCodeAt(0) & 0xfc00) === 0xdc00) refuseLoneSurrogates(each);
   }
   const isShort = length < sampleUnits;
@@ -87,16 +81,16 @@ function writeWide(writer: Writer, start: number, strings: readonly string[], na
   return writeLengthBackwards(bytes, pos, narrowUnits, 1);
 }
 
-/** Does what `strings.join("")` does, in less time. */
+/** A faster `strings.join("")`. */
 function joinStrings(strings: readonly string[]): string {
   return strings.reduce((all, each) => all + each);
 }
 
 /**
- * Writes a wide text of less than {@link sampleUnits} units as UTF-8. One loop checks it, chooses its encoding and
- * writes it. It reads string by string, as to join them would take as long as to write them.
+ * Validates, chooses the encoding of, and writes a wide text shorter than {@link sampleUnits}, in one loop. The strings
+ * are not joined first, because joining costs as much as writing.
  *
- * @returns the number of bytes, or 0 if the text is to be written as UTF-16
+ * @returns the number of UTF-8 bytes, or 0 if the text must be written as UTF-16
  */
 function writeShortWide(bytes: Uint8Array, start: number, strings: readonly string[]): number {
   let pos = start;
@@ -133,10 +127,7 @@ function writeShortWide(bytes: Uint8Array, start: number, strings: readonly stri
   return saved > 0 ? 0 : pos - start;
 }
 
-/**
- * Writes a length and a flag in base 128, with the lowest 7 bits in the last byte: decoders read it from the end.
- * Returns the position after it.
- */
+/** Writes a length and a flag as a reversed varint, which decoders read from the end. Returns the end position. */
 function writeLengthBackwards(bytes: Uint8Array, start: number, length: number, flag: number): number {
   let rest = length * 2 + flag;
   let end = start + 1;
@@ -145,10 +136,7 @@ function writeLengthBackwards(bytes: Uint8Array, start: number, length: number, 
   return end;
 }
 
-/**
- * Whether UTF-16 is shorter than UTF-8, estimated from at most 256 units, evenly spread. A part of the format: the
- * bytes depend on it.
- */
+/** Whether UTF-16 is shorter than UTF-8, estimated from up to 256 evenly spaced units. Part of the wire format. */
 function prefersUtf16(text: string): boolean {
   const step = 1 + Math.floor(text.length / sampleUnits);
   /** How many bytes UTF-16 would save. */

@@ -1,4 +1,4 @@
-/** The parts of Node that mark memory. */
+/** The Node APIs needed to mark a buffer as untransferable. */
 interface Host {
   readonly process?: { getBuiltinModule?(name: string): { markAsUntransferable?(memory: object): void } | undefined };
   structuredClone?(value: object, options: { readonly transfer: readonly object[] }): unknown;
@@ -6,14 +6,14 @@ interface Host {
 
 const host = globalThis as Host;
 
-/** Node's function, looked up at first use; `null` where there is none that works. */
+/** Node's `markAsUntransferable`, looked up on first use. `null` if it is missing or does not work. */
 let mark: ((memory: object) => void) | null | undefined;
 
 /**
- * Keeps memory that several messages share in this thread. Otherwise `postMessage(message, [message.buffer])` would take the others' bytes with
- * it. Node then copies the message, or refuses the transfer.
+ * Marks a shared buffer as untransferable, so that `postMessage(message, [message.buffer])` cannot detach the other
+ * messages in it. Node then copies the message or rejects the transfer.
  *
- * @returns false if this platform cannot do it
+ * @returns false if the platform does not support this
  */
 export function makeUntransferable(memory: ArrayBufferLike): boolean {
   mark ??= findMark();
@@ -34,7 +34,7 @@ function findMark(): ((memory: object) => void) | null {
   try {
     structuredClone(probe, { transfer: [probe] });
   } catch {
-    // Refused, as it should be.
+    // The transfer was rejected, as intended.
   }
   return probe.byteLength === 1 ? found : null;
 }

@@ -7,30 +7,27 @@ interface BufferLike {
 
 const NodeBuffer = (globalThis as { readonly Buffer?: BufferLike }).Buffer;
 
-/** Memory with unspecified content. It is a `Buffer` if there is a global one, as that has native methods for text. */
+/** Allocates uninitialized memory: a `Buffer` where available, because it has native text methods. */
 export function allocate(size: number): Uint8Array {
   return NodeBuffer !== undefined ? NodeBuffer.allocUnsafeSlow(size) : new Uint8Array(size);
 }
 
 /**
- * A growing output buffer. Call {@link Writer.reserve}, then write to `bytes` at `pos` and move `pos`. What is before
- * `pos` is finished output and never changes. Growing replaces `bytes` and `view`, so read them again after `reserve`.
+ * A growable output buffer. Call {@link Writer.reserve}, then write to `bytes` at `pos` and advance `pos`. Bytes before
+ * `pos` are final. Growing replaces `bytes` and `view`, so read them again after `reserve`.
  */
 export class Writer {
   declare bytes: Uint8Array;
   declare view: DataView;
   declare pos: number;
-  /**
-   * The memory of `bytes`, which begins at its first byte. Kept here, as to ask `bytes` for it takes a tenth of the
-   * time of a small message.
-   */
+  /** A cached `bytes.buffer`, because that getter costs a tenth of encoding a small message. `bytes` is at offset 0. */
   declare buffer: ArrayBufferLike;
 
   constructor(size: number = defaultBytes) {
     startNewBuffer(this, size);
   }
 
-  /** Makes sure that `size` bytes are free after `pos`. If they are not, the buffer becomes at least twice as large. */
+  /** Ensures that `size` bytes are free after `pos`. If the buffer has to grow, it at least doubles. */
   reserve(size: number): void {
     if (this.bytes.length - this.pos < size) grow(this, size);
   }
@@ -41,8 +38,7 @@ export class Writer {
   }
 }
 
-// Functions and not private methods: those would make the writers of two copies of this package different types for
-// TypeScript.
+// Not private methods: with those, TypeScript would treat `Writer` from two copies of this package as different types.
 
 /** Appends `bytes`. */
 export function appendBytes(writer: Writer, bytes: Uint8Array): void {
@@ -51,7 +47,7 @@ export function appendBytes(writer: Writer, bytes: Uint8Array): void {
   writer.pos += bytes.length;
 }
 
-/** Begins a new buffer, and leaves the old one to the messages in it. */
+/** Switches to a new buffer. Messages in the old buffer stay valid. */
 export function startNewBuffer(writer: Writer, size: number): void {
   writer.pos = 0;
   setBuffer(writer, allocate(size));

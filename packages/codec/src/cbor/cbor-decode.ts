@@ -6,14 +6,13 @@ import { Fault } from "../bytes/fault.ts";
 import { hadTooManyHeavyValues, heavyValuesSoFar, recountHeavyValues } from "../bytes/heavy-values.ts";
 
 /**
- * Reads one CBOR item (RFC 8949) between `from.pos` and `stop`. Afterwards `from.pos` is its end, or where the error
- * is.
+ * Reads one CBOR item (RFC 8949) between `from.pos` and `stop`. Leaves `from.pos` at its end, or at the error.
  *
- * Maps whose keys are all text are plain objects. Others, and all maps with tag 259, are a `Map`. Integers past
- * ±(2^53−1) and bignums are `bigint`. Tags for which JavaScript has no value are {@link Tagged}.
+ * Maps with only text keys become plain objects. Other maps, and all maps with tag 259, become a `Map`. Bignums and
+ * integers beyond ±(2^53−1) become `bigint`. Tags without a JavaScript equivalent become {@link Tagged}.
  *
- * @param maxDepth levels of arrays, maps and tags inside each other
- * @throws Fault for everything that is not well-formed or not valid, or is nested too deep
+ * @param maxDepth the maximum nesting depth of arrays, maps and tags
+ * @throws Fault if the item is not well-formed, not valid, or nested too deeply
  */
 export function readCbor(from: CborInput, stop: number, views: boolean, maxDepth: number = cborMaxDepth): unknown {
   const heavyBefore = heavyValuesSoFar();
@@ -23,8 +22,7 @@ export function readCbor(from: CborInput, stop: number, views: boolean, maxDepth
     from.pos = pos;
     return value;
   } catch (error) {
-    // The path of the error is not known, as keeping it would take time. The same bytes are read again with a path, and
-    // fail at the same place.
+    // Tracking the path is slow, so the first pass omits it. Decode again with tracking, which fails at the same item.
     const path: string[] = [];
     const at = faultPos;
     const fault =

@@ -27,14 +27,13 @@ import { appendBytes, type Writer } from "../bytes/writer.ts";
 /** Options of {@link encodeCbor}. */
 export interface CborEncodeOptions {
   /**
-   * Sorts the entries of objects and Maps by the bytes of their keys (RFC 8949 section 4.2.1), so that equal values
-   * have equal bytes whatever the order of their keys. Sets keep their order. Default `false`: entries have the order
-   * of the value.
+   * Sorts object and Map entries by their encoded keys (RFC 8949 section 4.2.1), so that equal values give equal bytes,
+   * as hashes, signatures and cache keys need. Sets keep their order. Default `false`: insertion order.
    */
   readonly deterministic?: boolean | undefined;
-  /** Whether an object of a class that has a `toJSON` is written as that says. Default `true`. */
+  /** Whether a class instance with a `toJSON` method is encoded as that method's result. Default `true`. */
   readonly toJSON?: boolean | undefined;
-  /** Most levels of arrays, maps and tags inside each other. Default {@link cborMaxDepth}. */
+  /** The maximum nesting depth of arrays, maps and tags. Default {@link cborMaxDepth}. */
   readonly maxDepth?: number | undefined;
 }
 
@@ -53,27 +52,22 @@ const majorSimple = 0xe0;
 let writer: Writer;
 let deterministic = false;
 let asksToJson = true;
-/**
- * Whether the program has added enumerable properties to `Object.prototype`. They are not properties of each object.
- */
+/** Whether `Object.prototype` has enumerable properties, which must not be encoded as fields of every object. */
 let prototypeHasKeys = false;
-/** The object that is one level too deep. */
+/** The object that exceeded the depth limit. */
 let deepest: object | undefined;
-/** If that object contains itself: the path from it to itself, as segments from the inside outwards. */
+/** If `deepest` contains itself, the path of the cycle, innermost segment first. */
 let cyclePath: string[] | undefined;
 
 /**
  * Writes `value` as one CBOR item (RFC 8949) in preferred serialization.
  *
- * - Plain objects are written as maps of their own enumerable string keys. So are instances of classes without a
- *   `toJSON`; others are written as that says.
- * - `Map` and `Set` have the tags 259 and 258, `Date` has tag 1, typed arrays have those of RFC 8746. `Uint8Array` is a
- *   byte string.
- * - Integers of up to 64 bits are integers, whether they are `number` or `bigint`. Larger ones are bignums.
- * - Functions, symbols, and built-in objects that are not data (promises, errors, regular expressions, boxed values …)
- *   are refused.
+ * - Objects become maps of their own enumerable string keys, or the result of their `toJSON` method if they have one.
+ * - `Map`, `Set` and `Date` use tags 259, 258 and 1; typed arrays use RFC 8746. `Uint8Array` is a byte string.
+ * - A `number` or `bigint` integer of up to 64 bits is a CBOR integer. Larger integers are bignums.
+ * - Functions, symbols and non-data built-ins (promises, errors, regular expressions, boxed values …) are rejected.
  *
- * @throws CodecError with the path of the value that cannot be written. The writer is then back where it was
+ * @throws CodecError with the path of the value that cannot be encoded. The writer's position is then unchanged
  */
 export function encodeCbor(target: Writer, value: unknown, options?: CborEncodeOptions): void {
   const start = target.pos;
@@ -102,8 +96,8 @@ function hasEnumerable(value: object): boolean {
 /**
  * Writes a value of any type.
  *
- * @param depth how many levels deeper it may go
- * @param node the key that the value belongs to: see cbor-keys.ts
+ * @param depth the remaining nesting depth
+ * @param node the key cache node of the enclosing key: see cbor-keys.ts
  */
 function writeItem(value: unknown, depth: number, node: KeyNode): void {
   switch (typeof value) {
@@ -154,7 +148,7 @@ function writeObject(value: object, depth: number, node: KeyNode): void {
       return writeArray(elements, depth, node, value);
     }
   }
-  // The last one with the name is the little-endian one.
+  // The last constructor with this name is the little-endian kind.
   const arrayKind = typedArrays.findLastIndex((type) => type?.name === kind);
   if (arrayKind < 0 || !ArrayBuffer.isView(value)) return writeJson(value, depth, node);
   const { buffer, byteOffset, byteLength } = value;
@@ -163,37 +157,37 @@ function writeObject(value: object, depth: number, node: KeyNode): void {
   orderBytes(writer.bytes.subarray(writer.pos - byteLength, writer.pos), arrayKind);
 }
 
-/** The method by which an object says what it is as data. */
+/** Returns the object's `toJSON` method, if it has one and the `toJSON` option is on. */
 function toJsonOf(value: object): (() => unknown) | undefined {
   const { toJSON } = value as { readonly toJSON?: unknown };
   return asksToJson && typeof toJSON === "function" ? (toJSON as () => unknown) : undefined;
 }
 
-/** Writes an object as its `toJSON` says: ids, amounts and dates of libraries. Their own fields are nobody's business. */
+/** Writes the result of `toJSON`, for library types such as ids and amounts, whose own fields are private. */
 function writeJson(value: object, depth: number, node: KeyNode): void {
   const toJson = toJsonOf(value) ?? expected("data", value);
   const data = toJson.call(value);
   if (data === value) return writeFields(value, depth, node, true);
-  // The next object may have a `toJSON`, too, and so on for ever.
+  // The result may have a `toJSON` too, so the depth limit must apply.
   checkDepth(value, depth);
   writeItem(data, depth - 1, node);
 }
 
-/** What a decoder makes of a value that is not an object. CBOR has one form for the number 1 and the bigint 1n. */
+/** Returns a primitive as it would be decoded. CBOR encodes the number 1 and the bigint 1n identically. */
 export function sentPrimitive(value: unknown): unknown {
   if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : value;
   return sentText(value);
 }
 
-/** The same, and for objects with a `toJSON` what that gives. Keys and elements must still differ then. */
+/** Like {@link sentPrimitive}, but applies `toJSON` to objects. Used to detect colliding keys and set elements. */
 export function sentForm(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return sentPrimitive(value);
-  // Dates and buffers have a `toJSON`, but also a form of their own.
+  // Dates and buffers have a `toJSON`, but use their native CBOR encoding.
   const toJson = value instanceof Date || ArrayBuffer.isView(value) ? undefined : toJsonOf(value);
   return toJson === undefined ? value : sentPrimitive(toJson.call(value));
 }
 
-/** @param container the object that has these values, to find cycles: the array itself, or a `Set` */
+/** @param container the array or `Set` that holds the values, for cycle detection */
 function writeArray(values: readonly unknown[], depth: number, node: KeyNode, container: object = values): void {
   checkDepth(container, depth);
   const length = values.length;
@@ -212,7 +206,7 @@ function writeArray(values: readonly unknown[], depth: number, node: KeyNode, co
   }
 }
 
-/** Writes an object. `inherits` tells whether `for … in` may find properties that are not its own. */
+/** Writes an object as a map. `inherits` is whether `for … in` may yield inherited properties. */
 function writeFields(value: object, depth: number, node: KeyNode, inherits: boolean): void {
   if (deterministic) {
     if (Object.hasOwn(value, "toJSON") && toJsonOf(value) !== undefined) return writeJson(value, depth, node);
@@ -250,13 +244,13 @@ function writeFields(value: object, depth: number, node: KeyNode, inherits: bool
   else insertHead(out, head, 1, majorMap, count);
 }
 
-/** Writes a map whose keys may be of any type, or are to be sorted. */
+/** Writes a map whose keys may be of any type, or must be sorted. */
 function writeEntries(entries: readonly (readonly unknown[])[], value: object, depth: number, node: KeyNode): void {
   checkDepth(value, depth);
   writeHead(writer, majorMap, entries.length);
   // Different keys in JavaScript may be equal in CBOR, such as 1 and 1n, or two empty arrays.
   const compares = deterministic || entries.some(([key]) => typeof key === "bigint" || typeof key === "object");
-  /** Entries in the written bytes. `id` has the bytes of the key, one in each character. */
+  /** The byte range of each written entry. `id` is the encoded key as a Latin-1 string. */
   const written: { readonly id: string; readonly start: number; readonly end: number }[] = [];
   const first = writer.pos;
   let key: unknown;
@@ -294,7 +288,7 @@ function writeTagged(value: Tagged, depth: number, node: KeyNode): void {
   }
 }
 
-/** Refuses `value` if it is too deep. */
+/** Throws if `value` exceeds the depth limit. */
 function checkDepth(value: object, depth: number): void {
   if (depth > 0) return;
   deepest = value;
@@ -302,13 +296,13 @@ function checkDepth(value: object, depth: number): void {
 }
 
 /**
- * Adds a segment to the path of an error on its way out. If `container` is the object that was too deep, it contains
- * itself: the error is then about the cycle.
+ * Adds a segment to the path of a propagating error. If `container` is the object that exceeded the depth limit, it
+ * contains itself, and a cycle is reported instead.
  */
 function addToPath(error: unknown, segment: string, container: object): unknown {
   const fault = withSegment(error, segment) as Fault;
   if (container !== deepest) return fault;
-  // The path goes around the cycle many times, up to the depth limit. Only the first time is kept.
+  // The path repeats the cycle up to the depth limit. Keep only one round.
   cyclePath ??= fault.path.slice();
   const cycle = new Fault("cycle", "the value contains itself");
   cycle.path.push(...cyclePath);
@@ -321,10 +315,7 @@ function writeNumber(value: number): void {
   out.pos = putNumber(out.bytes, out.view, out.pos, value);
 }
 
-/**
- * Writes the numbers from index `from` on, until `to` or a value of another type, without an allocation for each.
- * Returns the next index.
- */
+/** Writes a run of numbers from index `from`, until `to` or a non-number, without boxing. Returns the next index. */
 function writeNumbers(values: readonly unknown[], from: number, to: number): number {
   const out = writer;
   out.reserve(9 * (to - from));
@@ -340,10 +331,10 @@ function writeNumbers(values: readonly unknown[], from: number, to: number): num
   return i;
 }
 
-/** Writes a number at `pos`. The caller has reserved 9 bytes. Returns the position after it. */
+/** Writes a number at `pos`. The caller must reserve 9 bytes. Returns the end position. */
 function putNumber(bytes: Uint8Array, view: DataView, pos: number, value: number): number {
   if (!Number.isSafeInteger(value) || (value === 0 && 1 / value < 0)) return putFloat(bytes, view, pos, value);
-  // CBOR has -1 - n for negative integers.
+  // CBOR encodes a negative integer n as -1 - n.
   return value < 0 ? putHead(bytes, view, pos, majorNegative, -1 - value) : putHead(bytes, view, pos, 0, value);
 }
 
@@ -381,7 +372,7 @@ function writeInteger64(major: number, argument: bigint): void {
   const out = writer;
   out.reserve(9);
   const { bytes, view, pos } = out;
-  // Its halves show how long it is, which is faster than to compare bigints.
+  // Testing the 32-bit halves is faster than comparing bigints.
   scratchBigints[0] = argument;
   const low = (scratchHalves[0] as number) >>> 0;
   const high = (scratchHalves[1] as number) >>> 0;

@@ -1,6 +1,6 @@
-/** Numbers of half precision (IEEE 754 binary16): the shortest floats of CBOR, and elements of typed arrays. */
+/** Half-precision floats (IEEE 754 binary16), used for CBOR's shortest floats and for float16 typed arrays. */
 
-/** The number with these 16 bits. */
+/** Converts a 16-bit pattern to a number. */
 export function fromHalf(bits: number): number {
   const exponent = (bits >> 10) & 31;
   const fraction = bits & 0x3ff;
@@ -9,12 +9,11 @@ export function fromHalf(bits: number): number {
   return bits & 0x8000 ? -magnitude : magnitude;
 }
 
-/** The 16 bits of a number, or -1 if they cannot represent it exactly. `singleBits` are its bits as a float32. */
+/** Returns the 16-bit pattern of a number, or -1 if it would be inexact. `singleBits` is its float32 pattern. */
 export function toHalf(value: number, singleBits: number): number {
   if (value !== value) return 0x7e00;
   const magnitude = Math.abs(value);
-  // Subnormal halves are multiples of 2^-24. The others have the bits of a float32 with a shorter fraction and another
-  // bias of the exponent.
+  // Subnormal halves are multiples of 2^-24. Normal halves are float32 with a shorter fraction and a different bias.
   const bits =
     magnitude < 2 ** -14 ? magnitude * 2 ** 24 : Math.min(((singleBits & 0x7fffffff) >> 13) - 0x1c000, 0x7c00);
   return fromHalf(bits) === magnitude ? bits | ((singleBits >>> 16) & 0x8000) : -1;

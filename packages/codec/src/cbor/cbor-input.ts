@@ -1,21 +1,19 @@
 /* oxlint-disable import/no-mutable-exports -- the whole decoder reads these variables, but only the functions below set them */
 /**
- * The CBOR message that is being decoded: the position in it, and the limits that are left. There is only one at a
- * time, as decoding never calls code of users. So the state is in variables of this module: they need not be passed to
- * each function, and have one letter each when minified.
+ * The state of the CBOR decoder. Decoding never calls user code, so only one message is decoded at a time and the state
+ * can live in module variables, which need not be passed around and minify to one letter.
  *
- * A CBOR item begins with a *head* (RFC 8949 section 3): a byte with the major type in its upper 3 bits and `info` in
- * the lower 5, and for `info` from 24 on further bytes. Together they give the *argument*: the value of an integer, or
- * the length of the item.
+ * A CBOR item starts with a *head* (RFC 8949 section 3): a byte with the major type in its upper 3 bits and `info` in
+ * the lower 5, followed by more bytes if `info` is 24 or more. They encode the *argument*: an integer or a length.
  *
- * In functions of the decoder `at` is the position of an item's head, for errors.
+ * Throughout the decoder, `at` is the position of an item's head, for error reporting.
  */
 import type { CodecErrorCode } from "../bytes/codec-error.ts";
 import { Fault } from "../bytes/fault.ts";
 
 /** The byte that ends an item of indefinite length. */
 const breakByte = 0xff;
-/** The length of items whose head has none, and which end with a break. */
+/** The length reported for indefinite-length items, which end with a break byte. */
 export const indefiniteLength = -1;
 
 const noMemory = /* @__PURE__ */ new ArrayBuffer(0);
@@ -30,17 +28,17 @@ export let end = 0;
 export let views = false;
 /** Position of the error, if one is thrown. */
 export let faultPos = 0;
-/** How many levels deeper the message may still go. */
+/** The remaining nesting depth. */
 let levelsLeft = 0;
 
-/** What a message is read from. */
+/** The source of a CBOR message. */
 export interface CborInput {
   readonly bytes: Uint8Array;
   readonly view: DataView;
   pos: number;
 }
 
-/** Begins a message, which ends at `stop` at the latest. */
+/** Starts decoding a message, which must end at or before `stop`. */
 export function open(from: CborInput, stop: number, withViews: boolean, maxDepth: number): void {
   ({ bytes, view, pos } = from);
   end = stop;
@@ -48,7 +46,7 @@ export function open(from: CborInput, stop: number, withViews: boolean, maxDepth
   views = withViews;
 }
 
-/** Ends the message. It is not kept in memory from here. */
+/** Finishes the message, and releases its memory. */
 export function close(): void {
   bytes = noBytes;
   view = noView;
@@ -59,14 +57,14 @@ export function seek(at: number): void {
   pos = at;
 }
 
-/** Sets the position for errors of functions that do not know it. */
+/** Sets the error position, before a call to a function that cannot report it. */
 export function setFaultPos(at: number): void {
   faultPos = at;
 }
 
 export function fail(code: CodecErrorCode, detail: string, at: number): never {
   faultPos = at;
-  // Not an `Error`, as a stack trace would take longer than the whole message. `toCodecError` makes one of it.
+  // Not an `Error`: a stack trace would cost more than the whole message. `toCodecError` converts it later.
   // oxlint-disable-next-line typescript/only-throw-error
   throw new Fault(code, detail);
 }
@@ -75,7 +73,7 @@ export function expected(what: string, at: number, code: CodecErrorCode = "malfo
   fail(code, `expected ${what}`, at);
 }
 
-/** The position after the next `count` bytes. Refuses messages that end before. */
+/** Returns the position after the next `count` bytes. Throws if the message is shorter. */
 export function positionAfter(count: number): number {
   if (count > end - pos) fail("truncated", "the bytes end inside the value", pos);
   return pos + count;
@@ -90,12 +88,12 @@ export function readArgument(info: number, at: number): number | bigint {
   if (info === 24) return bytes[start]!;
   if (info === 25) return view.getUint16(start);
   if (info === 26) return view.getUint32(start);
-  // As a number if it fits: each bigint is an object, and slower.
+  // Prefer a number, because bigints are heap-allocated and slower.
   const high = view.getUint32(start);
   return high > 0x1fffff ? view.getBigUint64(start) : high * 0x100000000 + view.getUint32(start + 4);
 }
 
-/** Reads a length, and checks that the message has room for it: each element takes at least `minBytes`. */
+/** Reads a length, and checks that the rest of the message can hold that many elements of `minBytes` each. */
 export function readLength(info: number, at: number, minBytes: number): number {
   if (info === 31) return indefiniteLength;
   const length = info < 24 ? info : Number(readArgument(info, at));
@@ -103,7 +101,7 @@ export function readLength(info: number, at: number, minBytes: number): number {
   return length;
 }
 
-/** Goes one level deeper, into an array, map or tag. */
+/** Enters an array, map or tag, and enforces the depth limit. */
 export function enter(at: number): void {
   if (--levelsLeft < 0) fail("depth", "nested too deep", at);
 }

@@ -1,4 +1,4 @@
-/** Reads CBOR items of all types. cbor-input.ts has the state, and explains heads. */
+/** Reads CBOR items of all types. cbor-input.ts holds the decoder state and explains heads. */
 import { fromHalf } from "./cbor-half.ts";
 import {
   bytes,
@@ -55,9 +55,9 @@ import { doublesArray, valuesPerCall } from "../lists/lists.ts";
 import { setOwn } from "../engine/own-properties.ts";
 import { readLatin1 } from "../bytes/text-encodings.ts";
 
-/** From this length on, arrays get all their memory at once. Shorter ones are faster when they grow. */
+/** Arrays of at least this length are preallocated. Shorter arrays are faster to grow. */
 const longArray = 16;
-/** Arrays up to this length are made as literals. */
+/** Arrays up to this length are created as literals. */
 const tinyArray = 4;
 /** Sets of major types, with one bit for each. */
 const isNumber = 0b1000_0011;
@@ -67,21 +67,21 @@ const isArray = 0b1_0000;
 const isMap = 0b10_0000;
 
 /**
- * How many elements arrays may still take memory for before these are read: one for each byte of the message. Nested
- * arrays may each claim the whole rest of the message as their length.
+ * The remaining preallocation budget: one element per message byte. Without it, each nested array could claim the whole
+ * rest of the message as its length.
  */
 let elementsLeft = 0;
-/** Path of the current item. Kept only when the message is read again to find the path of an error. */
+/** The path of the current item. Tracked only in the second pass, which locates an error. */
 let path: string[] | undefined;
 
-/** Reads one item as a message. If there is an error, `errorPath` then has its path. */
+/** Reads one item as a whole message. On an error, `errorPath` receives its path. */
 export function readMessage(errorPath?: string[]): unknown {
   elementsLeft = end - pos;
   path = errorPath;
   return readItem(rootPlace());
 }
 
-/** Reads the next item. `place` is where it is in messages of its kind: see cbor-shapes.ts. */
+/** Reads the next item. `place` is its position in the message structure: see cbor-shapes.ts. */
 function readItem(place: Place): unknown {
   const at = pos;
   if (at >= end) positionAfter(1); // throws
@@ -128,7 +128,7 @@ function readSimple(info: number, at: number): unknown {
       expected("an item, got a break", at);
   }
   const start = pos;
-  // Floats are read as integers first, which checks that the message has their bytes.
+  // Reading a float as an integer first performs the bounds check.
   const bits = info === 27 ? seek(positionAfter(8)) : readArgument(info, at);
   switch (info) {
     case 25:
@@ -167,8 +167,8 @@ function readArray(info: number, at: number, place: Place): unknown[] {
 }
 
 /**
- * Reads up to four items as a literal, which takes just the memory for them. A growing array takes that for 17 at once: maps and drawings
- * have a million pairs.
+ * Reads up to four items into an array literal, which has an exact size. A growing array allocates 17 slots at once,
+ * which adds up for geometry with a million coordinate pairs.
  */
 function readTiny(length: number, place: Place): unknown[] {
   const a = readItem(place);
@@ -179,7 +179,7 @@ function readTiny(length: number, place: Place): unknown[] {
   return length === 3 ? [a, b, c] : [a, b, c, readItem(place)];
 }
 
-/** Reads the value of a key or index. If the path is kept, the key is in it while its value is read. */
+/** Reads the value for a key or index, with the key on the path if the path is tracked. */
 function readValue(key: unknown, place: Place): unknown {
   path?.push(typeof key === "string" ? fieldSegment(key) : `[${typeof key === "number" ? key : describeValue(key)}]`);
   const value = readItem(place);
@@ -209,7 +209,7 @@ function readMap(info: number, at: number, place: Place, asMap: boolean): unknow
   return value;
 }
 
-/** The shape whose key `i` comes next: `shape`, or another shape of this place with the same keys before it. */
+/** Finds a shape whose key `i` is next in the input: `shape`, or another shape here with the same earlier keys. */
 function findShape(shape: Shape, length: number, i: number, place: Place): Shape | undefined {
   if (shape.keys.length === length && isKeyNext(shape.rawKeys[i]!)) return shape;
   return place.shapes.find(
@@ -220,7 +220,7 @@ function findShape(shape: Shape, length: number, i: number, place: Place): Shape
   );
 }
 
-/** Whether the next bytes are those of a key. */
+/** Whether the input continues with the bytes of this key. */
 function isKeyNext({ bytes: key, words, mask }: RawKey): boolean {
   const last = words.length - 1;
   if (pos + 4 * last + 4 > end) {
@@ -232,11 +232,10 @@ function isKeyNext({ bytes: key, words, mask }: RawKey): boolean {
 }
 
 /**
- * Reads an object whose keys are expected to be those of a shape. If another key comes, it goes on with another shape,
- * or entry by entry.
+ * Reads an object that is expected to match a shape. On a mismatch, continues with another shape or entry by entry.
  *
- * @param from position of the next value's item
- * @param values the values that were read already. Their keys are those of `first`
+ * @param from the position to continue at
+ * @param values the values read so far, which belong to the leading keys of `first`
  */
 function readByShape(from: number, first: Shape, place: Place, values: unknown[]): unknown {
   seek(from);
@@ -267,8 +266,8 @@ const decoding: Decoding = {
 };
 
 /**
- * Reads a map entry by entry, and may learn its shape. `keys`, `values`, `rawKeys` and `places` have the entries that
- * were read already. The result is an object if all keys are text, unless `asMap` is set.
+ * Reads a map entry by entry, and may learn its shape. `keys`, `values`, `rawKeys` and `places` hold the entries read
+ * so far. Returns a plain object if all keys are text, unless `asMap` is set.
  */
 function readEntries(
   length: number,
@@ -282,7 +281,7 @@ function readEntries(
   const first = pos;
   let isLearning = !asMap && !path && length > 0 && length <= maxShapeKeys && isWorthLearning(place);
   const otherPlace = unexpectedPlace(place);
-  // The bytes of keys that are objects: to JavaScript two of these always differ, but in CBOR they may be equal.
+  // The encoded bytes of object-typed keys, which are always distinct in JavaScript but may be equal in CBOR.
   const objectKeys: string[] = [];
   let isPlain = !asMap;
   while (length === indefiniteLength ? !takeBreak() : keys.length < length) {
@@ -307,7 +306,7 @@ function readEntries(
     return map.size < keys.length ? expected("different keys", first) : map;
   }
   const isLarge = keys.length > maxShapeKeys;
-  // V8 makes objects without a prototype as hash tables. With many keys that is several times as fast.
+  // V8 creates prototype-less objects as hash tables, which is several times as fast for many keys.
   const object: Record<string, unknown> = isLarge ? Object.create(null) : {};
   for (let i = 0; i < keys.length; i++) {
     const key = keys[i] as string;
@@ -319,9 +318,7 @@ function readEntries(
   return object;
 }
 
-/**
- * Reads a tag and its content (RFC 8949 section 3.4). Returns a {@link Tagged} if JavaScript has no value for the tag.
- */
+/** Reads a tag and its content (RFC 8949 section 3.4). Returns a {@link Tagged} for an unsupported tag. */
 function readTag(info: number, at: number, place: Place): unknown {
   const number = readArgument(info, at);
   const start = pos;
@@ -363,7 +360,7 @@ function readTag(info: number, at: number, place: Place): unknown {
   return number === tagSelfDescribed ? value : new Tagged(number, value);
 }
 
-/** Reads the content of a tag, which must be of one of the `majors`. That is never a tag, so there is no recursion. */
+/** Reads a tag's content, whose major type must be in `majors`. That excludes tags, so recursion is bounded. */
 function readTagContent(majors: number, what: string, place: Place): unknown {
   checkMajorType(majors, what);
   return readItem(place);

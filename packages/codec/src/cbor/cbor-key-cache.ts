@@ -1,6 +1,6 @@
 import { readUtf8 } from "../bytes/text-encodings.ts";
 
-/** Number of pairs of slots in the cache. The hash of a key selects a pair, and the key is in one of the two slots. */
+/** The number of slot pairs in the two-way cache. A key's hash selects the pair. */
 const pairCount = 2048;
 /** Size of a slot in 32-bit words, for a head of one byte and up to 23 bytes of text. */
 const wordsPerSlot = 6;
@@ -12,16 +12,15 @@ const slotTexts: string[] = [];
 let victim = 0;
 
 /**
- * Reads a key of 3 to 23 bytes at `pos`. If it was read before, this returns the same string object, as V8 accesses
- * properties several times slower by a new one. Returns `undefined` for all other items.
+ * Reads a text key of 3 to 23 bytes at `pos`, or returns `undefined` for any other item. A cached key returns the same
+ * string object, because V8's property access is several times slower with a fresh string.
  */
 export function findKey(bytes: Uint8Array, view: DataView, pos: number, end: number): string | undefined {
   const size = bytes[pos]! - 0x5f;
-  // `!(…)`, as the size is NaN at the end of the bytes, which makes every comparison false.
+  // Negated because the size is NaN at the end of the input, which makes every comparison false.
   if (!(size >= 4 && size <= 4 * wordsPerSlot && pos + size <= end)) return undefined;
   slotWords ??= new Int32Array(2 * pairCount * wordsPerSlot);
-  // Four bytes at a time, of which the last four may overlap those before. The first byte, the head, has the size, so
-  // that keys of different sizes differ.
+  // Hash four bytes at a time; the last word may overlap. The head byte contains the size, so sizes are compared too.
   const last = pos + size - 4;
   const words = (size + 3) >> 2;
   let hash = 0;
@@ -34,7 +33,7 @@ export function findKey(bytes: Uint8Array, view: DataView, pos: number, end: num
     while (same < words && slotWords[from + same] === view.getInt32(Math.min(pos + 4 * same, last))) same++;
     if (same === words) return slotTexts[slot];
   }
-  // Before a slot is changed, as this throws for invalid UTF-8.
+  // Decode before changing a slot, because invalid UTF-8 throws.
   const text = readUtf8(bytes, pos + 1, pos + size);
   victim ^= 1;
   slot ^= victim;

@@ -1,37 +1,34 @@
 /**
- * Remembers the encoded keys of objects that were written as CBOR, so that the keys of similar objects are copied and
- * not encoded again. The keys form a tree: each node has the keys that followed it. Objects of one kind have the same
- * keys in the same order, so that the next key is nearly always the one that followed last time, and to find it takes
- * one comparison. This changes only the speed, never the bytes.
+ * Caches encoded object keys, so that similar objects copy their keys instead of encoding them again. The cache is a
+ * tree in which each node links to the keys that followed it. Objects of one kind have the same key order, so finding
+ * the next key nearly always takes one comparison. The cache affects only speed, never the bytes.
  */
 import { writeKeyText } from "./cbor-text.ts";
 import { Writer } from "../bytes/writer.ts";
 
-/** Most nodes of the tree, which is enough for some hundred kinds of objects. When it is full, a new tree is begun. */
+/** The maximum tree size, enough for a few hundred kinds of objects. A full tree is discarded. */
 const maxNodes = 4096;
-/**
- * Most keys of one object that are remembered. In larger objects the keys are probably data, which will not come again.
- */
+/** The maximum number of cached keys per object. The keys of larger objects are probably data and will not repeat. */
 const maxDepth = 32;
-/** Longer keys are not remembered, as the tree keeps its keys in memory. */
+/** Longer keys are not cached, to bound the tree's memory. */
 const maxKeyUnits = 256;
-/** Most different keys that are remembered after one key. If there are more, they are probably data. */
+/** The maximum number of cached successors per key. More than this suggests that the keys are data. */
 const maxBranches = 16;
 
-/** A key that came after certain other keys, with its encoded bytes. */
+/** A cached key, at a specific position in a sequence of keys. */
 export interface KeyNode {
   readonly key: string;
-  /** The encoded key, filled up with zeros to whole 32-bit words. */
+  /** The encoded key, zero-padded to whole 32-bit words. */
   readonly words: DataView;
   /** Size of the encoded key in bytes. */
   readonly size: number;
-  /** Which key of the object it is, from 1. The node before the first key has 0. */
+  /** The key's position in its object, starting at 1. The start node has 0. */
   readonly depth: number;
   /** The key that followed this one last time. */
   next: KeyNode | undefined;
   /** All keys that have followed this one. */
   branches: Map<string, KeyNode> | undefined;
-  /** The node before the first key of objects that are the value of this key. */
+  /** The start node for objects nested under this key. */
   inner: KeyNode | undefined;
 }
 
@@ -56,7 +53,7 @@ function newNode(key: string, depth: number): KeyNode {
   };
 }
 
-/** The root of the tree. If that is full, the root of a new one. */
+/** Returns the root of the tree. Starts a new tree if the current tree is full. */
 export function rootNode(): KeyNode {
   if (root === undefined || nodeCount >= maxNodes) {
     nodeCount = 0;
@@ -65,13 +62,13 @@ export function rootNode(): KeyNode {
   return root;
 }
 
-/** The node before the first key of objects that are the value of `node`. */
+/** Returns the start node for objects nested under `node`. */
 export function innerNode(node: KeyNode): KeyNode {
   node.inner ??= newNode("", 0);
   return node.inner;
 }
 
-/** The node for `key` after `node`, which is made if there is room. `undefined` if the key is not remembered. */
+/** Finds or creates the node for `key` after `node`. Returns `undefined` if a cache limit is reached. */
 export function nodeAfter(node: KeyNode, key: string): KeyNode | undefined {
   let found = node.branches?.get(key);
   if (found === undefined) {
@@ -90,10 +87,10 @@ export function nodeAfter(node: KeyNode, key: string): KeyNode | undefined {
   return found;
 }
 
-/** Writes the key of a node, and reserves room for a number after it. */
+/** Writes a cached key, and reserves space for a number after it. */
 export function writeKey(writer: Writer, node: KeyNode): void {
   const { words, size } = node;
-  // Copies whole words, up to 3 bytes more than the key has. These are in the room for the number.
+  // Copying whole words writes up to 3 extra bytes, which land in the space reserved for the number.
   writer.reserve(size + 12);
   const { view, pos } = writer;
   for (let i = 0; i < size; i += 4) view.setUint32(pos + i, words.getUint32(i));

@@ -1,10 +1,7 @@
-/** Reads numbers in arrays in one loop, without a call and an allocation for each. */
+/** Reads runs of numbers in arrays in one loop, without a call and an allocation per number. */
 import { bytes, end, pos, seek, view } from "./cbor-input.ts";
 
-/**
- * Whether {@link readNumbers} may read an item with this head. It does not read -1 to -24, of which there are seldom
- * many.
- */
+/** Whether {@link readNumbers} may handle this head. It leaves out -1 to -24, which rarely occur in runs. */
 export function mayBeNumber(head: number): boolean {
   return head <= 0x3b || head >= 0xfa;
 }
@@ -16,9 +13,9 @@ export function isDoubleNext(): boolean {
   return head === 0xfb;
 }
 
-/** Reads numbers into `items` from index `from` on, until `to` or another kind of item. Returns the next index. */
+/** Reads numbers into `items` from index `from`, until `to` or another kind of item. Returns the next index. */
 export function readNumbers(items: unknown[], from: number, to: number): number {
-  /** Up to here, the longest number fits into the message. */
+  /** The last position at which the longest number still fits in the message. */
   const lastStart = end - 9;
   let at = pos;
   let i = from;

@@ -1,50 +1,47 @@
 /**
- * Decodes CBOR maps faster if they have the same keys as earlier ones. Messages repeat the same kinds of objects, with
- * the same keys in the same order. Such a list of keys is a *shape*. It is learned at a *place*: where in messages the
- * map was, such as "value of the key `address` in a user". When a map comes at that place again, its keys are compared
- * as bytes with those of the shape, and need not be decoded. Shapes that are read often are compiled. This changes only
- * the speed, never the result.
+ * Speeds up decoding of CBOR maps that repeat earlier keys. A *shape* is an ordered list of keys. It is learned at a
+ * *place*, a position in the message structure such as "the `address` of a user". The next map at that place is
+ * compared with the shape byte by byte, so its keys need no decoding. Frequent shapes are compiled. Shapes affect only
+ * speed, never the result.
  */
 import { setOwn } from "../engine/own-properties.ts";
 import { readLatin1 } from "../bytes/text-encodings.ts";
 
-/** Most places that are remembered. After that all shapes and places are forgotten, and learning begins again. */
+/** The maximum number of places. At the limit, all shapes and places are discarded and learning restarts. */
 const maxPlaces = 2048;
-/** Most keys of a shape. The keys of larger objects are probably data. */
+/** The maximum number of keys in a shape. The keys of larger objects are probably data. */
 export const maxShapeKeys = 32;
-/** Longer keys are in no shape: shapes are kept, and some thousand keys of megabytes would fill the memory. */
+/** The maximum key size in a shape. Shapes are retained, so huge keys could exhaust memory. */
 export const maxShapeKeyBytes = 256;
-/** Most shapes that are remembered at one place. */
+/** The maximum number of shapes per place. */
 const maxPlaceShapes = 8;
-/** After 16 maps with unexpected keys at one place, only each 16th is learned: the keys are probably data. */
+/** After 16 misses at one place, only every 16th map is learned, because the keys are probably data. */
 const missesLearned = 16;
 /** A shape is compiled when it was read 24 times, or 2,000 times once 256 shapes are compiled. */
 const compileAfter = 24;
 const compileAfterMany = 2000;
 const manyCompiled = 256;
 
-/** Where in messages a map is: the whole message, or the value of one key of one shape. */
+/** A position in the message structure: the root, or the value of one key of one shape. */
 export interface Place {
   /** Shapes of maps at this place, the latest first. */
   readonly shapes: Shape[];
-  /** How many maps had keys that no shape expected. */
+  /** The number of maps here that matched no shape. */
   misses: number;
-  /** The place of all values whose keys are in no shape. */
+  /** The shared place for values whose keys belong to no shape. */
   unexpected: Place | undefined;
 }
 
-/**
- * The bytes of a key, head and text, as they were in a message. Other messages may have other bytes for the same key.
- */
+/** A key's encoded bytes (head and text), as received. Other messages may encode the same key differently. */
 export interface RawKey {
   readonly bytes: Uint8Array;
-  /** The bytes as 32-bit words, to compare four at once. Zeros fill up the last word. */
+  /** The bytes as zero-padded 32-bit words, for fast comparison. */
   readonly words: Int32Array;
   /** Which bits of the last word belong to the key. */
   readonly mask: number;
 }
 
-/** The keys of one kind of object. They all differ, so maps with these keys need no search for duplicates. */
+/** The keys of one kind of object. They are distinct, so a matching map needs no duplicate check. */
 export interface Shape {
   readonly keys: readonly string[];
   readonly rawKeys: readonly RawKey[];
@@ -52,22 +49,19 @@ export interface Shape {
   readonly places: readonly Place[];
   /** How many maps were read with this shape. */
   uses: number;
-  /** Makes the object from its values. */
+  /** Creates the object from its values. */
   make: (values: readonly unknown[]) => object;
-  /**
-   * Compiled code that reads a whole object. `pos` is after the first key. The other arguments are the state of the
-   * decoder.
-   */
+  /** The compiled reader for a whole object. `pos` is after the first key; the other arguments are decoder state. */
   read: ((pos: number, bytes: Uint8Array, view: DataView, end: number, place: Place) => unknown) | undefined;
 }
 
-/** The functions of the decoder that compiled shapes call. The generated code has these names. */
+/** The decoder functions that compiled shapes call. The generated code refers to them by these names. */
 export interface Decoding {
   /** Reads the item at a position. */
   readonly itemAt: (pos: number, place: Place) => unknown;
   readonly getPos: () => number;
   readonly setPos: (pos: number) => void;
-  /** Goes on with an object whose next key is not the one of the shape. */
+  /** Continues an object whose next key does not match the shape. */
   readonly shaped: (pos: number, shape: Shape, place: Place, values: unknown[]) => unknown;
 }
 
@@ -83,7 +77,7 @@ export function newPlace(): Place {
   return { shapes: [], misses: 0, unexpected: undefined };
 }
 
-/** The place of the whole message. When there are too many places, this forgets all and begins again. */
+/** Returns the root place. Discards all shapes and places first if the limit is reached. */
 export function rootPlace(): Place {
   if (root === undefined || placeCount >= maxPlaces) {
     shapes.clear();
@@ -93,7 +87,7 @@ export function rootPlace(): Place {
   return root;
 }
 
-/** The place of all values whose keys are in no shape. */
+/** The shared place for values whose keys belong to no shape. */
 export function unexpectedPlace(place: Place): Place {
   if (place.unexpected === undefined && placeCount < maxPlaces) place.unexpected = newPlace();
   return place.unexpected ?? place;
@@ -105,7 +99,7 @@ export function isWorthLearning(place: Place): boolean {
   return placeCount < maxPlaces && (misses <= missesLearned || misses % missesLearned === 0);
 }
 
-/** Adds a shape to a place. Its keys all differ. */
+/** Adds a shape to a place. The keys must be distinct. */
 export function learn(
   place: Place,
   texts: readonly string[],
@@ -133,10 +127,7 @@ export function rawKey(bytes: Uint8Array, start: number, end: number): RawKey {
   return { bytes: padded.subarray(0, size), words, mask: -1 << (8 * (padded.length - size)) };
 }
 
-/**
- * The same text as V8's own copy of it, which it keeps for each property name. With other copies, access to properties
- * is ten times as slow.
- */
+/** Returns V8's internalized copy of a string. Property access with any other copy is ten times slower. */
 function internalized(key: string): string {
   return Object.keys({ [key]: 0 })[0] as string;
 }
@@ -148,11 +139,11 @@ function makeObject(keys: readonly string[], values: readonly unknown[]): object
 }
 
 /**
- * Counts that a shape was read, and compiles it when it is read often: to straight-line code that ends with one object
- * literal. The keys come from outside, so their text is not in the source: it has only numbers, and the keys are passed
- * as arguments. They are computed keys of the literal, and so become own properties whatever their names are.
+ * Counts a use of a shape, and compiles a frequent shape to straight-line code that ends in one object literal. Keys
+ * are untrusted, so the source contains only numbers and the keys are passed as arguments. As computed keys of the
+ * literal, they become own properties whatever their names.
  *
- * | name in the source | what it is |
+ * | name in the source | meaning |
  * |---|---|
  * | `D`; `I`, `G`, `S`, `X` | the decoder; its functions `itemAt`, `getPos`, `setPos`, `shaped` |
  * | `s`, `q` | the shape, and the place of the map |
@@ -172,7 +163,7 @@ export function countUse(shape: Shape, decoding: Decoding): void {
   const names = ["D", "s"];
   shape.rawKeys.forEach(({ bytes, words, mask }, i) => {
     if (i > 0) {
-      // The last key is compared byte by byte: near the end of the message, its last word would reach past that.
+      // Compare the last key byte by byte, because its last word could extend past the end of the message.
       const isLast = i === shape.keys.length - 1;
       const tests = isLast
         ? Array.from(bytes, (byte, j) => `b[p+${j}]!==${byte}`)
@@ -180,8 +171,7 @@ export function countUse(shape: Shape, decoding: Decoding): void {
       const loadedBytes = isLast ? bytes.length : 4 * words.length;
       statements += `if(p+${loadedBytes}>=e||${tests.join("||")})return X(p,s,q,[${values}]);p+=${bytes.length};`;
     }
-    // An integer below 24 is its head. After the first key the message may end; after others there is at least one
-    // byte.
+    // An integer below 24 equals its head. Only the first value needs a bounds check; later keys ensure one more byte.
     statements += `let v${i}=${i > 0 ? "b[p]" : "p<e?b[p]:24"};if(v${i}<24)p++;else{v${i}=I(p,P${i});p=G()}`;
     values += `v${i},`;
     readMembers += `[k${i}]:v${i},`;
@@ -190,8 +180,7 @@ export function countUse(shape: Shape, decoding: Decoding): void {
   });
   const keysAndPlaces = shape.keys.flatMap((key, i) => [key, shape.places[i]]);
   try {
-    // The comment with a number makes each source unique. V8 would otherwise share what it has learned about types
-    // between equal sources.
+    // The numbered comment makes each source unique. V8 would otherwise share type feedback between equal sources.
     const source = `const{itemAt:I,getPos:G,setPos:S,shaped:X}=D;return[x=>({${madeMembers}}),(p,b,v,e,q)=>{${statements}S(p);return{${readMembers}}}]//${compiledCount++}`;
     [shape.make, shape.read] = new Function(...names, source)(decoding, shape, ...keysAndPlaces);
   } catch {

@@ -15,20 +15,20 @@ import {
 import { countHeavyValue } from "../bytes/heavy-values.ts";
 import { readLatin1, readUtf8 } from "../bytes/text-encodings.ts";
 
-/** ASCII text is cut from pages of the message, which are converted as a whole: one native call for many strings. */
+/** ASCII strings are sliced from pages of this size, so that one native call serves many strings. */
 const pageBytes = 4096;
-/** Longer text is converted by itself, so that it does not keep a page in memory, and pages hardly overlap. */
+/** Longer strings are decoded individually, so that they do not retain a page and pages barely overlap. */
 const longTextBytes = 256;
-/** So many strings of each message are converted by themselves, as a page for a few strings takes longer. */
+/** The first strings of a message are decoded individually, because a page does not pay off for so few. */
 const stringsBeforePages = 2;
 
-/** The last page, and where it is in the message. */
+/** The current page, and its byte range in the message. */
 let page = "";
 let pageStart = 0;
 let pageEnd = 0;
 let stringCount = 0;
 
-/** Ends a message: its page is not kept in memory. */
+/** Releases the page at the end of a message. */
 export function closePages(): void {
   page = "";
   stringCount = pageEnd = 0;
@@ -75,9 +75,7 @@ export function readLongText(info: number, at: number): string {
   return joined;
 }
 
-/**
- * Reads the head of the next chunk of a string of indefinite length. Chunks have the type of the string, and a length.
- */
+/** Reads the head of the next chunk of an indefinite-length string: same major type, definite length. */
 function readChunkLength(major: number): number {
   const at = pos;
   seek(positionAfter(1));

@@ -4,27 +4,27 @@ import { elementBytes, littleEndian, orderBytes, typedArrays } from "./cbor-tags
 
 /** A date and time with a time zone, as in RFC 3339. */
 const datePattern = /^(\d{4}-\d\d-\d\d)T([01]\d|2[0-3])(:[0-5]\d){2}(\.\d+)?(Z|[+-]([01]\d|2[0-3]):[0-5]\d)$/;
-/** The kind of arrays of big-endian float16. */
+/** The typed array kind (tag − 64) of big-endian float16. */
 const halfArray = 16;
 
-/** The date in a text, or `undefined` if it is invalid. */
+/** Parses an RFC 3339 date. Returns `undefined` if it is invalid. */
 export function parseDate(text: string): Date | undefined {
   const upper = text.toUpperCase();
   const day = datePattern.exec(upper)?.[1];
-  // `Date` takes February 30 for a day in March.
+  // `Date` accepts February 30 and rolls it over into March.
   return day && new Date(day).toJSON()?.startsWith(day) ? new Date(upper) : undefined;
 }
 
 /** The date for a number of seconds since 1970, or `undefined` if `Date` cannot represent it. */
 export function dateOf(seconds: unknown): Date | undefined {
   if (typeof seconds !== "number") return undefined;
-  // Seconds and their fraction are converted separately, as the milliseconds of both together would be rounded twice.
+  // Convert the whole seconds and the fraction separately, to avoid rounding twice.
   const whole = Math.trunc(seconds);
   const date = new Date(whole * 1000 + Math.round((seconds - whole) * 1000));
   return Number.isNaN(date.getTime()) ? undefined : date;
 }
 
-/** The integer whose bytes are `digits`, the highest first. It is a `number` if that is exact. */
+/** Converts big-endian `digits` to an integer: a `number` if that is exact, otherwise a `bigint`. */
 export function toInteger(digits: Uint8Array, negative: boolean): number | bigint {
   let hex = "0x0";
   for (const byte of digits) hex += (byte + 0x100).toString(16).slice(1);
@@ -32,7 +32,7 @@ export function toInteger(digits: Uint8Array, negative: boolean): number | bigin
   return Number.isSafeInteger(Number(value)) ? Number(value) : value;
 }
 
-/** Whether typed arrays have this kind, which is the tag − 64. */
+/** Whether `kind` (the tag − 64) denotes a supported typed array. */
 export function isTypedArray(kind: number): boolean {
   return typedArrays[kind] !== undefined || kind === halfArray || kind === (halfArray | littleEndian);
 }

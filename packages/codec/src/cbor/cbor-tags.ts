@@ -1,9 +1,6 @@
 import { CodecError } from "../bytes/codec-error.ts";
 
-/**
- * Tags for which JavaScript has a value, such as `Date` or `Set`: from RFC 8949 section 3.4, and from the IANA registry
- * of CBOR tags.
- */
+/** Tags with a JavaScript equivalent, such as `Date` or `Set`: from RFC 8949 section 3.4 and the IANA CBOR registry. */
 export const tagDateText = 0;
 export const tagDateSeconds = 1;
 export const tagBignum = 2;
@@ -14,23 +11,17 @@ export const tagSet = 258;
 export const tagMap = 259;
 /** Only marks the content as CBOR (RFC 8949 section 3.4.6). */
 export const tagSelfDescribed = 55799;
-/**
- * First of the tags for typed arrays, 64 to 87 (RFC 8746 section 2). Their lower five bits have the type of the
- * elements.
- */
+/** The first typed array tag, of 64 to 87 (RFC 8746 section 2). The lower five bits encode the element type. */
 export const tagTypedArray = 64;
 
-/** Most levels of arrays, maps and tags inside each other, when encoding and decoding. */
+/** The maximum nesting depth of arrays, maps and tags, for encoding and decoding. */
 export const cborMaxDepth = 512;
-/**
- * Most bytes of an integer of more than 64 bits. Arithmetic on very large ones is so slow that it could be used for an
- * attack.
- */
+/** The maximum size of a bignum. Arithmetic on huge integers is slow enough for a denial-of-service attack. */
 export const cborMaxBignumBytes = 1024;
 
 /**
- * A CBOR tag for which JavaScript has no value. Decoding returns it, and it can be encoded. Encoding does not check
- * whether the content is valid for the tag.
+ * A CBOR tag without a JavaScript equivalent. It round-trips through decoding and encoding. Encoding does not check
+ * that the content is valid for the tag.
  */
 export class Tagged {
   /** The number of the tag, 0 to 2^64−1. It is a `bigint` only above 2^53−1. */
@@ -48,9 +39,9 @@ export class Tagged {
   }
 }
 
-/** A CBOR simple value (RFC 8949 section 3.3) that has no meaning yet. */
+/** An unassigned CBOR simple value (RFC 8949 section 3.3). */
 export class Simple {
-  /** 0 to 19 or 32 to 255: the ones between are `false`, `true`, `null`, `undefined`, or reserved. */
+  /** 0 to 19, or 32 to 255. The values in between are `false`, `true`, `null`, `undefined`, or reserved. */
   declare readonly value: number;
 
   /** @throws CodecError `range` when `value` is not from 0 to 19 or 32 to 255 */
@@ -68,14 +59,14 @@ export interface AnyTypedArrayConstructor {
   readonly name: string;
 }
 
-/** The bit in tags and kinds of typed arrays for little-endian elements, if these have several bytes. */
+/** The bit of a typed array tag or kind that marks multi-byte elements as little-endian. */
 export const littleEndian = 4;
 /** Whether this machine is little-endian. */
 const isLittleEndian: boolean = /* @__PURE__ */ (() => new Uint8Array(Uint16Array.of(1).buffer)[0] === 1)();
 
 /**
- * The constructors of typed arrays by their *kind*, which is the tag − 64. There is none for the tags 76, which is
- * reserved, 83 and 87 (float128), and 80 and 84 (float16) if the runtime has no such array.
+ * The typed array constructors by *kind* (the tag − 64). There is none for tag 76 (reserved), 83 and 87 (float128), or
+ * 80 and 84 (float16) if the runtime lacks `Float16Array`.
  */
 export const typedArrays: readonly (AnyTypedArrayConstructor | undefined)[] = /* @__PURE__ */ Array.from(
   { length: 24 },
@@ -83,10 +74,7 @@ export const typedArrays: readonly (AnyTypedArrayConstructor | undefined)[] = /*
     kind === 12 ? undefined : (globalThis as unknown as Record<string, AnyTypedArrayConstructor>)[nameOf(kind)],
 );
 
-/**
- * The name of the constructor for a kind. The bits of a tag are 0b010fsell: float, signed, little-endian, and two for
- * the size. The kind has the lower five.
- */
+/** The constructor name for a kind. A tag's bits are 0b010fsell: float, signed, little-endian, and two size bits. */
 function nameOf(kind: number): string {
   if (kind === 4) return "Uint8ClampedArray";
   const bits = 8 * elementBytes(kind);

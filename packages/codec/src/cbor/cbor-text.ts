@@ -1,24 +1,18 @@
 import { refuseLoneSurrogates, writeUtf8 } from "../bytes/text-encodings.ts";
 import type { Writer } from "../bytes/writer.ts";
 
-/** Text up to this length, in UTF-16 units, is written by a loop. A native call takes as long as some forty units. */
+/** Text up to this many UTF-16 code units is written by a loop. A native call costs about as much as forty units. */
 const loopUnits = 40;
-/**
- * For text up to this length, as much is reserved as it can take in UTF-8. Longer text is first written as if it were
- * ASCII.
- */
+/** Text up to this length reserves its worst-case UTF-8 size. Longer text is first written as if it were ASCII. */
 const reservedUnits = 65_536;
-/**
- * Bytes that are reserved after text which is written as if it were ASCII. A longer character at its end could
- * otherwise be cut off unnoticed.
- */
+/** Spare bytes after text that is assumed to be ASCII, so that a truncated multi-byte character is noticed. */
 const spareBytes = 4;
 
 /**
  * Writes a head at `pos`: the major type in the upper three bits, and an argument from 0 to 2^53−1 in its shortest
- * form. The caller has reserved 9 bytes.
+ * form. The caller must reserve 9 bytes.
  *
- * @returns the position after it
+ * @returns the end position
  */
 export function putHead(bytes: Uint8Array, view: DataView, pos: number, major: number, argument: number): number {
   if (argument < 24) {
@@ -57,12 +51,9 @@ function headSize(argument: number): number {
   return argument < 24 ? 1 : argument < 0x100 ? 2 : argument < 0x10000 ? 3 : 5;
 }
 
-/**
- * Writes the head at `start` of an item whose content is already written. `free` bytes were left free for it; if it
- * needs others, the content is moved.
- */
+/** Writes the head at `start` of an already written item. Moves the content unless the head takes `free` bytes. */
 export function insertHead(writer: Writer, start: number, free: number, major: number, argument: number): void {
-  // `writeHead` must not grow the buffer below: that would keep only what is before `writer.pos`.
+  // Reserve now: if `writeHead` grew the buffer below, it would copy only the bytes before `writer.pos`.
   writer.reserve(9);
   const more = headSize(argument) - free;
   const end = writer.pos;
@@ -93,9 +84,7 @@ export function writeText(writer: Writer, text: string): void {
   writer.pos = at;
 }
 
-/**
- * Writes text that is long or not ASCII. `room` is how much to reserve, if very long text turned out not to be ASCII.
- */
+/** Writes long or non-ASCII text. `room` is the size to reserve when retrying very long non-ASCII text. */
 function writeLongText(writer: Writer, text: string, room?: number): void {
   const units = text.length;
   const start = writer.pos;
@@ -111,7 +100,7 @@ function writeLongText(writer: Writer, text: string, room?: number): void {
   insertHead(writer, start, free, 0x60, written);
 }
 
-/** Writes the key of an object or `Map`. Refuses lone surrogates: two keys could become equal without them. */
+/** Writes the key of an object or `Map`. Rejects lone surrogates, because replacing them could make keys collide. */
 export function writeKeyText(writer: Writer, key: string): void {
   const start = writer.pos;
   writeText(writer, key);

@@ -1,8 +1,7 @@
 /**
- * Refuses unknown options: one with a spelling mistake would otherwise be ignored. A value that is given in place of
- * the options object is refused, too.
+ * Rejects unknown options, so that a typo is not silently ignored. Also rejects a non-object in place of the options.
  *
- * @throws TypeError that names the option, and all that exist
+ * @throws TypeError that names the unknown option and lists the valid options
  */
 export function assertOptions(what: string, options: object, ...known: readonly string[]): void {
   for (const name of typeof options === "object" ? Object.keys(options) : [options]) {

@@ -1,9 +1,11 @@
-/** Head bits: packed from the lowest bit of each byte up, across byte borders (docs/codec-format.md, section 3). */
+/**
+ * Head bits are packed from the lowest bit of each byte up, across byte boundaries (docs/codec-format.md, section 3).
+ */
 import { fail } from "../bytes/fault.ts";
 import type { Node } from "./node.ts";
 import type { DecodeState, EncodeState } from "./state.ts";
 
-/** Writes `width` bits (up to 16) at bit `offset` after the byte `start`. The bits must be zero before. */
+/** Writes `width` bits (at most 16) at bit `offset` from the byte `start`. The target bits must be zero. */
 export function putBits(bytes: Uint8Array, start: number, offset: number, width: number, value: number): void {
   let pos = start + Math.floor(offset / 8);
   const shift = offset & 7;
@@ -13,7 +15,7 @@ export function putBits(bytes: Uint8Array, start: number, offset: number, width:
   }
 }
 
-/** Reads what {@link putBits} writes. */
+/** The inverse of {@link putBits}. */
 export function getBits(bytes: Uint8Array, start: number, offset: number, width: number): number {
   const pos = start + Math.floor(offset / 8);
   const shift = offset & 7;
@@ -35,7 +37,7 @@ export function reserveHeadBits(out: EncodeState, bits: number): number {
   return start;
 }
 
-/** Skips the bytes of `bits` head bits, and returns their position. Refuses unused bits that are set. */
+/** Skips the bytes that hold `bits` head bits, and returns their position. Throws if an unused bit is set. */
 export function skipHeadBits(from: DecodeState, bits: number): number {
   const size = Math.ceil(bits / 8);
   const start = from.skip(size);
@@ -45,20 +47,18 @@ export function skipHeadBits(from: DecodeState, bits: number): number {
   return start;
 }
 
-/**
- * Writes a value with its head in bytes of its own, as it is in no container: the message, and the payload of a union.
- */
+/** Writes a standalone value (a whole message or a union payload), whose head bits get their own bytes. */
 export function encodeWithHead(out: EncodeState, node: Node, value: unknown): void {
   const head = node.headOf(out, value);
   if (node.headBits > 0) {
-    // Before `out.writer.bytes` is read: this may replace the buffer.
+    // This call may replace the buffer, so it must run before `out.writer.bytes` is read.
     const start = reserveHeadBits(out, node.headBits);
     putBits(out.writer.bytes, start, 0, node.headBits, head);
   }
   node.encode(out, value, head);
 }
 
-/** Reads what {@link encodeWithHead} writes. */
+/** The inverse of {@link encodeWithHead}. */
 export function decodeWithHead(from: DecodeState, node: Node): unknown {
   const head = node.headBits > 0 ? getBits(from.bytes, skipHeadBits(from, node.headBits), 0, node.headBits) : 0;
   return node.decode(from, head);

@@ -2,11 +2,11 @@ import { describeValue } from "../bytes/codec-error.ts";
 import type { Def, Node } from "./node.ts";
 import type { Schema } from "./schema.ts";
 
-/** Declaration of an optional field: only these have the members below. */
+/** The declaration of a struct field. Only optional fields have the members below. */
 export interface OptionalDef extends Def {
   /** Declaration of the value. */
   readonly inner?: Def;
-  /** Makes the value of an absent field, if it has a default. */
+  /** Creates the default value, if the field has one. */
   readonly makeDefault: (() => unknown) | undefined;
 }
 
@@ -25,7 +25,7 @@ export function declarationOf(codec: unknown, what: string): OptionalDef {
   throw new TypeError(`${what} takes a codec, got ${got}`);
 }
 
-/** The declaration of a field of a struct: a codec or an optional field, but no checked codec. */
+/** The declaration of a struct field: a codec or an optional field. Rejects checked codecs. */
 export function fieldDef(codec: unknown, what: string): OptionalDef {
   const def = declarationOf(codec, what);
   if (def.checked) throw new TypeError(`${what} takes a codec, got a checked one: check the whole value instead`);
@@ -41,10 +41,10 @@ export function childDef(codec: unknown, what: string): Def {
 }
 
 /**
- * Declaration of a container with a fixed number of children.
+ * Creates the declaration of a container with a fixed number of children.
  *
- * @param createNode makes the node. Its list of children is filled afterwards, as they may refer to the container
- * @param schemaOf makes the members of the schema after `type` from the schemas of the children
+ * @param createNode creates the node. Its children are added afterwards, because they may refer to the container
+ * @param schemaOf builds the schema's properties, other than `type`, from the children's schemas
  */
 export function containerDef(
   kind: string,
@@ -70,8 +70,8 @@ export function containerDef(
 export type Member<D extends Def> = readonly [name: string, get: () => D];
 
 /**
- * The members of an object of codecs. Getters are not called here, but once each when the member is first needed: they
- * may refer to a codec that is being declared.
+ * Lists the members of an object of codecs. Each getter is called once, on first use, because it may refer to a codec
+ * that is still being declared.
  *
  * @throws TypeError if `object` is not an object, or is an array
  */

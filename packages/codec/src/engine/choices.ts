@@ -3,20 +3,20 @@ import { describeValue } from "../bytes/codec-error.ts";
 import { fail } from "../bytes/fault.ts";
 import type { Generator } from "./generator.ts";
 
-/** An index into more choices than these is written in the body, and not as head bits. A union has no more cases. */
+/** With more choices than this, the index goes in the body instead of the head bits. Also the limit for union cases. */
 export const maxChoices = 256;
 /** Up to this many names, generated code compares them one by one, which is faster than a `Map`. */
 const maxCompared = 8;
-/** Most names that an error message lists. */
+/** The maximum number of names listed in an error message. */
 const maxShown = 8;
 
 /** A list of names, for the interpreter and for generated code. */
 export interface Choices {
   /** Width of an index in head bits. 0 if there is only one name, or if the index is written in the body. */
   readonly headBits: number;
-  /** The index of a name. Refuses any other value; the message then has `what` before the list of names. */
+  /** Returns the index of a name. Throws for any other value, with `what` before the list of names in the message. */
   indexOf(name: unknown, what: string): number;
-  /** Adds the statements that find the index of the name `v`, and returns the variable that holds it. */
+  /** Emits the lookup of the name `v`, and returns the variable that holds its index. */
   genIndex(g: Generator, v: string): string;
 }
 

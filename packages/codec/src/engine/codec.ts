@@ -20,38 +20,38 @@ import { Slabs } from "../bytes/slabs.ts";
 import { Writer } from "../bytes/writer.ts";
 
 /**
- * How many messages of a codec are interpreted before code is compiled for it. To compile takes as long as to interpret
- * some twenty, and most types of a large contract are used seldom.
+ * The number of messages that are interpreted before a codec is compiled. Compiling costs about as much as interpreting
+ * twenty messages, and most types in a large contract are rarely used.
  */
 const messagesBeforeCompiling = 20;
-/** Longer messages count as several. */
+/** A longer message counts as several messages towards compilation. */
 const bytesOfOneMessage = 1024;
 
-/** `used` compiles a codec that has interpreted {@link messagesBeforeCompiling} messages. */
+/** When to compile. `used` means after {@link messagesBeforeCompiling} interpreted messages. */
 type Compiling = "never" | "used" | "at once";
 
-/** What a codec encodes and decodes with, made at its first use. Without compiled code the interpreter does all. */
+/** A codec's runtime state, created on first use. The interpreter does the work until `compiled` is set. */
 interface Engine {
   readonly plan: Plan;
   compiled: Compiled | undefined;
-  /** How many more messages are interpreted before code is compiled. */
+  /** The number of messages still to be interpreted before compiling. */
   left: number;
 }
 
-/** Counts a message that was interpreted, and compiles the code for the next one if those were enough. */
+/** Counts an interpreted message, and compiles the codec once the threshold is reached. */
 function countInterpreted(engine: Engine, size: number): void {
   engine.left -= Math.max(1, size / bytesOfOneMessage);
   if (engine.left > 0) return;
-  // After a failure, as when the caller has left too little stack, this happens again some messages later.
+  // If compiling fails (from a nearly full stack, say), it is retried some messages later.
   engine.left = messagesBeforeCompiling;
   try {
     engine.compiled = mayCompile() ? compile(engine.plan) : undefined;
   } catch {
-    // The interpreter goes on.
+    // Keep using the interpreter.
   }
 }
 
-/** The class of all codecs but checked ones. Its methods use `this`, so they cannot be passed on by themselves. */
+/** Implements all codecs except checked codecs. Its methods use `this`, so they cannot be passed unbound. */
 class SchemaCodec {
   declare readonly "~def": Declaration;
   readonly #compiling: Compiling;
@@ -99,7 +99,7 @@ class SchemaCodec {
         return compiled.decode(bytes, view, start, end, views);
       } catch (error) {
         if (hadTooManyHeavyValues()) throw toCodecError(error);
-        // The interpreter finds out what is wrong.
+        // Fall back to the interpreter, which reports the error.
       } finally {
         endHeavyValues(outer);
       }
@@ -119,8 +119,8 @@ class SchemaCodec {
         compiled.encode(writer, value);
         return checkHeavyValues(before, writer.pos - start);
       } catch {
-        // The interpreter finds out what is wrong. It may also succeed: compiled code gives up if a getter of the value
-        // encodes with this codec.
+        // Fall back to the interpreter, which reports the error. It may also succeed: compiled code bails out if a
+        // getter of the value encodes with this same codec.
         writer.pos = start;
       }
     }
@@ -170,39 +170,36 @@ class SchemaCodec {
   }
 }
 
-/** The keys in the path of an error, such as `$.orders[3]["odd key"][number 1.5]`. */
+/** Parses an error path, such as `$.orders[3]["odd key"][number 1.5]`, into its keys. */
 function pathKeys(path: string): PropertyKey[] {
   const keys = path.matchAll(/\.([\w$]+)|\[(?:\w+ )?([-+.\de]+|"(?:[^"\\]|\\.)*")\]/g);
   return Array.from(keys, ([, name, json]) => name ?? (JSON.parse(json as string) as PropertyKey));
 }
 
-/** The codec of a declaration, as the public type `C`. */
+/** Creates the codec for a declaration, cast to the public type `C`. */
 export function makeCodec<C>(def: Def): C {
   return new SchemaCodec(def, "used") as C;
 }
 
-/** The optional field of a declaration, as the public type `C`. */
+/** Creates the optional field for a declaration, cast to the public type `C`. */
 export function makeField<C>(def: Def): C {
   return Object.freeze({ "~def": def }) as C;
 }
 
 /**
- * The same codec, which is never compiled. Codecs find out by themselves where `new Function` is forbidden, and which
- * are used too seldom. This is for tests.
+ * Returns a copy of the codec that is never compiled. For tests: codecs already stay interpreted if they are rarely
+ * used or `new Function` is forbidden.
  */
 export function interpreted<C extends { readonly "~def": Declaration }>(codec: C): C {
   return new SchemaCodec(childDef(codec, "interpreted"), "never") as never;
 }
 
-/** The same codec, compiled before its first message where that is allowed. For tests. */
+/** Returns a copy of the codec that is compiled before its first message, where allowed. For tests. */
 export function compiledAtOnce<C extends { readonly "~def": Declaration }>(codec: C): C {
   return new SchemaCodec(childDef(codec, "compiledAtOnce"), "at once") as never;
 }
 
-/**
- * A codec with code that was compiled at build time. A codec whose whole messages have a form of their own (`any`) does
- * not use it.
- */
+/** Creates a codec from code compiled at build time. A codec with a whole-message form (`any`) ignores the code. */
 export function withCompiledCode<C>(def: Declaration, plan: Plan, code: Compiled): C {
   const compiled = plan.node.wholeMessage === undefined ? code : undefined;
   return new SchemaCodec(def, "never", { plan, compiled, left: Number.POSITIVE_INFINITY }) as C;

@@ -1,7 +1,4 @@
-/**
- * Puts the generated statements of a schema into one program and compiles it. The table in generator.ts explains the
- * names in its text.
- */
+/** Assembles a schema's generated statements into one program and compiles it. generator.ts lists the variables. */
 import { Generator } from "./generator.ts";
 import type { Plan } from "./plan.ts";
 import { viewOf } from "../bytes/reader.ts";
@@ -12,14 +9,11 @@ import { readLatin1 } from "../bytes/text-encodings.ts";
 import { TextReader } from "../bytes/text-reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 
-/**
- * The compiled form of a codec. Both functions throw a meaningless value for any error: the interpreter then finds out
- * what is wrong.
- */
+/** A compiled codec. On any error, both functions throw a dummy value, and the interpreter then reports the error. */
 export interface Compiled {
-  /** Writes at `writer.pos`, which moves only on success. */
+  /** Writes at `writer.pos`, which advances only on success. */
   encode(writer: Writer, value: unknown): void;
-  /** Reads the message that fills `bytes[start..end]`. Makes a view only if the schema needs one and none is given. */
+  /** Reads the message that fills `bytes[start..end]`. Creates a `DataView` only if needed and `view` is undefined. */
   decode(bytes: Uint8Array, view: DataView | undefined, start: number, end: number, views: boolean): unknown;
 }
 
@@ -32,10 +26,7 @@ export interface Program {
 /** The function whose body is the source of a program. */
 export type Factory = (externals: readonly unknown[]) => Compiled;
 
-/**
- * Generates the program of a schema: the body of a function that takes the externals as `x` and returns a
- * {@link Compiled}.
- */
+/** Generates a schema's program: a function body that takes the externals as `x` and returns a {@link Compiled}. */
 export function generate({ node, hasText }: Plan): Program {
   const externals = new Map<unknown, string>();
   const encoder = new Generator(true, externals);
@@ -57,18 +48,17 @@ export function generate({ node, hasText }: Plan): Program {
  */
 
 /**
- * The functions that encode. `write` writes one message and returns the position after it, or -1 if a string that was
- * taken for narrow is wide. `pass` then calls `f`, which writes the message a second time (`again`) or gives up.
+ * The source of the encoder. `write` writes one message and returns its end position, or -1 if a string assumed to be
+ * narrow is wide. `pass` then calls `f`, which either writes the message again (`again`) or bails out.
  *
- * `S` is made for each message: if an older object got the text, V8 would need a write barrier for each new string.
+ * `S` is allocated per message: storing the text in an older object would cost a write barrier per string.
  *
- * `M` has a mark for each string of the schema, so that most strings are not searched for wide characters (past
- * U+00FF):
+ * `M` has one mode per string in the schema, so that most strings are not scanned for wide characters (above U+00FF):
  *
- * - 0: the string is taken for narrow
- * - 1: it is wide if its first character is, as in most wide strings
- * - 2: all characters are checked, in this pass only. `again` sets this for all strings
- * - 4: all characters are checked, always: a string was wide and its first character was not
+ * - 0: assume that the string is narrow
+ * - 1: check only the first character, which is wide in most wide strings
+ * - 2: check all characters, in this pass only. `again` sets this mode for all strings
+ * - 4: always check all characters, because a wide string once had a narrow first character
  */
 function encoderSource(g: Generator, body: string, hasText: boolean): string {
   return `var w,B,V,L,X,Z,busy=0;
@@ -103,8 +93,8 @@ return q;
 }
 
 /**
- * The statements that find the text sections of a message. A short narrow text alone, which is the usual case, needs no
- * call; all others are left to a {@link TextReader}. For the variables see {@link stringReaderSource}.
+ * The statements that locate a message's text sections. The common case, short narrow text only, is inlined; a
+ * {@link TextReader} handles the rest. {@link stringReaderSource} lists the variables.
  */
 function openTextSource(g: Generator): string {
   return `let last=B[E-1],size=1;
@@ -116,9 +106,9 @@ sb=0;
 }
 
 /**
- * The function `S` that takes the next string. Narrow text is converted in pages of 4 KiB, from which strings are cut:
- * that takes few native calls for many strings. `t` to `te` is the narrow text that is left, `s` the page with the
- * bytes `sa` to `sb`, `W` the {@link TextReader}, and `wide` whether it is in use.
+ * The source of `S`, which reads the next string. Narrow text is decoded in 4 KiB pages and sliced, which needs few
+ * native calls. `t` to `te` is the remaining narrow text, `s` is the page for bytes `sa` to `sb`, `W` is the
+ * {@link TextReader}, and `wide` is whether `W` is in use.
  */
 function stringReaderSource(g: Generator): string {
   const latin1 = g.external(readLatin1);
@@ -139,7 +129,7 @@ return s.substring(a-sa,b-sa);
 `;
 }
 
-/** The function that decodes, with its helpers and state in a closure of its own. */
+/** The source of the decoder, with its helpers and state in their own closure. */
 function decoderSource(g: Generator, body: string, hasText: boolean): string {
   const code = g.functions.join("\n") + body;
   const needsView = /\bV\b|\bI\./.test(code);
@@ -174,7 +164,7 @@ return{encode,decode};
 
 let isAllowed: boolean | undefined;
 
-/** Whether `new Function` is allowed here. Tried once, at first use. */
+/** Whether `new Function` is allowed in this runtime. Probed once, on first use. */
 export function mayCompile(): boolean {
   if (isAllowed === undefined) {
     try {

@@ -1,7 +1,4 @@
-/**
- * Makes plain objects and sets their properties in ways that V8 runs fast. The interpreter decodes structs and records
- * with these.
- */
+/** Creates plain objects and sets properties on V8's fast paths. The interpreter uses these for structs and records. */
 import { defineOwn } from "./own-properties.ts";
 
 type Setter = (object: Record<string, unknown>, key: string, value: unknown) => void;
@@ -23,7 +20,7 @@ const setters: readonly Setter[] = [
 ];
 let takenCount = 0;
 
-/** A setter for one key of one type, which no other place uses. When all are taken, the last one is shared. */
+/** Returns a setter dedicated to one key of one type. Once the pool is exhausted, the last setter is shared. */
 export function takeSetter(key: string): Setter {
   return key in Object.prototype ? defineOwn : (setters[Math.min(takenCount++, setters.length - 1)] as Setter);
 }
@@ -33,14 +30,12 @@ interface WithRoom {
 }
 
 /**
- * Returns a function that makes empty plain objects for one type of struct. An object literal would not do: V8 copies
- * the object for each few keys that are added, and makes a dictionary of it after sixteen. For a constructor, V8 learns
- * from the first objects how many keys there will be.
+ * Returns a factory of empty plain objects for one struct type. With `{}`, V8 reallocates the properties every few keys
+ * and switches to dictionary mode after sixteen. With a constructor, it learns the key count from the first objects.
  */
 export function objectMaker(): () => object {
-  // V8 counts the assignments in a constructor, even if they never run, and leaves room for that number of keys and
-  // eight more in the first objects. The function has no name and is passed on at once, as debuggers would show its
-  // name for each object.
+  // V8 counts a constructor's assignments, even if they never run, and reserves that many slots plus eight in the first
+  // objects. The function is anonymous because debuggers would show its name for each object.
   return makerOf(function (this: WithRoom, never: unknown) {
     if (never)
       this.a = this.a = this.a = this.a = this.a = this.a = this.a = this.a = this.a = this.a = this.a = this.a = 0;
@@ -53,18 +48,14 @@ function makerOf(constructor: unknown): () => object {
   return () => new Maker();
 }
 
-/**
- * Objects with at least this many keys begin as dictionaries. V8 would otherwise make a hidden class for each key
- * first.
- */
+/** Objects with at least this many keys start in dictionary mode, so that V8 does not create a hidden class per key. */
 const dictionaryKeys = 32;
 
 /** An empty plain object that will get `n` keys. */
 export function newRecord(n: number): Record<string, unknown> {
   if (n < dictionaryKeys) return {};
   const object: Record<string, unknown> = { a: 0, b: 0 };
-  // V8 makes a dictionary of an object when a key is deleted that was not added last. At 1,000 keys that is three times
-  // as fast.
+  // Deleting a key other than the last switches V8 to dictionary mode, which is three times as fast at 1,000 keys.
   delete object["a"];
   delete object["b"];
   return object;

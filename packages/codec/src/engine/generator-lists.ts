@@ -1,4 +1,4 @@
-/** Source text for lists, maps and unions. The table in generator.ts explains the names in it. */
+/** Generates the code for lists, maps and unions. generator.ts lists the variables. */
 import { getBits, putBits } from "./bits.ts";
 import type { Generator } from "./generator.ts";
 import { minElementBits, type Node } from "./node.ts";
@@ -6,7 +6,7 @@ import { freeValuesPerByte } from "./state.ts";
 import { textPieceLength } from "../bytes/text.ts";
 import { refuseMerged } from "./values.ts";
 
-/** Adds a block of statements for each of `nodes`, of which the one with the number `index` runs. */
+/** Emits a `switch` on `index`, with one case per node. */
 export function genSwitch(
   g: Generator,
   index: string,
@@ -24,12 +24,12 @@ export function genSwitch(
 }
 
 /**
- * Adds the statements that write `n` rows: the heads of all, then the bodies of all. A row has one value for each node,
- * which is taken from the list of that node: an array has one node, a map has two.
+ * Emits the code that writes `n` rows: all heads, then all bodies. A row has one value per node, taken from that node's
+ * entry in `lists`. An array has one node, and a map has two.
  */
 export function genEncodeRows(g: Generator, nodes: readonly Node[], lists: readonly string[], n: string): void {
   const rowBits = headBitsOf(nodes);
-  // A message has a limit of elements without bytes. The interpreter counts them; up to so many the byte of the length pays for.
+  // Zero-size elements are limited per message. The length byte covers this many; the interpreter counts longer lists.
   if (minElementBits(nodes) === 0) g.line(`if(${n}>${freeValuesPerByte})bad();`);
   let heads = "";
   if (rowBits > 0) {
@@ -41,7 +41,7 @@ export function genEncodeRows(g: Generator, nodes: readonly Node[], lists: reado
   const outer = g.reserved;
   for (const node of nodes) g.reserved += g.maxBytes(node);
   genLoop(g, n, (i) => {
-    // If this adds nothing, the row reserves all that it writes, and then what is still to be written around the list.
+    // If the row adds no fixed size, it reserves its own bytes and renews the enclosing reservation itself.
     if (g.reserved > outer) g.reserve(0);
     const body = g.capture(() => genEncodeRow(g, nodes, lists, i, heads, rowBits));
     const text = g.textName;
@@ -51,7 +51,7 @@ export function genEncodeRows(g: Generator, nodes: readonly Node[], lists: reado
   g.reserved = outer;
 }
 
-/** Adds the statements that write row `i`. The heads of all rows begin at the position `heads`. */
+/** Emits the code that writes row `i`. The head bits of all rows start at the position `heads`. */
 function genEncodeRow(
   g: Generator,
   nodes: readonly Node[],
@@ -74,11 +74,11 @@ function genEncodeRow(
 }
 
 /**
- * Adds the statements that read rows, with their count.
+ * Emits the code that reads a row count and the rows.
  *
- * @param create gives the expression for the container of `n` rows
- * @param put adds the statements that put the values of row `i` into it
- * @returns the variables that hold the container and the number of rows
+ * @param create returns the expression for a container of `n` rows
+ * @param put emits the code that stores the values of row `i` in the container
+ * @returns the variables that hold the container and the row count
  */
 export function genDecodeRows(
   g: Generator,
@@ -112,7 +112,7 @@ export function genDecodeRows(
   return { rows, n };
 }
 
-/** Adds the check of keys or elements of the type `node`, if several may be decoded as one. */
+/** Emits the check for keys or elements that would collide once decoded, if their type allows collisions. */
 export function genRefuseMerged(g: Generator, { sent }: Node, values: string, areKeys: boolean): void {
   if (sent !== undefined) g.line(`${g.external(refuseMerged)}(${g.external(sent)},${values},${areKeys});`);
 }
@@ -122,8 +122,8 @@ function headBitsOf(nodes: readonly Node[]): number {
 }
 
 /**
- * The expressions for the heads of row `i`. `emit` gives the one of node `k`, from the expression for its bit offset in
- * the heads of all rows. Nodes without head bits have the head 0.
+ * Returns the head expressions of row `i`. `emit` builds the expression for node `k` from its bit offset. Nodes without
+ * head bits have the head 0.
  */
 function eachHead(
   nodes: readonly Node[],

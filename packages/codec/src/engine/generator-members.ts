@@ -1,12 +1,9 @@
-/** Source text for structs and tuples. The table in generator.ts explains the names in it. */
+/** Generates the code for structs and tuples. generator.ts lists the variables. */
 import type { Generator } from "./generator.ts";
 import { type Field, headBitsOf } from "./members.ts";
 import { defineOwn, getOwn } from "./own-properties.ts";
 
-/**
- * Adds the statements that write members: the heads of all, then the bodies of all. Their values are in the variables
- * `values`.
- */
+/** Emits the code that writes members: all heads, then all bodies. `values` names the variable of each member. */
 export function genEncodeMembers(g: Generator, fields: readonly Field[], values: readonly string[]): void {
   /** For each byte of heads, the expressions that are ORed into it. */
   const bytes: string[][] = [];
@@ -18,7 +15,7 @@ export function genEncodeMembers(g: Generator, fields: readonly Field[], values:
     let head = "0";
     if (width > 0) {
       head = genMemberHead(g, field, v);
-      // `done` is how many bits of the head lie in earlier bytes, or less than 0 where it begins inside its first byte.
+      // `done` is the number of head bits in earlier bytes. It is negative if the head starts mid-byte.
       for (let k = offset >> 3, done = -(offset & 7); done < width; done += 8, k++) {
         const part = done > 0 ? `${head}>>${done}` : done < 0 ? `${head}<<${-done}` : head;
         (bytes[k] ??= []).push(width - done > 8 ? `(${part}&255)` : part);
@@ -37,7 +34,7 @@ export function genEncodeMembers(g: Generator, fields: readonly Field[], values:
   });
 }
 
-/** The expression for the head of a member. For an optional one its lowest bit tells whether the member is present. */
+/** The expression for a member's head. For an optional member, the lowest bit is the presence flag. */
 function genMemberHead(g: Generator, { node, optional }: Field, v: string): string {
   if (!optional) return node.kind === "bool" ? g.headOf(node, v) : g.bind(g.headOf(node, v));
   if (node.headBits === 0) return `(${v}===undefined?0:1)`;
@@ -47,7 +44,7 @@ function genMemberHead(g: Generator, { node, optional }: Field, v: string): stri
   return head;
 }
 
-/** @param check refuses values that are not plain objects */
+/** @param check throws for values that are not plain objects */
 export function genStructEncode(
   g: Generator,
   fields: readonly Field[],
@@ -63,16 +60,16 @@ export function genStructEncode(
 }
 
 /**
- * Whether all fields may be absent. An object without any is then valid, and only a look at its class tells it from a
- * list or a `Map`. In other structs a required field refuses those, as it is `undefined` there.
+ * Whether all fields may be absent. An empty object is then valid, and only a class check tells it from an array or a
+ * `Map`. In other structs, a missing required field rejects those values.
  */
 export function mayBeEmpty(fields: readonly Field[]): boolean {
   return fields.every(({ optional, node }) => optional || node.kind === "any" || node.kind === "nullable");
 }
 
 /**
- * Adds the statements that read members, and returns an expression for each value, and one for whether the object gets
- * the member. That is empty for members that it always gets.
+ * Emits the code that reads members. Returns each member's value expression and presence condition. The condition is
+ * empty if the member is always present.
  */
 function genDecodeMembers(g: Generator, fields: readonly Field[]): { values: string[]; conditions: string[] } {
   const total = fields.reduce((bits, field) => bits + headBitsOf(field), 0);
@@ -105,7 +102,7 @@ function genDecodeMembers(g: Generator, fields: readonly Field[]): { values: str
     g.block(`if(${h}&1)`, () => g.line(`${x}=${g.decode(node, node.headBits > 0 ? `(${h}>>1)` : "0")};`));
     if (node.headBits > 0) g.line(`else if(${h})bad();`);
     if (makeDefault !== undefined) {
-      // If the default was made with this very codec, that has cleared the variables of this message: give up.
+      // If creating the default used this same codec, the decoder's state was cleared, so bail out.
       g.line(`if(!(${h}&1)){if(--Q<0)bad();${x}=${g.external(makeDefault)}();if(!B)bad();}`);
     }
     return x;
@@ -126,7 +123,7 @@ export function genStructDecode(g: Generator, fields: readonly Field[]): string 
   const first = conditions.findIndex(Boolean);
   if (first < 0) return g.bind(literal(fields.length));
   const o = g.newName();
-  // If all fields are present, one literal makes the object: V8 stores fields that are added later in separate memory.
+  // Use a single literal if all fields are present: V8 stores properties that are added later out of object.
   const all = conditions.filter(Boolean).join("&");
   g.line(`let ${o};if(${all})${o}=${literal(fields.length)};else{${o}=${literal(first)};`);
   for (let i = first; i < fields.length; i++) {

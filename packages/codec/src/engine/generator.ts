@@ -1,14 +1,14 @@
 /**
- * Generates the source text of a compiled codec: straight-line code for one schema. Each node of the schema adds its
- * own statements (`genEncode`, `genDecode`), and `compile.ts` puts the functions around them. Names of the schema get
- * into the text as JSON strings only; functions, tables and defaults are *externals*, which are passed in as a list.
+ * Generates the source of a compiled codec: straight-line code for one schema. Each schema node emits its own
+ * statements (`genEncode`, `genDecode`), and `compile.ts` puts the functions around them. Names from the schema appear
+ * only as JSON strings; functions, tables and defaults are *externals*, which are passed in as a list.
  *
  * Names in the generated text are short. In encoders and decoders:
  *
- * | name | what it is |
+ * | name | meaning |
  * |---|---|
  * | `x`, `x0`, `x1` … | the list of externals, and each of them |
- * | `bad()` | gives up. The interpreter then repeats the whole message, and says what is wrong with it |
+ * | `bad()` | bails out. The interpreter then processes the whole message again and reports the error |
  * | `_0`, `_1` … | local variables, and functions of nodes that are used several times |
  * | `p` | position in the bytes: each function takes it as a parameter |
  * | `d` | depth of recursion |
@@ -16,32 +16,32 @@
  *
  * In the encoder:
  *
- * | name | what it is |
+ * | name | meaning |
  * |---|---|
  * | `v` | the value |
  * | `w`; `B`, `V`, `L` | the `Writer`; its bytes, their `DataView` and their length |
- * | `G(p,n)` | makes room for `n` bytes at `p`, and takes `B`, `V` and `L` from the writer again |
+ * | `G(p,n)` | reserves `n` bytes at `p`, and reloads `B`, `V` and `L` |
  * | `t` | the narrow text so far (docs/codec-format.md, section 5) |
  * | `S` | the object `{t}`, in which functions of nodes share the narrow text |
- * | `F(t)`, `Z` | moves a long `t` into the list of pieces `Z`, and returns the empty string that `t` goes on with |
+ * | `F(t)`, `Z` | moves a long `t` into the list of pieces `Z`, and returns the empty string as the new `t` |
  * | `X` | the wide strings so far, `undefined` if there are none |
  * | `M` | how each string of the schema is checked for wide characters: see `encoderSource` in compile.ts |
- * | `busy` | 1 while a message is written: an `encode` inside another gives up |
+ * | `busy` | 1 while a message is written: a nested `encode` bails out |
  *
  * In the decoder:
  *
- * | name | what it is |
+ * | name | meaning |
  * |---|---|
  * | `B`, `V`, `E` | the bytes, their `DataView`, and where the data ends |
- * | `P` | the position after what a function has read |
+ * | `P` | the position after the value that a function has just read |
  * | `U(p)` | reads a varint of several bytes |
- * | `S(n)` | takes the next string, `n` as it is in the data |
+ * | `S(n)` | takes the next string, where `n` is its encoded length |
  * | `Q`, `R` | free values and unclaimed bits that are left (`DecodeState` in state.ts has both) |
- * | `I` | what dense lists and `any` read from (`ListInput`, `CborInput`) |
+ * | `I` | the input of dense lists and `any` (`ListInput`, `CborInput`) |
  * | `views` | whether `bytes` values are views of the input |
  *
  * Reads past the end of `B` are not checked one by one: they leave `p` past `E`, which is checked once, at the end of
- * the message. Counts are checked before memory is taken for them.
+ * the message. Counts are checked before memory is allocated.
  */
 import type { Node } from "./node.ts";
 import { Source } from "./source.ts";
@@ -50,19 +50,13 @@ import { maxDepth, writeVarint } from "./state.ts";
 /** Nodes that are used at least this often become functions. */
 const functionUses = 2;
 
-/**
- * Collects the text of an encoder or a decoder. Parameters and results of type `string`, such as `v` and `head`, are
- * expressions of that text.
- */
+/** Builds the source of an encoder or a decoder. Strings such as `v` and `head` are expressions in that source. */
 export class Generator extends Source {
   /** Statements that a decoder runs at the start of each message. */
   prologue = "";
-  /** How many strings the schema has, each with a mark in `M`. */
+  /** The number of strings in the schema. Each has a mode in `M`. */
   stringCount = 0;
-  /**
-   * Bytes that the code around the current statement has reserved and may not have written yet. What reserves more in
-   * between reserves these again.
-   */
+  /** Bytes that the enclosing code has reserved but may not have written yet. Nested reservations add this amount. */
   reserved = 0;
   readonly #isEncoder: boolean;
   readonly #functionNames = new Map<Node, string>();
@@ -75,17 +69,17 @@ export class Generator extends Source {
     this.#isEncoder = isEncoder;
   }
 
-  /** Adds a statement that the decoder runs at the start of each message, unless it is there already. */
+  /** Adds a statement that the decoder runs at the start of each message. Ignores duplicates. */
   addPrologue(statement: string): void {
     if (!this.prologue.includes(statement)) this.prologue += statement;
   }
 
-  /** A string as source text. */
+  /** Returns a string literal that is safe to embed in source text. */
   quote(text: string): string {
     return JSON.stringify(text).replace(/[\u2028\u2029<]/g, (c) => `\\u{${c.charCodeAt(0).toString(16)}}`);
   }
 
-  /** Adds `header{…}` with the statements of `emit`, or nothing if there are none. */
+  /** Emits `header{…}` around the statements of `emit`, or nothing if there are none. */
   block(header: string, emit: () => void): void {
     const inner = this.capture(emit);
     if (inner !== "") this.line(`${header}{\n${inner}}`);
@@ -96,7 +90,7 @@ export class Generator extends Source {
     return recursive === true || (uses >= functionUses && children.length > 0 && kind !== "nullable");
   }
 
-  /** Most bytes that the body of a node writes without reserving them itself. Functions reserve all that they write. */
+  /** The bytes that the caller must reserve for a node's body. Functions reserve their own space. */
   maxBytes(node: Node): number {
     return this.#isFunction(node) ? 0 : (node.genMaxBytes?.(this) ?? node.maxBytes);
   }
@@ -106,7 +100,7 @@ export class Generator extends Source {
     return node.headBits > 0 && node.genHead !== undefined ? node.genHead(this, v) : "0";
   }
 
-  /** Adds the statements that write the body of `v`. */
+  /** Emits the code that writes the body of `v`. */
   encode(node: Node, v: string, head: string): void {
     if (!this.#isFunction(node)) return node.genEncode(this, v, head);
     const call = `p=${this.#functionFor(node)}(${v},p,${head},d,S);`;
@@ -114,7 +108,7 @@ export class Generator extends Source {
     this.reserve(0);
   }
 
-  /** Adds the statements that read a body, and returns the expression for the value. */
+  /** Emits the code that reads a body, and returns the expression for the value. */
   decode(node: Node, head: string): string {
     if (!this.#isFunction(node)) return node.genDecode(this, head);
     const x = this.bind(`${this.#functionFor(node)}(p,${head},d)`);
@@ -122,17 +116,14 @@ export class Generator extends Source {
     return x;
   }
 
-  /**
-   * Writes a value with its head in bytes of its own, as it is in no container: the message, and the payload of a
-   * union.
-   */
+  /** Emits the code that writes a standalone value (a message or a union payload), whose head gets its own bytes. */
   encodeWithHead(node: Node, v: string): void {
     const head = this.bind(this.headOf(node, v));
     for (let k = 0; k < node.headBits; k += 8) this.line(`B[p++]=${head}>>${k};`);
     this.encode(node, v, head);
   }
 
-  /** Reads what {@link encodeWithHead} writes, and returns the expression for the value. */
+  /** The inverse of {@link encodeWithHead}. Returns the expression for the value. */
   decodeWithHead(node: Node): string {
     const bytes: string[] = [];
     for (let k = 0; k < node.headBits; k += 8) bytes.push(`B[p++]<<${k}`);
@@ -141,7 +132,7 @@ export class Generator extends Source {
     return this.decode(node, head);
   }
 
-  /** The name of the function for a node. It is generated when first asked for. */
+  /** Returns the name of a node's function, and generates the function on first use. */
   #functionFor(node: Node): string {
     const known = this.#functionNames.get(node);
     if (known !== undefined) return known;
@@ -167,14 +158,14 @@ export class Generator extends Source {
     return name;
   }
 
-  /** Reserves `size` bytes, and again those that the code around it counts on. */
+  /** Reserves `size` bytes, plus the bytes that the enclosing code has reserved. */
   reserve(size: string | number): void {
     const { reserved } = this;
     const total = size === 0 ? reserved : `(${size}+${reserved})`;
     if (total !== 0) this.line(`if(p+${total}>L)G(p,${total});`);
   }
 
-  /** Takes the buffer from the writer again, after a function that was given the writer may have replaced it. */
+  /** Reloads the buffer from the writer, after a call that may have replaced it. */
   reload(): void {
     this.line(`G(p,${this.reserved});`);
   }
@@ -182,14 +173,14 @@ export class Generator extends Source {
   /**
    * The statement that writes the integer `v` as a varint.
    *
-   * @param inline whether three bytes are written without a call, too: for types whose values often need them
+   * @param inline whether to also inline the three-byte case, for types whose values often need it
    */
   writeVarint(v: string, inline: boolean = false): string {
     const third = `if(${v}<2097152){B[p]=${v}|128;B[p+1]=${v}>>7|128;B[p+2]=${v}>>14;p+=3;}else `;
     return `if(${v}<128)B[p++]=${v};else if(${v}<16384){B[p]=${v}|128;B[p+1]=${v}>>7;p+=2;}else ${inline ? third : ""}p=${this.external(writeVarint)}(B,p,${v});`;
   }
 
-  /** Adds the statements that read a varint, and returns the variable that holds it. */
+  /** Emits the code that reads a varint, and returns the variable that holds it. */
   readVarint(): string {
     const n = this.newName();
     this.line(`let ${n}=B[p++];if(${n}>127){const b=B[p];if(b>0&&b<128){${n}+=(b<<7)-128;p++;}else{${n}=U(p-1);p=P;}}`);

@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes without generated code. This is slower, but works where `new Function` is forbidden, and its
- * errors say what is wrong and where: so the compiled codecs leave every message with an error to it.
+ * Encodes and decodes without generated code. The interpreter is slower, but works where `new Function` is forbidden
+ * and reports precise errors, so compiled codecs fall back to it on any error.
  */
 import { decodeWithHead, encodeWithHead } from "./bits.ts";
 import { fail, toCodecError } from "../bytes/fault.ts";
@@ -11,10 +11,10 @@ import { writeText } from "../bytes/text.ts";
 import type { Writer } from "../bytes/writer.ts";
 
 /**
- * Appends the message of `value`.
+ * Appends the encoding of `value`.
  *
- * @param requiresDefaults whether fields with a default must be present, as in decoded values
- * @throws CodecError; `writer.pos` is then where it was
+ * @param requiresDefaults whether fields with a default must be present, as they are in decoded values
+ * @throws CodecError, and leaves `writer.pos` unchanged
  */
 export function interpretEncode(plan: Plan, writer: Writer, value: unknown, requiresDefaults = false): void {
   const { node, hasText } = plan;
@@ -25,7 +25,7 @@ export function interpretEncode(plan: Plan, writer: Writer, value: unknown, requ
       node.wholeMessage.encode(writer, value);
       return checkHeavyValues(before, writer.pos - start);
     }
-    // A second pass follows if a wide string was taken for a narrow one: `writeText` then returns -1.
+    // `writeText` returns -1 if a string assumed to be narrow was wide. The message is then written again.
     for (let end = -1; end < 0; ) {
       const before = heavyValuesSoFar();
       const out = new EncodeState(writer, requiresDefaults, plan.wide === true);
@@ -69,7 +69,7 @@ export function interpretDecode(
     if (hasText) from.text.close();
     return value;
   } catch (error) {
-    // Dense lists read past the end before they check where it is.
+    // Dense lists can read past the end before they check the bounds.
     throw toCodecError(error, Math.min(Math.max(from.pos, start), end) - start);
   } finally {
     endHeavyValues(outer);

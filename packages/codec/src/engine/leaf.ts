@@ -6,9 +6,9 @@ import type { LeafType } from "./schema.ts";
 import type { DecodeState, EncodeState } from "./state.ts";
 import type { CodecFor } from "./types.ts";
 
-/** What differs between the types without children. The members are those of {@link Node}. */
+/** The parts of a {@link Node} that differ between leaf types (types without children). */
 export interface LeafSpec {
-  /** Fewest bytes of the body. */
+  /** The minimum body size. */
   readonly minBytes: number;
   readonly maxBytes: number;
   /** Default 0. */

@@ -1,6 +1,4 @@
-/**
- * What the interpreter does for structs and tuples alike: values with a fixed number of members, each of its own type.
- */
+/** The interpreter for structs and tuples: values with a fixed number of members, each with its own type. */
 import { getBits, putBits, reserveHeadBits, skipHeadBits } from "./bits.ts";
 import { takeSetter } from "./fast-objects.ts";
 import { checkAbsent, expected, withSegment } from "../bytes/fault.ts";
@@ -12,11 +10,11 @@ import type { DecodeState, EncodeState } from "./state.ts";
 export interface Field {
   /** The name, or the index as text. */
   readonly name: string;
-  /** Its part of the path in errors, such as `.name` or `[0]`. */
+  /** The member's segment in error paths, such as `.name` or `[0]`. */
   readonly segment: string;
   readonly node: Node;
   readonly optional: boolean;
-  /** Makes the value of the field if it is absent, for fields with a default. */
+  /** Creates the default value, if the field has one. */
   readonly makeDefault: (() => unknown) | undefined;
   /** Whether `Object.prototype` has a property of this name, so that only an own property counts. */
   readonly inherited: boolean;
@@ -32,26 +30,23 @@ export function fieldOf(
   return { name, segment, node, optional, makeDefault, inherited: name in Object.prototype };
 }
 
-/** Width of a member's head. An optional member has one bit more, which tells whether it is present. */
+/** The width of a member's head in bits, including the presence bit of an optional member. */
 export function headBitsOf({ node, optional }: Field): number {
   return node.headBits + (optional ? 1 : 0);
 }
 
-/**
- * What the interpreter needs of a member. Nodes are objects of many hidden classes, which makes access to them slow;
- * these are all of one.
- */
+/** A member, as the interpreter uses it. Nodes have many hidden classes and are slow to access; steps have only one. */
 class MemberStep {
   declare readonly field: Field;
   declare readonly name: string;
   declare readonly optional: boolean;
-  /** Offset of its head in the head bits of all members. */
+  /** The bit offset of this member's head among the heads of all members. */
   declare readonly offset: number;
   declare readonly width: number;
   declare readonly head: Node["headOf"];
   declare readonly encode: Node["encode"];
   declare readonly decode: Node["decode"];
-  /** Sets the member of a decoded value. Taken when a value is first decoded. */
+  /** Sets this member on a decoded value. Assigned on first decode. */
   set: ReturnType<typeof takeSetter> | undefined = undefined;
 
   constructor(field: Field, offset: number) {
@@ -71,12 +66,11 @@ interface Members {
 }
 
 /**
- * The parts of a node that structs and tuples have in common.
+ * The node methods that structs and tuples share.
  *
- * @param getFields returns the members. First called when a value is encoded or decoded, as children are built after
- * their container
- * @param check refuses values that are no struct or tuple of this kind
- * @param createMaker returns the function that makes an empty value
+ * @param getFields returns the members. Called on first use, because children are built after their container
+ * @param check throws for values that are not a struct or tuple of this type
+ * @param createMaker returns a factory of empty values
  */
 export function membersNode(
   getFields: () => readonly Field[],
@@ -102,8 +96,7 @@ export function membersNode(
     maxBytes: 0,
     minBytes(depth) {
       const { steps, bits } = prepared ?? prepare();
-      // Computed once for each depth: in schemas from outside, hundreds of fields may each have hundreds of fields, and
-      // so on.
+      // Cached per depth: in an untrusted schema, hundreds of fields may each have hundreds of fields, and so on.
       return (minBytes[depth] ??= steps.reduce(
         (sum, { field, optional }) => sum + (optional || depth === 0 ? 0 : field.node.minBytes(depth - 1)),
         Math.ceil(bits / 8),
@@ -175,8 +168,8 @@ function decodeMembers(
   } catch (error) {
     throw withSegment(error, (steps[i] as MemberStep).field.segment);
   }
-  // Schemas from outside may nest members so deep that a short message has very many. So each value counts as a free
-  // one, and all its members, too, if it has taken no bytes.
+  // An untrusted schema can nest members so that a short message has very many. So charge each value to the free-value
+  // budget, and each of its members too if it consumed no bytes.
   if (from.foreign) from.charge(from.pos === pos ? steps.length : 1);
   return value;
 }

@@ -1,5 +1,5 @@
 /**
- * The three forms of a type: its declaration (`Def`), which users build; its schema, which is plain data; and its node
+ * A type has three forms: its declaration (`Def`), which users build; its schema, which is plain data; and its node
  * (`Node`), which encodes and decodes. Nodes are built from the declaration when a codec is first used.
  */
 import type { Generator } from "./generator.ts";
@@ -11,9 +11,9 @@ import type { Writer } from "../bytes/writer.ts";
 
 /** How a codec was declared. Its children are declarations too, and may be lazy. */
 export interface Def extends Declaration {
-  /** Whether it was made from a schema that came from outside. Such schemas never become code. */
+  /** Whether it was built from an untrusted schema, received at run time. Such schemas are never compiled. */
   readonly foreign?: boolean;
-  /** Whether it belongs to a `checked` codec. These cannot be children, as their validators would not run there. */
+  /** Whether it belongs to a `checked` codec. Those cannot be children, because their validators would not run. */
   readonly checked?: boolean;
   /** Builds the node. This may call getters and `lazy` functions. */
   build(nodes: NodeBuilder): Node;
@@ -23,7 +23,7 @@ export interface Def extends Declaration {
 
 /** Builds the nodes of all declarations below one root, one node for each. */
 export interface NodeBuilder {
-  /** The node of a declaration, which is built if there is none yet. */
+  /** Returns the node of a declaration, and builds it on first use. */
   node(def: Def): Node;
   /** Registers the node of `def` before its children are built, so that they can refer to it. Returns `node`. */
   register<N extends Node>(def: Def, node: N): N;
@@ -40,8 +40,8 @@ export interface Node {
   /** A lower bound for the size of the body. Children more than `depth` levels down count as 0. */
   minBytes(depth: number): number;
   /**
-   * Most bytes of the body that the node does not reserve itself. Lists, `bytes` and the like reserve their contents,
-   * so that only their lengths count here. Containers reserve this for all members at once.
+   * The bytes that the container must reserve for the body; it does so for all members at once. Lists, `bytes` and the
+   * like reserve their own contents, so only their length prefix counts here.
    */
   maxBytes: number;
   /** Replaces `maxBytes` in generated code for nodes whose size depends on their children. */
@@ -52,47 +52,36 @@ export interface Node {
   encode(out: EncodeState, value: unknown, head: number): void;
   /** Reads the body. */
   decode(from: DecodeState, head: number): unknown;
-  /** The dense form of a list of these, unless `array` knows it by the kind. */
+  /** The dense encoding for lists of this type, unless `array` selects one by `kind`. */
   readonly denseList?: DenseList | undefined;
-  /** The form of a value that is the whole message, if that differs: `any` is then plain CBOR, without its length. */
+  /** The encoding of a value that is the whole message, if different: `any` is then plain CBOR without a length. */
   readonly wholeMessage?: {
     encode(writer: Writer, value: unknown): void;
     decode(from: DecodeState): unknown;
   };
-  /**
-   * What `value` is decoded as, for types that write some different values with the same bytes. Returns values of other
-   * types as they are.
-   */
+  /** Returns what `value` decodes to, for types that encode distinct values identically. Other types pass through. */
   readonly sent?: ((value: unknown) => unknown) | undefined;
-  /** Whether different values may be read as one: the reader's fallback. Sets and Maps then have it once. */
+  /** Whether distinct values may all decode to the reader's fallback. Sets and Maps then deduplicate them. */
   readonly mayMerge?: boolean | undefined;
   readonly children: readonly Node[];
-  /**
-   * The same node with other children, which may be added to the list later. Structs have none: their fields are
-   * matched by name.
-   */
+  /** Copies the node with other children, which may be filled in later. Absent on structs, which match by name. */
   withChildren?(children: readonly Node[]): Node;
-  /** Whether the node is a part of itself. Such nodes count how deep they are, and become functions when compiled. */
+  /** Whether the node contains itself. Recursive nodes track their depth, and compile to functions. */
   recursive?: boolean;
-  /** How many places of the schema use this node. */
+  /** The number of references to this node in the schema. */
   uses?: number;
-  /** Adds the statements that compute the head of `v`, and returns the expression for it. */
+  /** Emits the code that computes the head of `v`, and returns the expression for it. */
   genHead?(g: Generator, v: string): string;
-  /** Adds the statements that write the body of `v`. */
+  /** Emits the code that writes the body of `v`. */
   genEncode(g: Generator, v: string, head: string): void;
-  /** Adds the statements that read the body, and returns the expression for the value. */
+  /** Emits the code that reads the body, and returns the expression for the value. */
   genDecode(g: Generator, head: string): string;
 }
 
-/**
- * How many levels of children {@link minElementBits} counts. Deeper ones count as 0, which still gives a lower bound.
- */
+/** The levels of children that {@link minElementBits} counts. Ignoring deeper levels still gives a lower bound. */
 const minBytesDepth = 4;
 
-/**
- * Fewest bits that one element with a value of each of `nodes` takes. If it is 0, the bytes of a message do not bound
- * how many there are.
- */
+/** The minimum bits of an element with one value per node. If 0, the message size does not bound the element count. */
 export function minElementBits(nodes: readonly Node[]): number {
   let bits = 0;
   for (const node of nodes) bits += node.headBits + 8 * node.minBytes(minBytesDepth);

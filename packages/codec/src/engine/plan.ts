@@ -2,25 +2,22 @@ import { fail } from "../bytes/fault.ts";
 import type { Def, Node, NodeBuilder } from "./node.ts";
 import type { Declaration } from "./types.ts";
 
-/** Most levels of declarations inside each other. A declaration that refers to itself adds no level. */
+/** The maximum nesting depth of declarations. A self-reference does not add a level. */
 const maxDeclarationDepth = 200;
 
-/** What the interpreter and the compiler work from. */
+/** A schema prepared for the interpreter and the compiler. */
 export interface Plan {
   /** The node of the whole schema. */
   readonly node: Node;
   /** Whether messages have text sections: if there is any string in the schema. */
   readonly hasText: boolean;
-  /** Whether any part of the schema came from outside. */
+  /** Whether any part of the schema is untrusted (received at run time). */
   readonly foreign?: boolean;
-  /**
-   * Whether the last message that the interpreter wrote had a wide string. It then expects one in the next message,
-   * too, which changes only the speed.
-   */
+  /** Whether the last interpreted message had a wide string, so the next probably has too. Affects only speed. */
   wide?: boolean;
 }
 
-/** Builds the nodes of a declaration and of all below it, and finds those that are recursive. */
+/** Builds the nodes of a declaration and its descendants, and marks the recursive nodes. */
 export function planOf(root: Declaration): Plan {
   const built = new Map<Def, Node>();
   /** Nodes that are registered while their children are being built. */
@@ -56,7 +53,7 @@ export function planOf(root: Declaration): Plan {
   return { node, hasText, foreign };
 }
 
-/** Makes a recursive node count how deep it is inside itself, and refuse values that are too deep. */
+/** Makes a recursive node track its nesting depth and enforce the depth limit. */
 export function limitDepth(node: Node): void {
   const { encode, decode } = node;
   node.encode = (out, value, head) => {

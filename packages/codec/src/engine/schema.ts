@@ -1,7 +1,7 @@
 import type { Def } from "./node.ts";
 import type { Declaration } from "./types.ts";
 
-/** Types without children. Their schema is their name. */
+/** The types without children. The schema of a leaf type is just its name. */
 export type LeafType =
   | "bool"
   | "u8"
@@ -38,8 +38,8 @@ export interface CaseSchema {
 }
 
 /**
- * A schema as plain data, which can be sent as JSON or as a message. Types that refer to themselves, or are used twice,
- * have an `id`, and a `ref` elsewhere.
+ * A schema as plain data, which can be sent as JSON or as a message. A recursive or reused type has an `id` at its
+ * first occurrence, and is a `ref` elsewhere.
  */
 export type Schema =
   | LeafType
@@ -58,24 +58,24 @@ export type Schema =
       readonly of: readonly string[];
       readonly id?: number;
       readonly name?: string;
-      /** The value that a reader has in place of values that it does not know. */
+      /** The value that a reader substitutes for unknown values. */
       readonly fallback?: string;
     }
   | {
       readonly type: "union";
       readonly of: readonly CaseSchema[];
       readonly id?: number;
-      /** Tag of the case that a reader has in place of cases that it does not know. */
+      /** The tag of the case that a reader substitutes for unknown cases. */
       readonly fallback?: string;
     }
   | { readonly type: "typedArray"; readonly of: string; readonly id?: number }
   | { readonly type: "ref"; readonly id: number };
 
-/** Builds the schema of a declaration. What occurs again is a `ref` to the first occurrence. */
+/** Builds the schema of a declaration. A repeated type becomes a `ref` to its first occurrence. */
 export interface SchemaBuilder {
-  /** The schema of a declaration with children, or a `ref` to it. `getMembers` returns its members after `type`. */
+  /** Returns the schema of a composite declaration, or a `ref` to it. `getMembers` returns all but its `type`. */
   composite(def: Def, type: string, getMembers: () => object): Schema;
-  /** What makes the default of a field, which is no part of its schema. */
+  /** The default factory of each field. Defaults are not part of the schema. */
   readonly defaults: Map<FieldSchema, () => unknown>;
 }
 
@@ -88,22 +88,22 @@ export function schemaOf(def: Declaration): Schema {
   }).schema;
 }
 
-/** A schema in which what occurs again is the same object, so that types which refer to themselves make cycles. It has no `ref`. */
+/** A schema without `ref`s: a repeated type is the same object, so recursive types form cycles. */
 export interface TypeGraph {
   readonly schema: Schema;
-  /** What makes the default of a field. */
+  /** The default factory of each field. */
   readonly defaults: ReadonlyMap<FieldSchema, () => unknown>;
   /** The declaration that a schema describes, which is the `~def` of a codec. */
   readonly declarations: ReadonlyMap<Schema, Declaration>;
 }
 
-/** The type of a codec, for other formats than Pipit's own. `undefined` for what is no codec, such as a Standard Schema. */
+/** Returns a codec's type graph, for other wire formats. `undefined` for a non-codec, such as a Standard Schema. */
 export function typeGraphOf(source: unknown): TypeGraph | undefined {
   const def = (source as { readonly "~def"?: Declaration } | undefined)?.["~def"];
   return def === undefined ? undefined : describe(def, (known) => known as Schema);
 }
 
-/** @param again what stands for a type that occurs again */
+/** @param again returns the schema to use for a repeated type */
 function describe(def: Declaration, again: (known: { id?: number }) => Schema): TypeGraph {
   const described = new Map<Def, { id?: number }>();
   const defaults = new Map<FieldSchema, () => unknown>();
@@ -122,7 +122,7 @@ function describe(def: Declaration, again: (known: { id?: number }) => Schema): 
   return { schema, defaults, declarations };
 }
 
-/** The schemas directly inside another. */
+/** The direct children of a schema. */
 export function childrenOf(schema: Schema): readonly Schema[] {
   if (typeof schema === "string") return [];
   switch (schema.type) {
@@ -155,10 +155,7 @@ interface Composite {
   readonly fields: readonly FieldSchema[];
 }
 
-/**
- * The canonical form (docs/codec-format.md, section 8): a schema without all that does not change the bytes, such as
- * documentation and aliases.
- */
+/** The canonical form (docs/codec-format.md, section 8): only what affects the bytes, so no docs or aliases. */
 export function canonical(schema: Schema): unknown {
   if (typeof schema === "string") return schema;
   const { type, id = 0, key, of, fields } = schema as unknown as Composite;

@@ -1,45 +1,45 @@
-/** What the interpreter knows of the message that it writes or reads. */
+/** The interpreter's per-message state. */
 import { fail, failTruncated } from "../bytes/fault.ts";
 import { viewOf } from "../bytes/reader.ts";
 import { isWide, wellFormed } from "../bytes/text-encodings.ts";
 import { TextReader } from "../bytes/text-reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 
-/** Most levels of recursive types inside each other in one value. */
+/** The maximum nesting depth of recursive types in one value. */
 export const maxDepth = 512;
 /**
- * How many *free values* any message may have: elements of zero size, and defaults that are filled in. They take no
- * bytes, so without a limit a short message could have any number of them.
+ * The number of *free values* allowed in any message. Free values are zero-size elements and filled-in defaults. They
+ * take no bytes, so without a limit a short message could contain any number of them.
  */
 export const minFreeValues = 65_536;
-/** How many more free values a message may have for each of its bytes. */
+/** The additional free values allowed per byte of the message. */
 export const freeValuesPerByte = 16;
 
-/** How many free values a message of this size may have. */
+/** The maximum number of free values in a message of `size` bytes. */
 export function freeValuesIn(size: number): number {
   return minFreeValues + freeValuesPerByte * size;
 }
 
-/** One message being written. */
+/** The state of encoding one message. */
 export class EncodeState {
   declare readonly writer: Writer;
-  /** Whether optional fields with a default must be present: what `is` asks. */
+  /** Whether optional fields with a default must be present. Set by `is`. */
   declare readonly requiresDefaults: boolean;
   /** The text of all narrow strings so far, joined (docs/codec-format.md, section 5). */
   narrow = "";
   /** The wide strings so far. */
   readonly wide: string[] = [];
   /**
-   * Whether each string is checked for wide characters. It is not if the message before had none: the text is then
-   * checked as a whole, and the message written again if a string was wide after all.
+   * Whether each string is scanned for wide characters. False if the previous message had none: the joined text is then
+   * checked once, and the message is written again if it turns out to be wide.
    */
   declare readonly checksEachString: boolean;
-  /** How many strings had a lone surrogate, which U+FFFD has replaced. */
+  /** The number of strings in which a lone surrogate was replaced with U+FFFD. */
   repaired = 0;
   /** How many elements took no bytes. */
   freeValues = 0;
   depth = 0;
-  /** The recursive values around the current one: if it is among them, it is a cycle, and not only too deep. */
+  /** The enclosing recursive values, used to tell a cycle from excessive depth. */
   readonly ancestors: unknown[] = [];
 
   constructor(writer: Writer, requiresDefaults: boolean, checksEachString: boolean) {
@@ -48,7 +48,7 @@ export class EncodeState {
     this.checksEachString = checksEachString;
   }
 
-  /** Goes one level deeper, into the recursive `value`. */
+  /** Enters the recursive `value`, and enforces the depth limit. */
   enter(value: unknown): void {
     if (this.depth >= maxDepth) {
       if (this.ancestors.includes(value)) fail("cycle", "the value contains itself");
@@ -57,10 +57,7 @@ export class EncodeState {
     this.ancestors[this.depth++] = value;
   }
 
-  /**
-   * Writes an integer from 0 to 2^53-1 as a varint: in base 128, the lowest 7 bits first (docs/codec-format.md, section
-   * 2).
-   */
+  /** Writes an integer from 0 to 2^53-1 as a varint (docs/codec-format.md, section 2). */
   varint(value: number): void {
     const { writer } = this;
     if (value < 128 && writer.pos < writer.bytes.length) {
@@ -85,13 +82,13 @@ export class EncodeState {
   }
 }
 
-/** Writes `value`, an integer from 0 to 2^53-1, in at most 8 bytes. Returns the position after it. */
+/** Writes an integer from 0 to 2^53-1 as a varint of at most 8 bytes. Returns the end position. */
 export function writeVarint(bytes: Uint8Array, start: number, value: number): number {
   let pos = start;
   let rest = value | 0;
   if (rest !== value) {
-    // More than 31 bits: shifts work on 32. One division for 28 bits, and not one for each 7, as a division of doubles
-    // costs as much as all the rest.
+    // The value exceeds 31 bits, and shifts work on 32. Divide once for 28 bits instead of once per byte, because a
+    // floating-point division costs as much as everything else here.
     bytes[pos] = rest | 128;
     bytes[pos + 1] = (rest >> 7) | 128;
     bytes[pos + 2] = (rest >> 14) | 128;
@@ -107,7 +104,7 @@ export function writeVarint(bytes: Uint8Array, start: number, value: number): nu
   return pos;
 }
 
-/** One message being read. */
+/** The state of decoding one message. */
 export class DecodeState {
   declare readonly bytes: Uint8Array;
   #view: DataView | undefined;
@@ -118,14 +115,14 @@ export class DecodeState {
   declare readonly views: boolean;
   readonly text: TextReader = new TextReader();
   depth = 0;
-  /** How many free values the message may still have. */
+  /** The remaining budget of free values (zero-size elements and defaults). */
   declare freeValues: number;
-  /** Whether the schema, or a part of it, came from outside. */
+  /** Whether any part of the schema is untrusted (received at run time). */
   declare readonly foreign: boolean;
   /**
-   * Bits that the counts of lists have not claimed yet. Each count claims the fewest bits that its elements take,
-   * before memory is taken for them. No two elements share bits, so valid messages have enough. Without this common
-   * count, each level of nested lists could claim the whole rest of the message again.
+   * The message bits not yet claimed by a list count. Before allocating, each count claims the minimum size of its
+   * elements; valid messages always have enough. Without this shared total, every level of a nested list could claim
+   * the whole rest of the message.
    */
   declare unclaimedBits: number;
 
@@ -147,12 +144,12 @@ export class DecodeState {
     this.unclaimedBits = 8 * (end - start);
   }
 
-  /** Made when a value first needs it, as that takes as long as to read some small values. */
+  /** Created lazily, because a `DataView` costs as much as reading several small values. */
   get view(): DataView {
     return (this.#view ??= viewOf(this.bytes));
   }
 
-  /** Goes one level deeper, into a recursive value. */
+  /** Enters a recursive value, and enforces the depth limit. */
   enter(): void {
     if (++this.depth > maxDepth) fail("depth", `nested deeper than ${maxDepth}`);
   }
@@ -194,7 +191,7 @@ export class DecodeState {
     fail("malformed", "integer of more than 8 bytes");
   }
 
-  /** Reads a count of elements that take at least `minBits` each, and checks it before memory is taken for them. */
+  /** Reads a count of elements of at least `minBits` each, and validates it before anything is allocated. */
   elementCount(minBits: number): number {
     const count = this.varint();
     if (minBits === 0) this.charge(count);
@@ -204,7 +201,7 @@ export class DecodeState {
     return count;
   }
 
-  /** Counts `count` free values, and refuses them if there are too many. */
+  /** Deducts `count` from the free-value budget, and throws if the budget is exhausted. */
   charge(count: number): void {
     this.freeValues -= count;
     if (this.freeValues < 0) fail("limit", "more free values than the message's size allows");

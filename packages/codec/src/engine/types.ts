@@ -3,14 +3,14 @@ import type { Schema } from "./schema.ts";
 import type { Writer } from "../bytes/writer.ts";
 
 /**
- * How a codec was declared. Only this package knows the other members (`Def` in node.ts). They are not part of the
- * public type, so that codecs of two copies of the package have one type.
+ * An opaque codec declaration. Its other members (`Def` in node.ts) are private, so that codecs from two copies of this
+ * package have the same type.
  */
 export interface Declaration {
   readonly kind: string;
 }
 
-/** What a codec decodes to, and what it accepts for encoding. */
+/** A codec's decoded type (`output`) and the type that it accepts for encoding (`input`). */
 export interface Types {
   readonly output: unknown;
   readonly input: unknown;
@@ -19,9 +19,8 @@ export interface Types {
 /** Options of `encode`. */
 export interface EncodeOptions {
   /**
-   * `true` returns bytes with a buffer of their own. By default several messages share a buffer, which is faster. It is
-   * never written again, but one message that is kept also keeps the buffer in memory: up to 64 KiB and 64 times the
-   * size of the message.
+   * `true` returns bytes with their own buffer. By default messages share a buffer, which is faster. A message is never
+   * overwritten, but retaining it keeps the buffer alive: up to 64 KiB plus 64 times the message size.
    */
   readonly copy?: boolean | undefined;
 }
@@ -29,13 +28,13 @@ export interface EncodeOptions {
 /** Options of `decode`. */
 export interface DecodeOptions {
   /**
-   * `true` returns `bytes` values as views of the input, without a copy. They change if the input buffer is written
-   * again, and keep it in memory. By default they are copies.
+   * `true` returns `bytes` values as zero-copy views of the input. They change if the input buffer is overwritten, and
+   * keep it alive. By default they are copies.
    */
   readonly views?: boolean | undefined;
 }
 
-/** Decodes messages. `readerOf` returns one for bytes that were written with another version of the schema. */
+/** Decodes messages. `readerOf` returns a decoder for bytes written with another version of the schema. */
 export interface Decoder<T> {
   /** @throws {@link CodecError} when `bytes` is not exactly one valid message of the writer's schema */
   decode(bytes: Uint8Array, options?: DecodeOptions): T;
@@ -44,20 +43,20 @@ export interface Decoder<T> {
 }
 
 /**
- * A codec, with both its types as members of one interface. TypeScript resolves interfaces lazily, so that the type of
- * a struct can refer to itself. Use `Codec<T>` in your own code.
+ * A codec whose input and output types are members of one interface. TypeScript resolves interfaces lazily, which lets
+ * a struct type be recursive. Use `Codec<T>` in your own code.
  */
 export interface CodecOf<X extends Types> {
   /**
-   * The bytes of `value`. With one schema, equal values always have equal bytes. The return type is that of
-   * `slice`, which is `Uint8Array<ArrayBuffer>` from TypeScript 5.7 on: `fetch`, `Blob` and `crypto.subtle` need that.
+   * Encodes `value`. For a given schema, equal values always give equal bytes. From TypeScript 5.7 the return type is
+   * `Uint8Array<ArrayBuffer>`, which `fetch`, `Blob` and `crypto.subtle` require.
    *
-   * @throws {@link CodecError} with the path of what does not match the schema
+   * @throws {@link CodecError} with the path of the part that does not match the schema
    */
   encode(value: X["input"], options?: EncodeOptions): ReturnType<Uint8Array["slice"]>;
   /** @throws {@link CodecError} when `bytes` is not exactly one valid message */
   decode(bytes: Uint8Array, options?: DecodeOptions): X["output"];
-  /** Writes the bytes of `value` at `writer.pos`. After an error `writer.pos` is where it was. */
+  /** Encodes `value` at `writer.pos`. After an error, `writer.pos` is unchanged. */
   encodeTo(writer: Writer, value: X["input"]): void;
   /** Decodes one message that fills `reader.pos..reader.end` exactly, and leaves `reader.pos` at its end. */
   decodeFrom(reader: Reader, options?: DecodeOptions): X["output"];
@@ -65,7 +64,7 @@ export interface CodecOf<X extends Types> {
   is(value: unknown): value is X["output"];
   /** The schema as plain data, which can be sent as JSON. */
   readonly schema: Schema;
-  /** Standard Schema v1: validates what `encode` accepts, and returns what the other side would decode. */
+  /** Standard Schema v1: validates a value as `encode` does, and returns the value that a receiver would decode. */
   readonly "~standard": StandardProps<X["input"], X["output"]>;
   /** For type inference only. Absent at run time. */
   readonly "~types": X;
@@ -80,29 +79,26 @@ export interface CodecOf<X extends Types> {
 export interface Codec<T, I = Input<T>> extends CodecOf<{ readonly output: T; readonly input: I }> {}
 
 /**
- * `Codec<T>`, with only one parameter. TypeScript writes all parameters of a type into declaration files, wherever a codec is used. So annotate
- * the exported structs of a large contract with this.
+ * `Codec<T>` with a single type parameter. TypeScript writes every type argument into declaration files, so annotating
+ * the exported structs of a large contract with this type keeps those files small.
  */
 export interface CodecFor<T> extends Codec<T> {}
 
-/**
- * An optional field of a struct, as `optional` returns it. `M` is `"input"` if it has a default: only encoded values
- * may then lack it.
- */
+/** An optional struct field, as returned by `optional`. `M` is `"input"` if it has a default, so is always decoded. */
 export interface OptionalField<C, M extends true | "input"> {
   readonly "~types": { readonly output: Infer<C>; readonly input: InferInput<C> };
   readonly "~optional": M;
   readonly "~def": Declaration;
 }
 
-/** Any codec, as containers take it. An `optional` is none. */
+/** Any codec that a container accepts. Excludes `optional` fields. */
 export interface AnyCodec {
   readonly "~types": Types;
   readonly "~def": Declaration;
   readonly "~optional"?: never;
 }
 
-/** Standard Schema v1, as far as this package uses it. */
+/** The subset of Standard Schema v1 that this package uses. */
 export interface StandardSchemaV1<I = unknown, O = I> {
   readonly "~standard": StandardProps<I, O>;
 }
@@ -115,7 +111,7 @@ export interface StandardProps<I = unknown, O = I> {
   readonly types?: { readonly input: I; readonly output: O } | undefined;
 }
 
-/** What `validate` of a Standard Schema returns. */
+/** The result of a Standard Schema's `validate`. */
 export type StandardResult<O> =
   | { readonly value: O; readonly issues?: undefined }
   | { readonly issues: readonly StandardIssue[] };
@@ -126,7 +122,7 @@ export interface StandardIssue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
-/** What a codec (or Standard Schema) decodes to. */
+/** The decoded type of a codec, or the output type of a Standard Schema. */
 export type Infer<C> = C extends { readonly "~types": { readonly output: unknown } }
   ? C["~types"]["output"]
   : C extends { readonly "~standard": { readonly types?: infer S | undefined } }
@@ -135,7 +131,7 @@ export type Infer<C> = C extends { readonly "~types": { readonly output: unknown
       : never
     : never;
 
-/** What a codec accepts for encoding (or a Standard Schema for validation). */
+/** The type that a codec accepts for encoding, or the input type of a Standard Schema. */
 export type InferInput<C> = C extends { readonly "~types": { readonly input: unknown } }
   ? C["~types"]["input"]
   : C extends { readonly "~standard": { readonly types?: infer S | undefined } }
@@ -171,8 +167,8 @@ export type Input<T> = unknown extends T
           : ObjectInput<T>;
 
 /**
- * {@link Input} of an object. It has a name of its own so that declaration files of contracts stay small: TypeScript
- * writes `ObjectInput<Order>` into them, and all members of `Order` if the type has no name.
+ * {@link Input} of an object. It is a named type to keep declaration files small: TypeScript writes
+ * `ObjectInput<Order>` instead of all members of `Order`.
  */
 export type ObjectInput<T> = {
   readonly [K in keyof T]: {} extends Pick<T, K> ? Input<T[K]> | undefined : Input<T[K]>;
@@ -185,14 +181,14 @@ interface OptionalMark<M> {
   readonly "~optional": M;
 }
 
-/** What a struct of fields `F` decodes to. */
+/** The decoded type of a struct with the fields `F`. */
 export type StructOutput<F> = Simplify<
   { -readonly [K in keyof F as F[K] extends OptionalMark<true> ? never : K]: Infer<F[K]> } & {
     -readonly [K in keyof F as F[K] extends OptionalMark<true> ? K : never]?: Infer<F[K]>;
   }
 >;
 
-/** What a struct of fields `F` accepts. */
+/** The input type of a struct with the fields `F`. */
 export type StructInput<F> = Simplify<
   { readonly [K in keyof F as F[K] extends OptionalMark<true | "input"> ? never : K]: InferInput<F[K]> } & {
     readonly [K in keyof F as F[K] extends OptionalMark<true | "input"> ? K : never]?: InferInput<F[K]> | undefined;

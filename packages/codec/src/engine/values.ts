@@ -1,18 +1,19 @@
-/** Checks and conversions of values, for the interpreter and for generated code. All refuse values of a wrong type. */
+/**
+ * Value checks and conversions shared by the interpreter and generated code. They throw for a value of the wrong type.
+ */
 import { classNameOf } from "../bytes/codec-error.ts";
 import { expected, fail } from "../bytes/fault.ts";
 import { refuseLoneSurrogates, wellFormed } from "../bytes/text-encodings.ts";
 import { writeVarint } from "./state.ts";
 
-/** How far from 1970 a `Date` can be, in milliseconds. */
+/** The maximum distance of a `Date` from 1970, in milliseconds. */
 export const maxDateMs = 8.64e15;
 
 /**
- * Writes a safe integer in zigzag form: 0, -1, 1, -2 … become 0, 1, 2, 3 …, in base 128. Takes at most 9 bytes. Zigzag
- * makes 54 bits of 53, more than a number holds exactly. So the first byte, with the sign and the lowest 6 bits, is
- * computed apart from the rest.
+ * Writes a safe integer as a zigzag varint of at most 9 bytes: 0, -1, 1, -2 … become 0, 1, 2, 3 …. Zigzag needs 54
+ * bits, more than a double holds exactly, so the first byte (the sign and the lowest 6 bits) is computed separately.
  *
- * @returns the position after it
+ * @returns the end position
  */
 export function writeZigzag(bytes: Uint8Array, start: number, value: number): number {
   const size = value < 0 ? -1 - value : value;
@@ -25,9 +26,7 @@ export function writeZigzag(bytes: Uint8Array, start: number, value: number): nu
   return writeVarint(bytes, start + 1, Math.floor(size * 2 ** -6));
 }
 
-/**
- * The integer of {@link writeZigzag} from its first byte and the base-128 number after it, which is 0 if there is none.
- */
+/** The inverse of {@link writeZigzag}, given the first byte and the varint after it (0 if there is none). */
 export function joinZigzag(first: number, rest: number): number {
   if (first > 127 && rest === 0) fail("malformed", "over-long integer");
   const size = ((first & 127) >> 1) + rest * 64;
@@ -40,7 +39,7 @@ export function joinZigzag(first: number, rest: number): number {
 export function toMs(value: unknown): number {
   let ms: number;
   try {
-    // Throws for everything but dates. Unlike `instanceof` it takes dates of other realms.
+    // Throws for anything but a date. Unlike `instanceof`, it accepts dates from other realms.
     ms = Date.prototype.getTime.call(value as Date);
   } catch {
     expected("date", value);
@@ -53,10 +52,7 @@ export function toDate(ms: number): Date {
   return new Date(ms);
 }
 
-/**
- * Whether `value` is an instance of a class, or of the same class in another realm: test runners such as Jest run tests
- * in one.
- */
+/** Like `instanceof`, but also matches the class in another realm, as used by test runners such as Jest. */
 function isInstance<T>(value: unknown, type: abstract new (...parts: never[]) => T): value is T {
   return value instanceof type || classNameOf(value) === type.name;
 }
@@ -65,7 +61,7 @@ export function isBytes(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && isInstance(value, Uint8Array);
 }
 
-/** Checks what `decode` was given. */
+/** Throws a `TypeError` unless the argument of `decode` is a `Uint8Array`. */
 export function assertBytes(value: unknown): void {
   if (!isBytes(value)) throw new TypeError("decode takes a Uint8Array");
 }
@@ -102,8 +98,8 @@ export function setElements(value: unknown): unknown[] | undefined {
 }
 
 /**
- * Refuses keys or elements that differ only until they are sent, such as a UUID in upper and in lower case: no decoder
- * takes the message. Keys with a lone surrogate are refused, too.
+ * Throws if distinct keys or elements would decode to the same value, such as a UUID in upper and in lower case:
+ * decoders reject such a message. Also rejects keys with a lone surrogate.
  */
 export function refuseMerged(
   sent: ((value: unknown) => unknown) | undefined,
@@ -117,12 +113,12 @@ export function refuseMerged(
   }
 }
 
-/** What a decoder makes of a value that may be text. */
+/** Returns a string as it would be decoded, with lone surrogates replaced. Other values pass through. */
 export function sentText(value: unknown): unknown {
   return typeof value === "string" ? wellFormed(value) : value;
 }
 
-/** A `Set` of decoded elements. Refuses equal ones, unless the reader's fallback may be there several times. */
+/** Builds a `Set` of decoded elements. Throws on duplicates, unless they may come from the reader's fallback. */
 export function toSet(values: readonly unknown[], mayMerge?: boolean): Set<unknown> {
   const result = new Set(values);
   if (result.size !== values.length && !mayMerge) fail("malformed", "set with equal elements");

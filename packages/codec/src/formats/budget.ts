@@ -1,10 +1,10 @@
-/** What any message may cost, in machine words: 32 MB. */
+/** The memory that decoding any message may allocate, in machine words (32 MB). */
 const baseBudget = 2 ** 22;
 
-/** What it may cost more for each of its bytes. */
+/** The additional machine words allowed per byte of the message. */
 export const budgetPerByte = 16;
 
-/** What a message of `size` bytes may cost. */
+/** The memory budget for decoding a message of `size` bytes, in machine words. */
 export function budgetFor(size: number): number {
   return baseBudget + budgetPerByte * size;
 }

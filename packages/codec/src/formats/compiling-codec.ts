@@ -9,36 +9,36 @@ import type { CompiledDecoder } from "./decoder-source.ts";
 import type { CompiledEncoder } from "./encoder-source.ts";
 
 /**
- * How many messages of a type are encoded, and how many decoded, before code is compiled for it. To compile a type takes as long as to
- * interpret so many messages, and most types of a large contract are used seldom.
+ * The number of messages that are interpreted, per direction, before a type is compiled. Compiling costs about as much
+ * as interpreting that many, and most types in a large contract are rarely used.
  */
 const messagesBeforeCompiling = 20;
 
 /** Options of {@link CompilingCodec}. */
 export interface CompilingOptions {
-  /** `never` interprets all messages, `always` compiles before the first one. Default: after {@link messagesBeforeCompiling} messages. */
+  /** `never` always interprets; `always` compiles up front. Default: after {@link messagesBeforeCompiling} messages. */
   readonly compile?: "never" | "always" | undefined;
 }
 
-/** The two ways to encode and decode the messages of one type. */
+/** The interpreter and the compiler for one message type. */
 export interface MessageEngine<I extends { readonly pos: number }> {
-  /** Appends a message, without generated code. */
+  /** Appends a message, using the interpreter. */
   write(writer: Writer, value: unknown): void;
-  /** What {@link read} takes for the message in `bytes[start … end)`. */
+  /** Creates the input of {@link read} for the message in `bytes[start … end)`. */
   input(bytes: Uint8Array, start: number, end: number, views: boolean): I;
-  /** Reads a whole message, without generated code. */
+  /** Reads a whole message, using the interpreter. */
   read(from: I): unknown;
   compileEncoder(): CompiledEncoder;
   compileDecoder(): CompiledDecoder;
 }
 
 /**
- * Encodes and decodes the messages of one type: first without generated code, then with it. The former is slower, but works where `new Function` is
- * forbidden, and its errors say what is wrong and where. So compiled code leaves every message with an error to it.
+ * A tiered codec for one message type: it interprets at first, and compiles later. The interpreter is slower, but works
+ * where `new Function` is forbidden and reports precise errors, so compiled code falls back to it on any error.
  */
 export class CompilingCodec<I extends { readonly pos: number }> {
   readonly #engine: MessageEngine<I>;
-  /** How many more messages are interpreted in each direction. */
+  /** The number of messages still to be interpreted in each direction. */
   #encodesLeft: number;
   #decodesLeft: number;
   readonly #slabs = new Slabs();
@@ -51,13 +51,13 @@ export class CompilingCodec<I extends { readonly pos: number }> {
     this.#encodesLeft = this.#decodesLeft = compile === "never" || !mayCompile() ? Number.POSITIVE_INFINITY : count;
   }
 
-  /** Appends a message. @throws CodecError; `writer.pos` is then where it was */
+  /** Appends a message. @throws CodecError, and leaves `writer.pos` unchanged */
   encodeTo(writer: Writer, value: unknown): void {
     if (this.#encode !== undefined) {
       try {
         return this.#encode(writer, value);
       } catch {
-        // To be interpreted.
+        // Fall back to the interpreter.
       }
     } else if (--this.#encodesLeft < 0) {
       this.#encode = this.#engine.compileEncoder();
@@ -95,7 +95,7 @@ export class CompilingCodec<I extends { readonly pos: number }> {
       try {
         return this.#decode(bytes, view, start, end, views);
       } catch {
-        // To be interpreted.
+        // Fall back to the interpreter.
       }
     } else if (--this.#decodesLeft < 0) {
       this.#decode = this.#engine.compileDecoder();

@@ -2,7 +2,7 @@ import { classNameOf } from "../bytes/codec-error.ts";
 import { expected } from "../bytes/fault.ts";
 import { mapPairs, setElements } from "../engine/values.ts";
 
-/** The typed arrays that a list of numbers can be. */
+/** The typed arrays that can represent a list of numbers. */
 export type TypedArrayName =
   | "Int8Array"
   | "Uint8Array"
@@ -19,7 +19,7 @@ export type TypedArrayName =
 /** The JavaScript container of a list. `entries` is a `Map`. */
 export type ListContainer = "array" | "set" | "entries" | TypedArrayName;
 
-/** The items of a list. Refuses values of another kind. */
+/** Returns the items of a list. Throws if `value` is not the expected container. */
 export function itemsOf(container: ListContainer, value: unknown): ArrayLike<unknown> {
   switch (container) {
     case "array":
@@ -36,7 +36,7 @@ export function itemsOf(container: ListContainer, value: unknown): ArrayLike<unk
   }
 }
 
-/** The value of a list in the contract. Equal items of a set become one. */
+/** Converts decoded items to the contract's container. A set drops duplicates. */
 export function toContainer(container: ListContainer, items: unknown[]): unknown {
   switch (container) {
     case "array":

@@ -10,8 +10,8 @@ import { absentValue, isPlainName, mayBeLeftOut, type MemberBase, type MessageFo
 import { textReader } from "./text-and-varints.ts";
 
 /**
- * Reads the message that fills `bytes[start … end)`. Makes a view of `bytes` only if it needs one and none is given. Throws a meaningless value for
- * any error, and for what only the interpreter reads.
+ * Reads the message that fills `bytes[start … end)`. Creates a `DataView` only if needed and `view` is undefined.
+ * Throws a dummy value on any error, and for encodings that only the interpreter supports.
  */
 export type CompiledDecoder = (
   bytes: Uint8Array,
@@ -21,7 +21,7 @@ export type CompiledDecoder = (
   views: boolean,
 ) => unknown;
 
-/** Functions that make defaults are the user's, and may decode with this very codec. The inner message is then interpreted. */
+/** Guards against re-entry: a user's default factory may decode with this codec. The inner message is interpreted. */
 const guardedRead = `let busy=0;
 return function(bytes,given,p,end,copy){
 if(busy)bad();

@@ -8,7 +8,7 @@ import { itemsOf, type ListContainer } from "./containers.ts";
 import { type EnumChoices, tablesOf } from "./enums.ts";
 import { assertPlainObject, isPlainName, mayBeUndefined, type MemberBase, type MessageForm } from "./members.ts";
 
-/** Writes a message at `writer.pos`, which moves only on success. Throws a meaningless value for any error. */
+/** Writes a message at `writer.pos`, which advances only on success. Throws a dummy value on any error. */
 export type CompiledEncoder = (writer: Writer, value: unknown) => void;
 
 /** Enums with up to this many names use a chain of comparisons, which is faster than a `Map`. */

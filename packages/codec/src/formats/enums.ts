@@ -12,7 +12,7 @@ export function tablesOf({ choices }: EnumChoices): { numbers: Map<string, numbe
   return { numbers, names };
 }
 
-/** The number of an enum's value. Refuses others. */
+/** Returns the number of an enum name. Throws for any other value. */
 export function numberOf(numbers: ReadonlyMap<string, number>, value: unknown): number {
   const number = numbers.get(value as string);
   if (number !== undefined) return number;

@@ -1,7 +1,9 @@
 import { expected, expectedNumber, fail } from "../bytes/fault.ts";
 import { toBigint, toNumber } from "./varint.ts";
 
-/** Types of a contract that a scalar can have. `integer` is for 64-bit integers without a contract: a bigint past 2^53, else a number. */
+/**
+ * The contract types of scalars. `integer` is a 64-bit integer without a contract: a number, or a bigint above 2^53.
+ */
 export type ScalarType =
   | "bool"
   | "string"
@@ -21,7 +23,7 @@ export type ScalarType =
   | "i64"
   | "integer";
 
-/** Least and greatest value of a type. */
+/** The minimum and maximum value of a type. */
 export type Range = readonly [least: number | bigint, greatest: number | bigint];
 
 const i32: Range = [-(2 ** 31), 2 ** 31 - 1];
@@ -29,7 +31,7 @@ const u32: Range = [0, 2 ** 32 - 1];
 const i64: Range = [-(2n ** 63n), 2n ** 63n - 1n];
 const u64: Range = [0n, 2n ** 64n - 1n];
 
-/** The ranges of the integers of a contract. */
+/** The range of each integer type of a contract. */
 export const contractRanges: Readonly<Partial<Record<ScalarType, Range>>> = {
   u8: [0, 255],
   u16: [0, 65_535],
@@ -49,7 +51,7 @@ export function isBigintType(type: ScalarType): boolean {
   return type === "u64" || type === "i64";
 }
 
-/** The condition in generated code under which `v` is no value of this type, for all but bigints. */
+/** The generated condition that is true if `v` is not a value of `type`. Not for bigint types. */
 export function isOutside(type: ScalarType, v: string): string {
   switch (type) {
     case "u8":

@@ -3,36 +3,37 @@ import { expected, fail } from "../bytes/fault.ts";
 import { objectMaker } from "../engine/fast-objects.ts";
 import { defineOwn, getOwn } from "../engine/own-properties.ts";
 
-/** What all members have. */
+/** The format-independent description of a message member. */
 export interface MemberBase {
-  /** Name of the property in the contract. Unused in tuples, and in messages of the form `value`. */
+  /** The property name in the contract. Unused in tuples, and in messages of the form `value`. */
   readonly name: string;
   /**
-   * What the contract has for an absent value. With `undefined` the property is then left out; `refused` demands a value, and a message
-   * without it is refused, unless the `.proto` says what its absence means: zero, an empty list, or a default.
+   * How the contract represents an absent value. `undefined` omits the property. `refused` makes the member required:
+   * decoding fails without it, unless the IDL defines absence as zero, an empty list or a default.
    */
   readonly absent: "undefined" | "null" | "refused";
   /**
-   * Makes the value that is read if the field is absent: the contract's default, else the one of proto2. If it is there, `undefined`
-   * may be sent. Fields whose absence cannot be told (`implicit`, lists, maps) are then sent with this value, and read as zero or empty.
+   * Creates the value of an absent field: the contract's default, or else the proto2 default. If set, `undefined` may
+   * be encoded. Fields without presence (`implicit`, lists, maps) then send this value, and decode absence as zero or
+   * empty.
    */
   readonly makeDefault?: (() => unknown) | undefined;
-  /** Whether `undefined` and `null` leave the member out when a message is written: without a contract, nothing demands a value. */
+  /** Whether encoding omits the member for `undefined` and `null`. Set if there is no contract to require a value. */
   readonly mayBeOmitted?: boolean | undefined;
 }
 
-/** Whether the contract allows to leave out `value`. */
+/** Whether `value` means that the member is absent. */
 export function isAbsent(plan: MemberBase, value: unknown): boolean {
   if (value === undefined) return mayBeUndefined(plan);
   return value === null && (plan.absent === "null" || plan.mayBeOmitted === true);
 }
 
-/** Whether `undefined` leaves the member out, or stands for its default. */
+/** Whether `undefined` is allowed, to omit the member or to select its default. */
 export function mayBeUndefined({ absent, makeDefault, mayBeOmitted }: MemberBase): boolean {
   return absent === "undefined" || makeDefault !== undefined || mayBeOmitted === true;
 }
 
-/** What the contract has for a member that is absent, where its absence has no value of its own. */
+/** The contract value of an absent member: its default, `null` or `undefined`. Throws if the member is required. */
 export function absentValue({ absent, makeDefault }: MemberBase): unknown {
   if (makeDefault !== undefined) return makeDefault();
   if (absent === "refused") fail("missing", "is missing");
@@ -44,7 +45,7 @@ export function mayBeLeftOut({ absent, makeDefault }: MemberBase): boolean {
   return absent === "undefined" && makeDefault === undefined;
 }
 
-/** The case of a `{ type, value }`. */
+/** Looks up the union case of a `{ type, value }` object. Throws if there is none. */
 export function caseOf<C>(cases: ReadonlyMap<string, C>, value: unknown): C {
   if (typeof value !== "object" || value === null) expected("{ type, value }", value);
   const { type } = value as { type: unknown };
@@ -53,7 +54,7 @@ export function caseOf<C>(cases: ReadonlyMap<string, C>, value: unknown): C {
   expected(`type to be one of ${[...cases.keys()].join(", ")}`, type, typeof type === "string" ? "variant" : "type");
 }
 
-/** Refuses a list, `Map` or date in place of an object whose members may all be absent: its contents would be lost. */
+/** Rejects an array, `Map` or date in place of an object whose members are all optional: its contents would be lost. */
 export function assertPlainObject(value: unknown): void {
   if (classNameOf(value) !== "Object") expected("object", value);
 }

@@ -1,10 +1,12 @@
-/** Source text that the generated codecs of several formats have in common. */
+/** Source text shared by the generated Protobuf and Thrift codecs. */
 import { readLatin1, readUtf8 } from "../bytes/text-encodings.ts";
 import { viewOf } from "../bytes/reader.ts";
 import { readTiny, writeTextAt } from "./text.ts";
 import type { Source } from "../engine/source.ts";
 
-/** `U(p)` reads an integer in base 128: returns its lower 32 bits, and leaves the upper ones in `H` and the position after it in `P`. */
+/**
+ * The source of `U(p)`, which reads a varint. It returns the lower 32 bits, and sets `H` (upper bits) and `P` (end).
+ */
 export const varintReader: string = `function U(p){
 let c=B[p++],n=c&127;
 if(c>127){c=B[p++];n|=(c&127)<<7;
@@ -17,8 +19,8 @@ P=p;H=0;return n;
 }`;
 
 /**
- * `T(p,n)` reads text of `n` bytes from `B`, which ends at `E`. Set `sb` and `k` to 0 before each message: short texts are cut out of one string for
- * the bytes around them.
+ * The source of `T(p,n)`, which reads a string of `n` bytes from `B`. Short strings are sliced from a cached page of
+ * the input, so set `sb` and `k` to 0 before each message.
  */
 export function textReader(source: Source): string {
   const [view, text, tiny, latin1] = [viewOf, readUtf8, readTiny, readLatin1].map((one) => source.external(one));
@@ -36,7 +38,9 @@ return s.substring(p-sa,z-sa);
 }`;
 }
 
-/** Writes the `n` characters of `s` at `q`, each as one byte, and moves `q`. All were ASCII if `a`, which was 0, is then below 128. */
+/**
+ * Source that writes the `n` characters of `s` at `q`, one byte each, and ORs them into `a`. ASCII leaves `a` < 128.
+ */
 export const asciiWriter: string = `const v=V,m=n&~3;let i=0;
 while(i<m){
 const c=s.charCodeAt(i++),d=s.charCodeAt(i++),e=s.charCodeAt(i++),f=s.charCodeAt(i++);
@@ -46,7 +50,8 @@ if(n&2){const c=s.charCodeAt(i++),d=s.charCodeAt(i++);v.setInt16(q,c|d<<8,true);
 if(n&1){const c=s.charCodeAt(i);B[q++]=c;a|=c;}`;
 
 /**
- * `U(p,n)` writes an integer in base 128. `Z(p,s,r)` writes text and `Y(p,b,r)` bytes after their length in base 128, and leaves room for `r` bytes.
+ * The source of `U(p,n)`, which writes a varint, and of `Z(p,s,r)` and `Y(p,b,r)`, which write a string and a byte
+ * string with a varint length, and reserve `r` more bytes.
  */
 export function lengthPrefixedWriters(source: Source): string {
   return `function U(p,n){while(n>127){B[p++]=n&127|128;n>>>=7;}B[p++]=n;return p;}

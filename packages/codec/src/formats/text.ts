@@ -1,10 +1,10 @@
-/** Text as Protobuf has it: UTF-8, each string by itself, between numbers and lengths. */
+/** Length-prefixed UTF-8 strings, as in Protobuf and Thrift. */
 import { readUtf8, writeUtf8 } from "../bytes/text-encodings.ts";
 import { writeVarint32 } from "./varint.ts";
 
 /**
- * Writes a string with its length, and returns the position after it. A lone half of a surrogate pair becomes U+FFFD, as in JSON and in
- * other implementations. The caller has reserved three bytes for each unit, and ten more.
+ * Writes a varint length and the string, and returns the end position. A lone surrogate becomes U+FFFD, as in other
+ * implementations. The caller must reserve three bytes per code unit, plus ten.
  */
 export function writeTextAt(bytes: Uint8Array, start: number, text: string): number {
   const guess = lengthBytes(text.length);
@@ -14,7 +14,7 @@ export function writeTextAt(bytes: Uint8Array, start: number, text: string): num
   return writeVarint32(bytes, start, size) + size;
 }
 
-/** How many bytes a length takes. */
+/** The size of `length` as a varint. */
 function lengthBytes(length: number): number {
   return length < 2 ** 7 ? 1 : length < 2 ** 14 ? 2 : length < 2 ** 21 ? 3 : length < 2 ** 28 ? 4 : 5;
 }

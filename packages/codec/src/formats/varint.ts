@@ -1,12 +1,12 @@
 /**
- * Integers as Protobuf writes them: in base 128, the lowest 7 bits first, at most 10 bytes for 64 bits. An integer is passed as its two
- * halves of 32 bits, since bit operations have no more.
+ * Protobuf varints: base 128, least significant group first, at most 10 bytes. A 64-bit integer is passed as two 32-bit
+ * halves, because JavaScript's bitwise operators are 32-bit.
  */
 
-/** Most bytes of a varint. */
+/** The maximum size of a varint. */
 export const maxVarintBytes = 10;
 
-/** Writes an integer from 0 to 2^32-1. Returns the position after it. */
+/** Writes an integer from 0 to 2^32-1 as a varint. Returns the end position. */
 export function writeVarint32(bytes: Uint8Array, start: number, value: number): number {
   let pos = start;
   let rest = value;
@@ -18,7 +18,7 @@ export function writeVarint32(bytes: Uint8Array, start: number, value: number): 
   return pos;
 }
 
-/** Writes 64 bits. Returns the position after them. */
+/** Writes a 64-bit integer as a varint. Returns the end position. */
 export function writeVarint64(bytes: Uint8Array, start: number, low: number, high: number): number {
   if (high === 0) return writeVarint32(bytes, start, low >>> 0);
   bytes[start] = (low & 127) | 128;
@@ -35,17 +35,17 @@ export function writeVarint64(bytes: Uint8Array, start: number, low: number, hig
   return writeVarint32(bytes, start + 5, rest);
 }
 
-/** Writes an integer within ±(2^53-1). Negative ones have 64 bits, and take 10 bytes. Returns the position after it. */
+/** Writes a safe integer as a varint. Negative values take 10 bytes. Returns the end position. */
 export function writeInteger(bytes: Uint8Array, start: number, value: number): number {
   return writeVarint64(bytes, start, value | 0, highHalf(value));
 }
 
-/** Writes an integer within ±(2^53-1) in zigzag form: 0, -1, 1, -2 … become 0, 1, 2, 3 …. Returns the position after it. */
+/** Writes a safe integer as a zigzag varint: 0, -1, 1, -2 … become 0, 1, 2, 3 …. Returns the end position. */
 export function writeZigzag(bytes: Uint8Array, start: number, value: number): number {
   return writeZigzagHalves(bytes, start, value | 0, highHalf(value));
 }
 
-/** Writes 64 bits in zigzag form. Returns the position after them. */
+/** Writes a 64-bit integer as a zigzag varint. Returns the end position. */
 export function writeZigzagHalves(bytes: Uint8Array, start: number, low: number, high: number): number {
   const sign = high >> 31;
   return writeVarint64(bytes, start, (low << 1) ^ sign, ((high << 1) | (low >>> 31)) ^ sign);
@@ -75,14 +75,14 @@ export function withUnzigzag<T>(join: (low: number, high: number) => T): (low: n
   };
 }
 
-/** The bigint of two halves, signed or not. */
+/** Joins two 32-bit halves into a bigint. */
 export function toBigint(low: number, high: number, isSigned: boolean): bigint {
   halves.setInt32(0, high);
   halves.setInt32(4, low);
   return isSigned ? halves.getBigInt64(0) : halves.getBigUint64(0);
 }
 
-/** The number of two halves. It is exact only if it is a safe integer. */
+/** Joins two 32-bit halves into a number, which is exact only if it is a safe integer. */
 export function toNumber(low: number, high: number, isSigned: boolean): number {
   return (isSigned ? high : high >>> 0) * 2 ** 32 + (low >>> 0);
 }

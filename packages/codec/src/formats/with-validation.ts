@@ -4,13 +4,13 @@ import type { CompilingCodec } from "./compiling-codec.ts";
 
 type MessageCodec = Pick<CompilingCodec<never>, "encode" | "decode" | "encodeTo" | "decodeFrom">;
 
-/** What codecs of `checked` have, and Standard Schemas lack. */
+/** The members that distinguish plain codecs, checked codecs and Standard Schemas. */
 export interface MaybeChecked {
   readonly "~def"?: unknown;
   readonly "~wrapDecoder"?: (decoder: Decoder<unknown>) => Decoder<unknown>;
 }
 
-/** Adds the validation of a checked codec, or of a Standard Schema, to what is decoded. */
+/** Returns `messages` with the validation of a checked codec or a Standard Schema applied to decoded values. */
 export function withValidation(codec: MaybeChecked, messages: MessageCodec): MessageCodec {
   if (codec["~def"] === undefined) return validatingDecoder(codec, messages) as MessageCodec;
   const decoder = validatingDecoder(codec, messages);

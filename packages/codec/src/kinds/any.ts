@@ -12,22 +12,19 @@ import type { Writer } from "../bytes/writer.ts";
 /** Options of {@link cbor}. */
 export interface CborOptions {
   /**
-   * Sorts the entries of objects and Maps by the bytes of their keys (RFC 8949 section 4.2.1), so that equal values
-   * have equal bytes whatever the order of their keys: for hashes, signatures and cache keys. Sets keep their order.
-   * Default `false`: entries have the order of the value.
+   * Sorts object and Map entries by their encoded keys (RFC 8949 section 4.2.1), so that equal values give equal bytes,
+   * as hashes, signatures and cache keys need. Sets keep their order. Default `false`: insertion order.
    */
   readonly deterministic?: boolean | undefined;
   /**
-   * Whether an object of a class that has a `toJSON` is sent as that says, as in JSON: an `ObjectId` as its text. Dates,
-   * Maps, Sets and typed arrays have forms of their own. With `false` such an object is sent as its own fields. Default `true`.
+   * Whether a class instance with a `toJSON` method is encoded as that method's result, as in JSON: an `ObjectId`
+   * becomes a string. With `false`, its own fields are encoded. Dates, Maps, Sets and typed arrays are unaffected.
+   * Default `true`.
    */
   readonly toJSON?: boolean | undefined;
 }
 
-/**
- * Writes the length of the CBOR value, then the value. One byte is left free for the length; if it needs more, the
- * value is moved.
- */
+/** Writes a length-prefixed CBOR value. Reserves one byte for the length, and moves the value if it needs more. */
 function encodeAny(writer: Writer, value: unknown, options: CborEncodeOptions | undefined): void {
   const start = writer.pos;
   writer.reserve(9);
@@ -89,10 +86,7 @@ function anyNode(options?: CborEncodeOptions): Node {
   };
 }
 
-/**
- * {@link any} with options for encoding. It decodes the same bytes and has the same schema, so one side of a connection
- * may use `cbor` and the other `any`.
- */
+/** {@link any} with encoding options. It has the same schema, so one peer may use `cbor` and the other `any`. */
 export function cbor(options: CborOptions): CodecFor<unknown> {
   assertOptions("cbor", options, "deterministic", "toJSON");
   const { deterministic, toJSON } = options;
@@ -100,8 +94,8 @@ export function cbor(options: CborOptions): CodecFor<unknown> {
 }
 
 /**
- * Any value that CBOR (RFC 8949) can represent. The bytes tell its types. A message that is only this value is plain
- * CBOR, which other languages can read. CBOR has one kind of integer: a `bigint` within ±(2^53−1) decodes to a `number`.
+ * Any value that CBOR (RFC 8949) can represent, in self-describing form. A message of this type alone is plain CBOR,
+ * which other languages can read. CBOR has one integer type, so a `bigint` within ±(2^53−1) decodes to a `number`.
  */
 export const any: CodecFor<unknown> = /* @__PURE__ */ makeCodec<CodecFor<unknown>>({
   kind: "any",

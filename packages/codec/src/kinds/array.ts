@@ -33,7 +33,7 @@ export interface SetTypes<C> {
 /** A codec for `Set`s. */
 export interface SetCodec<C> extends CodecOf<SetTypes<C>> {}
 
-/** Arrays of any length. Lists of numbers have compact forms of their own (docs/codec-format.md, section 6). */
+/** An array of any length. Arrays of numbers use compact encodings (docs/codec-format.md, section 6). */
 export function array<C extends AnyCodec>(codec: C): ArrayCodec<C> {
   return makeCodec<ArrayCodec<C>>(
     containerDef(
@@ -45,7 +45,7 @@ export function array<C extends AnyCodec>(codec: C): ArrayCodec<C> {
   );
 }
 
-/** A `Set`, which keeps its order. Decoding refuses equal elements. */
+/** A `Set`, in insertion order. Decoding rejects duplicate elements. */
 export function set<C extends AnyCodec>(codec: C): SetCodec<C> {
   return makeCodec<SetCodec<C>>(
     containerDef(
@@ -103,10 +103,7 @@ function arrayNode(children: readonly Node[], isSet: boolean): Node {
   };
 }
 
-/**
- * Dense forms by the kind of the elements. They are here and not with the number types, so that bundles without lists
- * do not contain them.
- */
+/** Dense encodings by element kind. Defined here, not with the number types, so bundles without arrays omit them. */
 const denseLists: Readonly<Record<string, DenseList>> = {
   u32: u32List,
   i32: i32List,
@@ -120,12 +117,11 @@ export function denseListOf(node: Node): DenseList | undefined {
 }
 
 /**
- * What the interpreter needs of the node of the elements. Nodes are objects of many hidden classes, which makes access
- * to them slow; these are all of one.
+ * The element node, copied for the interpreter. Nodes have many hidden classes and are slow to access; this has one.
  */
 interface Element {
   readonly headBits: number;
-  /** Fewest bits that an element takes. */
+  /** The minimum size of an element in bits. */
   readonly minBits: number;
   readonly denseList: DenseList | undefined;
   readonly headOf: Node["headOf"];
@@ -165,8 +161,7 @@ function encodeElements(
 }
 
 /**
- * Writes a dense list. Symbols, and bigints in lists of numbers, make arithmetic throw a `TypeError`: this finds the
- * element and names it.
+ * Writes a dense list. A symbol or a misplaced bigint makes arithmetic throw a `TypeError`; report its index instead.
  */
 function writeDenseList({ writer }: EncodeState, list: DenseList, values: readonly unknown[], n: number): void {
   try {

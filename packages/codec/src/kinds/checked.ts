@@ -13,7 +13,7 @@ import type {
   Types,
 } from "../engine/types.ts";
 
-/** Types of a checked codec: it encodes what the codec encodes, and decodes to what the validator returns. */
+/** The types of a checked codec: the input type of the codec, and the output type of the validator. */
 export interface CheckedTypes<X extends Types, S> {
   readonly output: S extends { readonly "~standard": { readonly types?: { readonly output: infer O } | undefined } }
     ? O
@@ -32,22 +32,19 @@ export interface Checks {
   readonly schemas: readonly StandardSchemaV1[];
 }
 
-/** The codec that is checked, which may be a checked one itself. */
+/** The wrapped codec, which may itself be checked. */
 interface Inner extends Codec<unknown, unknown> {
-  /**
-   * Adds the validation to another decoder: `readerOf` needs it for values of other versions. Only checked codecs have
-   * this.
-   */
+  /** Applies the validation to another decoder, as `readerOf` requires. Only checked codecs have this method. */
   readonly "~wrapDecoder"?: (decoder: Decoder<unknown>) => Decoder<unknown>;
   readonly "~checks"?: Checks;
 }
 
 /**
- * Validates decoded values with a Standard Schema (Zod, Valibot, ArkType). Bytes and schema are those of the codec,
- * decoded values those of the validator. `encode` does not validate. A checked codec cannot be a part of another codec:
- * check the whole value instead. The schema may be asynchronous only if the codec is the request of a method.
+ * Validates decoded values with a Standard Schema (Zod, Valibot, ArkType). The codec defines the bytes and the schema;
+ * decoding returns the validator's output. `encode` does not validate. A checked codec cannot be nested in another
+ * codec: check the whole value instead. The schema may be asynchronous only if the codec is a method's request.
  *
- * @throws CodecError `invalid` with the first issue and its path, and all issues as `cause`, when the validator refuses a decoded value
+ * @throws CodecError `invalid` when validation fails, with the first issue and its path, and all issues as `cause`
  * @throws TypeError from `decode` and `is` when the validator returns a promise
  */
 export function checked<X extends Types, S extends StandardSchemaV1>(codec: CodecOf<X>, schema: S): CheckedCodec<X, S> {
@@ -84,7 +81,7 @@ export function checked<X extends Types, S extends StandardSchemaV1>(codec: Code
   return checkedCodec as unknown as CheckedCodec<X, S>;
 }
 
-/** The path of an issue in the form that {@link CodecError} has. */
+/** Formats the path of a validation issue like {@link CodecError.path}. */
 export function issuePath(issue: StandardIssue | undefined): string {
   let path = "$";
   for (const part of issue?.path ?? []) {

@@ -8,9 +8,11 @@ import type { CodecOf } from "../engine/types.ts";
 
 /** Options of {@link enumeration}. */
 export interface EnumerationOptions<V extends string> {
-  /** What `readerOf` returns for values that only the writer's schema has. Without it such schemas are incompatible. */
+  /**
+   * The value that `readerOf` substitutes for unknown values. Without it, a writer with more values is incompatible.
+   */
   readonly fallback?: V | undefined;
-  /** Name of the type, for other formats: the class of a Java enum, such as `org.acme.Status`. Does not change the bytes. */
+  /** The type name for other formats, such as the Java enum class `org.acme.Status`. Does not change the bytes. */
   readonly name?: string | undefined;
 }
 
@@ -47,7 +49,7 @@ export function enumeration<const V extends readonly string[]>(
   return makeCodec<EnumerationCodec<V[number]>>(def);
 }
 
-/** The node of an enumeration, with what `readerOf` needs to match values by name. */
+/** The node of an enumeration. `readerOf` uses the extra members to match values by name. */
 export interface EnumerationNode extends Node {
   readonly kind: "enumeration";
   readonly values: readonly string[];

@@ -15,8 +15,8 @@ export interface LazyTypes<C> {
 export interface LazyCodec<C> extends CodecOf<LazyTypes<C>> {}
 
 /**
- * A codec that is declared later, for types that refer to themselves: `get` is called once, when a value is first
- * encoded or decoded. The schema has the codec itself, and nothing of `lazy`.
+ * Defers a codec, for recursive types. `get` is called once, when a value is first encoded or decoded. The schema
+ * contains the resolved codec, with no trace of `lazy`.
  */
 export function lazy<C extends AnyCodec>(get: () => C): LazyCodec<C> {
   if (typeof get !== "function") throw new TypeError("lazy takes a function that gives a codec");

@@ -20,7 +20,7 @@ export interface RecordTypes<C> {
   readonly input: { readonly [key: string]: InferInput<C> };
 }
 
-/** A codec for objects whose keys are data. */
+/** A codec for objects used as dictionaries. */
 export interface RecordCodec<C> extends CodecOf<RecordTypes<C>> {}
 
 /** Types of a map from `K` to `V`. */
@@ -32,7 +32,7 @@ export interface MapTypes<K, V> {
 /** A codec for `Map`s. */
 export interface MapCodec<K, V> extends CodecOf<MapTypes<K, V>> {}
 
-/** Plain objects whose keys are data: all own enumerable keys, in their order. `__proto__` is a key like any other. */
+/** A plain object used as a dictionary: all own enumerable keys, in order. `__proto__` is an ordinary key. */
 export function record<C extends AnyCodec>(codec: C): RecordCodec<C> {
   const children = [childDef(string, "record"), childDef(codec, "record")];
   return makeCodec<RecordCodec<C>>(
@@ -45,7 +45,7 @@ export function record<C extends AnyCodec>(codec: C): RecordCodec<C> {
   );
 }
 
-/** A `Map`, which keeps its order. Decoding refuses equal keys. */
+/** A `Map`, in insertion order. Decoding rejects duplicate keys. */
 export function map<K extends AnyCodec, V extends AnyCodec>(key: K, value: V): MapCodec<K, V> {
   const children = [childDef(key, "map"), childDef(value, "map")];
   return makeCodec<MapCodec<K, V>>(
@@ -91,7 +91,7 @@ function pairsNode(children: readonly Node[], isRecord: boolean): Node {
       if (!isRecord) g.line(`${g.external(countHeavyValue)}();`);
       const create = (n: string): string => (isRecord ? `${g.external(newRecord)}(${n})` : "new Map()");
       const { rows, n } = genDecodeRows(g, children, create, (pairs, [k, x]) => {
-        // Looking up each key takes a tenth of the time of counting all keys at the end, as that sorts them.
+        // Checking each key is ten times as fast as counting the keys at the end, which sorts them.
         if (isRecord) {
           g.line(`if(Object.hasOwn(${pairs},${k}))bad();`);
           g.line(`if(${k}==="__proto__")${g.external(defineOwn)}(${pairs},${k},${x});else ${pairs}[${k}]=${x};`);
@@ -147,7 +147,7 @@ function decodePairs(
   const n = from.elementCount(minElementBits(children));
   const start = skipHeadBits(from, n * pairBits);
   const pairs: Record<string, unknown> | Map<unknown, unknown> = isRecord ? newRecord(n) : new Map();
-  // If a program has frozen it, assignment to the names of its properties throws. All keys are then defined.
+  // With a frozen `Object.prototype`, assigning to an inherited name throws, so use `defineProperty` for all keys.
   const isPrototypeFrozen = Object.isFrozen(Object.prototype);
   let i = 0;
   let key: unknown;

@@ -13,7 +13,7 @@ export interface NullableTypes<C> {
 /** A codec whose values may be `null`. */
 export interface NullableCodec<C> extends CodecOf<NullableTypes<C>> {}
 
-/** A value that may be `null`. This takes one bit more. */
+/** A value that may be `null`. Takes one extra bit. */
 export function nullable<C extends AnyCodec>(codec: C): NullableCodec<C> {
   const child = childDef(codec, "nullable");
   if (child.kind === "nullable")
@@ -24,7 +24,7 @@ export function nullable<C extends AnyCodec>(codec: C): NullableCodec<C> {
       const children: Node[] = [];
       const node = nodes.register(def, nullableNode(children));
       children.push(nodes.node(child));
-      // A `lazy` child may turn out to be one.
+      // A `lazy` child may resolve to a nullable.
       if (children[0]?.kind === "nullable") fail("schema", "nullable of a nullable: null would mean two things");
       return node;
     },
@@ -33,14 +33,14 @@ export function nullable<C extends AnyCodec>(codec: C): NullableCodec<C> {
   return makeCodec<NullableCodec<C>>(def);
 }
 
-/** @param children has the one child, as soon as that is built */
+/** @param children holds the only child, once it is built */
 function nullableNode(children: readonly Node[]): Node {
   const child = (): Node => children[0] as Node;
   return {
     kind: "nullable",
     children,
     withChildren: nullableNode,
-    // A getter, as the child is built after this node.
+    // A getter, because the child is built after this node.
     get headBits() {
       return 1 + child().headBits;
     },

@@ -7,10 +7,7 @@ import type { LeafType } from "../engine/schema.ts";
 import type { CodecFor } from "../engine/types.ts";
 import { joinZigzag, toDate, toMs, writeZigzag } from "../engine/values.ts";
 
-/**
- * The codec of a number type whose values all take `size` bytes. `method` is the part of the names of its methods in
- * `DataView`.
- */
+/** Creates the codec of a fixed-size number type. `method` is the suffix of its `DataView` accessors. */
 function fixedSizeNumber(
   kind: LeafType,
   size: 1 | 2 | 4 | 8,
@@ -19,7 +16,7 @@ function fixedSizeNumber(
   const set = `set${method}` as const;
   const get = `get${method}` as const;
   const isFloat = size > 2;
-  /** Writes a value. Returns whether it is one of this type. */
+  /** Writes a value, and returns whether it is valid for this type. */
   const put = (view: DataView, pos: number, value: unknown): boolean => {
     if (typeof value !== "number") return false;
     view[set](pos, Number.isNaN(value) ? Number.NaN : value, true);
@@ -30,7 +27,7 @@ function fixedSizeNumber(
   return leaf(kind, {
     minBytes: size,
     maxBytes: size,
-    // Lists of f64 have a faster form, which `array` knows.
+    // Lists of f64 have a faster encoder, which `array` selects.
     ...(size < 8 ? { denseList: fixedList(kind, size, put, read) } : {}),
     ...(size === 4 ? { sent: (value) => (typeof value === "number" ? Math.fround(value) : value) } : {}),
     encode(out, value) {
@@ -43,8 +40,7 @@ function fixedSizeNumber(
     genEncode(g, v) {
       if (isFloat) {
         g.line(`if(typeof ${v}!=="number")bad();V.${set}(p,${v},true);`);
-        // Writes NaN again without a payload. To choose the value before the only store would make V8 allocate each
-        // double.
+        // Overwrite NaN to drop its payload. Selecting the value before a single store would make V8 box each double.
         g.line(`if(${v}!==${v})V.${set}(p,NaN,true);`);
       } else {
         const truncated = method.startsWith("U") ? `(${v}&${2 ** bits - 1})` : `${v}<<${32 - bits}>>${32 - bits}`;
@@ -144,7 +140,7 @@ const intSpec: LeafSpec = {
   },
 };
 
-/** 64-bit integers. One alone is written as a list of one: a byte with its width, then that number of bytes. */
+/** 64-bit integers. A single value is written as a list of one: a width byte, then that many bytes. */
 function bigintSpec(kind: "u64" | "i64", denseList: DenseList): LeafSpec {
   return {
     minBytes: 1,

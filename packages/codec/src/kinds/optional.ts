@@ -6,15 +6,15 @@ import type { AnyCodec, Infer, OptionalField } from "../engine/types.ts";
 
 /** Options of {@link optional}. */
 export interface OptionalOptions<C> {
-  /** The value of an absent field, or a function that makes a new one each time. */
+  /** The value of an absent field, or a function that creates it for each decoded value. */
   readonly default: Infer<C> | (() => Infer<C>);
 }
 
 /** A field of a struct that may be absent. An absent key and `undefined` are the same. */
 export function optional<C extends AnyCodec>(codec: C): OptionalField<C, true>;
 /**
- * A field of a struct that may be absent when encoding, and is always present in what is decoded. A default that is an
- * object or array is shared by all decoded values: give a function to have a new one each time.
+ * A struct field that may be omitted when encoding, and is always present after decoding. An object or array default is
+ * shared by all decoded values; pass a function to create a fresh default each time.
  */
 export function optional<C extends AnyCodec>(codec: C, options: OptionalOptions<C>): OptionalField<C, "input">;
 export function optional<C extends AnyCodec>(

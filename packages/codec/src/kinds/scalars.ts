@@ -36,7 +36,7 @@ const stringSpec: LeafSpec = {
     out.string(value);
   },
   decode: (from) => from.string(),
-  // `encoderSource` in compile.ts explains the marks.
+  // `encoderSource` in compile.ts explains the modes in `M`.
   genEncode(g, v) {
     const n = g.newName();
     const mark = `M[${g.stringCount++}]`;
@@ -72,7 +72,7 @@ const bytesSpec: LeafSpec = {
   genDecode(g) {
     const n = g.readVarint();
     const x = g.newName();
-    // Not `>`, which is false for a length past the end of the bytes: that is `undefined`.
+    // Negated because a length read past the end of the input is `undefined`, for which `>` is false.
     g.line(`if(!(${n}<=E-p))bad();${g.external(countHeavyValue)}();
 const ${x}=views?B.subarray(p,p+${n}):${g.external(copyBytes)}(B,p,${n});p+=${n};`);
     return x;
@@ -100,7 +100,7 @@ const uuidSpec: LeafSpec = {
 
 /** `true` or `false`. Takes one bit. */
 export const bool: CodecFor<boolean> = /* @__PURE__ */ leaf("bool", boolSpec);
-/** Text. A lone surrogate, which UTF-8 cannot represent, arrives as U+FFFD; in the key of a record or map it is refused. */
+/** A string. A lone surrogate is decoded as U+FFFD, or rejected if it is in the key of a record or map. */
 export const string: CodecFor<string> = /* @__PURE__ */ leaf("string", stringSpec);
 /** Binary data. Decoded as a copy, or with the option `views` as a view of the message. */
 export const bytes: CodecFor<Uint8Array> = /* @__PURE__ */ leaf("bytes", bytesSpec);

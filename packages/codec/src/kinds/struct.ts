@@ -24,7 +24,7 @@ export interface StructCodec<F> extends CodecOf<StructTypes<F>> {}
 export interface StructOptions {
   /** Name of the type, for schemas and JSON Schema. */
   readonly name?: string | undefined;
-  /** Description of the type, for the same. */
+  /** Description of the type, for schemas and JSON Schema. */
   readonly doc?: string | undefined;
   /** Names that fields had in older schemas: `{ newName: ["oldName"] }`. */
   readonly aliases?: { readonly [name: string]: readonly string[] } | undefined;
@@ -49,7 +49,7 @@ export function struct<F extends Readonly<Record<string, any>>>(
   return makeCodec<StructCodec<F>>(structDef(members, options, aliases));
 }
 
-/** Declaration of a struct. `aliases` has earlier names by name of the field. */
+/** The declaration of a struct. `aliases` maps each field name to its earlier names. */
 export function structDef(
   members: readonly Member<OptionalDef>[],
   { name, doc }: StructOptions,
@@ -93,7 +93,7 @@ export function structDef(
   return def;
 }
 
-/** The node of a struct, with what `readerOf` needs to match fields by name. */
+/** The node of a struct. `readerOf` uses the extra members to match fields by name. */
 export interface StructNode extends Node {
   readonly fields: readonly Field[];
   readonly aliases: ReadonlyMap<string, readonly string[]>;
@@ -104,7 +104,7 @@ function structNode(fields: readonly Field[], children: readonly Node[], aliases
   const check = (value: unknown): void => {
     if (typeof value !== "object" || value === null) expected("object", value);
     canBeEmpty ??= mayBeEmpty(fields);
-    // An array, `Map`, date or promise in place of an object without fields: its contents would be lost.
+    // Reject an array, `Map`, date or promise that passes as an empty object: its contents would be lost.
     if (
       canBeEmpty &&
       classNameOf(value) !== "Object" &&

@@ -34,10 +34,9 @@ interface AnyTypedArray extends ArrayBufferView {
 }
 
 /**
- * A typed array. Its memory is copied as a whole, so this works only on little-endian machines, which practically all
- * are.
+ * A typed array. Its memory is copied as is, so this requires a little-endian machine, as practically all are.
  *
- * @throws TypeError if `type` is not the constructor of one of the eleven typed arrays of ES2020
+ * @throws TypeError if `type` is not one of the eleven typed array constructors of ES2020
  */
 export function typedArray<A extends ArrayBufferView>(type: TypedArrayConstructor<A>): Codec<A, A> {
   const name = (type as { name?: unknown } | undefined)?.name;
@@ -67,13 +66,13 @@ function typedArrayNode(name: string): TypedArrayNode {
   const type = (globalThis as unknown as Record<string, new (b: ArrayBufferLike) => unknown>)[name] as new (
     b: ArrayBufferLike,
   ) => unknown;
-  /** The memory of a typed array of this type. Refuses all other values. */
+  /** Returns the bytes of a typed array of this type. Throws for any other value. */
   const bytesOf = (value: unknown): Uint8Array => {
     if (classNameOf(value) !== name || !ArrayBuffer.isView(value)) expected(name, value);
     countHeavyValue();
     return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
   };
-  /** A typed array of a copy of the memory at `start`. */
+  /** Creates a typed array from a copy of the bytes at `start`. */
   const arrayFrom = (bytes: Uint8Array, start: number, length: number): unknown => {
     countHeavyValue();
     return new type(copyBytes(bytes, start, length * size).buffer);

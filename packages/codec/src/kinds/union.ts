@@ -20,8 +20,8 @@ export interface UnionCodec<C> extends CodecOf<UnionTypes<C>> {}
 /** Options of {@link union}. */
 export interface UnionOptions<T> {
   /**
-   * What `readerOf` returns for cases that only the writer's schema has. Without it such schemas are incompatible. All
-   * these results share one `value`: do not change it.
+   * The case that `readerOf` substitutes for unknown cases. Without it, a writer with more cases is incompatible. All
+   * substituted results share one `value`, so do not mutate it.
    */
   readonly fallback?: T | undefined;
 }
@@ -68,9 +68,7 @@ export function unionDef(members: readonly Member<Def>[], fallback: UnionNode["f
   return def;
 }
 
-/**
- * The node of a union, with what `readerOf` needs to match cases by tag. Its children are the nodes of the payloads.
- */
+/** The node of a union, whose children are the payloads. `readerOf` uses the extra members to match cases by tag. */
 export interface UnionNode extends Node {
   readonly kind: "union";
   readonly tags: readonly string[];
@@ -118,7 +116,7 @@ function unionNode(tags: readonly string[], children: readonly Node[], fallback:
       return genIndex(g, g.bind(`${v}.type`));
     },
     genEncode(g, v, head) {
-      // A union of one case has no head, so that the check of the tag, which is part of the head, is added here.
+      // A single-case union has no head, so emit the tag check, which is normally part of the head, here.
       if (headBits === 0) g.headOf({ ...this, headBits: 1 }, v);
       const x = g.bind(`${v}.value`);
       genSwitch(g, headBits === 0 ? "0" : head, children, (node) => g.encodeWithHead(node, x));

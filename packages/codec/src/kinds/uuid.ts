@@ -1,9 +1,9 @@
-/** UUIDs between their text form and 16 bytes. */
+/** Converts UUIDs between their text form and 16 bytes. */
 import { expected, failTruncated } from "../bytes/fault.ts";
 
 const uuidPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
-/** A UUID in lower case, as all of Pipit's codecs have it. Refuses other values. */
+/** Validates a UUID, and returns it in lower case, as all Pipit codecs do. */
 export function toUuid(value: unknown): string {
   if (typeof value !== "string" || !uuidPattern.test(value)) expected("uuid", value, "range");
   return value.toLowerCase();
@@ -17,7 +17,7 @@ function digit(code: number): number {
   return code < 58 ? code - 48 : (code & 15) + 9;
 }
 
-/** Writes the bytes of a UUID. Returns the position after them. */
+/** Writes the 16 bytes of a UUID. Returns the end position. */
 export function writeUuid(bytes: Uint8Array, start: number, value: unknown): number {
   if (typeof value !== "string" || !uuidPattern.test(value)) expected("uuid", value, "range");
   let at = 0;
@@ -28,7 +28,7 @@ export function writeUuid(bytes: Uint8Array, start: number, value: unknown): num
   return start + 16;
 }
 
-/** The UUID in the 16 bytes from `start` on, in lower case. */
+/** Reads the 16 bytes at `start` as a lower-case UUID. */
 export function readUuid(bytes: Uint8Array, start: number): string {
   if (bytes.length - start < 16) failTruncated();
   let text = "";

@@ -1,18 +1,18 @@
 import type { Writer } from "../bytes/writer.ts";
 
-/** The dense form of a list: how its `n` values are laid out side by side (docs/codec-format.md, section 6). */
+/** A dense (packed) encoding for lists of one number type (docs/codec-format.md, section 6). */
 export interface DenseList {
-  /** Type of the values, for messages. */
+  /** The element type, for error messages. */
   readonly name: string;
-  /** Fewest bytes that `n` values take. */
+  /** The minimum size of `n` values in bytes. */
   least(n: number): number;
-  /** Writes `values`. Reserves memory part by part, as most lists take much less than the most that they could. */
+  /** Writes `values`. Reserves space incrementally, because most lists take far less than their worst case. */
   write(out: Writer, values: readonly unknown[], n: number): void;
-  /** Reads `n` values. The caller has checked that `least(n)` bytes are there. */
+  /** Reads `n` values. The caller must check that `least(n)` bytes are available. */
   read(from: ListInput, n: number): unknown[];
 }
 
-/** What dense lists are read from. */
+/** The input of a dense list reader. */
 export interface ListInput {
   readonly bytes: Uint8Array;
   readonly view: DataView;

@@ -1,6 +1,6 @@
 /**
- * The dense form of lists of `uint` and `int`: blocks of 64 values, each with a byte for the width of its widest value,
- * then all values in that width.
+ * The dense encoding of `uint` and `int` lists: blocks of 64 values. Each block has a byte with the width of its widest
+ * value, followed by all values in that width.
  */
 import { fail, failTruncated } from "../bytes/fault.ts";
 import { doublesArray, failAtElement } from "./lists.ts";
@@ -12,12 +12,11 @@ const blockLength = 64;
 /**
  * `widthLimits[width]` is the first integer that is too large for 4, 5 or 6 bytes.
  *
- * Values of 5 to 7 bytes are written with one addition: in the double `value + 1.5 × 2^52`, the lowest bytes are the
- * value in two's complement. This works below 2^51, which is `widthLimits[7]`; larger values of 7 bytes are written in two
- * halves. With 7 bytes a part of the constant is written, too, so that the format adds 0x38000000000000 to these values
- * (docs/codec-format.md, section 6).
+ * Values of 5 to 7 bytes are written with one addition: the low bytes of the double `value + 1.5 × 2^52` are the value
+ * in two's complement. This works below 2^51 (`widthLimits[7]`); larger values are written in two halves. At 7 bytes,
+ * part of the constant is included, so the format adds 0x38000000000000 (docs/codec-format.md, section 6).
  *
- * The loops have 1.5 × 2^52 as the literal 6755399441055744: V8 would look up a constant of the module for each value.
+ * The loops spell 1.5 × 2^52 as the literal 6755399441055744, because V8 would load a module constant for each value.
  */
 const widthLimits: readonly number[] = [0, 0, 0, 0, 0x8000_0000, 0x80_0000_0000, 0x8000_0000_0000, 0x8_0000_0000_0000];
 
@@ -27,8 +26,8 @@ function int53List(name: string, lowest: number): DenseList {
     name,
     least: (n) => n + Math.ceil(n / blockLength),
     write(out, values, n) {
-      // Most blocks have the width of the block before: they are checked and written with it in one pass. All else is
-      // in `rewriteBlock`, so that V8 inlines these two calls, which halves the time.
+      // Most blocks have the same width as the previous block, and are checked and written in one pass. The rest is in
+      // `rewriteBlock`, so that V8 inlines these two calls, which halves the time.
       let width = 4;
       for (let i = 0; i < n; i += blockLength) {
         const stop = Math.min(i + blockLength, n);
@@ -48,7 +47,7 @@ function int53List(name: string, lowest: number): DenseList {
   };
 }
 
-/** Writes a block whose width is not that of the block before, or which has a wrong value. Returns its width. */
+/** Writes a block whose width differs from the previous block's, or throws for an invalid value. Returns the width. */
 function rewriteBlock(
   out: Writer,
   values: readonly unknown[],
@@ -66,12 +65,11 @@ function rewriteBlock(
     width > 4
       ? writeWide(out, values, start, stop, width, lowest)
       : writeNarrow(out, values, start, stop, width, lowest);
-  // If an element is a getter that now returned something else, a part of the block is not written: old memory must not
-  // be sent.
+  // If a getter returned a different value this time, part of the block is unwritten. Never send uninitialized memory.
   return written === width ? width : fail("type", `expected ${name}, got a list that changes while it is read`);
 }
 
-/** Whether any value needs `width` bytes, as it does not fit into one less. */
+/** Whether any value needs the full `width` bytes. */
 function isNeeded(values: readonly unknown[], start: number, stop: number, width: number): boolean {
   const limit = widthLimits[width - 1] as number;
   for (let i = start; i < stop; i++) {
@@ -82,8 +80,8 @@ function isNeeded(values: readonly unknown[], start: number, stop: number, width
 }
 
 /**
- * Writes a block of 32-bit integers in `width` bytes each. Returns the width that they need, which may be another one,
- * or 0 if any value is no 32-bit integer of this type.
+ * Writes a block of 32-bit integers in `width` bytes each. Returns the width that they actually need, or 0 if any value
+ * is not a 32-bit integer of this type.
  */
 function writeNarrow(
   { view, pos: blockPos }: Writer,
@@ -94,9 +92,9 @@ function writeNarrow(
   lowest: number,
 ): number {
   let pos = blockPos + 1;
-  /** All bits that any value needs apart from its sign. */
+  /** The OR of all magnitudes. */
   let bits = 0;
-  /** Negative if any value is. */
+  /** Negative if any value is negative. */
   let signs = 0;
   for (let i = start; i < stop; i++, pos += width) {
     const value = values[i] as number;
@@ -108,7 +106,7 @@ function writeNarrow(
   return signs < 0 && lowest === 0 ? 0 : ((32 - Math.clz32(bits)) >> 3) + 1;
 }
 
-/** Writes a block in 5 to 7 bytes each. Returns `width`, or 0 if the values need another one or any value is wrong. */
+/** Writes a block in 5 to 7 bytes per value. Returns `width`, or 0 if that width is wrong or a value is invalid. */
 function writeWide(
   { view, pos: blockPos }: Writer,
   values: readonly unknown[],
@@ -158,13 +156,13 @@ function readBlock(from: ListInput, values: number[], start: number, stop: numbe
   if (mayBeWrong && findWrong(values, start, stop, lowest) >= 0) fail("range", `${name} out of range`);
 }
 
-/** Reads values of 7 bytes. Returns whether one may be out of range. */
+/** Reads 7-byte values. Returns whether any may be out of range. */
 function readWidest(view: DataView, firstPos: number, values: number[], start: number, stop: number): boolean {
   let pos = firstPos;
   let outside = 0;
   for (let i = start; i < stop; i++, pos += 7) {
     const upper = view.getInt32(pos + 3, true) >>> 8;
-    // Safe integers have 0x180000 to 0x57ffff here. 0x180000 counts as out of range, too, as -2^53 also has it.
+    // Safe integers have 0x180000 to 0x57ffff here. 0x180000 is flagged too, because it includes -2^53.
     outside |= (upper - 0x180000) | (upper - 0x180001);
     values[i] = (upper - 0x380000) * 4294967296 + view.getUint32(pos, true);
   }
@@ -184,7 +182,7 @@ function findWrong(values: readonly unknown[], start: number, stop: number, lowe
 function readSmall(view: DataView, pos: number, width: number): number {
   if (width === 1) return view.getInt8(pos);
   if (width === 2) return view.getInt16(pos, true);
-  // There always is a byte before: the end of another value, or the width of the block.
+  // There is always a preceding byte: the end of another value, or the block's width.
   if (width === 3) return view.getInt32(pos - 1, true) >> 8;
   return view.getInt32(pos, true);
 }

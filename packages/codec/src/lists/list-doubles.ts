@@ -1,4 +1,4 @@
-/** The dense form of lists of `f64`: eight bytes each. */
+/** The dense encoding of `f64` lists: eight bytes per value. */
 import { doublesArray, failAtElement, valuesPerCall } from "./lists.ts";
 import type { DenseList, ListInput } from "./dense-list.ts";
 import type { Writer } from "../bytes/writer.ts";
@@ -20,8 +20,8 @@ export const f64List: DenseList = {
 function writeDoubles(out: Writer, values: readonly unknown[], start: number, stop: number): void {
   const { view } = out;
   let { pos } = out;
-  // Sums are NaN if any value is (or for both infinities), and its payload must then be removed. To check each value
-  // would make V8 allocate it. Two sums, as each addition has to wait for the one before.
+  // A sum is NaN if any value is NaN (or both infinities occur); NaN payloads must then be removed. Checking each value
+  // would make V8 box it. Two sums, because each addition has to wait for the previous result.
   let sum = 0;
   let otherSum = 0;
   let i = start | 0;

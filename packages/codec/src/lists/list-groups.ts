@@ -1,7 +1,4 @@
-/**
- * The dense form of lists of `u32` and `i32`, known as group varint: for each four values a control byte with their
- * widths, then the values.
- */
+/** The group varint encoding of `u32` and `i32` lists: a control byte with four widths, then the four values. */
 import { fail } from "../bytes/fault.ts";
 import { failAtElement, filledArray, readInCalls, valuesPerCall } from "./lists.ts";
 import type { DenseList, ListInput } from "./dense-list.ts";
@@ -19,7 +16,7 @@ function groupList(name: string, signed: 0 | 1): DenseList {
       }
     },
     read(from, n) {
-      // Groups are read as a whole. Values that the last one does not have are cut off afterwards.
+      // Read whole groups, and trim the padding of the last group afterwards.
       const missing = -n & 3;
       const values = filledArray(0, n + missing);
       readInCalls(from, n, (here, i) => readGroups(here, values, i, Math.min(i + valuesPerCall, n), signed));
@@ -30,9 +27,8 @@ function groupList(name: string, signed: 0 | 1): DenseList {
 }
 
 /**
- * Writes full groups of integers below 2^31, and returns the index of the first value that is left. Other values end
- * the loop, and the counters are kept in 32 bits by `| 0`: if the loop also handled other values, or a last group that
- * is not full, it would take a fifth longer.
+ * Writes full groups of integers below 2^31, and returns the index of the first unwritten value. `| 0` keeps the
+ * counters in 32 bits. Handling other values or a partial group in this loop would make it 20 % slower.
  */
 function writeGroups(out: Writer, values: readonly unknown[], start: number, stop: number, signed: 0 | 1): number {
   out.reserve(5 * (stop - start) + 8);
@@ -50,8 +46,7 @@ function writeGroups(out: Writer, values: readonly unknown[], start: number, sto
     const y = signed ? (b << 1) ^ (b >> 31) : b;
     const z = signed ? (c << 1) ^ (c >> 31) : c;
     const w = signed ? (d << 1) ^ (d >> 31) : d;
-    // How many of its four bytes each value does not need. Computed without branches, which the processor could not
-    // predict.
+    // The unused bytes of each value, computed without branches because they would be unpredictable.
     const spareX = Math.clz32(x | 1) >> 3;
     const spareY = Math.clz32(y | 1) >> 3;
     const spareZ = Math.clz32(z | 1) >> 3;
@@ -70,10 +65,7 @@ function writeGroups(out: Writer, values: readonly unknown[], start: number, sto
   return i;
 }
 
-/**
- * Writes the values that {@link writeGroups} left, one by one: those of a last group that is not full, and `u32` from
- * 2^31 on.
- */
+/** Writes the values that {@link writeGroups} skipped: a partial last group, and `u32` values from 2^31 up. */
 function writeRest(
   out: Writer,
   values: readonly unknown[],
@@ -102,20 +94,20 @@ function writeRest(
 }
 
 /**
- * Reads groups while loads of whole words stay inside the memory, and returns the index of the next value. `signed` is
- * a number by which values are shifted: a condition for each value takes a tenth longer.
+ * Reads groups while whole-word loads stay in bounds, and returns the index of the next value. `signed` is a shift
+ * count, because a branch per value would be 10 % slower.
  */
 function readGroups(from: ListInput, values: number[], start: number, stop: number, signed: 0 | 1): number {
   const { view } = from;
   let { pos } = from;
-  // Up to here, loads of whole words stay inside the memory.
+  // The last position at which whole-word loads stay in bounds.
   const lastStart = Math.min(from.end, view.byteLength - 20);
   let widths = 0;
   let allBits = 0;
   let i = start | 0;
   for (; i < (stop | 0) && pos <= lastStart; i = (i + 4) | 0) {
     widths = view.getUint8(pos);
-    // How many of its four bytes each value does not have.
+    // The unused bytes of each value.
     const spareX = ~widths & 3;
     const spareY = (~widths >> 2) & 3;
     const spareZ = (~widths >> 4) & 3;
@@ -134,14 +126,13 @@ function readGroups(from: ListInput, values: number[], start: number, stop: numb
     values[i + 3] = (w >>> signed) ^ -(w & signed);
     allBits |= x | y | z | w;
   }
-  // Values that the last group does not have are in it as one zero byte each.
+  // Each missing value of the last group was read as one byte, so rewind.
   if (i > stop) {
     if (widths >> (2 * (stop & 3)) !== 0) fail("malformed", "unused bits are not zero");
     pos += stop - i;
   }
   from.pos = pos;
-  // A `u32` from 2^31 on was read as negative. Corrected afterwards, as the loop would otherwise make a double of each
-  // value.
+  // A `u32` from 2^31 up was read as negative. Fix it afterwards, or the loop would turn every value into a double.
   if (!signed && allBits < 0) for (let k = start; k < i; k++) values[k] = (values[k] as number) >>> 0;
   return i;
 }

@@ -1,14 +1,11 @@
-/**
- * The dense form of lists of `u64` and `i64`: for each two values a control byte with their widths, then the values.
- */
+/** The dense encoding of `u64` and `i64` lists: a control byte with two widths, then the two values. */
 import { fail } from "../bytes/fault.ts";
 import { failAtElement, readInCalls, valuesPerCall } from "./lists.ts";
 import type { DenseList, ListInput } from "./dense-list.ts";
 import type { Writer } from "../bytes/writer.ts";
 
 /**
- * Memory to convert two bigints from and to their 32-bit halves, the lower half first. Arithmetic on bigints is ten
- * times slower.
+ * Scratch memory to convert two bigints to and from 32-bit halves (low first). Bigint arithmetic is 10 times slower.
  */
 const scratch = /* @__PURE__ */ new ArrayBuffer(16);
 export const scratchBigints: BigUint64Array = /* @__PURE__ */ new BigUint64Array(scratch);
@@ -39,7 +36,7 @@ function readPairs(from: ListInput, values: bigint[], start: number, stop: numbe
   const { view } = from;
   const bigints = signed ? scratchSigned : scratchBigints;
   const [halves, lowMasks, highMasks] = [scratchHalves, lowMaskOfWidth, highMaskOfWidth];
-  // Up to here, loads of whole words stay inside the memory.
+  // The last position at which whole-word loads stay in bounds.
   const lastStart = Math.min(from.end, view.byteLength - 20);
   let { pos } = from;
   let i = start;
@@ -75,8 +72,8 @@ function writePairs(
   const { bytes, view } = out;
   let { pos } = out;
   for (let i = start; i < stop; i += 2) {
-    // Both are read before either is put into the memory: an element may be a getter that encodes others. A missing
-    // second value is written as 0, which takes no bytes.
+    // Read both before using the scratch memory, because a getter may encode other values. A missing second value is
+    // written as 0, which takes no bytes.
     const value = values[i];
     const next = i + 1 < stop ? values[i + 1] : 0n;
     putBigint(0, value, i, name, signed);
@@ -99,7 +96,7 @@ function writePairs(
   out.pos = pos;
 }
 
-/** Puts element `i` into the memory as number `k`. If it reads back differently, it has more than 64 bits. */
+/** Stores element `i` in scratch slot `k`. If it reads back differently, it exceeds 64 bits. */
 function putBigint(k: number, value: unknown, i: number, name: string, signed: boolean): void {
   if (typeof value !== "bigint") failAtElement(name, value, i);
   scratchBigints[k] = value;
@@ -114,7 +111,7 @@ function zigzag64(k: number): void {
   scratchHalves[k + 1] = ((high << 1) | (low >>> 31)) ^ (high >> 31);
 }
 
-/** Converts it back. */
+/** The inverse of {@link zigzag64}. */
 function unzigzag64(k: number): void {
   const low = scratchHalves[k] as number;
   const high = scratchHalves[k + 1] as number;

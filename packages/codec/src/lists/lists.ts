@@ -1,38 +1,36 @@
 /**
- * What the dense forms of lists of numbers share (docs/codec-format.md, section 6). Writers name the first wrong
- * element in their error. Readers load whole words, which may reach past `from.end` into the rest of the buffer, but no
- * value comes from there.
+ * Helpers for dense number lists (docs/codec-format.md, section 6). Writers report the first invalid element. Readers
+ * load whole words, which may extend past `from.end` into the rest of the buffer, but never use those bytes.
  */
 import { expectedNumber, failTruncated, withSegment } from "../bytes/fault.ts";
 import type { DenseList, ListInput } from "./dense-list.ts";
 
 /**
- * Up to this length, arrays of numbers begin as a copy of a filled array. A `new Array(n)` has holes, which makes V8
- * check each access, and is allocated again when the first double is stored.
+ * Number arrays up to this length start as a copy of a filled array. `new Array(n)` has holes, so V8 checks each
+ * access, and it is reallocated when the first double is stored.
  */
 const templateLength = 16_384;
 /**
- * How many values a loop processes before its function returns and is called again. V8 replaces the code of a long loop
- * while it runs, but drops the new code at the end of the loop if what follows has never run: a single loop over lists
- * of 10,000 stayed slow for hundreds of lists. Functions that return often are optimized as a whole
- * (docs/decisions/0010-codec-speed.md).
+ * The number of values that a loop processes per call. V8 optimizes a long loop while it runs, but deoptimizes at its
+ * end if the following code has never run: a single loop over lists of 10,000 stayed slow for hundreds of lists.
+ * Functions that return often are optimized as a whole (docs/decisions/0010-codec-speed.md).
  */
 export const valuesPerCall = 256;
 
-/** Filled arrays to copy, by their value × 2. */
+/** Filled template arrays, indexed by their fill value × 2. */
 const templates: number[][] = [];
-/** Memory for the last bytes of a list, which are fewer than 20, with zeros after them. */
+/** A zero-padded scratch copy of the last bytes of a list (fewer than 20). */
 const lastBytes: Uint8Array = /* @__PURE__ */ new Uint8Array(64);
 
-/** An array of `n` doubles, to be overwritten with others. */
+/** Returns a preallocated array of `n` doubles, to be overwritten. */
 export function doublesArray(n: number): number[] {
   return filledArray(0.5, n);
 }
 
 /**
- * An array of `n` numbers, to be overwritten with others.
+ * Returns a preallocated array of `n` numbers, to be overwritten.
  *
- * @param sample 0 for an array of small integers, 0.5 for one of doubles: V8 stores them differently
+ * @param sample 0 for small integers, or 0.5 for doubles: V8 stores them differently
  */
 export function filledArray(sample: 0 | 0.5, n: number): number[] {
   if (n > templateLength) return new Array<number>(n);
@@ -44,7 +42,7 @@ export function filledArray(sample: 0 | 0.5, n: number): number[] {
   return template.slice(0, n);
 }
 
-/** Refuses `value`, the element at `index` of a list of `what`. */
+/** Throws for `value`, the invalid element at `index` in a list of `what`. */
 export function failAtElement(what: string, value: unknown, index: number): never {
   try {
     expectedNumber(what, value);
@@ -53,7 +51,7 @@ export function failAtElement(what: string, value: unknown, index: number): neve
   }
 }
 
-/** The dense form for values of a fixed size: side by side. `put` returns whether the value is one of this type. */
+/** The dense encoding of fixed-size values, back to back. `put` returns whether the value is valid for the type. */
 export function fixedList(
   name: string,
   size: number,
@@ -82,9 +80,8 @@ export function fixedList(
 }
 
 /**
- * Reads `n` values by repeated calls of `read`. Each call reads some values from index `i` on, and returns the index of
- * the next. It reads none if they are too near the end of the memory to load whole words: these last ones are read from
- * a copy with zeros after it.
+ * Reads `n` values by calling `read` repeatedly. Each call reads from index `i` and returns the next index. It makes no
+ * progress too near the end of the buffer for whole-word loads; those last values are read from a zero-padded copy.
  */
 export function readInCalls(from: ListInput, n: number, read: (from: ListInput, i: number) => number): void {
   let i = 0;
@@ -98,6 +95,6 @@ export function readInCalls(from: ListInput, n: number, read: (from: ListInput, 
     read(rest, i);
     from.pos = start + rest.pos;
   }
-  // If the memory goes on after the message, values may have been read from there.
+  // If the buffer extends past the message, the reads may have overrun the message.
   if (from.pos > from.end) failTruncated();
 }

@@ -8,17 +8,17 @@ import type { Schema } from "../engine/schema.ts";
 import type { Codec } from "../engine/types.ts";
 
 /**
- * The codec of a schema that came from outside. It encodes and decodes as the codec that the schema was taken from, and
- * has the same fingerprint. It is never compiled, as names from outside must not become code.
+ * Creates a codec from an untrusted schema, received at run time. It has the same encoding and fingerprint as the
+ * original codec. It is never compiled, because untrusted names must not become code.
  *
- * @throws CodecError `schema` when the schema is invalid, or has more than 64 KiB, 4,096 nodes or 64 levels
+ * @throws CodecError `schema` when the schema is invalid, or exceeds 64 KiB, 4,096 nodes or 64 levels
  */
 export function codecFromSchema(schema: Schema): Codec<unknown> {
   const def = parseSchema(schema, { ...leaves, any });
   try {
     planOf(def);
   } catch (error) {
-    // A schema that consists only of references to itself is found out here, when it is complete.
+    // A schema that only refers to itself can be detected only here, once it is complete.
     throw toCodecError(error);
   }
   return makeCodec<Codec<unknown>>(def);

@@ -5,20 +5,20 @@ import { type HasDef, isCodec, writerDef } from "./reader-of.ts";
 import { resolve } from "./resolve.ts";
 import type { Schema } from "../engine/schema.ts";
 
-/** What {@link diff} finds. */
+/** The result of {@link diff}. */
 export interface SchemaDiff {
   /** Whether the reader can read everything that the writer may write. */
   readonly compatible: boolean;
-  /** Differences that make them incompatible, such as `orders[].price: writer has string, reader wants f64`. */
+  /** Incompatible differences, such as `orders[].price: writer has string, reader wants f64`. */
   readonly problems: readonly string[];
   /** Differences that the reader can handle: fields that it ignores or fills in, widened numbers, changed names. */
   readonly notes: readonly string[];
 }
 
 /**
- * Lists the differences between a writer's schema and a reader's. `readerOf` throws exactly if they are not compatible.
+ * Lists the differences between a writer's and a reader's schema. `readerOf` throws exactly when they are incompatible.
  *
- * @throws CodecError `schema` when one of them is neither a schema nor a codec
+ * @throws CodecError `schema` when an argument is neither a schema nor a codec
  */
 export function diff(writer: Schema | HasDef, reader: Schema | HasDef): SchemaDiff {
   try {

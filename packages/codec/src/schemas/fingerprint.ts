@@ -6,9 +6,9 @@ interface Encoder {
 }
 
 /**
- * First 64 bits, as 16 hex digits, of SHA-256 over the canonical schema of a codec: its names, order and types, as JSON
- * without spaces (docs/codec-format.md, section 8). It is computed at each call. It is a function and not a member of
- * codecs, so that bundles of programs that do not need it are smaller (docs/decisions/0004-codec-size.md).
+ * The first 64 bits, as 16 hex digits, of the SHA-256 of a codec's canonical schema: its names, order and types as
+ * compact JSON (docs/codec-format.md, section 8). Not cached. It is a function instead of a method so that bundlers can
+ * drop it (docs/decisions/0004-codec-size.md).
  */
 export function fingerprintOf(codec: { readonly schema: Schema }): string {
   return shortHash(JSON.stringify(canonical(codec.schema)));

@@ -33,8 +33,8 @@ const leaves: Readonly<Record<string, JsonSchema>> = /* @__PURE__ */ (() => {
 })();
 
 /**
- * Describes the values of a codec as JSON Schema, for tools that use JSON. 64-bit integers are strings of digits there,
- * bytes and typed arrays are base64 strings, dates are RFC 3339 strings, maps are lists of pairs, and sets are lists.
+ * Describes a codec's values as JSON Schema, for JSON-based tools. 64-bit integers become digit strings, bytes and
+ * typed arrays become base64, dates become RFC 3339 strings, maps become lists of pairs, and sets become lists.
  */
 export function toJsonSchema(codec: { readonly "~def": Declaration }): JsonSchema {
   const definitions: Record<string, unknown> = {};

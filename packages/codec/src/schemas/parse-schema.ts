@@ -1,6 +1,6 @@
 /**
- * Makes declarations from schemas that come from outside, which may be wrong or hostile. The types check their parts as
- * they do for users; this file adds the limits, and resolves each `ref`.
+ * Builds declarations from untrusted schemas, which may be invalid or malicious. The type constructors do their usual
+ * validation; this file adds size limits and resolves each `ref`.
  */
 import { array, set } from "../kinds/array.ts";
 import type { Member, OptionalDef } from "../engine/children.ts";
@@ -18,17 +18,17 @@ import { elementBytes, typedArray } from "../kinds/typed-array.ts";
 import type { AnyCodec, Declaration } from "../engine/types.ts";
 import { unionDef } from "../kinds/union.ts";
 
-/** Most characters of names and documentation in a schema from outside, with 16 more for each node. */
+/** The maximum characters of names and documentation in an untrusted schema, counting 16 more per node. */
 const maxSchemaBytes = 65_536;
-/** Most nodes, fields and choices of a schema from outside. */
+/** The maximum number of nodes, fields and choices in an untrusted schema. */
 const maxSchemaNodes = 4096;
-/** Most levels of a schema from outside. */
+/** The maximum nesting depth of an untrusted schema. */
 const maxSchemaDepth = 64;
 
 /** The members that a schema with children may have. Their values are not checked yet. */
 type Raw = Readonly<Record<"type" | "id" | "key" | "of" | "fields" | "fallback" | "name" | "doc", unknown>>;
 
-/** Refuses the schema. */
+/** Throws a `schema` error. */
 function failSchema(detail: string): never {
   throw new CodecError("schema", detail);
 }
@@ -40,7 +40,7 @@ function asList(value: unknown): readonly unknown[] {
     : failSchema(`schema has ${describeValue(value)} for a list of up to ${maxSchemaNodes}`);
 }
 
-/** A field or case. They are passed on as lists, as an object would put names such as "1" first. */
+/** Creates a field or case. Members are kept in lists, because an object would move names such as "1" to the front. */
 function memberOf(name: string, codec: { readonly "~def": Declaration }): Member<OptionalDef> {
   const def = codec["~def"] as OptionalDef;
   return [name, () => def];
@@ -52,17 +52,17 @@ function distinct<M extends Member<Def>>(members: readonly M[]): readonly M[] {
 }
 
 /**
- * The declaration for a schema from outside, marked as `foreign`.
+ * Builds the declaration for an untrusted schema, and marks it as `foreign`.
  *
  * @param leaves the types without children, by name
- * @throws CodecError `schema` when the schema is invalid or past the limits
+ * @throws CodecError `schema` when the schema is invalid or exceeds the limits
  */
 export function parseSchema(schema: unknown, leaves: Readonly<Record<string, AnyCodec>>): Def {
-  /** The codecs that a `ref` may mean, by id. */
+  /** The possible targets of a `ref`, by id. */
   const codecs = new Map<unknown, AnyCodec>();
   let nodeCount = 0;
   let size = 0;
-  /** Checks that a member of the schema is a string, and counts it for the limits. */
+  /** Checks that a member of the schema is a string, and counts it against the limits. */
   const asText = (value: unknown): string => {
     if (typeof value !== "string") failSchema(`schema has ${describeValue(value)} for a name`);
     size += value.length + 16;

@@ -13,7 +13,7 @@ import { canonical, type Schema, schemaOf } from "../engine/schema.ts";
 import type { AnyCodec, Declaration, Decoder } from "../engine/types.ts";
 import { assertBytes } from "../engine/values.ts";
 
-/** What only codecs of `checked` have. */
+/** The member that only checked codecs have. */
 interface MaybeChecked {
   readonly "~wrapDecoder"?: (decoder: Decoder<unknown>) => Decoder<unknown>;
 }
@@ -27,13 +27,11 @@ export interface HasDef {
 export interface Readable<T> extends Decoder<T>, HasDef {}
 
 /**
- * A decoder that returns the same values as `codec`, from bytes that were written with another version of its schema.
- * Fields are matched by name. If both schemas are equal, this is the codec itself. It is a function and not a method,
- * so that bundles of programs that do not need it are smaller.
+ * Returns a decoder for bytes written with another version of the codec's schema. Fields are matched by name. If the
+ * schemas are equal, returns the codec itself. It is a function instead of a method so that bundlers can drop it.
  *
  * @param writer the schema that the bytes were written with, or its codec
- * @throws CodecError `incompatible`, with a list of all differences that make the versions incompatible, or `schema` if
- * `writer` is not a schema
+ * @throws CodecError `incompatible`, listing all incompatible differences, or `schema` if `writer` is not a schema
  * @throws TypeError when `codec` is not a codec
  */
 export function readerOf<T>(codec: Readable<T>, writer: Schema | HasDef): Decoder<T> {
@@ -72,19 +70,12 @@ export function isCodec(value: Schema | HasDef): value is HasDef {
   return (value as Partial<HasDef> | null)?.["~def"] !== undefined;
 }
 
-/**
- * The declaration for a writer's schema, of which values are only read.
- *
- * @throws CodecError `schema` when it is invalid
- */
+/** Builds a read-only declaration for a writer's schema. @throws CodecError `schema` when it is invalid */
 export function writerDef(schema: Schema): Def {
   return parseSchema(schema, { ...leaves, bytes: skippedType("bytes"), any: skippedType("any") });
 }
 
-/**
- * A type whose values are skipped by their length. A reader that has such a field reads it with its own node, so this
- * one reads only fields to ignore.
- */
+/** A type whose values are skipped by length. It reads only ignored fields; a reader uses its own node otherwise. */
 function skippedType(kind: string): AnyCodec {
   const def = bytes["~def"] as Def;
   return makeCodec<AnyCodec>({

@@ -1,4 +1,4 @@
-/** How each kind of type reads values of another version. Types without children or names have only one version. */
+/** Schema resolution for each kind of type. Leaf types have only one version. */
 import { quotedNames } from "../engine/choices.ts";
 import type { EnumerationNode } from "../kinds/enumeration.ts";
 import type { Node } from "../engine/node.ts";
@@ -8,7 +8,7 @@ import type { StructNode } from "../kinds/struct.ts";
 import type { TypedArrayNode } from "../kinds/typed-array.ts";
 import type { UnionNode } from "../kinds/union.ts";
 
-/** The node that reads the writer's values for the reader. Both are of the same kind. */
+/** Builds the node that decodes the writer's bytes into the reader's values. */
 export function resolveByKind(writer: Node, reader: Node, resolution: Resolution, path: string): Node {
   switch (reader.kind) {
     case "struct":
@@ -25,7 +25,7 @@ export function resolveByKind(writer: Node, reader: Node, resolution: Resolution
     : resolveChildren(writer, reader, resolution, path);
 }
 
-/** How the path of a difference names the children of a container. A tuple's are named by index. */
+/** The path segments of a container's children in a reported difference. Tuples use the index. */
 const childSegments: Readonly<Record<string, readonly string[]>> = {
   array: ["[]"],
   set: ["[]"],
@@ -34,7 +34,7 @@ const childSegments: Readonly<Record<string, readonly string[]>> = {
   nullable: [""],
 };
 
-/** For containers with the same children in all versions. */
+/** Resolves a container whose children correspond by position. */
 function resolveChildren(writer: Node, reader: Node, resolution: Resolution, path: string): Node {
   const { kind } = reader;
   if (writer.children.length !== reader.children.length) {
@@ -57,10 +57,7 @@ function resolveTypedArray(writer: TypedArrayNode, reader: TypedArrayNode, resol
     : resolution.problem(path, `writer has ${writer.name}, reader wants ${reader.name}`);
 }
 
-/**
- * Reports enumeration values or union tags that only the writer has: they are read as the fallback, or make the
- * versions incompatible.
- */
+/** Reports enumeration values or union tags that only the writer has. They are incompatible without a fallback. */
 function noteUnknownChoices(
   writer: readonly string[],
   reader: { has(choice: string): boolean },
@@ -122,7 +119,7 @@ function resolveUnion(writer: UnionNode, reader: UnionNode, resolution: Resoluti
   return node;
 }
 
-/** The same container with other children, which may be added to the list later. */
+/** Copies a container node with other children, which may be filled in later. */
 function withChildren(node: Node, children: readonly Node[]): Node {
   return (node.withChildren as NonNullable<Node["withChildren"]>)(children);
 }

@@ -4,13 +4,11 @@ import { setOwn } from "../engine/own-properties.ts";
 import type { Resolution } from "./resolve.ts";
 import type { StructNode } from "../kinds/struct.ts";
 
-/**
- * The node that reads the writer's structs for the reader. Fields are matched by name, then by the reader's aliases.
- */
+/** Builds the node that decodes the writer's structs for the reader. Fields match by name, then by reader alias. */
 export function resolveStruct(writer: StructNode, reader: StructNode, resolution: Resolution, path: string): Node {
   const { fields, aliases } = reader;
   const writtenNames = new Set(writer.fields.map(({ name }) => name));
-  // The index of the reader's field for each name of the writer's fields. All names are matched before any alias.
+  // Maps each writer field name to a reader field index. Exact names take precedence over aliases.
   const readerIndexes = new Map<string, number>();
   fields.forEach(({ name }, index) => writtenNames.has(name) && readerIndexes.set(name, index));
   fields.forEach(({ name }, index) => {
@@ -19,14 +17,11 @@ export function resolveStruct(writer: StructNode, reader: StructNode, resolution
       : aliases.get(name)?.find((alias) => writtenNames.has(alias) && !readerIndexes.has(alias));
     if (oldName !== undefined) readerIndexes.set(oldName, index);
   });
-  /**
-   * The writer's fields. As their names they have the index of the reader's field, or one past the last index if the
-   * reader does not have the field.
-   */
+  /** The writer's fields, each named by its reader index. Fields that the reader lacks use one past the last index. */
   const written: Field[] = [];
   const node = resolution.register(writer, reader, { ...writer, decode: decodeForReader(written, fields) });
   const base = path === "" ? "" : `${path}.`;
-  // A plain loop and no callbacks: nested structs make this recursive, and callbacks would take more of the stack.
+  // A plain loop: nested structs recurse through here, and callbacks would use more stack.
   for (const { name, segment, node: child, optional } of writer.fields) {
     const index = readerIndexes.get(name);
     const fieldPath = `${base}${name.slice(0, 64)}`;
@@ -50,7 +45,7 @@ export function resolveStruct(writer: StructNode, reader: StructNode, resolution
   return node;
 }
 
-/** Decodes the writer's fields into an array in the reader's order, and makes the reader's object from it. */
+/** Decodes the writer's fields into an array in the reader's order, then builds the reader's object. */
 function decodeForReader(written: readonly Field[], fields: readonly Field[]): Node["decode"] {
   const { decode } = membersNode(
     () => written,

@@ -1,8 +1,7 @@
 /**
- * Schema resolution, as in Avro: how a reader decodes values that were written with another version of its schema.
- * Fields are matched by name and numbers are widened; other differences are reported before any value is read. The
- * result is a tree of nodes that read the writer's bytes and return the reader's values. It is never compiled
- * (docs/decisions/0008-interpreted-readers.md).
+ * Schema resolution, as in Avro: decoding values that were written with another version of the schema. Fields are
+ * matched by name and numbers are widened; other differences are reported before any value is read. The result is a
+ * tree of nodes that is never compiled (docs/decisions/0008-interpreted-readers.md).
  */
 import { CodecError } from "../bytes/codec-error.ts";
 import type { Node } from "../engine/node.ts";
@@ -10,20 +9,20 @@ import { limitDepth } from "../engine/plan.ts";
 import { resolveByKind } from "./resolve-kinds.ts";
 import { widened, widens } from "./widen.ts";
 
-/** Most pairs of a writer's and a reader's node that one resolution compares. */
+/** The maximum number of writer and reader node pairs that one resolution compares. */
 const maxPairs = 16_384;
-/** Most levels of such pairs inside each other, which any stack has room for. */
+/** The maximum nesting depth of node pairs, low enough for any stack. */
 const maxLevels = 1024;
-/** Most differences that are listed, of each sort. */
+/** The maximum number of reported problems, and of notes. */
 const maxProblems = 100;
 
-/** What the functions for each kind of type use. */
+/** The context passed to the resolver of each kind of type. */
 export interface Resolution {
   /** The node that reads values of `writer` and returns values of `reader`. */
   resolve(writer: Node, reader: Node, path: string): Node;
   /** Registers the node for a pair before its children are resolved, so that they can refer to it. Returns `node`. */
   register(writer: Node, reader: Node, node: Node): Node;
-  /** Reports a difference that makes the versions incompatible. Returns some node, which is never used. */
+  /** Reports an incompatible difference. Returns a placeholder node, which is never used. */
   problem(path: string, text: string): Node;
   /** Reports a difference that the reader can handle. */
   note(path: string, text: string): void;
@@ -39,7 +38,7 @@ export interface Resolved {
   readonly notes: readonly string[];
 }
 
-/** Compares two schemas, and builds the node that reads the writer's values for the reader. */
+/** Builds the node that decodes the writer's bytes into the reader's values. */
 export function resolve(writer: Node, reader: Node): Resolved {
   /** Nodes by the writer's and the reader's node. */
   const resolved = new Map<Node, Map<Node, Node>>();
@@ -53,7 +52,7 @@ export function resolve(writer: Node, reader: Node): Resolved {
     if (list.length < maxProblems) list.push(`${path === "" ? "value" : path}: ${text}`);
   };
   const resolution: Resolution = {
-    // All in one function, as nested types make it recursive, and further functions would take more of the stack.
+    // One function, because nested types recurse through here and more frames would use more stack.
     resolve(written, wanted, path) {
       const known = resolved.get(written)?.get(wanted);
       if (known !== undefined) {

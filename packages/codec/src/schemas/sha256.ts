@@ -1,6 +1,5 @@
 /**
- * SHA-256 (FIPS 180-4), with the names of the standard. It is here as `crypto.subtle` is asynchronous and only Node has
- * `node:crypto`.
+ * SHA-256 (FIPS 180-4), with the standard's names. `crypto.subtle` is asynchronous and `node:crypto` is not portable.
  */
 
 type Words = [number, number, number, number, number, number, number, number];
@@ -8,8 +7,8 @@ type Words = [number, number, number, number, number, number, number, number];
 const rotate = (x: number, n: number): number => (x >>> n) | (x << (32 - n));
 
 /**
- * The first 32 bits after the point of a root: the constants of SHA-256 are these. With the bits before the point they
- * are at most 35 of the 53 that a double has, so it does not matter if machines round the last bits differently.
+ * The first 32 fractional bits of a root, which define the SHA-256 constants. With the integer part they use at most 35
+ * of a double's 53 bits, so platform differences in rounding do not matter.
  */
 const fraction = (root: number): number => ((root % 1) * 2 ** 32) | 0;
 
@@ -42,7 +41,7 @@ export function sha256(bytes: Uint8Array): Int32Array {
       const s1 = rotate(e, 6) ^ rotate(e, 11) ^ rotate(e, 25);
       const t1 = h + s1 + ((e & f) ^ (~e & g)) + (k[i] as number) + (w[i] as number);
       const s0 = rotate(a, 2) ^ rotate(a, 13) ^ rotate(a, 22);
-      // Each word moves to the next place.
+      // Shift the working variables by one.
       state.copyWithin(1, 0);
       state[0] = t1 + s0 + ((a & b) ^ (a & c) ^ (b & c));
       state[4] = d + t1;

@@ -2,7 +2,7 @@ import { denseListOf } from "../kinds/array.ts";
 import type { Node } from "../engine/node.ts";
 import type { DenseList } from "../lists/dense-list.ts";
 
-/** For each number type of a writer, the reader's types that have all its values. */
+/** For each number type, the wider types that can hold all its values. */
 const widerTypes: Readonly<Record<string, string>> = {
   u8: "u16 u32 u64 i16 i32 i64 uint int f32 f64",
   u16: "u32 u64 i32 i64 uint int f32 f64",
@@ -15,12 +15,12 @@ const widerTypes: Readonly<Record<string, string>> = {
   f32: "f64",
 };
 
-/** Whether the type `to` of a reader has all values of the type `from` of a writer. */
+/** Whether the reader's type `to` can hold all values of the writer's type `from`. */
 export function widens(from: string, to: string): boolean {
   return widerTypes[from]?.split(" ").includes(to) === true;
 }
 
-/** The node that reads the writer's numbers for a wider type of the reader, as bigints if that has these. */
+/** Returns the node that reads the writer's numbers as the reader's wider type, converting to bigint if needed. */
 export function widened(writer: Node, { kind }: Node): Node {
   if (kind !== "u64" && kind !== "i64") return writer;
   const list = denseListOf(writer) as DenseList;

@@ -9,36 +9,36 @@ import type { SchemaOf } from "./schema-of.ts";
 import { findFields } from "./struct-fields.ts";
 
 /**
- * How many values a message may become when all references are written out, beside 16 for each of its bytes. Whoever sends the value on, or prints
- * it, would write it out.
+ * The maximum number of values in a message once all references are expanded, plus 16 per message byte. Forwarding or
+ * printing the value would expand them.
  */
 const minValues = 65_536;
 const valuesPerByte = 16;
 
-/** What makes the default of a field that is absent. */
+/** The default factory of each optional field. */
 export type Defaults = ReadonlyMap<FieldSchema, () => unknown>;
 
-/** Stands for a value that is being converted: one that contains itself. */
+/** Marks a conversion in progress, to detect cycles. */
 const unfinished = { value: undefined, size: 0 };
 
-/** Stands for a field that the object will not have. */
+/** Marks a field that is omitted from the decoded object. */
 const absent = Symbol("absent");
 
 const makers = new WeakMap<readonly FieldSchema[], ObjectMaker>();
 
-/** Makes values of a contract from what Java has sent. */
+/** Converts parsed Hessian values to contract values. */
 export class ValueDecoder {
   readonly #defaults: Defaults;
   readonly #maxValues: number;
   #count = 0;
 
-  /** @param messageBytes size of the message that the values are from */
+  /** @param messageBytes the size of the message that contains the values */
   constructor(defaults: Defaults, messageBytes: number) {
     this.#defaults = defaults;
     this.#maxValues = minValues + valuesPerByte * messageBytes;
   }
 
-  /** @throws Fault when the value does not fit */
+  /** @throws Fault when the value does not match the schema */
   read(schema: Schema, given: unknown): unknown {
     this.#add(1);
     if (!(given instanceof JavaContainer)) return this.#convert(schema, given);
@@ -190,7 +190,7 @@ export class ValueDecoder {
   }
 
   #field(field: FieldSchema, sent: unknown): unknown {
-    // Java has null for what is absent.
+    // Java sends null for an absent value.
     const isAbsent = sent === undefined || (sent === null && field.optional === true);
     if (!isAbsent) return this.read(field.of, sent);
     if (field.optional === true) {
@@ -200,7 +200,7 @@ export class ValueDecoder {
     return typeof field.of === "object" && field.of.type === "nullable" ? null : this.read(field.of, undefined);
   }
 
-  /** The class of the object says which case it is. */
+  /** The object's Java class selects the union case. */
   #union({ of: cases, fallback }: SchemaOf<"union">, sent: unknown): unknown {
     const name = sent instanceof JavaObject ? sent.type.name : sent instanceof JavaMap ? sent.get("class") : undefined;
     if (name === undefined) refuse("object", sent);
@@ -215,7 +215,7 @@ export class ValueDecoder {
     const object = {};
     keys.forEach((one, i) => {
       const key = textOf(one) ?? expected("text as key of a record", one);
-      // An object of an inner class has one around it, which Java needs, and which may have it inside.
+      // Skip an inner class's reference to its enclosing instance, which only Java needs and which may form a cycle.
       if (sent instanceof JavaObject && key.startsWith("this$")) return;
       setOwn(object, key, this.#inside(fieldSegment(key), schema, values[i]));
     });
@@ -232,7 +232,9 @@ export class ValueDecoder {
     return map;
   }
 
-  /** Without a type: lists as arrays, maps with text as keys and objects as plain objects, other maps as a `Map`. */
+  /**
+   * Converts without a schema: lists to arrays, objects and string-keyed maps to plain objects, other maps to `Map`.
+   */
   #any(sent: unknown): unknown {
     if (!(sent instanceof JavaContainer)) return sent;
     const elements = elementsOf(sent);
@@ -245,7 +247,7 @@ export class ValueDecoder {
   }
 }
 
-/** The value that an object of one of Java's own classes stands for, if it can be of this type. */
+/** Unwraps an instance of a built-in Java class, such as `BigDecimal` or `Instant`, for a leaf type. */
 function plain(type: LeafType, sent: JavaContainer): unknown {
   const value = sent instanceof JavaObject ? plainValue(sent) : sent instanceof JavaMap ? plainMapValue(sent) : sent;
   if (type === "date" && typeof value === "string") return momentOf(value) ?? value;
@@ -253,7 +255,7 @@ function plain(type: LeafType, sent: JavaContainer): unknown {
 }
 
 function refuse(what: string, sent: unknown): never {
-  // `undefined` is said to be missing.
+  // `undefined` is reported as missing.
   if (!(sent instanceof JavaContainer)) return expected(what, sent);
   return fail("type", `expected ${what}, got ${quoted(nameOf(sent))}`);
 }
@@ -282,7 +284,7 @@ function memberOf(sent: JavaMap, { name, aliases }: FieldSchema): unknown {
   return aliases.map((alias) => sent.get(alias)).find((one) => one !== undefined);
 }
 
-/** Text, or an object that is nothing but a text: an enum, or a class such as `BigDecimal`. */
+/** Returns a string, or the only string field of an object such as an enum constant or a `BigDecimal`. */
 function textOf(sent: unknown): string | undefined {
   if (typeof sent === "string") return sent;
   const only = sent instanceof JavaObject && sent.type.fields.length === 1 ? sent.values[0] : undefined;

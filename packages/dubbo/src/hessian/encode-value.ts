@@ -22,12 +22,12 @@ import type { SchemaOf } from "./schema-of.ts";
 import { throwableFields, writeThrowable } from "./throwable.ts";
 
 const uuidClass = /* @__PURE__ */ new ClassDefinition("java.util.UUID", ["value"]);
-/** Without it, Java would make a list of a set that is inside another value. */
+/** Without a class name, Java would decode a nested set as a list. */
 const setClass = "java.util.HashSet";
 
 /**
- * Writes values of a contract as Java has them. A struct becomes an object of the class that its `name` says, and without a name a map, from which
- * Java makes the object where it knows the class.
+ * Writes contract values in Hessian2. A struct becomes an object of the Java class in its `name`. An unnamed struct
+ * becomes a map, which Java converts to an object wherever it knows the class.
  */
 export class ValueEncoder {
   readonly #to: HessianWriter;
@@ -37,7 +37,7 @@ export class ValueEncoder {
     this.#to = to;
   }
 
-  /** @throws Fault when the value does not fit */
+  /** @throws Fault when the value does not match the schema */
   write(schema: Schema, value: unknown): void {
     if (typeof schema === "string") return this.#leaf(schema, value);
     if (schema.type === "nullable") return value === null ? this.#to.null() : this.write(schema.of, value);
@@ -135,7 +135,7 @@ export class ValueEncoder {
     of.forEach((schema, i) => around(() => this.#inside(`[${i}]`, schema, value[i])));
   }
 
-  /** Writes a list, of a class or an array's type if one is given. */
+  /** Writes a list, with the Java class or array type `type` if given. */
   #items(items: readonly unknown[], schema: Schema, type?: string): void {
     this.#to.list(items.length, type);
     let i = 0;
@@ -184,17 +184,17 @@ export class ValueEncoder {
     }
   }
 
-  /** Writes an object of an exception's class, with the message that every exception has in Java. */
+  /** Writes a struct as a Java exception, including the standard `Throwable` fields. */
   writeException({ name, fields }: SchemaOf<"struct">, value: unknown, message: string): void {
     if (typeof value !== "object" || value === null) expected("object", value);
     const own = fields.filter((field) => field.name !== "detailMessage");
-    // If one of the others is here again, Java takes the last.
+    // If a struct field repeats a `Throwable` field, Java uses the last value.
     this.#to.object(new ClassDefinition(name as string, [...throwableFields, ...own.map((field) => field.name)]));
     writeThrowable(this.#to, message);
     this.#fields(own, false, value as Record<string, unknown>);
   }
 
-  /** Objects have all fields, in the order of their class; maps only those that are there, each with its name. */
+  /** An object has all fields in class order. A map has only the present fields, each preceded by its name. */
   #fields(fields: readonly FieldSchema[], isMap: boolean, object: Readonly<Record<string, unknown>>): void {
     let i = 0;
     try {
@@ -212,7 +212,7 @@ export class ValueEncoder {
     }
   }
 
-  /** A union is a Java type with several classes: the object alone says which it is. */
+  /** A union is a polymorphic Java type: only the object's class identifies the case. */
   #union(schema: SchemaOf<"union">, value: unknown): void {
     const { type: tag, value: payload } = Object(value) as { type?: unknown; value?: unknown };
     const found = schema.of.find((one) => one.tag === tag) ?? expected("one of the union", tag, "variant");
@@ -261,7 +261,7 @@ export class ValueEncoder {
 
 const enumFields = [{ name: "name" }];
 
-/** The classes that types of contracts are written as; null for those that name none. */
+/** Caches the class definition of each schema, or null if the schema names no Java class. */
 const classes = new WeakMap<object, ClassDefinition | null>();
 
 function classFor(

@@ -12,21 +12,23 @@ import { readAscii, readUnits } from "./hessian-text.ts";
 import { JavaClass, type JavaContainer, JavaList, JavaMap, JavaObject } from "./java-values.ts";
 import { recallClass, rememberClass } from "./known-classes.ts";
 
-/** Most objects, lists and maps in one message. Each takes some 100 bytes of memory, and may be a single byte in the message. */
+/**
+ * The maximum objects, lists and maps per message. Each takes about 100 bytes of memory, but may encode as one byte.
+ */
 export const maxContainers = 500_000;
 
 /** Ends a map, and a list whose length was not known. */
 const endByte = 0x5a;
 
-/** I, N, R and S. */
+/** The tags I (int), N (null), R and S (string chunks). */
 const plainTags: ReadonlySet<number> = new Set([0x49, 0x4e, 0x52, 0x53]);
 
-/** Begins the definition of a class, which stands before the first object that needs it. */
+/** Starts a class definition, which precedes the first object of that class. */
 const classTag = 0x43;
 
 /**
- * Reads the values of a message in Hessian2, one after the other. Definitions of classes, names of types and references hold for all of them.
- * Every method throws a `Fault` for malformed bytes.
+ * Reads consecutive Hessian2 values from one message. They share class definitions, type names and references. Every
+ * method throws a `Fault` for malformed bytes.
  */
 export class HessianReader {
   readonly #bytes: Uint8Array;
@@ -70,21 +72,23 @@ export class HessianReader {
     return ((tag - 0xf8) << 8) | this.#byte();
   }
 
-  /** Reads text, such as the name of a method. Null is undefined. */
+  /** Reads a string, such as a method name. Returns undefined for null. */
   readText(): string | undefined {
     const value = this.#plain();
     if (value === null) return undefined;
     return typeof value === "string" ? value : fail("malformed", "expected text");
   }
 
-  /** Reads text, an integer or null: what stands in heads. Anything else could have a head again, without an end. */
+  /**
+   * Reads a string, integer or null in a container's header. Allowing containers there would permit endless recursion.
+   */
   #plain(): unknown {
     const tag = this.#bytes[this.pos] as number;
     const isPlain = tag < 0x20 || (tag >= 0x30 && tag < 0x34) || (tag >= 0x80 && tag < 0xd8) || plainTags.has(tag);
     return isPlain ? this.read() : fail("malformed", "expected text or an integer");
   }
 
-  // The tags that are letters, from "A" to "_".
+  // Reads a value whose tag is in the ASCII range "A" to "_".
   #readTagged(tag: number): unknown {
     switch (tag) {
       case 0x41: // A
@@ -174,7 +178,7 @@ export class HessianReader {
     return text;
   }
 
-  /** Long text comes in pieces: "R" before each but the last, which is any other form of text. */
+  /** Reads a chunked string. Each chunk has the tag "R", except the last, which may use any string encoding. */
   #longText(first: number): string {
     let text = this.#text(this.#u16());
     for (let tag = first; tag === 0x52; ) {
@@ -188,7 +192,7 @@ export class HessianReader {
   }
 
   #longBytes(first: number): Uint8Array {
-    // Where the pieces begin and end.
+    // The start and end of each chunk.
     const bounds: number[] = [];
     const add = (size: number): void => void bounds.push(this.#skip(size), this.pos);
     add(this.#u16());
@@ -202,14 +206,14 @@ export class HessianReader {
     return joined(this.#bytes, bounds);
   }
 
-  /** An index or a count: an integer from 0. */
+  /** Reads an index or a count: a non-negative integer. */
   #natural(): number {
     const value = this.#plain();
     const isNatural = typeof value === "number" && Number.isInteger(value) && value >= 0;
     return isNatural ? value : fail("malformed", "expected a count");
   }
 
-  /** A count of things that take a byte or more each, so that a huge one is refused before memory is taken for it. */
+  /** Reads a count of elements of at least one byte each, and rejects an impossible count before allocating. */
   #count(): number {
     const count = this.#natural();
     return count > this.#end - this.pos
@@ -217,7 +221,7 @@ export class HessianReader {
       : count;
   }
 
-  /** The name of a type, or the number of one that came before. */
+  /** Reads a type name, or the index of an earlier type name. */
   #type(): string {
     const type = this.#plain();
     if (typeof type === "string") {
@@ -310,7 +314,7 @@ export class HessianReader {
   }
 }
 
-/** Reads the one value of a message. @throws CodecError for malformed bytes, and if more follows */
+/** Reads a message that holds a single value. @throws CodecError for malformed or trailing bytes */
 export function readWhole(from: HessianReader): unknown {
   const start = from.pos;
   try {
@@ -321,12 +325,12 @@ export function readWhole(from: HessianReader): unknown {
   }
 }
 
-/** The part of a path for a field or a key. */
+/** The error path segment for a field or a key. */
 function segmentOf(key: unknown): string {
   return typeof key === "string" ? fieldSegment(key) : `[${typeof key === "number" ? key : "…"}]`;
 }
 
-/** A number if that is exact, else a bigint. */
+/** Converts to a number if that is exact, and otherwise keeps the bigint. */
 function toNumber(value: bigint): number | bigint {
   const number = Number(value);
   return Number.isSafeInteger(number) ? number : value;

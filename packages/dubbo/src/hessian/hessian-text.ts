@@ -5,17 +5,17 @@ import { fail, failTruncated, readLatin1, writeUtf8 } from "@pipit/codec/interna
  * bytes, as in Java's modified UTF-8. Some writers send such a character as 4 bytes, which we read, too.
  */
 
-/** Text is converted in pieces of so many units, since a function takes only so many arguments. */
+/** Text is converted in chunks of this many code units, because a call's argument count is limited. */
 const pieceUnits = 4096;
 const units: number[] = [];
 
-/** Where a text ends, and what it is. */
+/** A decoded string and its end position. */
 export interface ReadText {
   readonly text: string;
   readonly end: number;
 }
 
-/** Most text is ASCII, and read at once. Undefined for other text, and for one that ends past `end`. */
+/** The fast path for ASCII strings. Returns undefined for other text, or if the string extends past `end`. */
 export function readAscii(bytes: Uint8Array, start: number, end: number, length: number): string | undefined {
   if (length > end - start) return undefined;
   let allBits = 0;
@@ -23,9 +23,9 @@ export function readAscii(bytes: Uint8Array, start: number, end: number, length:
   return allBits < 0x80 ? readLatin1(bytes, start, start + length) : undefined;
 }
 
-/** Reads `length` units from `start` on. */
+/** Reads `length` UTF-16 code units at `start`. */
 export function readUnits(bytes: Uint8Array, start: number, end: number, length: number): ReadText {
-  // Each unit takes a byte or more, so a huge length ends here.
+  // Each code unit takes at least one byte, so this rejects a huge length.
   if (length > end - start) failTruncated();
   let pos = start;
   let left = length;
@@ -40,7 +40,7 @@ export function readUnits(bytes: Uint8Array, start: number, end: number, length:
   return { text, end: pos };
 }
 
-/** Adds one unit to `units`, or two for a character of 4 bytes. Returns the position after it. */
+/** Appends one code unit to `units`, or two for a 4-byte character. Returns the end position. */
 function readUnit(bytes: Uint8Array, start: number, end: number): number {
   const first = bytes[start] as number;
   if (first < 0x80 && start < end) {
@@ -65,9 +65,9 @@ function readUnit(bytes: Uint8Array, start: number, end: number): number {
 const loopUnits = 24;
 const surrogates = /[\ud800-\udfff]/;
 
-/** Writes text, for which the caller has reserved 3 bytes for each unit. Returns the position after it. */
+/** Writes a string and returns the end position. The caller must reserve 3 bytes per code unit. */
 export function writeUnits(bytes: Uint8Array, start: number, text: string): number {
-  // Only surrogates are other bytes than in UTF-8.
+  // The encoding differs from UTF-8 only for surrogates.
   if (text.length > loopUnits && !surrogates.test(text)) return start + writeUtf8(bytes, start, text);
   let pos = start;
   for (let i = 0; i < text.length; i++) {

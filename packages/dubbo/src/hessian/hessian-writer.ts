@@ -1,10 +1,10 @@
 import { Writer } from "@pipit/codec";
 import { writeUnits } from "./hessian-text.ts";
 
-/** Longest piece of text, in UTF-16 units, and of bytes. */
+/** The maximum chunk size: in UTF-16 code units for strings, and in bytes for binary data. */
 const pieceSize = 0x8000;
 
-/** Writes values in Hessian2, each in its shortest form, as Java does. Definitions of classes and names of types hold for all of them. */
+/** Writes Hessian2 values in their shortest form, as Java does. The values share class definitions and type names. */
 export class HessianWriter {
   readonly out: Writer;
   readonly #classes: ClassDefinition[] = [];
@@ -16,7 +16,7 @@ export class HessianWriter {
     this.out = out;
   }
 
-  /** What follows is read on its own: it must not refer to definitions before it. */
+  /** Forgets all definitions, so that the values that follow can be read independently. */
   startAnew(): void {
     this.#classes.length = 0;
     this.#types.length = 0;
@@ -28,7 +28,7 @@ export class HessianWriter {
     out.bytes[out.pos++] = value;
   }
 
-  /** The second byte of `value`, added to `first`, and its lowest byte. */
+  /** Writes a 2-byte compact form: `first` plus the high byte of `value`, then the low byte. */
   #two(first: number, value: number): void {
     const { out } = this;
     out.reserve(2);
@@ -37,7 +37,7 @@ export class HessianWriter {
     out.pos += 2;
   }
 
-  /** The third byte of `value`, added to `first`, and the two below. */
+  /** Writes a 3-byte compact form: `first` plus the high byte of `value`, then the two low bytes. */
   #three(first: number, value: number): void {
     const { out } = this;
     out.reserve(3);
@@ -75,7 +75,7 @@ export class HessianWriter {
     this.#byte(value ? 0x54 : 0x46);
   }
 
-  /** A Java `int`. */
+  /** Writes a Java `int`. */
   int(value: number): void {
     if (value >= -16 && value < 48) this.#byte(0x90 + value);
     else if (value >= -0x800 && value < 0x800) this.#two(0xc8, value);
@@ -83,7 +83,7 @@ export class HessianWriter {
     else this.#i32(0x49, value);
   }
 
-  /** A Java `long`: a bigint, or an integer that a number holds exactly. */
+  /** Writes a Java `long`, from a bigint or a safe integer. */
   long(value: number | bigint): void {
     const small = Number(value);
     if (small >= -8 && small < 16) this.#byte(0xe0 + small);
@@ -93,7 +93,7 @@ export class HessianWriter {
     else this.#i64(0x4c, value);
   }
 
-  /** A Java `double`, also for a `float`. */
+  /** Writes a Java `double` or `float`. */
   double(value: number): void {
     if ((value | 0) === value && !Object.is(value, -0)) {
       if (value === 0 || value === 1) return this.#byte(0x5b + value);
@@ -111,7 +111,7 @@ export class HessianWriter {
     out.pos += 9;
   }
 
-  /** A `java.util.Date`. */
+  /** Writes a `java.util.Date`. */
   date(ms: number): void {
     const minutes = ms / 60_000;
     if ((minutes | 0) === minutes) this.#i32(0x4b, minutes);
@@ -121,7 +121,7 @@ export class HessianWriter {
   text(value: string): void {
     let from = 0;
     for (; value.length - from > pieceSize; ) {
-      // A piece does not end between the two halves of a character.
+      // A chunk must not split a surrogate pair.
       const isCut = (value.charCodeAt(from + pieceSize - 1) & 0xfc00) === 0xd800;
       const to = from + pieceSize - (isCut ? 1 : 0);
       this.#three(0x52, to - from);
@@ -142,7 +142,7 @@ export class HessianWriter {
     out.pos = writeUnits(out.bytes, out.pos, text);
   }
 
-  /** A `byte[]`. */
+  /** Writes a `byte[]`. */
   binary(value: Uint8Array): void {
     let from = 0;
     for (; value.length - from > pieceSize; from += pieceSize) {
@@ -163,7 +163,7 @@ export class HessianWriter {
     out.pos += bytes.length;
   }
 
-  /** Begins a list; its items follow. `type` is a class, or that of an array such as `[int`. Default: an `ArrayList`. */
+  /** Starts a list; write its items next. `type` is a class or an array type such as `[int`. Default: `ArrayList`. */
   list(length: number, type?: string): void {
     this.containers++;
     if (length < 8) this.#byte((type === undefined ? 0x78 : 0x70) + length);
@@ -179,7 +179,7 @@ export class HessianWriter {
     this.text(name);
   }
 
-  /** Begins a `HashMap`; its keys and values follow in turn, then {@link endMap}. */
+  /** Starts a `HashMap`. Write alternating keys and values next, then call {@link endMap}. */
   beginMap(): void {
     this.containers++;
     this.#byte(0x48);
@@ -189,13 +189,13 @@ export class HessianWriter {
     this.#byte(0x5a);
   }
 
-  /** A list, map or object that came before, by its number. */
+  /** Writes a back-reference to an earlier list, map or object. */
   reference(index: number): void {
     this.#byte(0x51);
     this.int(index);
   }
 
-  /** Begins an object; the values of its fields follow. */
+  /** Starts an object; write its field values next. */
   object(type: ClassDefinition): void {
     this.containers++;
     let index = this.#classes.indexOf(type);
@@ -212,9 +212,9 @@ export class HessianWriter {
   }
 }
 
-/** A class that objects are written of. Each has its own place in a message, also if several have the same name. */
+/** A class definition for writing objects. Each instance is sent separately, even if several share a name. */
 export class ClassDefinition {
-  /** What stands before the first object of the class: its name, and those of its fields. */
+  /** The encoded class name and field names, sent before the first object of the class. */
   readonly bytes: Uint8Array;
 
   constructor(name: string, fields: readonly string[]) {

@@ -13,17 +13,17 @@ import { MessageType } from "./message-type.ts";
 
 /** Encodes and decodes values in Hessian2. */
 export interface HessianCodec<T, I = T> {
-  /** @throws CodecError with the path of what does not fit the contract, or what Java cannot hold */
+  /** @throws CodecError with the path of the part that does not match the contract, or that Java cannot represent */
   encode(value: I): Uint8Array;
-  /** @throws CodecError when `bytes` is no such value: `$.friends[2].name: expected string, got undefined` */
+  /** @throws CodecError for invalid bytes, such as `$.friends[2].name: expected string, got undefined` */
   decode(bytes: Uint8Array): T;
 }
 
 /**
- * Values as Java writes them with Hessian2, by a type of a contract: for what Java services keep in Redis or send through Kafka. Calls need only
- * `dubbo()`.
+ * Creates a Hessian2 codec for a contract type, to exchange data with Java services through Redis or Kafka, for
+ * example. RPC calls need only `dubbo()`.
  *
- * @param codec a codec, or a synchronous Standard Schema, which validates what is read
+ * @param codec a codec, or a synchronous Standard Schema that validates decoded values
  */
 export function hessian<C extends AnyCodec | StandardSchemaV1>(codec: C): HessianCodec<Infer<C>, InferInput<C>> {
   const type = new MessageType(codec);

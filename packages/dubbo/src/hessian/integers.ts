@@ -1,6 +1,6 @@
 import type { LeafType } from "@pipit/codec";
 
-/** Integers of a contract: their range, and whether JavaScript has a bigint for them. */
+/** The range of each contract integer type, and whether its values are bigints. */
 export const integers: Partial<Record<LeafType, { readonly min: number; readonly max: number; readonly big?: true }>> =
   {
     u8: { min: 0, max: 0xff },
@@ -11,7 +11,7 @@ export const integers: Partial<Record<LeafType, { readonly min: number; readonly
     i32: { min: -0x80000000, max: 0x7fffffff },
     uint: { min: 0, max: Number.MAX_SAFE_INTEGER },
     int: { min: Number.MIN_SAFE_INTEGER, max: Number.MAX_SAFE_INTEGER },
-    // The upper ends are those of 64 bits: as a number, 2^63 is exact.
+    // These maxima are exclusive, because 2^63 and 2^64 are exact as numbers and their predecessors are not.
     u64: { min: 0, max: 2 ** 64, big: true },
     i64: { min: -(2 ** 63), max: 2 ** 63, big: true },
   };

@@ -12,7 +12,7 @@ import type { SchemaOf } from "./schema-of.ts";
 const lite = "com.alibaba.com.caucho.hessian.io.";
 const bigIntegerName = "java.math.BigInteger";
 
-/** The field of a class that is all of its value. */
+/** Java wrapper classes, and the field that holds the value of each. */
 const onlyField: ReadonlyMap<string, string> = new Map([
   ["java.math.BigDecimal", "value"],
   ["java.util.UUID", "value"],
@@ -25,10 +25,10 @@ const onlyField: ReadonlyMap<string, string> = new Map([
   [`${lite}CalendarHandle`, "date"],
 ]);
 
-/** How Java sends an `EnumSet`: an object with the list of its elements. */
+/** The class that Java sends for an `EnumSet`: an object with a list of the elements. */
 const enumSet = `${lite}EnumSetHandler`;
 
-/** A value of the Java class that stands for a type of a contract, or `object` itself. */
+/** Unwraps an instance of a built-in Java class. Returns `object` itself for other classes. */
 export function plainValue(object: JavaObject): unknown {
   const { name } = object.type;
   const only = onlyField.get(name);
@@ -47,7 +47,7 @@ export function elementsOf(sent: unknown): JavaList | undefined {
   return list instanceof JavaList ? list : undefined;
 }
 
-/** The ends of names such as `java.util.HashSet` and `java.util.concurrent.ConcurrentHashMap$KeySetView`. */
+/** Matches set classes such as `java.util.HashSet` and `java.util.concurrent.ConcurrentHashMap$KeySetView`. */
 const setNames = /Set(?:View|FromMap)?$/;
 
 /** Whether `sent` is a set in Java. */
@@ -60,8 +60,8 @@ function isEnumSet(sent: unknown): sent is JavaObject {
 }
 
 /**
- * Whether the struct of a contract is a class of Java that is one text, such as `java.math.BigDecimal` or `java.time.LocalDate`: it has the only
- * field `value`.
+ * Whether a struct represents a Java class with a string form, such as `java.math.BigDecimal` or `java.time.LocalDate`.
+ * Such a struct has the single field `value`.
  */
 export function isTextClass({ name = "", fields }: SchemaOf<"struct">): boolean {
   return (
@@ -71,20 +71,20 @@ export function isTextClass({ name = "", fields }: SchemaOf<"struct">): boolean 
   );
 }
 
-/** Whether a struct is one of these, or another class whose only field is its value: Java may send the value alone. */
+/** Whether a struct is a text class or another single-field wrapper, for which Java may send the bare value. */
 export function isValueClass(schema: SchemaOf<"struct">): boolean {
   return (
     isTextClass(schema) || (schema.fields.length === 1 && onlyField.get(schema.name ?? "") === schema.fields[0]?.name)
   );
 }
 
-/** How a class is written that has its text in the field `value`. */
+/** The definitions of classes that store their string form in the field `value`. */
 const valueClasses: ReadonlyMap<string, ClassDefinition> = /* @__PURE__ */ new Map([
   ["java.math.BigDecimal", new ClassDefinition("java.math.BigDecimal", ["value"])],
   ["java.util.Locale", new ClassDefinition(`${lite}LocaleHandle`, ["value"])],
 ]);
 
-/** Writes a value of such a class. @throws Fault when the text is malformed */
+/** Writes an instance of a text class from its string form. @throws Fault when the text is malformed */
 export function writeTextClass(to: HessianWriter, name: string, text: string): void {
   const definition = valueClasses.get(name);
   if (definition === undefined) return isTimeClass(name) ? writeTime(to, name, text) : writeBigInteger(to, text);
@@ -93,8 +93,8 @@ export function writeTextClass(to: HessianWriter, name: string, text: string): v
 }
 
 /**
- * Answers to generic calls have maps in place of objects, with the name of the class under `class`. Of Java's own classes that are a single value
- * otherwise, those become one that services send most.
+ * Unwraps the most common built-in Java classes in the response to a generic call, where each object arrives as a map
+ * with its class name under `class`.
  */
 export function plainMapValue(map: JavaMap): unknown {
   const name = map.get("class");
@@ -109,7 +109,7 @@ export function plainMapValue(map: JavaMap): unknown {
   return digits.join("").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 
-/** Most 32-bit digits of a `BigInteger`: enough for 4,000 bits. More would take long to convert. */
+/** The maximum 32-bit digits in a `BigInteger` (about 4,000 bits). More would be slow to convert. */
 const maxDigits = 128;
 
 function bigInteger(object: JavaObject): bigint | undefined {
@@ -137,7 +137,7 @@ function writeBigInteger(to: HessianWriter, text: string): void {
   for (const digit of digits) to.int(digit);
 }
 
-/** Java's type of array for each typed array of JavaScript, and what its elements are. Unsigned ones need the next larger. */
+/** The Java array type and the element type for each typed array. Unsigned elements need the next wider Java type. */
 export const arrayTypes: Readonly<Record<string, { readonly type: string; readonly of: LeafType }>> = {
   Int8Array: { type: "[short", of: "i8" },
   Uint8ClampedArray: { type: "[short", of: "u8" },
@@ -151,7 +151,7 @@ export const arrayTypes: Readonly<Record<string, { readonly type: string; readon
   Float64Array: { type: "[double", of: "f64" },
 };
 
-/** The class of Java that a type's `name` means: one in a package, as `org.acme.User`. Other names are for readers only. */
+/** Returns `name` if it is a qualified Java class name, such as `org.acme.User`. Other names are only documentation. */
 export function classOf(name: string | undefined): string | undefined {
   return name?.includes(".") === true ? name : undefined;
 }

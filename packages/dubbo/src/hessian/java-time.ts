@@ -7,19 +7,19 @@ import { JavaMap, JavaObject } from "./java-values.ts";
  * returns: `2024-02-29T01:02:03.004`.
  */
 
-/** What a part of a value is: `int`, `long`, `text`, or a class of `java.time`. */
+/** The type of a field: `int`, `long`, `text`, or a `java.time` class. */
 type PartType = string;
 type Part = string | number;
 
 interface TimeClass {
   /** The fields of the handle, in the order of `parse` and `format`. */
   readonly fields: Readonly<Record<string, PartType>>;
-  /** The parts of a text, or undefined if it is malformed. */
+  /** Parses the ISO 8601 form into field values. Returns undefined if it is malformed. */
   parse(text: string): readonly Part[] | undefined;
   format(...parts: readonly never[]): string;
 }
 
-/** No value has a longer text. It would take long to search. */
+/** No valid value is longer, and matching longer text would be slow. */
 const maxChars = 128;
 
 const handle = (name: string): string => `com.alibaba.com.caucho.hessian.io.java8.${name}Handle`;
@@ -28,7 +28,7 @@ const two = (value: number): string => String(value).padStart(2, "0");
 const year = (value: number): string =>
   value < 0 ? `-${String(-value).padStart(4, "0")}` : `${value > 9999 ? "+" : ""}${String(value).padStart(4, "0")}`;
 
-/** As Java writes it: with 3, 6 or 9 digits, and not at all if it is zero. */
+/** Formats fractional seconds as Java does: 3, 6 or 9 digits, or nothing for zero. */
 function fraction(nanos: number): string {
   return nanos === 0
     ? ""
@@ -39,7 +39,7 @@ function fraction(nanos: number): string {
 
 const nanosOf = (digits = ""): number => Number(digits.padEnd(9, "0"));
 
-/** A parser for texts whose parts are what a pattern captures. */
+/** Creates a parser that returns the capture groups of `pattern`. */
 function captures(pattern: RegExp): TimeClass["parse"] {
   return (text) => pattern.exec(text)?.slice(1);
 }
@@ -85,7 +85,7 @@ function parseInstant(text: string): readonly number[] | undefined {
   return Number.isNaN(ms) ? undefined : [ms / 1000, nanosOf(digits)];
 }
 
-/** The furthest moments that JavaScript has, in seconds. */
+/** The maximum distance of a JavaScript `Date` from 1970, in seconds. */
 const maxSeconds = 8.64e12;
 
 function formatInstant(seconds: number, nanos: number): string {
@@ -175,7 +175,7 @@ const names = Object.keys(classes);
 const namesByHandle: ReadonlyMap<string, string> = new Map(names.map((name) => [handle(name), name]));
 const namesByClass: ReadonlyMap<string, string> = new Map(names.map((name) => [`java.time.${name}`, name]));
 
-/** The text of a value of `java.time`, or undefined for an object of any other class. @throws Fault when it is malformed */
+/** Formats a `java.time` value as ISO 8601. Returns undefined for other classes. @throws Fault when it is malformed */
 export function timeText(object: JavaObject): string | undefined {
   const name = namesByHandle.get(object.type.name);
   return name === undefined ? undefined : format(name, (field) => valueOf(object.get(field)));
@@ -194,7 +194,7 @@ function format(name: string, partOf: (field: string, type: PartType) => unknown
   return formatParts(...(parts as never[]));
 }
 
-/** What the getters of some fields are called, where that is not the field's name. */
+/** The getter names of fields whose getter is named differently. */
 const getters: Readonly<Record<string, string>> = {
   "Instant.seconds": "epochSecond",
   "Instant.nanos": "nano",
@@ -206,7 +206,7 @@ const getters: Readonly<Record<string, string>> = {
   day: "dayOfMonth",
 };
 
-/** The same for answers to generic calls, where an object is a map of what its getters return. */
+/** Like {@link timeText}, for responses to generic calls, where an object is a map of its getter results. */
 export function timeTextOfMap(map: JavaMap): string | undefined {
   const name = namesByClass.get(map.get("class") as string);
   return name === undefined ? undefined : formatMap(name, map);
@@ -214,7 +214,7 @@ export function timeTextOfMap(map: JavaMap): string | undefined {
 
 function formatMap(name: string, map: JavaMap): string {
   return format(name, (field, type) => {
-    // Classes with a date or a time have the getters of these, too.
+    // Classes that contain a date or a time also expose its getters.
     if (type.startsWith("Local")) return formatMap(type, map);
     const part = map.get(getters[`${name}.${field}`] ?? getters[field] ?? field);
     if (!(part instanceof JavaMap)) return part;
@@ -222,7 +222,7 @@ function formatMap(name: string, map: JavaMap): string {
   });
 }
 
-/** The moment that a text of {@link timeText} means; undefined for local times, and for moments that JavaScript has not. */
+/** Parses the output of {@link timeText} as a `Date`. Undefined for local times and for dates out of range. */
 export function momentOf(text: string): Date | undefined {
   if (text.length > maxChars) return undefined;
   const [, start, seconds = ":00", digits = "", offset] =
@@ -231,7 +231,7 @@ export function momentOf(text: string): Date | undefined {
   return Number.isNaN(ms) ? undefined : new Date(ms);
 }
 
-/** Whether a class is one of `java.time` that has a text. */
+/** Whether `name` is a supported `java.time` class. */
 export function isTimeClass(name: string): boolean {
   return namesByClass.has(name);
 }

@@ -5,16 +5,16 @@ import type { StructFields } from "./struct-fields.ts";
  * stranger: nothing is looked up by them.
  */
 
-/** What a container became for each type of a contract, if several places in the message refer to it. */
+/** The converted value of a container per schema, cached if the message refers to the container more than once. */
 export type Converted = Map<unknown, { readonly value: unknown; readonly size: number }>;
 
 /** The definition of a class: its name and fields, sent before its first object. */
 export class JavaClass {
   readonly name: string;
   readonly fields: readonly string[];
-  /** Where the field `cause` is, or -1. An exception without a cause has itself there. */
+  /** The index of the field `cause`, or -1. An exception without a cause refers to itself there. */
   readonly causeAt: number;
-  /** Where the fields of a contract's struct are: of the one that was read last from such an object. */
+  /** Caches the field positions for the struct that was last decoded from this class. */
   lastRead: StructFields | undefined = undefined;
 
   constructor(name: string, fields: readonly string[]) {
@@ -24,9 +24,9 @@ export class JavaClass {
   }
 }
 
-/** A value that others may refer to. */
+/** An object, list or map: a value that back-references can point to. */
 export abstract class JavaContainer {
-  /** Set if it occurs more than once. */
+  /** Set if the message refers to this container more than once. */
   converted: Converted | undefined = undefined;
 }
 
@@ -42,8 +42,8 @@ export class JavaObject extends JavaContainer {
   }
 
   /**
-   * The value of a field; undefined if the class has none of this name. If a class and the one that it extends both have a private field of this
-   * name, both come, and Java takes the last.
+   * Returns a field's value, or undefined if the class has no such field. If a class and its superclass both declare a
+   * private field of this name, both are sent, and Java uses the last.
    */
   get(name: string): unknown {
     const index = this.type.fields.lastIndexOf(name);
@@ -65,7 +65,7 @@ export class JavaList extends JavaContainer {
 
 /** A map, with its keys and their values in the same order. */
 export class JavaMap extends JavaContainer {
-  /** Undefined for a `HashMap`. */
+  /** The Java class of the map. Undefined for a `HashMap`. */
   readonly type: string | undefined;
   readonly keys: unknown[] = [];
   readonly values: unknown[] = [];

@@ -1,24 +1,24 @@
 import type { JavaClass } from "./java-values.ts";
 
-/** A definition of a class as it was sent, and read. */
+/** A cached class definition: its encoded bytes and the parsed class. */
 interface Known {
   readonly size: number;
   readonly view: DataView;
   readonly type: JavaClass;
 }
 
-/** Most definitions that are kept, for the whole process. */
+/** The size of the process-wide cache. */
 const slotCount = 256;
-/** Longer definitions are read each time. */
+/** Longer definitions are not cached. */
 const maxBytes = 4096;
 
 /**
- * Definitions of classes that came lately. Each message has those that it needs, which are often more than its values, and nearly always the same.
- * A definition has one place, by its first bytes, and takes it from the one before.
+ * A direct-mapped cache of recent class definitions. Every message repeats the definitions that it needs, which are
+ * often larger than its values and rarely change.
  */
 const slots: (Known | undefined)[] = [];
 
-/** The place for a class, computed from its name, which stands first: a length in one byte or two, and the text. */
+/** Hashes the class name that starts a definition (a one- or two-byte length, then the text) to a cache slot. */
 function slotOf(bytes: Uint8Array, start: number): number {
   const first = bytes[start] as number;
   const size = first < 0x20 ? first + 1 : 2 + (bytes[start + 1] as number);
@@ -28,7 +28,7 @@ function slotOf(bytes: Uint8Array, start: number): number {
   return (hash ^ (hash >>> 16)) & (slotCount - 1);
 }
 
-/** The class whose definition stands at `start`, if it is known. */
+/** Returns the cached definition that matches the bytes at `start`, if any. */
 export function recallClass(bytes: Uint8Array, view: DataView, start: number, end: number): Known | undefined {
   const known = slots[slotOf(bytes, start)];
   if (known === undefined || known.size > end - start) return undefined;

@@ -6,13 +6,13 @@ import { HessianReader, readWhole } from "./hessian-reader.ts";
 import { HessianWriter } from "./hessian-writer.ts";
 import type { SchemaOf } from "./schema-of.ts";
 
-/** A value as Java has sent it, from a message of so many bytes. */
+/** A parsed Hessian value, and the size of its message. */
 interface Sent {
   readonly value: unknown;
   readonly messageBytes: number;
 }
 
-/** Writes values of one type of a contract, and makes them of what Java has sent. */
+/** Converts values of one contract type to and from Hessian2. */
 export class MessageType {
   readonly #source: MaybeChecked | undefined;
   #known: TypeGraph | undefined;
@@ -23,7 +23,7 @@ export class MessageType {
     this.#source = source as MaybeChecked | undefined;
   }
 
-  /** Found out at first use, since it calls getters of the contract. */
+  /** Computed on first use, because it calls the contract's getters. */
   get #graph(): TypeGraph {
     this.#known ??= typeGraphOf(this.#source) ?? { schema: "any", defaults: new Map(), declarations: new Map() };
     return this.#known;
@@ -33,7 +33,7 @@ export class MessageType {
     return this.#graph.schema;
   }
 
-  /** Values of this type as messages of their own. */
+  /** A codec for standalone messages of this type. */
   get format(): { encodeTo(out: Writer, value: unknown): void; decodeFrom(reader: Reader): unknown } {
     return {
       encodeTo: (out, value) => this.write(new HessianWriter(out), value),
@@ -45,7 +45,7 @@ export class MessageType {
     };
   }
 
-  /** @throws CodecError that says where in the value the problem is */
+  /** @throws CodecError with the path of the invalid part */
   write(to: HessianWriter, value: unknown): void {
     try {
       new ValueEncoder(to).write(this.schema, value);
@@ -54,7 +54,7 @@ export class MessageType {
     }
   }
 
-  /** Writes the elements of a tuple, each as a value of its own. @throws CodecError */
+  /** Writes each element of a tuple as a separate value. @throws CodecError */
   writeElements(to: HessianWriter, value: unknown, around: (write: () => void) => void): void {
     try {
       new ValueEncoder(to).writeElements(this.schema as SchemaOf<"tuple">, value, around);
@@ -63,7 +63,7 @@ export class MessageType {
     }
   }
 
-  /** Writes a struct with a class as an exception of Java. @throws CodecError */
+  /** Writes a struct that names a Java class as an exception. @throws CodecError */
   writeException(to: HessianWriter, value: unknown, message: string): void {
     try {
       new ValueEncoder(to).writeException(this.schema as SchemaOf<"struct">, value, message);
@@ -72,13 +72,15 @@ export class MessageType {
     }
   }
 
-  /** @param sent what {@link HessianReader} has read. @throws CodecError that says where in the value the problem is */
+  /** Converts a value from {@link HessianReader}. @throws CodecError with the path of the invalid part */
   convert(value: unknown, messageBytes: number): unknown {
     this.#decoder ??= this.#validated();
     return this.#decoder.decode({ value, messageBytes } satisfies Sent as never);
   }
 
-  /** Validators of the codec package wrap decoders of bytes. This one gets what was read from the bytes in their place. */
+  /**
+   * Builds the validating decoder. Validators wrap byte decoders, so this one takes the parsed value as its "bytes".
+   */
   #validated(): Decoder<unknown> {
     const decode = (sent: unknown): unknown => {
       const { value, messageBytes } = sent as Sent;

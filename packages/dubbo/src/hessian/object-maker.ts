@@ -1,9 +1,9 @@
 import { mayCompile, setOwn } from "@pipit/codec/internal";
 
-/** How many objects are made before a function for them is compiled, which takes as long as some hundred. */
+/** The number of objects created before compiling a factory, which costs as much as a few hundred objects. */
 const objectsBeforeCompiling = 200;
 
-/** Makes plain objects with always the same keys. A compiled function is several times as fast as one assignment after the other. */
+/** Creates plain objects with fixed keys. A compiled object literal is several times as fast as assignments. */
 export class ObjectMaker {
   readonly #names: readonly string[];
   #left: number;
@@ -11,11 +11,11 @@ export class ObjectMaker {
 
   constructor(names: readonly string[]) {
     this.#names = names;
-    // In a literal, `__proto__` is no key.
+    // In an object literal, `__proto__` sets the prototype instead of a key.
     this.#left = names.includes("__proto__") || !mayCompile() ? Number.POSITIVE_INFINITY : objectsBeforeCompiling;
   }
 
-  /** @param values those of all keys, in their order */
+  /** @param values one value per key, in order */
   make(values: readonly unknown[]): object {
     if (this.#compiled !== undefined) return this.#compiled(values);
     if (--this.#left === 0) this.#compiled = compile(this.#names);
@@ -25,7 +25,7 @@ export class ObjectMaker {
   }
 }
 
-/** The names are those of a contract, never of a message. */
+/** The names come from a contract, never from a message, so they are safe to compile. */
 function compile(names: readonly string[]): (values: readonly unknown[]) => object {
   const members = names.map((name, i) => `${JSON.stringify(name)}:v[${i}]`);
   return new Function("v", `return {${members.join()}}`) as (values: readonly unknown[]) => object;

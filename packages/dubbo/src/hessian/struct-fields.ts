@@ -1,13 +1,13 @@
 import type { FieldSchema } from "@pipit/codec";
 
-/** Where the fields of a struct of a contract are among those of a Java class. */
+/** Maps the fields of a contract struct to the fields of a Java class. */
 export interface StructFields {
   readonly fields: readonly FieldSchema[];
-  /** For each field of the struct, or -1. */
+  /** The index in the Java class of each struct field, or -1. */
   readonly positions: readonly number[];
 }
 
-/** If a class has a name twice, Java takes the last: see `JavaObject.get`. */
+/** Matches fields by name or alias. If a class repeats a name, Java uses the last: see `JavaObject.get`. */
 export function findFields(fields: readonly FieldSchema[], names: readonly string[]): StructFields {
   const positions = fields.map(({ name, aliases = [] }) => {
     const found = [name, ...aliases].find((one) => names.includes(one));

@@ -1,11 +1,11 @@
 import type { HessianWriter } from "./hessian-writer.ts";
 
-/** Fields that every exception of Java has. */
+/** The fields of `java.lang.Throwable`. */
 export const throwableFields: readonly string[] = ["suppressedExceptions", "stackTrace", "cause", "detailMessage"];
 
 /**
- * Writes the values of these fields as of an exception that is new: it has nothing but a message. Without them, Java could not add a cause or a stack
- * trace. The exception must be the first object that its reader meets, since one without a cause has itself there.
+ * Writes the `Throwable` fields of a new exception with only a message. Without them, Java could not add a cause or a
+ * stack trace. The exception must be the reader's first object, because its empty cause is a reference to index 0.
  */
 export function writeThrowable(to: HessianWriter, message: string): void {
   to.list(0);

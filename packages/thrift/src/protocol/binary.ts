@@ -1,4 +1,4 @@
-/** The binary protocol: numbers in their full size, big-endian. */
+/** The Thrift binary protocol: fixed-size, big-endian numbers. */
 import { fail, failTruncated, writeUtf8 } from "@pipit/codec/internal";
 import { Input } from "./input.ts";
 import { Output } from "./output.ts";
@@ -13,7 +13,7 @@ export class BinaryInput extends Input {
   }
 
   endStruct(): void {
-    // Fields have their whole number, so nothing is kept for a struct.
+    // Field ids are absolute, so there is no per-struct state.
   }
 
   nextField(): boolean {
@@ -123,7 +123,7 @@ export class BinaryOutput extends Output {
 
   override text(value: string): void {
     const { writer } = this;
-    // No character takes more than three bytes for each of its units.
+    // A UTF-16 code unit takes at most three bytes in UTF-8.
     writer.reserve(4 + value.length * 3);
     const size = writeUtf8(writer.bytes, writer.pos + 4, value);
     writer.view.setInt32(writer.pos, size);

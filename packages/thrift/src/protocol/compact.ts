@@ -1,7 +1,4 @@
-/**
- * The compact protocol: integers in base 128, the lowest 7 bits first, and numbers of fields as the difference to the one before. Signed integers
- * are in zigzag form: 0, -1, 1, -2 … become 0, 1, 2, 3 ….
- */
+/** The Thrift compact protocol: integers are zigzag varints, and field ids are deltas from the previous field. */
 import { fail, failTruncated, maxVarintBytes, writeZigzagHalves } from "@pipit/codec/internal";
 import { Input } from "./input.ts";
 import { Output } from "./output.ts";
@@ -10,7 +7,7 @@ import { compactFalse, compactTrue, fromCompact, leastBytes, toCompact, WireType
 /** Reads the compact protocol. */
 export class CompactInput extends Input {
   protected readonly leastBytes: readonly number[] = leastBytes.compact;
-  /** The number of the field before, in the current struct. */
+  /** The previous field id in the current struct. */
   #lastId = 0;
   #isTrue = false;
 
@@ -80,7 +77,7 @@ export class CompactInput extends Input {
     this.checkCount(this.keyType, this.itemType);
   }
 
-  /** Reads a length or a count: an integer of 32 bits without a sign. */
+  /** Reads a length or a count: a non-negative 32-bit varint. */
   #size(): number {
     this.varint();
     if (this.high !== 0 || this.low < 0) fail("malformed", "a length of more than 2^31");
@@ -88,7 +85,7 @@ export class CompactInput extends Input {
   }
 }
 
-/** The type of elements. One that does not exist is refused when there are any. */
+/** Converts an element type. An invalid type is rejected later, unless the container is empty. */
 function typeOf(number: number): WireType {
   return fromCompact(number) ?? WireType.stop;
 }

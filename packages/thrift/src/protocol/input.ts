@@ -1,12 +1,9 @@
 import { fail, failTruncated, MessageInput } from "@pipit/codec/internal";
 import { WireType } from "./wire-type.ts";
 
-/**
- * Reads values one after the other from `bytes[pos … end)`. What all protocols have in common: bounds on every length, count and depth, checked
- * before memory is taken.
- */
+/** The base reader of both Thrift protocols. Checks every length, count and depth before allocating. */
 export abstract class Input extends MessageInput {
-  /** The last field that {@link nextField} found. */
+  /** The header of the last field that {@link nextField} read. */
   fieldType: WireType = WireType.stop;
   fieldId = 0;
   /** The types and the number of elements of the last list, set or map. */
@@ -14,22 +11,22 @@ export abstract class Input extends MessageInput {
   itemType: WireType = WireType.stop;
   count = 0;
 
-  /** Fewest bytes that a value of each type takes. */
+  /** The minimum size of a value, by wire type. */
   protected abstract readonly leastBytes: readonly number[];
-  /** Begins a struct. Give what it returns to {@link endStruct}. */
+  /** Starts a struct. Pass the result to {@link endStruct}. */
   abstract beginStruct(): number;
   abstract endStruct(outer: number): void;
-  /** Reads the head of the next field. Returns false at the end of the struct. */
+  /** Reads the next field header. Returns false at the end of the struct. */
   abstract nextField(): boolean;
-  /** The value of the last field, which is a boolean. */
+  /** Reads the value of the current field, which must be a boolean. */
   abstract boolField(): boolean;
   abstract bool(): boolean;
   /** Reads an `i16` or `i32`. */
   abstract integer(type: typeof WireType.i16 | typeof WireType.i32): number;
-  /** Reads into {@link low} and {@link high}. */
+  /** Reads an `i64` into {@link low} and {@link high}. */
   abstract i64(): void;
   abstract double(): number;
-  /** Reads the head of a list or a set. */
+  /** Reads a list or set header. */
   abstract list(): void;
   abstract map(): void;
 
@@ -37,12 +34,12 @@ export abstract class Input extends MessageInput {
     return this.view.getInt8(this.take(1));
   }
 
-  /** Refuses bytes that are left over. */
+  /** Throws if there are trailing bytes. */
   finish(): void {
     if (this.pos !== this.end) fail("trailing", `${this.end - this.pos} bytes are left over`);
   }
 
-  /** Refuses a container whose elements cannot all be there. An empty one may name any types. */
+  /** Throws if the rest of the input is too short for the container. An empty container may declare any types. */
   protected checkCount(...types: readonly WireType[]): void {
     if (this.count === 0) return;
     let size = 0;
@@ -51,7 +48,7 @@ export abstract class Input extends MessageInput {
     if (this.count * size > this.end - this.pos) failTruncated();
   }
 
-  /** Skips the value of a field that is not known. */
+  /** Skips the value of the current field. */
   skipField(): void {
     if (this.fieldType === WireType.bool) this.boolField();
     else this.skip(this.fieldType);

@@ -1,4 +1,6 @@
-/** What stands before the arguments or the result of a call: the kind of the message, the name of the function, and a number for its reply. */
+/**
+ * The Thrift message header, which precedes a call's arguments or result: message type, method name and sequence id.
+ */
 import type { Writer } from "@pipit/codec";
 import { maxVarintBytes, readUtf8, writeVarint32 } from "@pipit/codec/internal";
 import type { Protocol } from "./protocol.ts";
@@ -6,13 +8,13 @@ import type { Protocol } from "./protocol.ts";
 export const MessageType = { call: 1, reply: 2, exception: 3, oneway: 4 } as const;
 export type MessageType = (typeof MessageType)[keyof typeof MessageType];
 
-/** Longest name of a function, in bytes. */
+/** The maximum size of a method name, in bytes. */
 export const maxNameBytes = 1024;
 
-/** The first byte of a message in each protocol; the binary one has a second version, without any mark, that begins with the length of the name. */
+/** The first byte of a message in each protocol. The old, non-strict binary format starts with the name's length. */
 export const firstByte = { binary: 0x80, compact: 0x82 } as const;
 
-/** Writes the head of a message. There must be room for it: {@link mostHeadBytes}. */
+/** Writes a message header and returns its end position. The caller must reserve {@link mostHeadBytes}. */
 export function writeHead(
   { bytes, view, pos }: Writer,
   protocol: Protocol,
@@ -34,7 +36,7 @@ export function writeHead(
   return start + name.length;
 }
 
-/** Most bytes that the head of a message takes. */
+/** The maximum size of a message header. */
 export function mostHeadBytes(name: Uint8Array): number {
   return 2 * maxVarintBytes + name.length;
 }
@@ -44,17 +46,17 @@ function putBytes(bytes: Uint8Array, start: number, from: Uint8Array): void {
   for (let i = 0; i < from.length; i++) bytes[start + i] = from[i] as number;
 }
 
-/** Reads the heads of messages, one after the other. Its fields are those of the last one. */
+/** A reusable parser for message headers. Its fields describe the last header that was read. */
 export class HeadReader {
   type = 0;
-  /** Where the name is: see {@link name}. */
+  /** The byte range of the method name: see {@link name}. */
   nameStart = 0;
   nameEnd = 0;
   seqid = 0;
   /** Where the arguments or the result begin. */
   bodyStart = 0;
 
-  /** Returns `malformed` if the bytes are no message, and `cut` if the head does not end in them. */
+  /** Parses a header. Returns `malformed` if it is invalid, and `cut` if more bytes are needed. */
   read(protocol: Protocol, bytes: Uint8Array, start: number, end: number): "ok" | "malformed" | "cut" {
     return protocol.name === "binary" ? this.#binary(bytes, start, end) : this.#compact(bytes, start, end);
   }
@@ -95,12 +97,12 @@ export class HeadReader {
     return "ok";
   }
 
-  /** The name of the function in the bytes that were read last. @throws Fault if it is no UTF-8 */
+  /** Decodes the method name of the last header. @throws Fault if it is not UTF-8 */
   name(bytes: Uint8Array): string {
     return readUtf8(bytes, this.nameStart, this.nameEnd);
   }
 
-  /** Whether the name of the function is this one. */
+  /** Whether the method name of the last header equals `name`. */
   hasName(bytes: Uint8Array, name: Uint8Array): boolean {
     const { nameStart, nameEnd } = this;
     if (nameEnd - nameStart !== name.length) return false;
@@ -108,7 +110,7 @@ export class HeadReader {
     return true;
   }
 
-  /** Reads an integer of 32 bits at `bodyStart`; undefined if it does not end before `end`, or is longer. */
+  /** Reads a 32-bit varint at `bodyStart`. Returns undefined if it is incomplete or too long. */
   #varint(bytes: Uint8Array, end: number): number | undefined {
     let value = 0;
     for (let shift = 0; shift < 35 && this.bodyStart < end; shift += 7) {
@@ -120,7 +122,7 @@ export class HeadReader {
   }
 }
 
-/** An integer of 32 bits, big-endian. */
+/** Reads a big-endian 32-bit integer. */
 export function i32(bytes: Uint8Array, at: number): number {
   return (
     ((bytes[at] as number) << 24) |

@@ -4,7 +4,7 @@ import { CompactInput, CompactOutput } from "./compact.ts";
 import type { Input } from "./input.ts";
 import type { Output } from "./output.ts";
 
-/** One of the two ways in which values are written. */
+/** A Thrift protocol (encoding): binary or compact. */
 export interface Protocol {
   readonly name: "binary" | "compact";
   output(writer: Writer): Output;

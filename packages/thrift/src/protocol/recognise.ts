@@ -1,10 +1,10 @@
 import { firstByte, i32, maxNameBytes } from "./message-head.ts";
 import { binary, compact, type Protocol } from "./protocol.ts";
 
-/** How a peer sends its messages. */
+/** A peer's combination of Thrift protocol and transport. */
 export interface Style {
   readonly protocol: Protocol;
-  /** Whether each message has its length before it. */
+  /** Whether messages are length-prefixed (the framed transport) or not (the buffered transport). */
   readonly isFramed: boolean;
 }
 
@@ -13,15 +13,17 @@ const styles = {
   compact: { framed: { protocol: compact, isFramed: true }, buffered: { protocol: compact, isFramed: false } },
 } as const;
 
-/** The first byte of a frame's length is below this, so the first message of a connection has less than 2^28 bytes. Text and TLS begin with more. */
+/**
+ * A frame length must start with a smaller byte, so the first message is under 2^28 bytes. Text and TLS start higher.
+ */
 const frameBelow = 16;
 
-/** The one object for a style. */
+/** Returns the shared {@link Style} object for a protocol and transport. */
 export function styleOf(protocol: Protocol["name"], isFramed: boolean): Style {
   return styles[protocol][isFramed ? "framed" : "buffered"];
 }
 
-/** Tells how a client speaks by the first bytes of its connection. `more`: it takes more bytes. Undefined: this is no Thrift. */
+/** Detects protocol and transport from a client's first bytes. `more` if too few; undefined if they are not Thrift. */
 export function recogniseStyle(first: Uint8Array): Style | "more" | undefined {
   if (first.length === 0) return "more";
   const buffered = protocolAt(first, 0);
@@ -31,7 +33,7 @@ export function recogniseStyle(first: Uint8Array): Style | "more" | undefined {
   if (first.length < 9) return "more";
   const framed = protocolAt(first, 4);
   if (framed !== undefined) return framed === "more" ? framed : styleOf(framed, true);
-  // The binary protocol without its mark begins with the length of a name, and then has the name.
+  // The non-strict binary protocol starts with the length of the method name, followed by the name.
   const isName = (at: number): boolean => {
     const size = i32(first, at);
     return size > 0 && size <= maxNameBytes && /[A-Za-z_]/.test(String.fromCharCode(first[at + 4] as number));

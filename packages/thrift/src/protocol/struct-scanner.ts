@@ -2,22 +2,22 @@ import { fail, maxDepth } from "@pipit/codec/internal";
 import type { Input } from "./input.ts";
 import { WireType } from "./wire-type.ts";
 
-/** A container that has not ended. Its values have these types, by turns. */
+/** An open list, set or map. Its values alternate between these types. */
 interface Container {
   readonly types: readonly WireType[];
-  /** Values that are still to come. */
+  /** The number of values not yet read. */
   left: number;
 }
 
 /**
- * Finds the end of a struct that comes in parts, without reading anything twice: the buffered transport does not say how long a message is. Each
- * step reads one value, or the head of one, and is taken back if its bytes have not all come.
+ * Incrementally finds the end of a struct, because the buffered transport has no length prefix. Each step reads one
+ * value or container header, and is undone if its bytes are incomplete, so completed values are never rescanned.
  */
 export class StructScanner {
   /** The structs and containers around the current value. */
   readonly #levels: ("struct" | Container)[] = ["struct"];
 
-  /** Goes on as far as there are bytes. Returns whether the struct ends at `from.pos`. @throws Fault for malformed bytes */
+  /** Scans the available bytes. Returns whether the struct ends at `from.pos`. @throws Fault for malformed bytes */
   advance(from: Input): boolean {
     let start = from.pos;
     try {
@@ -45,7 +45,7 @@ export class StructScanner {
     }
   }
 
-  /** Skips a value, or begins it if it has others inside. Nothing changes here before its bytes have been read. */
+  /** Skips a scalar, or enters a struct or container. The scanner's state changes only after a successful read. */
   #value(from: Input, type: WireType): void {
     if (type === WireType.struct) this.#push("struct");
     else if (type === WireType.map) {

@@ -1,7 +1,7 @@
-/** The types of values on the wire: how long a value is, so that readers can skip fields that they do not know. */
+/** Thrift wire types. They determine a value's size, so that readers can skip unknown fields. */
 import type { ValuePlan } from "../match/plan.ts";
 
-/** Numbers of the binary protocol. The compact one has others: {@link toCompact}. */
+/** The type ids of the binary protocol. {@link toCompact} converts them for the compact protocol. */
 export const WireType = {
   stop: 0,
   bool: 2,
@@ -19,11 +19,11 @@ export const WireType = {
 } as const;
 export type WireType = (typeof WireType)[keyof typeof WireType];
 
-/** In the compact protocol, a field of this type is the boolean `true`, and {@link compactFalse} is `false`: such a field has no value of its own. */
+/** In the compact protocol, a boolean field has no body: its type id is this constant or {@link compactFalse}. */
 export const compactTrue = 1;
 export const compactFalse = 2;
 
-/** The types in the order of their numbers in the compact protocol. */
+/** The wire types, indexed by compact type id. */
 const compactOrder: readonly (WireType | undefined)[] = [
   WireType.stop,
   WireType.bool,
@@ -41,12 +41,12 @@ const compactOrder: readonly (WireType | undefined)[] = [
   WireType.uuid,
 ];
 
-/** The compact protocol's number of a type; for booleans {@link compactTrue}. */
+/** Returns the compact type id of a wire type. For booleans, returns {@link compactTrue}. */
 export function toCompact(type: WireType): number {
   return compactOrder.indexOf(type);
 }
 
-/** The type with this number in the compact protocol; undefined if there is none. */
+/** Returns the wire type of a compact type id, or undefined if the id is invalid. */
 export function fromCompact(number: number): WireType | undefined {
   return compactOrder[number];
 }
@@ -65,7 +65,7 @@ export function wireTypeOf(plan: ValuePlan): WireType {
   }
 }
 
-/** Fewest bytes that a value takes, by its type: a list of `n` items needs at least `n` times as many. 0 for types that do not exist. */
+/** The minimum size of a value by wire type, used to validate container counts. 0 for invalid types. */
 export const leastBytes: Readonly<Record<"binary" | "compact", readonly number[]>> = {
   binary: [0, 0, 1, 1, 8, 0, 2, 0, 4, 0, 8, 4, 1, 6, 5, 5, 16],
   compact: [0, 0, 1, 1, 8, 0, 1, 0, 1, 0, 1, 1, 1, 1, 1, 1, 16],

@@ -31,16 +31,16 @@ import { leavesOut } from "../nodes/scalars.ts";
 import { conversionOf } from "../nodes/well-known.ts";
 import { Wire, tagOf, wireTypeOf } from "../wire/wire-type.ts";
 
-/** Collects the functions that read the messages of a plan. */
+/** Generates the decoder functions for a message plan. */
 export class DecoderGenerator {
   readonly source: DecoderSource = new DecoderSource();
   readonly #names = new Map<MessagePlan, Map<number, string>>();
   readonly #nodeOf = createNodes();
 
   /**
-   * The expression for the message between `start` and `end`.
+   * The expression that decodes the message between `start` and `end`.
    *
-   * @param group the number of its field if it is a group, which ends with a tag somewhere before `end`
+   * @param group the field number if the message is a group, which ends with an end tag before `end`
    */
   message(plan: ValuePlan, start: string, end: string, depth: string, group = 0): string {
     if (plan.kind === "message") return `${this.#functionOf(plan, group)}(${start},${end},${depth})`;
@@ -74,7 +74,7 @@ export class DecoderGenerator {
     if (members.length > 0) source.line(`let ${members.map((member, i) => `f${i}=${this.#initial(member)}`).join()};`);
     const groupEnd = tagOf(group, Wire.groupEnd);
     const isShort = groupEnd < 128 && fields.every(({ tag }) => tag < 128);
-    // Tags of one byte need no more, as longer ones are unknown.
+    // If all known tags are single bytes, a longer tag is unknown and the default case handles it.
     const next = isShort ? "t=B[p++];" : "t=B[p++];if(t>127){t=U(p-1);p=P;if(H!==0)bad();}";
     if (group > 0) source.line("G=0;");
     source.line(`if(p<e){let ${next}\nfields:for(;;){switch(t){`);
@@ -94,13 +94,13 @@ export class DecoderGenerator {
     }
     const others = members.flatMap(otherForms);
     if (others.length > 0) source.line(`${others.map((tag) => `case ${tag}:`).join("")}bad();`);
-    // A known tag in more bytes than it needs is left to the interpreter.
+    // A known tag in a non-minimal encoding falls back to the interpreter.
     source.line(`default:${isShort ? "if(t>127){t=U(p-1);p=P;if(H!==0||t<128)bad();}" : ""}if(t<8)bad();`);
     source.line(`p=K(p,t);if(p>=e)break fields;${next}}}}`);
     source.line(group > 0 ? "if(G!==p||p>e)bad();" : "if(p!==e)bad();");
   }
 
-  /** The fields of a member, each with the statements that read it into the variable `f`. */
+  /** Returns the `switch` cases that read a member's fields into the variable `f`. */
   #casesOf(member: MemberPlan, f: string): Case[] {
     switch (member.kind) {
       case "field":
@@ -183,20 +183,20 @@ export class DecoderGenerator {
     };
   }
 
-  /** Adds the statements that read a length and check it, and returns the variable that holds it. */
+  /** Emits the code that reads and checks a length, and returns the variable that holds it. */
   #length(): string {
     const n = this.source.newName();
     this.source.line(`let ${n}=B[p++];if(${n}>127){${n}=U(p-1);p=P;if(H!==0)bad();}if(!(${n}<=e-p))bad();`);
     return n;
   }
 
-  /** Adds the statements that read the value of a field, and then the one that keeps it, unless it counts as an unknown field. */
+  /** Emits the code that reads a field's value and stores it with `statement`, unless it counts as an unknown field. */
   #keep({ number, value, delimited }: FieldPlan | CasePlan | ListPlan, statement: (x: string) => string): void {
     const x = this.#value(value, delimited === true && isMessage(value) ? number : 0);
     this.source.line(mayBeUnknown(value) ? `if(${x}!==undefined)${statement(x)}` : statement(x));
   }
 
-  /** Adds the statements that read a value, and returns the expression for it. `group` is the number of its field if it is a group. */
+  /** Emits the code that reads a value, and returns its expression. `group` is the field number of a group. */
   #value(plan: ValuePlan, group = 0): string {
     const { source } = this;
     if (plan.kind === "scalar") return this.#scalar(plan);
@@ -222,7 +222,7 @@ export class DecoderGenerator {
     return x;
   }
 
-  /** Adds the statements that read an integer of 32 bits, and returns the variable that holds it. */
+  /** Emits the code that reads a 32-bit varint, and returns the variable that holds it. */
   #varint(): string {
     const n = this.source.newName();
     this.source.line(`let ${n}=B[p++];if(${n}>127){${n}=U(p-1);p=P;}`);
@@ -291,14 +291,14 @@ export class DecoderGenerator {
     return x;
   }
 
-  /** The literal that a member begins with. Where it is `undefined`, its absence is dealt with after all fields are read. */
+  /** A member's initial value, as a literal. If it is `undefined`, absence is handled after all fields are read. */
   #initial(member: MemberPlan): string {
     if (member.kind === "list") return "[]";
     if (member.kind === "map") return member.container === "map" ? "new Map()" : "{}";
     return member.kind === "field" && isZeroIfAbsent(member) ? (this.#zero(member.value) ?? "undefined") : "undefined";
   }
 
-  /** The literal for the zero of a value, if it has one. */
+  /** The literal for a type's zero value, if there is one. */
   #zero(plan: ValuePlan): string | undefined {
     if (plan.kind !== "scalar" || plan.type === "uuid" || plan.wire === "bytes") return undefined;
     if (plan.wire === "string") return '""';
@@ -306,13 +306,13 @@ export class DecoderGenerator {
     return isBigintType(plan.type) ? "0n" : "0";
   }
 
-  /** Adds the statements that deal with absent members, and returns the expression for the value of the message. */
+  /** Emits the code that handles absent members, and returns the expression for the decoded value. */
   #assemble({ form, members }: MessagePlan): string {
     members.forEach((member, i) => this.#finish(member, `f${i}`));
     return this.source.assemble(form, members);
   }
 
-  /** Gives a member its value if it was absent, and lists their final form. */
+  /** Emits the code that fills in an absent member, and converts a list to its container. */
   #finish(member: MemberPlan, f: string): void {
     const { source } = this;
     const { absent, makeDefault } = member;
@@ -337,15 +337,15 @@ export class DecoderGenerator {
 /** A field of a message: one `case` of the decoder. */
 interface Case {
   readonly tag: number;
-  /** Adds the statements that read it. */
+  /** Emits the code that reads the field. */
   readonly read: () => void;
-  /** Whether several of them usually come one after the other. */
+  /** Whether the field usually occurs several times in a row. */
   readonly isRepeated?: boolean;
-  /** Whether only few writers send it in this form. */
+  /** Whether this encoding is rare, so the fast path omits it. */
   readonly isUnusual?: boolean;
 }
 
-/** The tags of a member's messages if they are groups where the `.proto` has none, and the other way round. */
+/** The tags of a member's messages in the undeclared encoding: a group instead of length-delimited, or the reverse. */
 function otherForms(member: MemberPlan): number[] {
   if (member.kind === "oneof") return member.cases.flatMap(otherForm);
   return member.kind === "map" ? [tagOf(member.number, Wire.groupStart)] : otherForm(member);
@@ -355,10 +355,10 @@ function otherForm({ number, value, delimited }: CasePlan | FieldPlan | ListPlan
   return isMessage(value) ? [tagOf(number, wireTypeOf(value, delimited !== true))] : [];
 }
 
-/** Whether the generated code reads a value as `undefined` if it counts as an unknown field. */
+/** Whether generated code may read this value as `undefined`, meaning that it counts as an unknown field. */
 function mayBeUnknown(plan: ValuePlan): boolean {
   if (plan.kind !== "enum" || !leavesOut(plan)) return false;
-  // Numbers that only the contract lacks are refused: the interpreter tells them apart.
+  // A number that is in the `.proto` but not in the contract is an error, which only the interpreter detects.
   return plan.closed?.every((number) => plan.choices.some((choice) => choice.number === number)) === true;
 }
 

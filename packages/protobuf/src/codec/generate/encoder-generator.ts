@@ -27,7 +27,7 @@ import { writeBigint } from "../nodes/integers.ts";
 import { conversionOf } from "../nodes/well-known.ts";
 import { Wire, tagOf, wireTypeOf } from "../wire/wire-type.ts";
 
-/** Collects the functions that write the messages of a plan. */
+/** Generates the encoder functions for a message plan. */
 export class EncoderGenerator {
   readonly source: EncoderSource = new EncoderSource();
 
@@ -238,29 +238,29 @@ function tag(number: number, wire: Wire): string {
   return Array.from(bytes.subarray(0, size), (byte) => `B[p++]=${byte};`).join("");
 }
 
-/** Most bytes that the fields of a message take, without those that reserve memory themselves. */
+/** The maximum size of a message's fields, excluding contents that reserve their own space. */
 function maxBytesOf({ members }: MessagePlan): number {
-  // A tag has up to 5 bytes, an integer 10, and a length 5 when it is inserted.
+  // A tag takes up to 5 bytes, an integer 10, and an inserted length 5.
   const most = 20;
   const fields = members.reduce((sum, member) => sum + (member.kind === "map" ? 3 : 1), 1);
   return fields * most;
 }
 
-/** Size of values that all take equally many bytes, else 0. */
+/** The size of a fixed-width value, or 0 for other types. */
 function fixedSize(plan: ValuePlan): number {
   const wire = wireTypeOf(plan);
   if (wire === Wire.fixed32) return 4;
   return wire === Wire.fixed64 ? 8 : 0;
 }
 
-/** The condition under which a field without presence is sent. `undefined` if it is more than a comparison. */
+/** The condition for sending a field with implicit presence. `undefined` if a simple comparison cannot decide. */
 function sentUnless(plan: ValuePlan, v: string): string | undefined {
   if (plan.kind !== "scalar" || plan.type === "uuid") return undefined;
   switch (plan.wire) {
     case "bool":
       return `${v}!==false`;
     case "string":
-      // To compare it with "" would take a call.
+      // Comparing with "" would cost a call.
       return `typeof ${v}!=="string"||${v}.length!==0`;
     case "bytes":
       return `!${v}||${v}.length!==0`;

@@ -4,7 +4,7 @@ import type { NodeOf, ValueNode } from "./node.ts";
 import { enumNode, scalarNode } from "./scalars.ts";
 import { type Conversion, conversionOf } from "./well-known.ts";
 
-/** Returns the function that gives the node of each plan, always the same one. */
+/** Returns a memoized function that builds the node for each plan. */
 export function createNodes(): NodeOf {
   const nodes = new Map<ValuePlan, ValueNode>();
   const nodeOf: NodeOf = (plan) => {

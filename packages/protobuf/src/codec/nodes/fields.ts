@@ -1,4 +1,4 @@
-/** Fields with one value, and oneofs: what they have in common is that a message may come in several pieces. */
+/** Singular fields and oneofs. In both, a message value may be split over several occurrences, which are merged. */
 import { absentValue, caseOf, fail, isAbsent, withSegment } from "@pipit/codec/internal";
 import type { CasePlan, FieldPlan, OneofPlan } from "../../match/plan.ts";
 import type { Input } from "../wire/input.ts";
@@ -25,8 +25,8 @@ export function writeField(out: Output, number: number, node: ValueNode, value: 
 }
 
 /**
- * Start and end of the message in the field with this tag. `undefined` if the field contains none. Whether it is a group does not matter: some
- * tools, such as grpcurl, write none where an edition asks for one.
+ * Returns the byte range of the message in this field, or `undefined` if the wire type holds none. Accepts both groups
+ * and length-delimited messages: some tools, such as grpcurl, ignore an edition's group encoding.
  */
 export function readPiece(from: Input, tag: number): Pieces | undefined {
   const wire = tag & 7;
@@ -38,8 +38,8 @@ export function readPiece(from: Input, tag: number): Pieces | undefined {
 }
 
 /**
- * Reads a field with one value. Returns the value, or the pieces of a message, which is read when all of them are known; `before` has those so
- * far. Returns `undefined` for what counts as an unknown field.
+ * Reads a singular field. Returns its value, or for a message its byte ranges so far (added to `before`), which are
+ * decoded at the end. Returns `undefined` if the field counts as unknown.
  */
 function readSlot(from: Input, tag: number, node: ValueNode, before: unknown): unknown {
   if (node.message === undefined) return (tag & 7) === node.wire ? node.read(from) : undefined;
@@ -49,12 +49,12 @@ function readSlot(from: Input, tag: number, node: ValueNode, before: unknown): u
   return before;
 }
 
-/** The value of what {@link readSlot} returned. */
+/** Converts the result of {@link readSlot} to the field's value. */
 function valueOf(from: Input, { message }: ValueNode, slot: unknown): unknown {
   return message === undefined ? slot : message.readPieces(from, slot as Pieces);
 }
 
-/** The node of a field with one value. */
+/** The node of a singular field. */
 export function fieldNode(plan: FieldPlan, nodeOf: NodeOf): MemberNode {
   const { number, presence, makeDefault, delimited } = plan;
   const node = nodeOf(plan.value);
@@ -91,7 +91,7 @@ interface Case extends CasePlan {
   readonly node: ValueNode;
 }
 
-/** What was read of a oneof. */
+/** The oneof case that was read, and its pending value. */
 interface Chosen {
   readonly one: Case;
   readonly slot: unknown;
@@ -117,7 +117,7 @@ export function oneofNode(plan: OneofPlan, nodeOf: NodeOf): MemberNode {
     read(from, tag, slots, i) {
       const one = byNumber.get(tag >>> 3) as Case;
       const before = slots[i] as Chosen | undefined;
-      // The last case that was sent counts. Only pieces of the same one are merged.
+      // The last case wins. Only occurrences of the same case are merged.
       const slot = readSlot(from, tag, one.node, before?.one === one ? before.slot : undefined);
       if (slot !== undefined) slots[i] = { one, slot } satisfies Chosen;
       return slot !== undefined;

@@ -20,7 +20,7 @@ import { Wire } from "../wire/wire-type.ts";
 
 const { i32, u32, i64, u64 } = contractRanges as Readonly<Record<"i32" | "u32" | "i64" | "u64", Range>>;
 
-/** How an integer of a `.proto` is written. */
+/** The encoding of a Protobuf integer type. */
 export interface WireInteger {
   readonly range: Range;
   readonly form: "varint" | "zigzag" | "fixed32" | "fixed64";
@@ -28,7 +28,7 @@ export interface WireInteger {
   readonly is64: boolean;
 }
 
-/** The integers of a `.proto`. */
+/** The Protobuf integer types. */
 export const wireIntegers: Readonly<Partial<Record<ProtoScalar, WireInteger>>> = {
   int32: { range: i32, form: "varint", isSigned: true, is64: false },
   uint32: { range: u32, form: "varint", isSigned: false, is64: false },
@@ -45,8 +45,8 @@ export const wireIntegers: Readonly<Partial<Record<ProtoScalar, WireInteger>>> =
 const wireOf = { varint: Wire.varint, zigzag: Wire.varint, fixed32: Wire.fixed32, fixed64: Wire.fixed64 } as const;
 
 /**
- * Writes a 64-bit integer of the contract, for generated code. `bytes` has room for ten bytes at `start`. Returns the position after it, and
- * throws if the value is none of the type.
+ * Returns a 64-bit integer writer for generated code. The writer needs ten free bytes at `start`, returns the end
+ * position, and throws for an invalid value.
  */
 export function writeBigint(
   wire: ProtoScalar,
@@ -56,14 +56,14 @@ export function writeBigint(
   return (bytes, view, start, value) => put(bytes, view, start, check(value));
 }
 
-/** Makes the value of an integer of the `.proto` from its halves, as they stand on the wire. For generated code. */
+/** Returns a function for generated code that converts the raw 32-bit halves of a wire integer to a contract value. */
 export function joinHalves(plan: ScalarPlan): (low: number, high: number) => number | bigint {
   const { join } = integerParts(plan);
   const { form } = wireIntegers[plan.wire] as WireInteger;
   return form === "zigzag" ? withUnzigzag(join) : join;
 }
 
-/** The node of an integer. Values outside the range of either type are refused, in both directions. */
+/** The node of an integer. Both directions reject values outside the contract type or the Protobuf type. */
 export function integerNode(plan: ScalarPlan): ValueNode {
   const { form, check, put, join } = integerParts(plan);
   const { isSigned, is64 } = wireIntegers[plan.wire] as WireInteger;
@@ -86,11 +86,11 @@ export function integerNode(plan: ScalarPlan): ValueNode {
 
 interface IntegerParts {
   readonly form: WireInteger["form"];
-  /** Refuses what is no value of both types. */
+  /** Throws unless the value is valid for both the contract type and the Protobuf type. */
   readonly check: (value: unknown) => number | bigint;
-  /** Writes a value that was checked. Returns the position after it. */
+  /** Writes a checked value. Returns the end position. */
   readonly put: (bytes: Uint8Array, view: DataView, start: number, value: number | bigint) => number;
-  /** The value with these halves. Refuses what is no value of the contract's type. */
+  /** Joins two 32-bit halves. Throws if the result is out of range for the contract type. */
   readonly join: (low: number, high: number) => number | bigint;
 }
 
@@ -112,7 +112,7 @@ function integerParts({ wire, type }: ScalarPlan): IntegerParts {
   };
 }
 
-/** Reads an integer into the halves of `from`. Those of 32 bits are cut to these, as other writers may send 64. */
+/** Reads an integer into `from.low` and `from.high`. 32-bit types are truncated, because writers may send 64 bits. */
 function readHalves(from: Input, form: WireInteger["form"], isSigned: boolean, is64: boolean): void {
   if (form === "fixed32" || form === "fixed64") {
     const { view } = from;

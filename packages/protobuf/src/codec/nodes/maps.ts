@@ -15,7 +15,7 @@ import type { Input } from "../wire/input.ts";
 import type { MemberNode, NodeOf, Pieces, ValueNode } from "./node.ts";
 import { Wire, tagOf } from "../wire/wire-type.ts";
 
-/** What was read of a map. */
+/** The map entries read so far. */
 interface Pairs {
   readonly keys: unknown[];
   readonly values: unknown[];
@@ -57,7 +57,7 @@ export function mapNode(plan: MapPlan, nodeOf: NodeOf): MemberNode {
     finish(_from, slot) {
       const { keys, values } = (slot ?? { keys: [], values: [] }) as Pairs;
       if (keys.length === 0 && plan.absent !== "refused" && plan.makeDefault === undefined) return absentValue(plan);
-      // The last value of a key counts.
+      // The last value for a key wins.
       if (container === "map") return new Map(keys.map((key, i) => [key, values[i]]));
       const record = newRecord(keys.length);
       keys.forEach((key, i) => setOwn(record, key as string, values[i]));
@@ -66,7 +66,7 @@ export function mapNode(plan: MapPlan, nodeOf: NodeOf): MemberNode {
   };
 }
 
-/** Reads an entry. If the key or the value is absent, it is zero, or an empty message. The value is `undefined` if it counts as an unknown field. */
+/** Reads a map entry. An absent key or value is zero or an empty message. An unknown enum value is `undefined`. */
 function readEntry(from: Input, [start, end]: Pieces, keyNode: ValueNode, valueNode: ValueNode): [unknown, unknown] {
   const { pos: after, end: outerEnd } = from;
   from.pos = start as number;

@@ -8,22 +8,22 @@ import { mapNode } from "./maps.ts";
 import type { MemberNode, NodeOf, ValueNode } from "./node.ts";
 import { Wire } from "../wire/wire-type.ts";
 
-/** A member with its place in the plan. */
+/** A member's node and its index in the plan. */
 interface Placed {
   readonly i: number;
   readonly node: MemberNode;
 }
 
-/** What is known of a message when it is first used. */
+/** The lookup tables of a message type, built on first use. */
 interface Members {
   readonly all: readonly MemberNode[];
-  /** In the order of their numbers, as they are written. */
+  /** Sorted by field number, which is the write order. */
   readonly sorted: readonly Placed[];
   readonly byNumber: ReadonlyMap<number, Placed>;
   readonly layout: MemberLayout;
 }
 
-/** The node of a message. Its members are built at its first use, as a message may contain itself. */
+/** The node of a message. Its members are built on first use, because a message may be recursive. */
 export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
   let built: Members | undefined;
   const message: NonNullable<ValueNode["message"]> = {
@@ -118,7 +118,7 @@ function readField(from: Input, { byNumber, layout }: Members, slots: unknown[])
   }
 }
 
-/** Puts the value of each member in the place of what was read of it. */
+/** Replaces each member's slot with its final value. */
 function finishMembers(from: Input, { all, layout }: Members, slots: unknown[]): void {
   let i = 0;
   try {

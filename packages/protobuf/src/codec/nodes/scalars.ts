@@ -47,7 +47,7 @@ const boolNode: ValueNode = {
   zero: () => false,
 };
 
-/** Negative zero is not zero: it is sent. */
+/** Negative zero is not the default value, so it is sent. */
 const isPositiveZero = (value: unknown): boolean => Object.is(value, 0);
 
 const floatNode: ValueNode = {
@@ -87,7 +87,7 @@ const stringNode: ValueNode = {
   zero: () => "",
 };
 
-/** Text of which no syntax has promised that it is UTF-8. */
+/** A string whose syntax (such as proto2) does not guarantee valid UTF-8. */
 const lenientNode: ValueNode = {
   ...stringNode,
   read(from) {

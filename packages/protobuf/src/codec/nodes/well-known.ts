@@ -1,6 +1,6 @@
 /**
- * Messages of `google/protobuf` that the contract sees as something else. Each has a plan of its fields as they are, and two functions that
- * convert what such a message contains.
+ * Well-known types (`google/protobuf`) that map to other contract types. Each has a plan for its actual fields, and a
+ * conversion in each direction.
  */
 import { classNameOf, expected, expectedNumber, fail, recordPairs, setOwn, toMs } from "@pipit/codec/internal";
 import type { MemberPlan, MessagePlan, ValuePlan, WellKnownPlan } from "../../match/plan.ts";
@@ -8,9 +8,9 @@ import type { MemberPlan, MessagePlan, ValuePlan, WellKnownPlan } from "../../ma
 /** How a well-known message is converted. */
 export interface Conversion {
   readonly plan: MessagePlan;
-  /** From the value of the contract to that of the plan. */
+  /** Converts a contract value to the message's fields. */
   readonly send: (value: unknown) => unknown;
-  /** From the value of the plan to that of the contract. */
+  /** Converts the message's fields to a contract value. */
   readonly receive: (value: unknown) => unknown;
 }
 
@@ -64,7 +64,7 @@ function checkDuration(ms: number): number {
   return Math.abs(ms) <= longestMs ? ms : fail("range", "expected a duration of 10,000 years at most");
 }
 
-/** Both parts should have one sign, and less than a second in `nanos`. Other writers may not care. */
+/** The parts should have the same sign, with `nanos` below one second, but not all writers comply. */
 function toMilliseconds([givenSeconds, givenNanos]: [number, number]): number {
   let seconds = givenSeconds + Math.trunc(givenNanos / 1e9);
   let nanos = givenNanos % 1e9;
@@ -108,7 +108,7 @@ const durations = {
 
 let json: Conversion | undefined;
 
-/** A `Value`. Its lists and maps contain other values, which are converted when they are sent and received themselves. */
+/** The conversion of `google.protobuf.Value`. Values nested in its lists and maps are converted recursively. */
 function jsonValue(): Conversion {
   if (json !== undefined) return json;
   const value: ValuePlan = { kind: "json" };
@@ -159,7 +159,7 @@ function jsonValue(): Conversion {
   return json;
 }
 
-/** A JSON value with the name of its type. Refuses what JSON does not have. */
+/** Tags a JSON value with its type name. Throws for values that JSON cannot represent. */
 function toTagged(value: unknown): unknown {
   if (value === null) return { type: "null", value: "null" };
   const type = Array.isArray(value) ? "array" : typeof value;

@@ -1,16 +1,16 @@
 /**
- * What a message takes in memory beyond its own size. An empty message has two bytes on the wire, and becomes an object with a property for
- * each member, some of them lists: without a limit, a short message could fill the memory.
+ * Estimates the memory of a decoded message. An empty message takes two bytes on the wire, but becomes an object with a
+ * property or list per member, so without a budget a short input could exhaust memory.
  */
 import { budgetPerByte } from "@pipit/codec/internal";
 import type { MemberPlan, MessagePlan } from "../../match/plan.ts";
 
-/** Messages that cost less than this are paid for by the two bytes that each of them has at least. */
+/** Costs up to this amount are covered by the two bytes that every nested message takes. */
 const freeCost = 2 * budgetPerByte;
 
 const costs = /* @__PURE__ */ new WeakMap<MessagePlan, number>();
 
-/** What an empty message costs; 0 if its own bytes always pay for it. */
+/** The memory of an empty message in machine words, or 0 if its own bytes always cover it. */
 export function costOf(plan: MessagePlan): number {
   let cost = costs.get(plan);
   if (cost === undefined) {
@@ -21,7 +21,7 @@ export function costOf(plan: MessagePlan): number {
   return cost;
 }
 
-/** How many machine words an absent member takes: V8 makes a table for each `Map` and `Set`. */
+/** The machine words that an absent member takes. V8 allocates a hash table for each `Map` and `Set`. */
 function costOfAbsent(member: MemberPlan): number {
   if (member.makeDefault !== undefined) return 8;
   if (member.absent !== "refused" || member.kind === "field" || member.kind === "oneof") return 1;

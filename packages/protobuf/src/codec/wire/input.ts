@@ -1,12 +1,12 @@
 import { fail, failTruncated, maxDepth, MessageInput } from "@pipit/codec/internal";
 import { Wire } from "./wire-type.ts";
 
-/** Bytes that are read, from `pos` to `end`: those of the message, or of the part of it that is read now. */
+/** Reads the Protobuf wire format from `pos` to `end`, which delimit the current message or field. */
 export class Input extends MessageInput {
-  /** Where groups end that were skipped inside others, so that each part of the bytes is skipped only once. */
+  /** The end positions of nested groups that were already skipped, so that no byte is skipped twice. */
   #groupEnds: Map<number, number> | undefined;
 
-  /** Reads the length of what follows, and checks that it is there. */
+  /** Reads a length prefix, and checks that the input has that many bytes left. */
   length(): number {
     this.varint();
     if (this.high !== 0 || this.low < 0 || this.low > this.end - this.pos) failTruncated();
@@ -39,7 +39,7 @@ export class Input extends MessageInput {
     }
   }
 
-  /** Skips a group after its first tag. Returns where its content ends. */
+  /** Skips a group whose start tag was just read. Returns the end position of its content. */
   group(start: number): number {
     const known = this.#groupEnds?.get(this.pos);
     if (known === undefined) return this.#endOfGroup(start, (this.#groupEnds ??= new Map()));
@@ -48,7 +48,7 @@ export class Input extends MessageInput {
     return known;
   }
 
-  /** Also notes where the groups inside end, by the positions of their content. */
+  /** Skips a group, and records the content end of each nested group in `ends`, keyed by its content start. */
   #endOfGroup(start: number, ends?: Map<number, number>): number {
     const open = [start];
     const positions = [this.pos];

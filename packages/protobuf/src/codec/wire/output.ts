@@ -1,14 +1,14 @@
 import { maxVarintBytes, MessageOutput, writeVarint32 } from "@pipit/codec/internal";
 
-/** One message that is written. */
+/** Writes one message in the Protobuf wire format. */
 export class Output extends MessageOutput {
-  /** Begins a part with a length, and returns where it begins, for {@link end}. */
+  /** Starts a length-delimited value, and returns the position to pass to {@link end}. */
   begin(): number {
     this.writer.reserve(1);
     return this.writer.pos++;
   }
 
-  /** Ends a part: writes its length. */
+  /** Finishes a length-delimited value by writing its length. */
   end(start: number): void {
     const { writer } = this;
     writer.reserve(maxVarintBytes);
@@ -17,8 +17,8 @@ export class Output extends MessageOutput {
 }
 
 /**
- * Writes the length of `bytes[start + 1..end]` at `start`. One byte was left free for it; if it needs more, what follows is moved. There must
- * be room for that.
+ * Writes the length of `bytes[start + 1..end]` at `start`, where one byte was reserved. Moves the content if the length
+ * needs more; the caller must reserve space for that.
  *
  * @returns the new end
  */

@@ -1,15 +1,15 @@
-/** The wire types of Protobuf: how long a value is, so that readers can skip fields that they do not know. */
+/** Protobuf wire types. They determine a value's size, so that readers can skip unknown fields. */
 import type { ValuePlan } from "../../match/plan.ts";
 
 export const Wire = { varint: 0, fixed64: 1, delimited: 2, groupStart: 3, groupEnd: 4, fixed32: 5 } as const;
 export type Wire = (typeof Wire)[keyof typeof Wire];
 
-/** The number that stands before a field: its number and its wire type. */
+/** The tag that precedes a field: its field number and its wire type. */
 export function tagOf(number: number, wire: Wire): number {
   return ((number << 3) | wire) >>> 0;
 }
 
-/** The wire type of a value. `isGroup` counts only for messages. */
+/** The wire type of a value. `isGroup` applies only to messages. */
 export function wireTypeOf(plan: ValuePlan, isGroup = false): Wire {
   if (plan.kind === "enum") return Wire.varint;
   if (plan.kind !== "scalar") return isGroup ? Wire.groupStart : Wire.delimited;

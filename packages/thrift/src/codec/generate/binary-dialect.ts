@@ -2,7 +2,9 @@ import { asciiWriter, writeUtf8 } from "@pipit/codec/internal";
 import { WireType } from "../../protocol/wire-type.ts";
 import type { Dialect } from "./dialect.ts";
 
-/** The source text of the binary protocol. `t` is the type of a field in its upper half, and its number in the lower one. */
+/**
+ * Code templates for the binary protocol. `t` has the field type in its upper 16 bits and the field id in the lower.
+ */
 export const binaryDialect: Dialect = {
   name: "binary",
   encoderFunctions: (source) => `function Z(p,s,r){

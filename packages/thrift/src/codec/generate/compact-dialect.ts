@@ -2,7 +2,7 @@ import { lengthPrefixedWriters, varintReader, writeZigzag, writeZigzagHalves } f
 import { compactFalse, compactTrue, toCompact, WireType } from "../../protocol/wire-type.ts";
 import type { Dialect } from "./dialect.ts";
 
-/** The source text of the compact protocol. `t` is the number of a field times 16, and its type in the lowest four bits. */
+/** Code templates for the compact protocol. `t` is the field id times 16, plus the field type. */
 export const compactDialect: Dialect = {
   name: "compact",
   encoderFunctions: (source) => `${lengthPrefixedWriters(source)}
@@ -30,7 +30,7 @@ function N(p){const n=U(p);if(H!==0||n>2147483647)bad();return n;}`,
     if (type === WireType.bool) return [(id << 4) | compactTrue, (id << 4) | compactFalse];
     return [(id << 4) | toCompact(type)];
   },
-  // The type 0 ends a struct, whatever its upper bits are. It is left to the interpreter if these are set.
+  // Type 0 ends a struct whatever the upper bits are. If they are set, fall back to the interpreter.
   nextField: "h=B[p++];if(h===0)break fields;if((h&15)===0)bad();if(h>15)t=(t&-16)+h;else{t=S(p)<<4|h;p=P;}",
   skipField: (x) => `if((t&15)>2)p=${x}(B,p,E,t&15);`,
   boolField: "(t&15)===1",
@@ -59,7 +59,7 @@ function fieldHead(id: number, type: number, last: number | undefined): string {
   return step > 0 && step < 16 ? `B[p++]=${(step << 4) | type};` : `p=F(p,${last},${id},${type});`;
 }
 
-/** Elements that are booleans may have either of their types. */
+/** The condition for an element type mismatch. Boolean elements may use either boolean type. */
 function isOther(type: WireType, actual: string): string {
   if (type === WireType.bool) return `(${actual}!==${compactTrue}&&${actual}!==${compactFalse})`;
   return `${actual}!==${toCompact(type)}`;

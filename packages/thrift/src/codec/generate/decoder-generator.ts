@@ -6,11 +6,11 @@ import { fromHalves, isPlain } from "../values/integers.ts";
 import { costOf, inOrder, tableCost } from "../values/members.ts";
 import { type Dialect, isShort } from "./dialect.ts";
 
-/** Collects the functions that read the structs of a plan. */
+/** Generates the decoder functions for a struct plan. */
 export class DecoderGenerator {
   readonly source: DecoderSource = new DecoderSource();
   readonly #dialect: Dialect;
-  /** Skips a value of a type, given as the protocol writes it. */
+  /** The external that skips a value, given its protocol-specific type. */
   readonly #skip: string;
   readonly #names = new Map<StructPlan, string>();
 
@@ -38,7 +38,7 @@ export class DecoderGenerator {
     return name;
   }
 
-  /** Reads all fields into the variables `f0`, `f1` …. That of a union is `f0`, and its name is `u`. */
+  /** Emits the code that reads all fields into `f0`, `f1` …. A union uses `f0` for its value and `u` for its name. */
   #fields(plan: StructPlan): void {
     const { source } = this;
     const { nextField, keysOf } = this.#dialect;
@@ -65,7 +65,7 @@ export class DecoderGenerator {
     return boolField !== undefined && plan.kind === "scalar" && plan.wire === "bool" ? boolField : this.#value(plan);
   }
 
-  /** Adds the statements that read a value, and returns the expression for it. */
+  /** Emits the code that reads a value, and returns its expression. */
   #value(plan: ValuePlan): string {
     switch (plan.kind) {
       case "scalar":
@@ -162,13 +162,13 @@ export class DecoderGenerator {
     return map;
   }
 
-  /** Refuses a container whose elements cannot all be there. */
+  /** The statement that bails out if the rest of the input is too short for `n` elements. */
   #checkCount(n: string, ...types: readonly WireType[]): string {
     const size = types.reduce<number>((sum, type) => sum + (leastBytes[this.#dialect.name][type] as number), 0);
     return `if(!(${n}>=0&&${n}*${size}<=E-p))bad();`;
   }
 
-  /** Adds the statements that deal with absent members, and returns the expression for the value of the struct. */
+  /** Emits the code that handles absent members, and returns the expression for the decoded value. */
   #assemble({ form, members }: StructPlan): string {
     const { source } = this;
     if (form === "union") {
@@ -182,7 +182,7 @@ export class DecoderGenerator {
   }
 }
 
-/** The statement that counts what something takes in memory beyond its bytes. */
+/** The statement that deducts `cost` machine words from the memory budget. */
 function charge(cost: number): string {
   return cost > 0 ? `if((Q-=${cost})<0)bad();` : "";
 }

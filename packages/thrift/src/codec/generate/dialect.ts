@@ -16,9 +16,9 @@ import type { WireType } from "../../protocol/wire-type.ts";
  */
 export interface Dialect {
   readonly name: "binary" | "compact";
-  /** Functions for the encoder, which has `G`, `B`, `V` and `L`. Among them `Z(p,s,r)` and `Y(p,b,r)`: text and bytes with their lengths. */
+  /** The encoder's helper functions, including `Z(p,s,r)` and `Y(p,b,r)` for length-prefixed strings and bytes. */
   encoderFunctions(source: EncoderSource): string;
-  /** Writes the head of a field. `last`: the field before; undefined if that is known only as `l`. */
+  /** Writes a field header. `last` is the previous field id, or undefined if it is known only at run time, in `l`. */
   writeField(id: number, type: WireType, last: number | undefined): string;
   writeBoolField(id: number, v: string, last: number | undefined): string;
   /** Writes the boolean `v` as an element. */
@@ -27,7 +27,7 @@ export interface Dialect {
   writeInteger(wire: "i8" | "i16" | "i32", v: string): string;
   /** Writes the safe integer `v` as an `i64`. */
   writeLong(source: EncoderSource, v: string): string;
-  /** Writes the halves of an `i64` for generated code. Returns the position after them. */
+  /** Writes an `i64` from its 32-bit halves, at run time. Returns the end position. */
   putHalves(bytes: Uint8Array, view: DataView, start: number, low: number, high: number): number;
   writeDouble(v: string): string;
   writeListHead(type: WireType, count: string): string;
@@ -35,28 +35,28 @@ export interface Dialect {
 
   /** Functions for the decoder. */
   readonly decoderFunctions: string;
-  /** The values of `t` for a field: two for booleans of the compact protocol. `undefined` is the beginning of a struct. */
+  /** The values of `t` that identify a field. A boolean field has two in the compact protocol. */
   keysOf(id: number, type: WireType): readonly number[];
-  /** Reads the head of the next field into `t`. Leaves the loop `fields` at the end of the struct. */
+  /** Reads the next field header into `t`. Breaks out of the label `fields` at the end of the struct. */
   readonly nextField: string;
-  /** Skips the value of the field with this `t`. `x` is the external that skips a value of a type at a position. */
+  /** Skips the value of the field `t`. `x` is the external that skips a value of a given type. */
   skipField(x: string): string;
-  /** The expression for the field `t`, which is a boolean; `undefined` if its value follows. */
+  /** The value of the boolean field `t`, if the header contains it. `undefined` if the value follows the header. */
   readonly boolField: string | undefined;
   readonly readBool: string;
-  /** Reads into the variable `x`, which is declared here. */
+  /** Declares the variable `x`, and reads an integer into it. */
   readInteger(wire: "i8" | "i16" | "i32", x: string): string;
-  /** Reads an `i64` into the variable `x`. `join`: the external that makes the value of its halves. `isNumber`: it may also be taken as it is. */
+  /** Reads an `i64` into `x`. The external `join` converts its halves; with `isNumber`, small values skip `join`. */
   readLong(x: string, join: string, isNumber: boolean): string;
   readDouble(x: string): string;
-  /** Reads the length of text or bytes. It is checked by the caller. */
+  /** Reads the length of a string or binary value. The caller checks it. */
   readLength(n: string): string;
-  /** Reads the head of a list or set, and checks the type of its items if it has any. */
+  /** Reads a list or set header, and checks the element type unless the container is empty. */
   readListHead(type: WireType, n: string): string;
   readMapHead(key: WireType, value: WireType, n: string): string;
 }
 
-/** Integers of 32 bits or less. */
+/** Whether `wire` is an integer type of at most 32 bits. */
 export function isShort(wire: ScalarPlan["wire"]): wire is "i8" | "i16" | "i32" {
   return wire === "i8" || wire === "i16" || wire === "i32";
 }

@@ -6,10 +6,10 @@ import { isPlain, toWireInteger } from "../values/integers.ts";
 import { inOrder } from "../values/members.ts";
 import { type Dialect, isShort } from "./dialect.ts";
 
-/** Most bytes that a field takes with its head, without those that reserve memory themselves. */
+/** The maximum size of a field and its header, excluding contents that reserve their own space. */
 const mostFieldBytes = 20;
 
-/** Collects the functions that write the structs of a plan. */
+/** Generates the encoder functions for a struct plan. */
 export class EncoderGenerator {
   readonly source: EncoderSource = new EncoderSource();
   readonly #dialect: Dialect;
@@ -41,7 +41,7 @@ export class EncoderGenerator {
   #members(plan: StructPlan): void {
     const { source } = this;
     const values = source.bindMembers(plan.form, plan.members);
-    // The field before the next one, as long as it is sure to be there.
+    // The previous field id, if that field is always written.
     let last: number | undefined = 0;
     const isSure = plan.members.every((member) => !isAbsent(member, undefined) && !isAbsent(member, null));
     if (!isSure) source.line("let l=0;");

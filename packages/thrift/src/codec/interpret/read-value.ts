@@ -15,7 +15,7 @@ import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isInteger } from "../values/integers.ts";
 import { byId, costOf, enumTables, layoutOf, tableCost } from "../values/members.ts";
 
-/** A field that the plan does not have. */
+/** The lookup result for an unknown field. */
 const unknown = { member: undefined, index: -1 } as const;
 
 /** Reads a struct. */
@@ -30,7 +30,7 @@ export function readStruct(from: Input, plan: StructPlan): unknown {
   while (from.nextField()) {
     const { fieldId, fieldType } = from;
     const { member, index } = known.get(fieldId) ?? unknown;
-    // As for all implementations, a field with another type than expected is an unknown one.
+    // As in other Thrift implementations, a field with an unexpected type is treated as unknown.
     if (member === undefined || wireTypeOf(member.value) !== fieldType) from.skipField();
     else {
       try {
@@ -54,7 +54,7 @@ function unionOf({ name, members }: StructPlan, index: number, parts: readonly u
   return fail("variant", `${name} has none of ${members.map((one) => one.name).join(", ")}`);
 }
 
-/** Makes the value of a struct from those of its members. */
+/** Fills in absent members, and builds the struct's value. */
 function assemble(plan: StructPlan, parts: unknown[]): unknown {
   plan.members.forEach((member, i) => {
     if (parts[i] !== undefined) return;
@@ -114,7 +114,7 @@ function readEnum(from: Input, plan: EnumPlan): string {
   return names.get(number) ?? plan.fallback ?? fail("variant", `${number} is none of ${[...names.keys()].join(", ")}`);
 }
 
-/** Refuses elements of another type than the `.thrift` has. An empty container may name any. */
+/** Throws if the element type differs from the `.thrift` file. An empty container may declare any type. */
 function checkType(from: Input, actual: WireType, plan: ValuePlan): void {
   const wanted = wireTypeOf(plan);
   if (from.count > 0 && actual !== wanted) {
@@ -148,7 +148,7 @@ function readMap(from: Input, { key: keyPlan, value: valuePlan, container }: Map
     const key = readValue(from, keyPlan);
     try {
       const value = readValue(from, valuePlan);
-      // The last value of a key counts.
+      // The last value for a key wins.
       if (container === "map") map.set(key, value);
       else setOwn(record, key as string, value);
     } catch (error) {

@@ -11,7 +11,7 @@ import {
 import type { ScalarPlan, ScalarType } from "../../match/plan.ts";
 import { memoize } from "./memoize.ts";
 
-/** The integers of a `.thrift`. */
+/** The Thrift integer types. */
 export type WireInteger = "i8" | "i16" | "i32" | "i64";
 
 export function isInteger(wire: ScalarPlan["wire"]): wire is WireInteger {

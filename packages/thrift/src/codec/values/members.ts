@@ -1,20 +1,20 @@
-/** What both ways to encode and decode need to know of the members of a struct. */
+/** Cached facts about a struct's members, shared by the interpreter and the code generator. */
 import { MemberLayout, tablesOf } from "@pipit/codec/internal";
 import type { EnumPlan, MemberPlan, StructPlan } from "../../match/plan.ts";
 import { memoize } from "./memoize.ts";
 
-/** A member, and its place in the plan. */
+/** A member and its index in the plan. */
 export interface Placed {
   readonly member: MemberPlan;
   readonly index: number;
 }
 
-/** The members in the order in which they are written: that of their numbers. */
+/** The members sorted by field id, which is the write order. */
 export const inOrder: (plan: StructPlan) => readonly Placed[] = /* @__PURE__ */ memoize(({ members }) =>
   members.map((member, index) => ({ member, index })).sort((a, b) => a.member.id - b.member.id),
 );
 
-/** The members by their numbers. */
+/** The members by field id. */
 export const byId: (plan: StructPlan) => ReadonlyMap<number, Placed> = /* @__PURE__ */ memoize(
   (plan) => new Map(inOrder(plan).map((placed) => [placed.member.id, placed])),
 );
@@ -30,12 +30,12 @@ export const enumTables: (plan: EnumPlan) => ReturnType<typeof tablesOf> = /* @_
 /** Converts between a struct's contract value and its member values. */
 export const layoutOf: (plan: StructPlan) => MemberLayout = /* @__PURE__ */ memoize((plan) => new MemberLayout(plan));
 
-/** How many machine words a struct without any field takes, beyond an empty object: a struct of one byte may have many members. */
+/** The machine words that the absent members of a struct take. A one-byte struct may have many members. */
 export const costOf: (plan: StructPlan) => number = /* @__PURE__ */ memoize(({ members }) =>
   members.reduce((sum, { absent, makeDefault }) => {
     return sum + (makeDefault !== undefined ? 8 : absent === "null" ? 1 : 0);
   }, 0),
 );
 
-/** How many machine words an empty `Map` or `Set` takes. V8 makes a table for each. */
+/** The machine words of an empty `Map` or `Set`, for which V8 allocates a hash table. */
 export const tableCost = 24;

@@ -1,4 +1,4 @@
-/** A function that computes its result only once for each object. */
+/** Caches the result of `compute` for each object. */
 export function memoize<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const known = new WeakMap<K, V>();
   return (key) => {
