@@ -41,14 +41,13 @@ export function precompiled<C extends { readonly "~def": Declaration }>(codec: C
   const fingerprint = shortHash(source);
   if (module.fingerprint !== fingerprint) {
     throw new TypeError(
-      `precompiled takes the module of code ${fingerprint}, got that of ${module.fingerprint}: build it again`,
+      `precompiled module has fingerprint ${module.fingerprint}, expected ${fingerprint}: build it again`,
     );
   }
   return withCompiledCode<C>(def, plan, (module.create as unknown as Factory)(externals));
 }
 
 function generateProgram(plan: Plan): Program {
-  if (plan.foreign)
-    throw new TypeError("compileToSource takes a codec declared here, got one of a schema from elsewhere");
+  if (plan.foreign) throw new TypeError("compileToSource cannot compile a codec from codecFromSchema");
   return generate(plan);
 }

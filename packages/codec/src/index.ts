@@ -25,7 +25,7 @@ export { codecFromSchema } from "./schemas/codec-from-schema.ts";
 export { type JsonSchema, toJsonSchema } from "./schemas/json-schema.ts";
 export { type HasDef, type Readable, readerOf } from "./schemas/reader-of.ts";
 
-// For libraries that build on this one: buffers, schemas as data, types.
+// For libraries that build on this package: buffers, schemas as data, types.
 export type { ArrayCodec, ArrayTypes, SetCodec, SetTypes } from "./kinds/array.ts";
 export type { EnumerationCodec } from "./kinds/enumeration.ts";
 export type { LazyCodec, LazyTypes } from "./kinds/lazy.ts";

@@ -121,7 +121,7 @@ const refused: readonly (readonly [string, AnyCodec, unknown, string, RegExp])[]
     set(string),
     new Set(["\ud800", "\ud801"]),
     "type",
-    /that differ when/,
+    /would be equal after decoding/,
   ],
   ["an invalid date", date, new Date(Number.NaN), "range", /expected date, got an invalid Date/],
   ["a number for a date", date, 5, "type", /expected date, got number 5/],

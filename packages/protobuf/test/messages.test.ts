@@ -80,7 +80,7 @@ for (const compile of ways) {
     refused(() => codec.encode({ lines: {}, name: "" }), "$.lines: expected array, got object");
     refused(() => codec.decode(bytes("0a02 0801")), "$.lines[0].at: is missing");
     refused(() => codec.decode(bytes("1203 61ff62")), "$.name: expected UTF-8");
-    refused(() => codec.decode(bytes("1205 6162")), "$.name: the bytes end inside the value");
+    refused(() => codec.decode(bytes("1205 6162")), "$.name: unexpected end of input");
   });
 
   test(`${how}: a writer keeps what was in it, and its position after an error`, () => {

@@ -113,9 +113,11 @@ test("a contract says what the other numbers of a closed enum are: its fallback,
   const decode = (kind: AnyCodec, ...bytes: number[]): unknown =>
     protobuf(struct({ kind }), closedEnum, "Box").decode(Uint8Array.from(bytes));
   assert.deepEqual(decode(enumeration(["none", "small"], { fallback: "none" }), 8, 5), { kind: "none" });
-  assert.throws(() => decode(AnyKind, 8, 5), { message: "$.kind: is missing, or none of none, small, large" });
+  assert.throws(() => decode(AnyKind, 8, 5), { message: "$.kind: is missing, or not one of none, small, large" });
   // The .proto has this one.
-  assert.throws(() => decode(enumeration(["none", "small"]), 8, 2), { message: "$.kind: 2 is none of none, small" });
+  assert.throws(() => decode(enumeration(["none", "small"]), 8, 2), {
+    message: "$.kind: enum number 2 is not one of none, small",
+  });
 });
 
 /** Decodes 30 times: the first ones are interpreted, and then code is generated. */

@@ -37,10 +37,10 @@ const refusals: readonly {
     type: p.u32,
     field: "int32 x",
     value: 2 ** 31,
-    message: "$.x: expected int32, as the .proto has it, got number 2147483648",
+    message: "$.x: expected int32 (the .proto type), got number 2147483648",
   },
   { type: p.u32, field: "int32 x", bytes: "08ffffffffffffffffff01", message: "$.x: expected u32, got -1" },
-  { type: p.i32, field: "uint64 x", value: -1, message: "$.x: expected uint64, as the .proto has it, got number -1" },
+  { type: p.i32, field: "uint64 x", value: -1, message: "$.x: expected uint64 (the .proto type), got number -1" },
   { type: p.int, field: "int64 x", value: 2 ** 53, message: "$.x: expected int, got number 9007199254740992" },
   { type: p.int, field: "int64 x", bytes: "08808080808080808001", message: "$.x: expected int, got 72057594037927936" },
   {
@@ -54,7 +54,7 @@ const refusals: readonly {
     type: p.u64,
     field: "int64 x",
     value: 2n ** 63n,
-    message: "$.x: expected int64, as the .proto has it, got bigint 9223372036854775808",
+    message: "$.x: expected int64 (the .proto type), got bigint 9223372036854775808",
   },
   {
     type: p.i64,
@@ -70,14 +70,14 @@ const refusals: readonly {
     field: "E x",
     others: "enum E { NONE = 0; OPEN = 1; PAID = 2; SENT = 3; }",
     bytes: "0803",
-    message: "$.x: 3 is none of open, paid",
+    message: "$.x: enum number 3 is not one of open, paid",
   },
   {
     type: p.enumeration(["open", "paid"]),
     field: "E x",
     others: "enum E { NONE = 0; OPEN = 1; PAID = 2; }",
     bytes: "",
-    message: "$.x: 0 is none of open, paid",
+    message: "$.x: enum number 0 is not one of open, paid",
   },
   {
     type: p.date,

@@ -84,7 +84,7 @@ export function classNameOf(value: unknown): string {
 export function describeValue(value: unknown): string {
   if (value === null || typeof value === "boolean") return String(value);
   if (typeof value === "string") return `string ${quote(value, 40)}`;
-  if (typeof value === "bigint" && BigInt.asIntN(128, value) !== value) return "a bigint past 128 bits";
+  if (typeof value === "bigint" && BigInt.asIntN(128, value) !== value) return "a bigint over 128 bits";
   if (typeof value === "number" || typeof value === "bigint")
     return `${typeof value} ${Object.is(value, -0) ? "-0" : value}`;
   if (Array.isArray(value)) return `array of ${value.length}`;

@@ -43,7 +43,7 @@ export function expectedNumber(what: string, value: unknown): never {
 
 /** Throws a `truncated` fault: the input ends too early. */
 export function failTruncated(): never {
-  fail("truncated", "the bytes end inside the value");
+  fail("truncated", "unexpected end of input");
 }
 
 /** Adds a segment to an error's path, and returns the error for rethrowing. */
@@ -71,7 +71,7 @@ function toFault(error: unknown): Fault {
   if (error instanceof RangeError && /call stack/i.test(error.message)) {
     return new Fault("depth", "nested deeper than the stack allows");
   }
-  const fault = new Fault("getter", "the value threw while it was read");
+  const fault = new Fault("getter", "a getter of the value threw");
   fault.cause = error;
   return fault;
 }

@@ -18,13 +18,13 @@ function heavyValuesIn(size: number): number {
   return Math.max(minHeavyValues, Math.floor(size / bytesPerHeavyValue));
 }
 
-function refuse(): never {
-  fail("limit", "more byte strings, typed arrays, Maps and Sets than the message's size allows");
+function reject(): never {
+  fail("limit", "too many byte strings, typed arrays, Maps and Sets for the message size");
 }
 
 /** Counts a heavy value. Call it before the value is created or written. */
 export function countHeavyValue(): void {
-  if (++seen.count > seen.stop) refuse();
+  if (++seen.count > seen.stop) reject();
 }
 
 /** The current count, for {@link checkHeavyValues} and {@link recountHeavyValues}. */
@@ -44,7 +44,7 @@ export function hadTooManyHeavyValues(): boolean {
 
 /** Throws if the message just written has too many heavy values. `before` is the count at its start. */
 export function checkHeavyValues(before: number, size: number): void {
-  if (size > minHeavyValues && seen.count - before > heavyValuesIn(size)) refuse();
+  if (size > minHeavyValues && seen.count - before > heavyValuesIn(size)) reject();
 }
 
 /** Sets the limit for a message. Returns the previous limit for {@link endHeavyValues}, because decodes can nest. */

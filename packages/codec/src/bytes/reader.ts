@@ -36,7 +36,7 @@ export class Reader {
    */
   reset(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     if (!(start >= 0 && start <= end && end <= bytes.length)) {
-      throw new RangeError(`Reader window ${start}..${end} lies outside ${bytes.length} bytes`);
+      throw new RangeError(`Reader window ${start}..${end} is outside ${bytes.length} bytes`);
     }
     const view = this.view as DataView | undefined;
     if (view?.buffer !== bytes.buffer || view.byteOffset !== bytes.byteOffset || view.byteLength !== bytes.byteLength) {

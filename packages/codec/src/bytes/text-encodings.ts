@@ -53,7 +53,7 @@ export function wellFormed(text: string): string {
 }
 
 /** Throws if `text` contains a lone surrogate. */
-export function refuseLoneSurrogates(text: string): void {
+export function rejectLoneSurrogates(text: string): void {
   if (wellFormed(text) !== text) fail("text", "expected text, got a lone surrogate");
 }
 
@@ -99,7 +99,7 @@ export function readUtf16(bytes: Uint8Array, view: DataView, start: number, end:
  * Throws if UTF-16 text contains a lone surrogate. Surrogates have their two top bits set (U+C000 and up), which is
  * rare and cheap to test in the bytes, two code units at a time. Only text with such a unit is checked as a string.
  */
-export function refuseLoneSurrogatesUtf16(view: DataView, start: number, end: number, text: string): void {
+export function rejectLoneSurrogatesUtf16(view: DataView, start: number, end: number, text: string): void {
   let upperBits = 0;
   let pos = start;
   let pair = 0;
@@ -122,7 +122,7 @@ export function refuseLoneSurrogatesUtf16(view: DataView, start: number, end: nu
     upperBits |= pair & (pair << 1);
   }
   for (; pos < end; pos += 2) if (view.getUint16(pos, true) >= 0xc000) upperBits = -1;
-  if ((upperBits & 0x80008000) !== 0) refuseLoneSurrogates(text);
+  if ((upperBits & 0x80008000) !== 0) rejectLoneSurrogates(text);
 }
 
 /** Decodes `bytes[start..end]` as UTF-8. Throws if it is invalid. */

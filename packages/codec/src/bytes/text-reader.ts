@@ -1,7 +1,7 @@
 /** Reads the text sections at the end of a message (docs/codec-format.md, section 5). */
 import { fail, failTruncated } from "./fault.ts";
 import { viewOf } from "./reader.ts";
-import { readLatin1, readUtf8, readUtf16, refuseLoneSurrogatesUtf16 } from "./text-encodings.ts";
+import { readLatin1, readUtf8, readUtf16, rejectLoneSurrogatesUtf16 } from "./text-encodings.ts";
 
 /** Narrow text is decoded in pages of this size, and strings are sliced from them. A slice keeps its page alive. */
 const pageBytes = 4096;
@@ -72,7 +72,7 @@ export class TextReader {
       const wide = this.#readLengthBackwards(start, this.#lengthStart);
       const size = Math.floor(wide / 2);
       this.#utf16 = wide % 2 === 1;
-      if (size === 0 || (this.#utf16 && size % 2 === 1)) fail("malformed", "wide text of impossible size");
+      if (size === 0 || (this.#utf16 && size % 2 === 1)) fail("malformed", "invalid wide text section size");
       this.#wideEnd = this.#lengthStart;
       this.#wideStart = this.#lengthStart - size;
     }
@@ -95,7 +95,7 @@ export class TextReader {
         return value;
       }
     }
-    fail("malformed", "text length past its bounds");
+    fail("malformed", "text length too large");
   }
 
   /** Takes the next string, of `units` UTF-16 units, from the narrow or the wide text. */
@@ -149,13 +149,13 @@ export class TextReader {
     if (!this.#utf16) return readUtf8(bytes, start, end);
     const view = this.#view ?? viewOf(bytes);
     const text = readUtf16(bytes, view, start, end);
-    refuseLoneSurrogatesUtf16(view, start, end, text);
+    rejectLoneSurrogatesUtf16(view, start, end, text);
     return text;
   }
 
   /** Finishes the message. Throws if any text is unconsumed. */
   close(): void {
-    if (this.start !== this.end) fail("trailing", "text is left over that no string took");
+    if (this.start !== this.end) fail("trailing", "unused bytes in the text section");
     this.closeWide();
   }
 
@@ -165,7 +165,7 @@ export class TextReader {
     // Compiled code reuses its reader, which would otherwise keep the message in memory.
     this.#bytes = this.#view = this.#wide = undefined as never;
     if (this.#wideStart !== this.#wideEnd && taken !== this.#wideTaken) {
-      fail("trailing", "wide text is left over that no string took");
+      fail("trailing", "unused bytes in the wide text section");
     }
   }
 }

@@ -5,8 +5,8 @@
  * *Narrow* text has no character above U+00FF; *wide* text has at least one. A *unit* is a UTF-16 code unit.
  */
 import {
-  refuseLoneSurrogates,
-  refuseLoneSurrogatesUtf16,
+  rejectLoneSurrogates,
+  rejectLoneSurrogatesUtf16,
   writeLatin1,
   writeUtf8,
   writeUtf16,
@@ -55,7 +55,7 @@ function writeWide(writer: Writer, start: number, strings: readonly string[], na
     length += each.length;
     // The lone surrogate check runs on the joined text, where halves from two strings could form a pair. So reject a
     // string that starts with a low surrogate here.
-    if ((each.charCodeAt(0) & 0xfc00) === 0xdc00) refuseLoneSurrogates(each);
+    if ((each.charCodeAt(0) & 0xfc00) === 0xdc00) rejectLoneSurrogates(each);
   }
   const isShort = length < sampleUnits;
   const wide = isShort ? "" : joinStrings(strings);
@@ -68,14 +68,14 @@ function writeWide(writer: Writer, start: number, strings: readonly string[], na
     size = writeShortWide(bytes, start, strings);
     utf16 = size === 0;
   } else if (!utf16) {
-    refuseLoneSurrogates(wide);
+    rejectLoneSurrogates(wide);
     size = writeUtf8(bytes, start, wide);
   }
   if (utf16) {
     size = length * 2;
     const text = wide || joinStrings(strings);
     writeUtf16(bytes, view, start, text);
-    refuseLoneSurrogatesUtf16(view, start, start + size, text);
+    rejectLoneSurrogatesUtf16(view, start, start + size, text);
   }
   const pos = writeLengthBackwards(bytes, start + size, size, utf16 ? 1 : 0);
   return writeLengthBackwards(bytes, pos, narrowUnits, 1);
@@ -111,7 +111,7 @@ function writeShortWide(bytes: Uint8Array, start: number, strings: readonly stri
           saved++;
         } else {
           const lower = text.charCodeAt(++i);
-          if (unit > 0xdbff || (lower & 0xfc00) !== 0xdc00) refuseLoneSurrogates(text);
+          if (unit > 0xdbff || (lower & 0xfc00) !== 0xdc00) rejectLoneSurrogates(text);
           const point = (unit << 10) + lower - 0x35fdc00;
           bytes[pos] = 0xf0 | (point >> 18);
           bytes[pos + 1] = 0x80 | ((point >> 12) & 63);

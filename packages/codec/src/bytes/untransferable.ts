@@ -29,7 +29,7 @@ function findMark(): ((memory: object) => void) | null {
   try {
     found(probe);
   } catch {
-    return null; // The platform has only the name of the function.
+    return null; // The function is only a stub on this platform.
   }
   try {
     structuredClone(probe, { transfer: [probe] });

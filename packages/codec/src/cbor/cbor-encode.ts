@@ -21,7 +21,7 @@ import { countHeavyValue } from "../bytes/heavy-values.ts";
 import { scratchBigints, scratchHalves } from "../lists/list-pairs.ts";
 import { valuesPerCall } from "../lists/lists.ts";
 import { readLatin1 } from "../bytes/text-encodings.ts";
-import { isBytes, refuseMerged, sentText } from "../engine/values.ts";
+import { isBytes, rejectCollisions, decodedText } from "../engine/values.ts";
 import { appendBytes, type Writer } from "../bytes/writer.ts";
 
 /** Options of {@link encodeCbor}. */
@@ -45,13 +45,10 @@ const majorMap = 0xa0;
 const majorTag = 0xc0;
 const majorSimple = 0xe0;
 
-/*
- * State of the current call of `encodeCbor`. A getter of the value may call it again: the inner call restores these
- * variables when it ends.
- */
+// The state of the current `encodeCbor` call. A getter may re-enter it; the inner call restores these variables.
 let writer: Writer;
 let deterministic = false;
-let asksToJson = true;
+let usesToJson = true;
 /** Whether `Object.prototype` has enumerable properties, which must not be encoded as fields of every object. */
 let prototypeHasKeys = false;
 /** The object that exceeded the depth limit. */
@@ -71,10 +68,10 @@ let cyclePath: string[] | undefined;
  */
 export function encodeCbor(target: Writer, value: unknown, options?: CborEncodeOptions): void {
   const start = target.pos;
-  const outer = [writer, deterministic, asksToJson, prototypeHasKeys, deepest, cyclePath] as const;
+  const outer = [writer, deterministic, usesToJson, prototypeHasKeys, deepest, cyclePath] as const;
   writer = target;
   deterministic = options?.deterministic === true;
-  asksToJson = options?.toJSON !== false;
+  usesToJson = options?.toJSON !== false;
   prototypeHasKeys = hasEnumerable(Object.prototype);
   deepest = cyclePath = undefined;
   try {
@@ -83,7 +80,7 @@ export function encodeCbor(target: Writer, value: unknown, options?: CborEncodeO
     target.pos = start;
     throw toCodecError(error);
   } finally {
-    [writer, deterministic, asksToJson, prototypeHasKeys, deepest, cyclePath] = outer;
+    [writer, deterministic, usesToJson, prototypeHasKeys, deepest, cyclePath] = outer;
   }
 }
 
@@ -114,7 +111,7 @@ function writeItem(value: unknown, depth: number, node: KeyNode): void {
     case "object":
       return value === null ? writeHead(writer, majorSimple, 22) : writeObject(value, depth, node);
     default:
-      return expected("data", value);
+      return expected("a serializable value", value);
   }
 }
 
@@ -144,7 +141,7 @@ function writeObject(value: object, depth: number, node: KeyNode): void {
     case "Set": {
       const elements = [...(value as Set<unknown>)];
       writeHead(writer, majorTag, tagSet);
-      refuseMerged(asksToJson ? sentForm : sentPrimitive, elements);
+      rejectCollisions(usesToJson ? decodedForm : decodedPrimitive, elements);
       return writeArray(elements, depth, node, value);
     }
   }
@@ -160,12 +157,12 @@ function writeObject(value: object, depth: number, node: KeyNode): void {
 /** Returns the object's `toJSON` method, if it has one and the `toJSON` option is on. */
 function toJsonOf(value: object): (() => unknown) | undefined {
   const { toJSON } = value as { readonly toJSON?: unknown };
-  return asksToJson && typeof toJSON === "function" ? (toJSON as () => unknown) : undefined;
+  return usesToJson && typeof toJSON === "function" ? (toJSON as () => unknown) : undefined;
 }
 
 /** Writes the result of `toJSON`, for library types such as ids and amounts, whose own fields are private. */
 function writeJson(value: object, depth: number, node: KeyNode): void {
-  const toJson = toJsonOf(value) ?? expected("data", value);
+  const toJson = toJsonOf(value) ?? expected("a serializable value", value);
   const data = toJson.call(value);
   if (data === value) return writeFields(value, depth, node, true);
   // The result may have a `toJSON` too, so the depth limit must apply.
@@ -174,17 +171,17 @@ function writeJson(value: object, depth: number, node: KeyNode): void {
 }
 
 /** Returns a primitive as it would be decoded. CBOR encodes the number 1 and the bigint 1n identically. */
-export function sentPrimitive(value: unknown): unknown {
+export function decodedPrimitive(value: unknown): unknown {
   if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : value;
-  return sentText(value);
+  return decodedText(value);
 }
 
-/** Like {@link sentPrimitive}, but applies `toJSON` to objects. Used to detect colliding keys and set elements. */
-export function sentForm(value: unknown): unknown {
-  if (typeof value !== "object" || value === null) return sentPrimitive(value);
+/** Like {@link decodedPrimitive}, but applies `toJSON` to objects. Used to detect colliding keys and set elements. */
+export function decodedForm(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return decodedPrimitive(value);
   // Dates and buffers have a `toJSON`, but use their native CBOR encoding.
   const toJson = value instanceof Date || ArrayBuffer.isView(value) ? undefined : toJsonOf(value);
-  return toJson === undefined ? value : sentPrimitive(toJson.call(value));
+  return toJson === undefined ? value : decodedPrimitive(toJson.call(value));
 }
 
 /** @param container the array or `Set` that holds the values, for cycle detection */
@@ -232,7 +229,7 @@ function writeFields(value: object, depth: number, node: KeyNode, inherits: bool
       // The most frequent types first, without the call of `writeItem`.
       if (typeof field === "string") writeText(out, field);
       else if (typeof field === "number") writeNumber(field);
-      else if (typeof field === "function" && key === "toJSON" && asksToJson) {
+      else if (typeof field === "function" && key === "toJSON" && usesToJson) {
         out.pos = head;
         return writeJson(value, depth, node);
       } else writeItem(field, depth - 1, at ?? node);
@@ -267,7 +264,7 @@ function writeEntries(entries: readonly (readonly unknown[])[], value: object, d
   } catch (error) {
     throw addToPath(error, typeof key === "string" ? fieldSegment(key) : `[${describeValue(key)}]`, value);
   }
-  if (new Set(written.map(({ id }) => id)).size < written.length) fail("type", "expected keys that differ in CBOR too");
+  if (new Set(written.map(({ id }) => id)).size < written.length) fail("type", "distinct keys would be equal in CBOR");
   if (!deterministic) return;
   const copy = new Uint8Array(writer.bytes.subarray(first, writer.pos));
   written.sort((a, b) => (a.id < b.id ? -1 : 1));

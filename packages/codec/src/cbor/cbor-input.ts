@@ -1,4 +1,4 @@
-/* oxlint-disable import/no-mutable-exports -- the whole decoder reads these variables, but only the functions below set them */
+/* oxlint-disable import/no-mutable-exports -- the decoder reads these variables; only this file sets them */
 /**
  * The state of the CBOR decoder. Decoding never calls user code, so only one message is decoded at a time and the state
  * can live in module variables, which need not be passed around and minify to one letter.
@@ -75,14 +75,14 @@ export function expected(what: string, at: number, code: CodecErrorCode = "malfo
 
 /** Returns the position after the next `count` bytes. Throws if the message is shorter. */
 export function positionAfter(count: number): number {
-  if (count > end - pos) fail("truncated", "the bytes end inside the value", pos);
+  if (count > end - pos) fail("truncated", "unexpected end of input", pos);
   return pos + count;
 }
 
 /** Reads the argument of a head: an integer of up to 64 bits. */
 export function readArgument(info: number, at: number): number | bigint {
   if (info < 24) return info;
-  if (info > 27) expected("an item, got a reserved head", at);
+  if (info > 27) expected("a CBOR item, got a reserved initial byte", at);
   const start = pos;
   pos = positionAfter(1 << (info - 24));
   if (info === 24) return bytes[start]!;

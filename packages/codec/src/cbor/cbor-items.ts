@@ -59,7 +59,7 @@ import { readLatin1 } from "../bytes/text-encodings.ts";
 const longArray = 16;
 /** Arrays up to this length are created as literals. */
 const tinyArray = 4;
-/** Sets of major types, with one bit for each. */
+/** Bit masks of CBOR major types, with one bit per type. */
 const isNumber = 0b1000_0011;
 const isBytes = 0b100;
 const isText = 0b1000;
@@ -125,7 +125,7 @@ function readSimple(info: number, at: number): unknown {
     case 23:
       return undefined;
     case 31:
-      expected("an item, got a break", at);
+      expected("a CBOR item, got a break code", at);
   }
   const start = pos;
   // Reading a float as an integer first performs the bounds check.
@@ -138,7 +138,7 @@ function readSimple(info: number, at: number): unknown {
     case 27:
       return view.getFloat64(start);
   }
-  if (info === 24 && (bits as number) < 32) expected("the shortest simple value", at);
+  if (info === 24 && (bits as number) < 32) expected("a simple value in its shortest encoding", at);
   return new Simple(bits as number);
 }
 
@@ -300,17 +300,17 @@ function readEntries(
     }
     values.push(readValue(key, isLearning ? places[places.length - 1]! : otherPlace));
   }
-  if (new Set(objectKeys).size < objectKeys.length) expected("different keys", first);
+  if (new Set(objectKeys).size < objectKeys.length) expected("unique keys", first);
   if (!isPlain) {
     const map = new Map(keys.map((key, i) => [key, values[i]]));
-    return map.size < keys.length ? expected("different keys", first) : map;
+    return map.size < keys.length ? expected("unique keys", first) : map;
   }
   const isLarge = keys.length > maxShapeKeys;
   // V8 creates prototype-less objects as hash tables, which is several times as fast for many keys.
   const object: Record<string, unknown> = isLarge ? Object.create(null) : {};
   for (let i = 0; i < keys.length; i++) {
     const key = keys[i] as string;
-    if (key in object && Object.hasOwn(object, key)) expected(`different keys, got ${describeValue(key)} twice`, first);
+    if (key in object && Object.hasOwn(object, key)) expected(`unique keys, got ${describeValue(key)} twice`, first);
     setOwn(object, key, values[i]);
   }
   if (isLarge) Object.setPrototypeOf(object, Object.prototype);
@@ -342,7 +342,7 @@ function readTag(info: number, at: number, place: Place): unknown {
     case tagSet: {
       const values = readTagContent(isArray, "an array", place) as unknown[];
       const set = new Set(values);
-      return set.size < values.length ? expected("different elements", start) : set;
+      return set.size < values.length ? expected("unique set elements", start) : set;
     }
     case tagMap:
       checkMajorType(isMap, "a map");
@@ -352,7 +352,10 @@ function readTag(info: number, at: number, place: Place): unknown {
   const kind = Number(number) - tagTypedArray;
   if (isTypedArray(kind)) {
     const elements = readTagContent(isBytes, "bytes", place) as Uint8Array;
-    return toTypedArray(elements, kind, views) ?? expected("whole elements", start);
+    return (
+      toTypedArray(elements, kind, views) ??
+      expected("a typed array size that is a multiple of the element size", start)
+    );
   }
   enter(at);
   const value = readItem(place);

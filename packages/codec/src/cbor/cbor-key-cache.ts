@@ -5,7 +5,7 @@ const pairCount = 2048;
 /** Size of a slot in 32-bit words, for a head of one byte and up to 23 bytes of text. */
 const wordsPerSlot = 6;
 
-/** The bytes of the keys, as words. */
+/** The encoded bytes of the cached keys, as 32-bit words. */
 let slotWords: Int32Array | undefined;
 const slotTexts: string[] = [];
 /** Which slot of a pair the next new key replaces. */

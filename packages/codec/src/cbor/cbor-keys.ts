@@ -24,9 +24,9 @@ export interface KeyNode {
   readonly size: number;
   /** The key's position in its object, starting at 1. The start node has 0. */
   readonly depth: number;
-  /** The key that followed this one last time. */
+  /** The key that most recently followed this key. */
   next: KeyNode | undefined;
-  /** All keys that have followed this one. */
+  /** All keys that have followed this key. */
   branches: Map<string, KeyNode> | undefined;
   /** The start node for objects nested under this key. */
   inner: KeyNode | undefined;

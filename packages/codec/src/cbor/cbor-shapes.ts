@@ -181,7 +181,8 @@ export function countUse(shape: Shape, decoding: Decoding): void {
   const keysAndPlaces = shape.keys.flatMap((key, i) => [key, shape.places[i]]);
   try {
     // The numbered comment makes each source unique. V8 would otherwise share type feedback between equal sources.
-    const source = `const{itemAt:I,getPos:G,setPos:S,shaped:X}=D;return[x=>({${madeMembers}}),(p,b,v,e,q)=>{${statements}S(p);return{${readMembers}}}]//${compiledCount++}`;
+    const functions = `x=>({${madeMembers}}),(p,b,v,e,q)=>{${statements}S(p);return{${readMembers}}}`;
+    const source = `const{itemAt:I,getPos:G,setPos:S,shaped:X}=D;return[${functions}]//${compiledCount++}`;
     [shape.make, shape.read] = new Function(...names, source)(decoding, shape, ...keysAndPlaces);
   } catch {
     canCompile = false;

@@ -80,7 +80,7 @@ function readChunkLength(major: number): number {
   const at = pos;
   seek(positionAfter(1));
   const head = bytes[at]!;
-  if (head >> 5 !== major || head % 32 === 31) expected("a chunk of the same string", at);
+  if (head >> 5 !== major || head % 32 === 31) expected("a definite-length chunk of the same string type", at);
   return readLength(head & 31, at, 1);
 }
 

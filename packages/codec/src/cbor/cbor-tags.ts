@@ -9,7 +9,7 @@ export const tagNegativeBignum = 3;
 export const tagSet = 258;
 /** A map whose keys may be of any type. It is decoded to a `Map` even if all keys are text. */
 export const tagMap = 259;
-/** Only marks the content as CBOR (RFC 8949 section 3.4.6). */
+/** A tag that only marks its content as CBOR (RFC 8949 section 3.4.6). */
 export const tagSelfDescribed = 55799;
 /** The first typed array tag, of 64 to 87 (RFC 8746 section 2). The lower five bits encode the element type. */
 export const tagTypedArray = 64;

@@ -1,4 +1,4 @@
-import { refuseLoneSurrogates, writeUtf8 } from "../bytes/text-encodings.ts";
+import { rejectLoneSurrogates, writeUtf8 } from "../bytes/text-encodings.ts";
 import type { Writer } from "../bytes/writer.ts";
 
 /** Text up to this many UTF-16 code units is written by a loop. A native call costs about as much as forty units. */
@@ -105,5 +105,5 @@ export function writeKeyText(writer: Writer, key: string): void {
   const start = writer.pos;
   writeText(writer, key);
   // Only ASCII takes one byte for each unit.
-  if (writer.pos - start !== headSize(key.length) + key.length) refuseLoneSurrogates(key);
+  if (writer.pos - start !== headSize(key.length) + key.length) rejectLoneSurrogates(key);
 }

@@ -10,9 +10,7 @@ export interface OptionalDef extends Def {
   readonly makeDefault: (() => unknown) | undefined;
 }
 
-/*
- * `what` is for error messages: the function or member that was given the codec, such as `array`.
- */
+// In this file, `what` names the function or member that received the codec, such as `array`, for error messages.
 
 /** The declaration of any codec or optional field. @throws TypeError if it is neither */
 export function declarationOf(codec: unknown, what: string): OptionalDef {

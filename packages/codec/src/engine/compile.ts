@@ -42,10 +42,7 @@ export function generate({ node, hasText }: Plan): Program {
   return { source: programOf(encoder, encode + decode), externals: [...externals.keys()] };
 }
 
-/*
- * Variables that functions of a program share and change are declared with `var`: for a `let` V8 checks at each use
- * from inside a function whether it is initialized.
- */
+// Generated code declares shared variables with `var`: V8 checks a captured `let` for initialization on each use.
 
 /**
  * The source of the encoder. `write` writes one message and returns its end position, or -1 if a string assumed to be
@@ -67,7 +64,8 @@ function G(p,n){w.pos=p;w.reserve(n);B=w.bytes;V=w.view;L=B.length;}
 function F(t){(Z||=[]).push(t);return"";}
 ${g.functions.join("\n")}
 function write(v,p,t){
-${g.functions.length > 0 ? 'const d=0,S={t:""};' : "let X;"}${body}return ${hasText ? `${g.external(writeText)}(w,p,t,X,Z)` : "p"};
+${g.functions.length > 0 ? 'const d=0,S={t:""};' : "let X;"}
+${body}return ${hasText ? `${g.external(writeText)}(w,p,t,X,Z)` : "p"};
 }
 function encode(writer,v){
 if(busy)bad();

@@ -3,10 +3,8 @@ import { defineOwn } from "./own-properties.ts";
 
 type Setter = (object: Record<string, unknown>, key: string, value: unknown) => void;
 
-/*
- * These functions all do the same, but V8 remembers for each of them separately which objects it has seen. One that
- * always sets the same key on objects of one kind takes a few nanoseconds; one that sets any key takes 17 to 110.
- */
+// Identical functions, because V8 keeps a separate inline cache for each. A setter that sees one key and one hidden
+// class takes a few nanoseconds; a shared setter takes 17 to 110.
 // biome-ignore format: they are all the same
 const setters: readonly Setter[] = [
   (o, k, v) => { o[k] = v }, (o, k, v) => { o[k] = v }, (o, k, v) => { o[k] = v }, (o, k, v) => { o[k] = v },

@@ -4,7 +4,7 @@ import type { Generator } from "./generator.ts";
 import { minElementBits, type Node } from "./node.ts";
 import { freeValuesPerByte } from "./state.ts";
 import { textPieceLength } from "../bytes/text.ts";
-import { refuseMerged } from "./values.ts";
+import { rejectCollisions } from "./values.ts";
 
 /** Emits a `switch` on `index`, with one case per node. */
 export function genSwitch(
@@ -113,8 +113,8 @@ export function genDecodeRows(
 }
 
 /** Emits the check for keys or elements that would collide once decoded, if their type allows collisions. */
-export function genRefuseMerged(g: Generator, { sent }: Node, values: string, areKeys: boolean): void {
-  if (sent !== undefined) g.line(`${g.external(refuseMerged)}(${g.external(sent)},${values},${areKeys});`);
+export function genRejectCollisions(g: Generator, { sent }: Node, values: string, areKeys: boolean): void {
+  if (sent !== undefined) g.line(`${g.external(rejectCollisions)}(${g.external(sent)},${values},${areKeys});`);
 }
 
 function headBitsOf(nodes: readonly Node[]): number {

@@ -177,7 +177,8 @@ export class Generator extends Source {
    */
   writeVarint(v: string, inline: boolean = false): string {
     const third = `if(${v}<2097152){B[p]=${v}|128;B[p+1]=${v}>>7|128;B[p+2]=${v}>>14;p+=3;}else `;
-    return `if(${v}<128)B[p++]=${v};else if(${v}<16384){B[p]=${v}|128;B[p+1]=${v}>>7;p+=2;}else ${inline ? third : ""}p=${this.external(writeVarint)}(B,p,${v});`;
+    const short = `if(${v}<128)B[p++]=${v};else if(${v}<16384){B[p]=${v}|128;B[p+1]=${v}>>7;p+=2;}else `;
+    return `${short}${inline ? third : ""}p=${this.external(writeVarint)}(B,p,${v});`;
   }
 
   /** Emits the code that reads a varint, and returns the variable that holds it. */

@@ -38,10 +38,7 @@ export function interpretEncode(plan: Plan, writer: Writer, value: unknown, requ
       }
       if (end >= 0) checkHeavyValues(before, end - start);
       if (end >= 0 && out.freeValues > freeValuesIn(end - start)) {
-        fail(
-          "limit",
-          `${out.freeValues} elements that take no bytes, which no decoder accepts in ${end - start} bytes`,
-        );
+        fail("limit", `${out.freeValues} zero-size elements exceed the limit for ${end - start} bytes`);
       }
     }
   } catch (error) {

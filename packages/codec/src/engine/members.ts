@@ -8,7 +8,7 @@ import type { DecodeState, EncodeState } from "./state.ts";
 
 /** A member of a struct or tuple. */
 export interface Field {
-  /** The name, or the index as text. */
+  /** The field name, or the tuple index as a string. */
   readonly name: string;
   /** The member's segment in error paths, such as `.name` or `[0]`. */
   readonly segment: string;
@@ -129,7 +129,7 @@ function encodeMembers(out: EncodeState, { steps, bits }: Members, value: Record
       if (width > 0) {
         if (optional && item === undefined) {
           if (out.requiresDefaults && field.makeDefault !== undefined)
-            expected("a value, as decoding fills in its default", item);
+            expected("a value (decoding fills in defaults)", item);
           continue;
         }
         head = (steps[i] as MemberStep).head(out, item);

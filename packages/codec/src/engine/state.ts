@@ -184,7 +184,7 @@ export class DecodeState {
       value += (byte & 127) * scale;
       if (byte < 128) {
         if (byte === 0 && count > 0) fail("malformed", "over-long integer");
-        if (value > Number.MAX_SAFE_INTEGER) fail("range", "integer past 2^53 - 1");
+        if (value > Number.MAX_SAFE_INTEGER) fail("range", "integer exceeds 2^53 - 1");
         return value;
       }
     }
@@ -204,7 +204,7 @@ export class DecodeState {
   /** Deducts `count` from the free-value budget, and throws if the budget is exhausted. */
   charge(count: number): void {
     this.freeValues -= count;
-    if (this.freeValues < 0) fail("limit", "more free values than the message's size allows");
+    if (this.freeValues < 0) fail("limit", "too many zero-size values for the message size");
   }
 
   /** Takes the next string from the text sections. Its length is in the data. */

@@ -3,7 +3,7 @@
  */
 import { classNameOf } from "../bytes/codec-error.ts";
 import { expected, fail } from "../bytes/fault.ts";
-import { refuseLoneSurrogates, wellFormed } from "../bytes/text-encodings.ts";
+import { rejectLoneSurrogates, wellFormed } from "../bytes/text-encodings.ts";
 import { writeVarint } from "./state.ts";
 
 /** The maximum distance of a `Date` from 1970, in milliseconds. */
@@ -31,7 +31,7 @@ export function joinZigzag(first: number, rest: number): number {
   if (first > 127 && rest === 0) fail("malformed", "over-long integer");
   const size = ((first & 127) >> 1) + rest * 64;
   const value = (first & 1) === 1 ? -1 - size : size;
-  if (!Number.isSafeInteger(value)) fail("range", "integer past 2^53 - 1");
+  if (!Number.isSafeInteger(value)) fail("range", "integer exceeds 2^53 - 1");
   return value;
 }
 
@@ -48,7 +48,7 @@ export function toMs(value: unknown): number {
 }
 
 export function toDate(ms: number): Date {
-  if (Math.abs(ms) > maxDateMs) fail("range", "date past the range of Date");
+  if (Math.abs(ms) > maxDateMs) fail("range", "date out of range for Date");
   return new Date(ms);
 }
 
@@ -101,26 +101,26 @@ export function setElements(value: unknown): unknown[] | undefined {
  * Throws if distinct keys or elements would decode to the same value, such as a UUID in upper and in lower case:
  * decoders reject such a message. Also rejects keys with a lone surrogate.
  */
-export function refuseMerged(
+export function rejectCollisions(
   sent: ((value: unknown) => unknown) | undefined,
   values: readonly unknown[],
   areKeys?: boolean,
 ): void {
   if (sent === undefined || values.every((value) => sent(value) === value)) return;
-  if (areKeys) for (const key of values) if (typeof key === "string") refuseLoneSurrogates(key);
+  if (areKeys) for (const key of values) if (typeof key === "string") rejectLoneSurrogates(key);
   if (new Set(values.map(sent)).size < values.length) {
-    fail("type", "expected keys and elements that differ when they are decoded, too");
+    fail("type", "distinct keys or elements would be equal after decoding");
   }
 }
 
 /** Returns a string as it would be decoded, with lone surrogates replaced. Other values pass through. */
-export function sentText(value: unknown): unknown {
+export function decodedText(value: unknown): unknown {
   return typeof value === "string" ? wellFormed(value) : value;
 }
 
 /** Builds a `Set` of decoded elements. Throws on duplicates, unless they may come from the reader's fallback. */
 export function toSet(values: readonly unknown[], mayMerge?: boolean): Set<unknown> {
   const result = new Set(values);
-  if (result.size !== values.length && !mayMerge) fail("malformed", "set with equal elements");
+  if (result.size !== values.length && !mayMerge) fail("malformed", "set with duplicate elements");
   return result;
 }

@@ -1,6 +1,6 @@
 import { assertOptions } from "../engine/assert-options.ts";
 import { readCbor } from "../cbor/cbor-decode.ts";
-import { type CborEncodeOptions, encodeCbor, sentForm, sentPrimitive } from "../cbor/cbor-encode.ts";
+import { type CborEncodeOptions, encodeCbor, decodedForm, decodedPrimitive } from "../cbor/cbor-encode.ts";
 import type { CborInput } from "../cbor/cbor-input.ts";
 import { makeCodec } from "../engine/codec.ts";
 import { fail } from "../bytes/fault.ts";
@@ -58,7 +58,7 @@ function anyNode(options?: CborEncodeOptions): Node {
     headBits: 0,
     maxBytes: 0,
     minBytes: () => 1,
-    sent: options?.toJSON === false ? sentPrimitive : sentForm,
+    sent: options?.toJSON === false ? decodedPrimitive : decodedForm,
     headOf: () => 0,
     encode: (out: EncodeState, value: unknown) => encode(out.writer, value),
     decode(from: DecodeState) {

@@ -4,7 +4,7 @@ import { makeCodec } from "../engine/codec.ts";
 import { expected, failTruncated, withSegment } from "../bytes/fault.ts";
 import { countHeavyValue } from "../bytes/heavy-values.ts";
 import type { Generator } from "../engine/generator.ts";
-import { genDecodeRows, genEncodeRows, genRefuseMerged } from "../engine/generator-lists.ts";
+import { genDecodeRows, genEncodeRows, genRejectCollisions } from "../engine/generator-lists.ts";
 import { intList, uintList } from "../lists/list-blocks.ts";
 import { f64List } from "../lists/list-doubles.ts";
 import { i32List, u32List } from "../lists/list-groups.ts";
@@ -13,7 +13,7 @@ import { minElementBits, type Node } from "../engine/node.ts";
 import type { DenseList } from "../lists/dense-list.ts";
 import type { DecodeState, EncodeState } from "../engine/state.ts";
 import type { AnyCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
-import { refuseMerged, sentText, setElements, toSet } from "../engine/values.ts";
+import { rejectCollisions, decodedText, setElements, toSet } from "../engine/values.ts";
 
 /** Types of an array of `C`. */
 export interface ArrayTypes<C> {
@@ -75,11 +75,11 @@ function arrayNode(children: readonly Node[], isSet: boolean): Node {
       if (!Array.isArray(values)) expected(kind, value);
       if (isSet) {
         countHeavyValue();
-        refuseMerged(children[0]?.sent, values);
+        rejectCollisions(children[0]?.sent, values);
       }
       const { repaired } = out;
       encodeElements(out, known ?? element(), values);
-      if (isSet && out.repaired > repaired) refuseMerged(sentText, values);
+      if (isSet && out.repaired > repaired) rejectCollisions(decodedText, values);
     },
     decode(from) {
       if (isSet) countHeavyValue();
@@ -91,7 +91,7 @@ function arrayNode(children: readonly Node[], isSet: boolean): Node {
       g.line(`if(!Array.isArray(${values}))bad();`);
       if (isSet) {
         g.line(`${g.external(countHeavyValue)}();`);
-        genRefuseMerged(g, children[0] as Node, values, false);
+        genRejectCollisions(g, children[0] as Node, values, false);
       }
       genEncodeElements(g, children[0] as Node, values);
     },

@@ -56,7 +56,7 @@ export function checked<X extends Types, S extends StandardSchemaV1>(codec: Code
     const result = run(value);
     if (result.issues === undefined) return result.value;
     const [issue] = result.issues;
-    const text = issue?.message ?? "refused by the validator";
+    const text = issue?.message ?? "rejected by the validator";
     throw new CodecError("invalid", text, issuePath(issue), undefined, { cause: result.issues });
   };
   const withCheck = (decoder: Decoder<unknown>): Decoder<unknown> => ({

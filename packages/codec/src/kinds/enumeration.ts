@@ -28,7 +28,7 @@ export function enumeration<const V extends readonly string[]>(
   for (const value of values as readonly unknown[]) {
     if (typeof value !== "string") throw new TypeError(`enumeration takes strings, got ${describeValue(value)}`);
   }
-  if (new Set(values).size !== values.length) throw new TypeError("enumeration has a value twice");
+  if (new Set(values).size !== values.length) throw new TypeError("enumeration has a duplicate value");
   assertOptions("enumeration", options, "fallback", "name");
   const { fallback, name } = options;
   if (fallback !== undefined && !values.includes(fallback)) {
@@ -60,7 +60,7 @@ function enumerationNode(values: readonly string[], fallback: string | undefined
   const { headBits, indexOf, genIndex } = choicesOf(values);
   const isIndexInBody = values.length > maxChoices;
   const check = (value: unknown): number => {
-    if (typeof value !== "string") expected("one of the enumeration", value);
+    if (typeof value !== "string") expected("an enumeration value", value);
     return indexOf(value, "");
   };
   const valueAt = (index: number): string =>

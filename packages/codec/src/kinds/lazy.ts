@@ -19,11 +19,11 @@ export interface LazyCodec<C> extends CodecOf<LazyTypes<C>> {}
  * contains the resolved codec, with no trace of `lazy`.
  */
 export function lazy<C extends AnyCodec>(get: () => C): LazyCodec<C> {
-  if (typeof get !== "function") throw new TypeError("lazy takes a function that gives a codec");
+  if (typeof get !== "function") throw new TypeError("lazy takes a function that returns a codec");
   let target: Def | undefined;
   let busy = false;
   const resolve = (): Def => {
-    if (busy) fail("schema", "lazy codecs refer to each other and to nothing else");
+    if (busy) fail("schema", "lazy codecs form a cycle with no concrete type");
     target ??= childDef(syncResult("The function of lazy", get()), "lazy");
     return target;
   };

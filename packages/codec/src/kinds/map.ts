@@ -5,14 +5,14 @@ import { describeValue } from "../bytes/codec-error.ts";
 import { newRecord } from "../engine/fast-objects.ts";
 import { fail, withSegment } from "../bytes/fault.ts";
 import { countHeavyValue } from "../bytes/heavy-values.ts";
-import { refuseLoneSurrogates } from "../bytes/text-encodings.ts";
-import { genDecodeRows, genEncodeRows, genRefuseMerged } from "../engine/generator-lists.ts";
+import { rejectLoneSurrogates } from "../bytes/text-encodings.ts";
+import { genDecodeRows, genEncodeRows, genRejectCollisions } from "../engine/generator-lists.ts";
 import { minElementBits, type Node } from "../engine/node.ts";
 import { defineOwn } from "../engine/own-properties.ts";
 import { string } from "./scalars.ts";
 import type { DecodeState, EncodeState } from "../engine/state.ts";
 import type { AnyCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
-import { mapPairs, recordPairs, refuseMerged } from "../engine/values.ts";
+import { mapPairs, recordPairs, rejectCollisions } from "../engine/values.ts";
 
 /** Types of a record of `C`. */
 export interface RecordTypes<C> {
@@ -71,7 +71,7 @@ function pairsNode(children: readonly Node[], isRecord: boolean): Node {
     encode(out, object) {
       const [keys, values] = isRecord ? recordPairs(object) : mapPairs(object);
       if (!isRecord) countHeavyValue();
-      refuseMerged(children[0]?.sent, keys, true);
+      rejectCollisions(children[0]?.sent, keys, true);
       encodePairs(out, children, keys, values);
     },
     decode(from) {
@@ -82,7 +82,7 @@ function pairsNode(children: readonly Node[], isRecord: boolean): Node {
       const pairs = g.bind(`${g.external(isRecord ? recordPairs : mapPairs)}(${v})`);
       if (!isRecord) g.line(`${g.external(countHeavyValue)}();`);
       const lists = [g.bind(`${pairs}[0]`), g.bind(`${pairs}[1]`)];
-      genRefuseMerged(g, children[0] as Node, lists[0] as string, true);
+      genRejectCollisions(g, children[0] as Node, lists[0] as string, true);
       const n = g.bind(`${lists[0]}.length`);
       g.line(g.writeVarint(n));
       genEncodeRows(g, children, lists, n);
@@ -129,7 +129,7 @@ function encodePairs(
       }
       const { repaired } = out;
       keyNode.encode(out, key, keyHead);
-      if (out.repaired > repaired && typeof key === "string") refuseLoneSurrogates(key);
+      if (out.repaired > repaired && typeof key === "string") rejectLoneSurrogates(key);
       valueNode.encode(out, value, valueHead);
     }
   } catch (error) {
@@ -168,6 +168,6 @@ function decodePairs(
     throw withSegment(error, `[${describeValue(key)}]`);
   }
   if ((pairs instanceof Map ? pairs.size : i) !== n && !keyNode.mayMerge)
-    fail("malformed", `${isRecord ? "record" : "map"} with equal keys`);
+    fail("malformed", `${isRecord ? "record" : "map"} with duplicate keys`);
   return pairs;
 }

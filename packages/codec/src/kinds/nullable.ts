@@ -16,8 +16,7 @@ export interface NullableCodec<C> extends CodecOf<NullableTypes<C>> {}
 /** A value that may be `null`. Takes one extra bit. */
 export function nullable<C extends AnyCodec>(codec: C): NullableCodec<C> {
   const child = childDef(codec, "nullable");
-  if (child.kind === "nullable")
-    throw new TypeError("nullable takes a codec, got a nullable: null would mean two things");
+  if (child.kind === "nullable") throw new TypeError("nullable takes a codec, got a nullable: null would be ambiguous");
   const def: Def = {
     kind: "nullable",
     build(nodes) {
@@ -25,7 +24,7 @@ export function nullable<C extends AnyCodec>(codec: C): NullableCodec<C> {
       const node = nodes.register(def, nullableNode(children));
       children.push(nodes.node(child));
       // A `lazy` child may resolve to a nullable.
-      if (children[0]?.kind === "nullable") fail("schema", "nullable of a nullable: null would mean two things");
+      if (children[0]?.kind === "nullable") fail("schema", "nullable of a nullable: null would be ambiguous");
       return node;
     },
     describe: (schemas) => schemas.composite(def, "nullable", () => ({ of: child.describe(schemas) })),

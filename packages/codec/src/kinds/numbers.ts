@@ -65,7 +65,7 @@ const u32Spec: LeafSpec = {
   },
   decode(from) {
     const value = from.varint();
-    if (value > 0xffffffff) fail("range", "u32 past 2^32 - 1");
+    if (value > 0xffffffff) fail("range", "u32 exceeds 2^32 - 1");
     return value;
   },
   genEncode: (g, v) => g.line(`if(${v}>>>0!==${v})bad();${g.writeVarint(v, true)}`),
@@ -85,7 +85,7 @@ const i32Spec: LeafSpec = {
   },
   decode(from) {
     const zigzag = from.varint();
-    if (zigzag > 0xffffffff) fail("range", "i32 past 32 bits");
+    if (zigzag > 0xffffffff) fail("range", "i32 exceeds 32 bits");
     return (zigzag >>> 1) ^ -(zigzag & 1);
   },
   genEncode(g, v) {
@@ -133,9 +133,8 @@ const intSpec: LeafSpec = {
   },
   genDecode(g) {
     const n = g.newName();
-    g.line(
-      `let ${n}=B[p++];if(${n}<128)${n}=${n}>>>1^-(${n}&1);else{const h=U(p);p=P;${n}=${g.external(joinZigzag)}(${n},h);}`,
-    );
+    g.line(`let ${n}=B[p++];if(${n}<128)${n}=${n}>>>1^-(${n}&1);`);
+    g.line(`else{const h=U(p);p=P;${n}=${g.external(joinZigzag)}(${n},h);}`);
     return n;
   },
 };
@@ -175,19 +174,19 @@ const dateSpec: LeafSpec = {
   genDecode: (g) => `${g.external(toDate)}(${intSpec.genDecode(g, "")})`,
 };
 
-/** 0 to 255, one byte. */
+/** An integer from 0 to 255. Takes one byte. */
 export const u8: CodecFor<number> = /* @__PURE__ */ fixedSizeNumber("u8", 1, "Uint8");
-/** 0 to 65,535, two bytes. */
+/** An integer from 0 to 65,535. Takes two bytes. */
 export const u16: CodecFor<number> = /* @__PURE__ */ fixedSizeNumber("u16", 2, "Uint16");
-/** 0 to 2^32-1, one to five bytes. */
+/** An integer from 0 to 2^32-1. Takes one to five bytes. */
 export const u32: CodecFor<number> = /* @__PURE__ */ leaf("u32", u32Spec);
 /** `bigint` from 0 to 2^64-1, one to nine bytes. */
 export const u64: CodecFor<bigint> = /* @__PURE__ */ leaf("u64", /* @__PURE__ */ bigintSpec("u64", u64List));
-/** -128 to 127, one byte. */
+/** An integer from -128 to 127. Takes one byte. */
 export const i8: CodecFor<number> = /* @__PURE__ */ fixedSizeNumber("i8", 1, "Int8");
-/** -32,768 to 32,767, two bytes. */
+/** An integer from -32,768 to 32,767. Takes two bytes. */
 export const i16: CodecFor<number> = /* @__PURE__ */ fixedSizeNumber("i16", 2, "Int16");
-/** -2^31 to 2^31-1, one to five bytes. */
+/** An integer from -2^31 to 2^31-1. Takes one to five bytes. */
 export const i32: CodecFor<number> = /* @__PURE__ */ leaf("i32", i32Spec);
 /** `bigint` from -2^63 to 2^63-1, one to nine bytes. */
 export const i64: CodecFor<bigint> = /* @__PURE__ */ leaf("i64", /* @__PURE__ */ bigintSpec("i64", i64List));

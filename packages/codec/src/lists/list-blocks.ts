@@ -56,7 +56,7 @@ function rewriteBlock(
   name: string,
   lowest: number,
 ): number {
-  const wrong = findWrong(values, start, stop, lowest);
+  const wrong = findInvalid(values, start, stop, lowest);
   if (wrong >= 0) failAtElement(name, values[wrong], wrong);
   let width = writeNarrow(out, values, start, stop, 4, lowest);
   if (width === 4) return width;
@@ -138,10 +138,10 @@ function readBlock(from: ListInput, values: number[], start: number, stop: numbe
   if (from.pos >= from.end) failTruncated();
   const width = from.bytes[from.pos++] as number;
   let { pos } = from;
-  if (width === 0 || width > 7) fail("malformed", `list block of width ${width}`);
+  if (width === 0 || width > 7) fail("malformed", `invalid list block width ${width}`);
   if ((stop - start) * width > from.end - pos) failTruncated();
-  let mayBeWrong = lowest === 0;
-  if (width === 7) mayBeWrong = readWidest(view, pos, values, start, stop) || mayBeWrong;
+  let mayBeInvalid = lowest === 0;
+  if (width === 7) mayBeInvalid = readWidest(view, pos, values, start, stop) || mayBeInvalid;
   else if (width > 4) {
     // The upper bytes are loaded as the end of a word, and shifted down with their sign.
     const shift = 8 * (8 - width);
@@ -153,7 +153,7 @@ function readBlock(from: ListInput, values: number[], start: number, stop: numbe
     for (let i = start; i < stop; i++, pos += width) values[i] = readSmall(view, pos, width);
   }
   from.pos += width * (stop - start);
-  if (mayBeWrong && findWrong(values, start, stop, lowest) >= 0) fail("range", `${name} out of range`);
+  if (mayBeInvalid && findInvalid(values, start, stop, lowest) >= 0) fail("range", `${name} out of range`);
 }
 
 /** Reads 7-byte values. Returns whether any may be out of range. */
@@ -170,7 +170,7 @@ function readWidest(view: DataView, firstPos: number, values: number[], start: n
 }
 
 /** Index of the first value that is not of this type, or -1. */
-function findWrong(values: readonly unknown[], start: number, stop: number, lowest: number): number {
+function findInvalid(values: readonly unknown[], start: number, stop: number, lowest: number): number {
   for (let i = start; i < stop; i++) {
     const value = values[i] as number;
     if (!(value >= lowest && Number.isSafeInteger(value))) return i;

@@ -37,7 +37,7 @@ function failSchema(detail: string): never {
 function asList(value: unknown): readonly unknown[] {
   return Array.isArray(value) && value.length <= maxSchemaNodes
     ? value
-    : failSchema(`schema has ${describeValue(value)} for a list of up to ${maxSchemaNodes}`);
+    : failSchema(`expected a list of at most ${maxSchemaNodes} items in schema, got ${describeValue(value)}`);
 }
 
 /** Creates a field or case. Members are kept in lists, because an object would move names such as "1" to the front. */
@@ -48,7 +48,9 @@ function memberOf(name: string, codec: { readonly "~def": Declaration }): Member
 
 /** Checks that no name occurs twice. */
 function distinct<M extends Member<Def>>(members: readonly M[]): readonly M[] {
-  return new Set(members.map(([name]) => name)).size === members.length ? members : failSchema("one name twice");
+  return new Set(members.map(([name]) => name)).size === members.length
+    ? members
+    : failSchema("duplicate field or case name");
 }
 
 /**
@@ -64,7 +66,7 @@ export function parseSchema(schema: unknown, leaves: Readonly<Record<string, Any
   let size = 0;
   /** Checks that a member of the schema is a string, and counts it against the limits. */
   const asText = (value: unknown): string => {
-    if (typeof value !== "string") failSchema(`schema has ${describeValue(value)} for a name`);
+    if (typeof value !== "string") failSchema(`expected a name in schema, got ${describeValue(value)}`);
     size += value.length + 16;
     if (++nodeCount > maxSchemaNodes || size > maxSchemaBytes) {
       failSchema(`schema of more than ${maxSchemaNodes} nodes or ${maxSchemaBytes} bytes`);
@@ -82,9 +84,9 @@ export function parseSchema(schema: unknown, leaves: Readonly<Record<string, Any
     const raw = Object(value) as Raw;
     const { id } = raw;
     const type = asText(raw.type);
-    if (type === "ref") return codecs.get(id) ?? failSchema("ref to an id that did not come before it");
+    if (type === "ref") return codecs.get(id) ?? failSchema("ref to an id that is not defined earlier in the schema");
     if (id === undefined) return create(type, raw, depth + 1);
-    if (!Number.isSafeInteger(id) || codecs.has(id)) failSchema("id of a schema is not an integer of its own");
+    if (!Number.isSafeInteger(id) || codecs.has(id)) failSchema("schema id must be a unique integer");
     // Until the codec exists, refs to it inside itself are lazy.
     const self = lazy(() => codecs.get(id) as AnyCodec);
     codecs.set(id, self);

@@ -27,7 +27,7 @@ export function resolveStruct(writer: StructNode, reader: StructNode, resolution
     const fieldPath = `${base}${name.slice(0, 64)}`;
     const field = index === undefined ? undefined : (fields[index] as Field);
     let resolved = child;
-    if (field === undefined) resolution.note(fieldPath, "reader does not have it, and passes over it");
+    if (field === undefined) resolution.note(fieldPath, "reader does not have it, and skips it");
     else {
       if (field.name !== name) resolution.note(fieldPath, `reader calls it ${field.name}`);
       if (optional && !field.optional) resolution.problem(fieldPath, "writer may leave it out, reader requires it");

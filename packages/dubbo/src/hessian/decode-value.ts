@@ -2,7 +2,7 @@ import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
 import { expected, fail, fieldSegment, setOwn, toUuid, withSegment } from "@pipit/codec/internal";
 import { integers } from "./integers.ts";
 import { arrayTypes, classOf, elementsOf, isSet, isValueClass, plainMapValue, plainValue } from "./java-classes.ts";
-import { momentOf } from "./java-time.ts";
+import { parseInstantDate } from "./java-time.ts";
 import { JavaContainer, JavaList, JavaMap, JavaObject } from "./java-values.ts";
 import { ObjectMaker } from "./object-maker.ts";
 import type { SchemaOf } from "./schema-of.ts";
@@ -63,7 +63,7 @@ export class ValueDecoder {
 
   #add(count: number): void {
     this.#count += count;
-    if (this.#count > this.#maxValues) fail("limit", "references make it many times as large as the message");
+    if (this.#count > this.#maxValues) fail("limit", "references expand the value far beyond the message size");
   }
 
   #convert(schema: Schema, sent: unknown): unknown {
@@ -101,19 +101,19 @@ export class ValueDecoder {
   #leaf(type: LeafType, sent: unknown): unknown {
     switch (type) {
       case "bool":
-        return typeof sent === "boolean" ? sent : refuse("bool", sent);
+        return typeof sent === "boolean" ? sent : reject("bool", sent);
       case "string":
-        return textOf(sent) ?? refuse("string", sent);
+        return textOf(sent) ?? reject("string", sent);
       case "uuid":
-        return toUuid(textOf(sent) ?? refuse("uuid", sent));
+        return toUuid(textOf(sent) ?? reject("uuid", sent));
       case "bytes":
-        return sent instanceof Uint8Array ? sent : refuse("bytes", sent);
+        return sent instanceof Uint8Array ? sent : reject("bytes", sent);
       case "date":
-        return sent instanceof Date ? sent : refuse("date", sent);
+        return sent instanceof Date ? sent : reject("date", sent);
       case "f32":
-        return typeof sent === "number" ? Math.fround(sent) : refuse("f32", sent);
+        return typeof sent === "number" ? Math.fround(sent) : reject("f32", sent);
       case "f64":
-        return typeof sent === "number" ? sent : refuse("f64", sent);
+        return typeof sent === "number" ? sent : reject("f64", sent);
       case "any":
         return this.#any(sent);
       default:
@@ -142,7 +142,7 @@ export class ValueDecoder {
   #typedArray(name: string, sent: unknown): unknown {
     if (name === "Uint8Array") return this.#leaf("bytes", sent);
     const type = (globalThis as unknown as Record<string, { from(items: readonly unknown[]): unknown }>)[name];
-    const { of } = arrayTypes[name] ?? fail("type", `Java has no ${name}`);
+    const { of } = arrayTypes[name] ?? fail("type", `${name} has no Java equivalent`);
     return type?.from(this.#items(of, listOf(sent, name)));
   }
 
@@ -179,7 +179,7 @@ export class ValueDecoder {
   }
 
   #mapValues(fields: readonly FieldSchema[], sent: unknown): unknown[] {
-    if (!(sent instanceof JavaMap)) refuse("object", sent);
+    if (!(sent instanceof JavaMap)) reject("object", sent);
     const read: unknown[] = [];
     try {
       for (const field of fields) read.push(this.#field(field, memberOf(sent, field)));
@@ -203,7 +203,7 @@ export class ValueDecoder {
   /** The object's Java class selects the union case. */
   #union({ of: cases, fallback }: SchemaOf<"union">, sent: unknown): unknown {
     const name = sent instanceof JavaObject ? sent.type.name : sent instanceof JavaMap ? sent.get("class") : undefined;
-    if (name === undefined) refuse("object", sent);
+    if (name === undefined) reject("object", sent);
     const found = cases.find(({ of }) => typeof of === "object" && of.type === "struct" && classOf(of.name) === name);
     if (found !== undefined) return { type: found.tag, value: this.#inside(".value", found.of, sent) };
     if (fallback !== undefined) return { type: fallback, value: undefined };
@@ -214,7 +214,7 @@ export class ValueDecoder {
     const [keys, values] = pairsOf(sent, "record");
     const object = {};
     keys.forEach((one, i) => {
-      const key = textOf(one) ?? expected("text as key of a record", one);
+      const key = textOf(one) ?? expected("a string as record key", one);
       // Skip an inner class's reference to its enclosing instance, which only Java needs and which may form a cycle.
       if (sent instanceof JavaObject && key.startsWith("this$")) return;
       setOwn(object, key, this.#inside(fieldSegment(key), schema, values[i]));
@@ -250,11 +250,11 @@ export class ValueDecoder {
 /** Unwraps an instance of a built-in Java class, such as `BigDecimal` or `Instant`, for a leaf type. */
 function plain(type: LeafType, sent: JavaContainer): unknown {
   const value = sent instanceof JavaObject ? plainValue(sent) : sent instanceof JavaMap ? plainMapValue(sent) : sent;
-  if (type === "date" && typeof value === "string") return momentOf(value) ?? value;
+  if (type === "date" && typeof value === "string") return parseInstantDate(value) ?? value;
   return type === "string" && typeof value === "bigint" ? String(value) : value;
 }
 
-function refuse(what: string, sent: unknown): never {
+function reject(what: string, sent: unknown): never {
   // `undefined` is reported as missing.
   if (!(sent instanceof JavaContainer)) return expected(what, sent);
   return fail("type", `expected ${what}, got ${quoted(nameOf(sent))}`);
@@ -270,12 +270,12 @@ function quoted(name: unknown): string {
 }
 
 function listOf(sent: unknown, what: string): JavaList {
-  return elementsOf(sent) ?? refuse(what, sent);
+  return elementsOf(sent) ?? reject(what, sent);
 }
 
 function pairsOf(sent: unknown, what: string): readonly [keys: readonly unknown[], values: readonly unknown[]] {
   if (sent instanceof JavaMap) return [sent.keys, sent.values];
-  return sent instanceof JavaObject ? [sent.type.fields, sent.values] : refuse(what, sent);
+  return sent instanceof JavaObject ? [sent.type.fields, sent.values] : reject(what, sent);
 }
 
 function memberOf(sent: JavaMap, { name, aliases }: FieldSchema): unknown {
@@ -292,7 +292,7 @@ function textOf(sent: unknown): string | undefined {
 }
 
 function choiceOf({ of, fallback }: SchemaOf<"enumeration">, sent: unknown): string {
-  const text = textOf(sent) ?? refuse("one of the enumeration", sent);
+  const text = textOf(sent) ?? reject("an enumeration value", sent);
   if (of.includes(text)) return text;
   return fallback ?? expected(`one of ${of.slice(0, 8).join(", ")}`, text, "variant");
 }
@@ -300,7 +300,7 @@ function choiceOf({ of, fallback }: SchemaOf<"enumeration">, sent: unknown): str
 function integerOf(type: LeafType, sent: unknown): number | bigint {
   const { min, max, big } = integers[type] as { min: number; max: number; big?: true };
   const isInteger = typeof sent === "bigint" || Number.isInteger(sent);
-  if (!isInteger) refuse(type, sent);
+  if (!isInteger) reject(type, sent);
   const value = sent as number | bigint;
   if (value < min || value > max || (big === true && value === max)) expected(type, value, "range");
   return big === true ? BigInt(value) : Number(value);

@@ -75,20 +75,20 @@ export class ValueEncoder {
   #integer(type: LeafType, value: unknown): void {
     const { min, max, big } = integers[type] as { min: number; max: number; big?: true };
     if (big === true) {
-      const isFitting =
+      const isValid =
         typeof value === "bigint" && (type === "u64" ? BigInt.asUintN : BigInt.asIntN)(64, value) === value;
-      if (!isFitting) expectedNumber(type, value);
-      if (BigInt.asIntN(64, value) !== value) fail("range", `Java has no long of this size: ${value}`);
+      if (!isValid) expectedNumber(type, value);
+      if (BigInt.asIntN(64, value) !== value) fail("range", `${value} is out of range for a Java long`);
       return this.#to.long(value);
     }
-    const isFitting = Number.isInteger(value) && (value as number) >= min && (value as number) <= max;
-    if (!isFitting) expectedNumber(type, value);
+    const isValid = Number.isInteger(value) && (value as number) >= min && (value as number) <= max;
+    if (!isValid) expectedNumber(type, value);
     if (min < -0x80000000 || max > 0x7fffffff) this.#to.long(value as number);
     else this.#to.int(value as number);
   }
 
   #choice(schema: SchemaOf<"enumeration">, value: unknown): void {
-    if (typeof value !== "string") expected("one of the enumeration", value);
+    if (typeof value !== "string") expected("an enumeration value", value);
     if (!schema.of.includes(value)) expected(`one of ${schema.of.slice(0, 8).join(", ")}`, value, "variant");
     const type = classFor(schema, enumFields);
     if (type !== undefined) this.#to.object(type);
@@ -98,7 +98,7 @@ export class ValueEncoder {
   #typedArray(name: string, value: unknown): void {
     if (classNameOf(value) !== name || !ArrayBuffer.isView(value)) expected(name, value);
     if (name === "Uint8Array") return this.#to.binary(value as Uint8Array);
-    const { type, of } = arrayTypes[name] ?? fail("type", `Java has no ${name}`);
+    const { type, of } = arrayTypes[name] ?? fail("type", `${name} has no Java equivalent`);
     this.#items(Array.from(value as unknown as ArrayLike<unknown>), of, type);
   }
 
@@ -215,12 +215,9 @@ export class ValueEncoder {
   /** A union is a polymorphic Java type: only the object's class identifies the case. */
   #union(schema: SchemaOf<"union">, value: unknown): void {
     const { type: tag, value: payload } = Object(value) as { type?: unknown; value?: unknown };
-    const found = schema.of.find((one) => one.tag === tag) ?? expected("one of the union", tag, "variant");
+    const found = schema.of.find((one) => one.tag === tag) ?? expected("a tag of the union", tag, "variant");
     if (typeof found.of === "string" || found.of.type !== "struct" || classOf(found.of.name) === undefined) {
-      fail(
-        "schema",
-        `Java tells the cases of a union by their class: "${found.tag}" must be a struct whose name is a class`,
-      );
+      fail("schema", `union case "${found.tag}" must be a struct named after a Java class, which identifies the case`);
     }
     this.#inside(".value", found.of, payload);
   }
@@ -241,7 +238,7 @@ export class ValueEncoder {
       case "object":
         return this.#anyObject(value);
       default:
-        return expected("a value that can be sent", value);
+        return expected("a serializable value", value);
     }
   }
 

@@ -10,7 +10,7 @@ import {
 } from "@pipit/codec/internal";
 import { readAscii, readUnits } from "./hessian-text.ts";
 import { JavaClass, type JavaContainer, JavaList, JavaMap, JavaObject } from "./java-values.ts";
-import { recallClass, rememberClass } from "./known-classes.ts";
+import { findCachedClass, cacheClass } from "./known-classes.ts";
 
 /**
  * The maximum objects, lists and maps per message. Each takes about 100 bytes of memory, but may encode as one byte.
@@ -142,7 +142,7 @@ export class HessianReader {
       case 0x5f:
         return this.#view.getInt32(this.#skip(4)) * 0.001;
       default:
-        return fail("malformed", `no value begins with the byte 0x${tag.toString(16)}`);
+        return fail("malformed", `unknown Hessian tag 0x${tag.toString(16)}`);
     }
   }
 
@@ -186,7 +186,7 @@ export class HessianReader {
       if (tag < 0x20) text += this.#text(tag);
       else if (tag >= 0x30 && tag < 0x34) text += this.#text(((tag - 0x30) << 8) | this.#byte());
       else if (tag === 0x52 || tag === 0x53) text += this.#text(this.#u16());
-      else fail("malformed", "expected more text");
+      else fail("malformed", "expected another string chunk");
     }
     return text;
   }
@@ -201,7 +201,7 @@ export class HessianReader {
       if (tag >= 0x20 && tag < 0x30) add(tag - 0x20);
       else if (tag >= 0x34 && tag < 0x38) add(((tag - 0x34) << 8) | this.#byte());
       else if (tag === 0x41 || tag === 0x42) add(this.#u16());
-      else fail("malformed", "expected more bytes");
+      else fail("malformed", "expected another binary chunk");
     }
     return joined(this.#bytes, bounds);
   }
@@ -216,9 +216,7 @@ export class HessianReader {
   /** Reads a count of elements of at least one byte each, and rejects an impossible count before allocating. */
   #count(): number {
     const count = this.#natural();
-    return count > this.#end - this.pos
-      ? fail("limit", `${count} elements are more than the message has bytes`)
-      : count;
+    return count > this.#end - this.pos ? fail("limit", `count ${count} exceeds the remaining bytes`) : count;
   }
 
   /** Reads a type name, or the index of an earlier type name. */
@@ -233,7 +231,7 @@ export class HessianReader {
 
   #defineClass(): void {
     const start = this.pos;
-    const known = recallClass(this.#bytes, this.#view, start, this.#end);
+    const known = findCachedClass(this.#bytes, this.#view, start, this.#end);
     if (known !== undefined) {
       this.pos += known.size;
       this.#classes.push(known.type);
@@ -242,7 +240,7 @@ export class HessianReader {
     const name = this.readText() ?? fail("malformed", "expected the name of a class");
     const fields = Array.from({ length: this.#count() }, () => this.readText() ?? fail("malformed", "expected a name"));
     const type = new JavaClass(name, fields);
-    rememberClass(this.#bytes, start, this.pos, type);
+    cacheClass(this.#bytes, start, this.pos, type);
     this.#classes.push(type);
   }
 

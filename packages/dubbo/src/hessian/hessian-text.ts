@@ -1,9 +1,7 @@
 import { fail, failTruncated, readLatin1, writeUtf8 } from "@pipit/codec/internal";
 
-/*
- * Text of Hessian2. Its length counts UTF-16 units, and each unit takes 1 to 3 bytes: a character past U+FFFF is written as two halves of 3
- * bytes, as in Java's modified UTF-8. Some writers send such a character as 4 bytes, which we read, too.
- */
+// Hessian2 strings. The length counts UTF-16 code units of 1 to 3 bytes each: a character above U+FFFF is two 3-byte
+// surrogates, as in Java's modified UTF-8. The reader also accepts the 4-byte form that some writers send.
 
 /** Text is converted in chunks of this many code units, because a call's argument count is limited. */
 const pieceUnits = 4096;

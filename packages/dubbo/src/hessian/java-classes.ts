@@ -5,9 +5,7 @@ import { isTimeClass, timeText, timeTextOfMap, writeTime } from "./java-time.ts"
 import { JavaContainer, JavaList, type JavaMap, JavaObject } from "./java-values.ts";
 import type { SchemaOf } from "./schema-of.ts";
 
-/*
- * Java's own classes for which JavaScript has a value. What other classes are for, only a contract can say.
- */
+// Built-in Java classes with a JavaScript equivalent. Only a contract can give meaning to other classes.
 
 const lite = "com.alibaba.com.caucho.hessian.io.";
 const bigIntegerName = "java.math.BigInteger";

@@ -2,10 +2,8 @@ import { expected, fail } from "@pipit/codec/internal";
 import { ClassDefinition, type HessianWriter } from "./hessian-writer.ts";
 import { JavaMap, JavaObject } from "./java-values.ts";
 
-/*
- * `java.time`. Java sends its values as objects of other classes, called handles. Here they are text in ISO 8601, the same as Java's `toString`
- * returns: `2024-02-29T01:02:03.004`.
- */
+// `java.time` values. Java sends them as objects of proxy classes, called handles. In JavaScript they are ISO 8601
+// strings, as returned by Java's `toString`: `2024-02-29T01:02:03.004`.
 
 /** The type of a field: `int`, `long`, `text`, or a `java.time` class. */
 type PartType = string;
@@ -72,10 +70,12 @@ function parseDuration(text: string): readonly number[] | undefined {
 function formatDuration(seconds: number, nanos: number): string {
   const isNegative = seconds < 0 && nanos > 0;
   const total = isNegative ? seconds + 1 : seconds;
-  const rest = `${isNegative && total % 60 === 0 ? "-0" : total % 60}${fraction(isNegative ? 1e9 - nanos : nanos).replace(/0+$/, "")}`;
+  const decimals = fraction(isNegative ? 1e9 - nanos : nanos).replace(/0+$/, "");
+  const rest = `${isNegative && total % 60 === 0 ? "-0" : total % 60}${decimals}`;
   const hours = Math.trunc(total / 3600);
   const minutes = Math.trunc(total / 60) % 60;
-  const parts = `${hours === 0 ? "" : `${hours}H`}${minutes === 0 ? "" : `${minutes}M`}${rest === "0" ? "" : `${rest}S`}`;
+  const parts =
+    (hours === 0 ? "" : `${hours}H`) + (minutes === 0 ? "" : `${minutes}M`) + (rest === "0" ? "" : `${rest}S`);
   return `PT${parts === "" ? "0S" : parts}`;
 }
 
@@ -89,7 +89,7 @@ function parseInstant(text: string): readonly number[] | undefined {
 const maxSeconds = 8.64e12;
 
 function formatInstant(seconds: number, nanos: number): string {
-  if (Math.abs(seconds) > maxSeconds) fail("range", "date past the range of Date");
+  if (Math.abs(seconds) > maxSeconds) fail("range", "date out of range for Date");
   return `${new Date(seconds * 1000).toISOString().slice(0, -5)}${fraction(nanos)}Z`;
 }
 
@@ -188,8 +188,8 @@ function format(name: string, partOf: (field: string, type: PartType) => unknown
   const parts = Object.entries(fields).map(([field, type]) => {
     const part = partOf(field, type);
     const isNumber = type === "int" || type === "long";
-    const isFitting = isNumber ? Number.isSafeInteger(part) : typeof part === "string";
-    return isFitting ? part : fail("malformed", `java.time.${name} without ${field}`);
+    const isValid = isNumber ? Number.isSafeInteger(part) : typeof part === "string";
+    return isValid ? part : fail("malformed", `java.time.${name} without ${field}`);
   });
   return formatParts(...(parts as never[]));
 }
@@ -223,7 +223,7 @@ function formatMap(name: string, map: JavaMap): string {
 }
 
 /** Parses the output of {@link timeText} as a `Date`. Undefined for local times and for dates out of range. */
-export function momentOf(text: string): Date | undefined {
+export function parseInstantDate(text: string): Date | undefined {
   if (text.length > maxChars) return undefined;
   const [, start, seconds = ":00", digits = "", offset] =
     /^(.+T\d\d:\d\d)(:\d\d)?(\.\d+)?(Z|[+-]\d\d:\d\d)(?:\[.+\])?$/.exec(text) ?? [];

@@ -1,9 +1,7 @@
 import type { StructFields } from "./struct-fields.ts";
 
-/*
- * What Hessian2 has beyond null, booleans, numbers, text, bytes and dates, which are JavaScript's own. Names of classes are text from a
- * stranger: nothing is looked up by them.
- */
+// The Hessian2 values without a JavaScript equivalent: objects, typed lists and typed maps. Class names are untrusted
+// input, and are never used to load or instantiate anything.
 
 /** The converted value of a container per schema, cached if the message refers to the container more than once. */
 export type Converted = Map<unknown, { readonly value: unknown; readonly size: number }>;
@@ -53,7 +51,7 @@ export class JavaObject extends JavaContainer {
 
 /** A list or an array. */
 export class JavaList extends JavaContainer {
-  /** The class, or the type of an array such as `[int`. Undefined for an `ArrayList`. */
+  /** The Java class, or an array type such as `[int`. Undefined for an `ArrayList`. */
   readonly type: string | undefined;
   readonly items: unknown[] = [];
 

@@ -29,7 +29,7 @@ function slotOf(bytes: Uint8Array, start: number): number {
 }
 
 /** Returns the cached definition that matches the bytes at `start`, if any. */
-export function recallClass(bytes: Uint8Array, view: DataView, start: number, end: number): Known | undefined {
+export function findCachedClass(bytes: Uint8Array, view: DataView, start: number, end: number): Known | undefined {
   const known = slots[slotOf(bytes, start)];
   if (known === undefined || known.size > end - start) return undefined;
   const { view: expected, size } = known;
@@ -39,7 +39,7 @@ export function recallClass(bytes: Uint8Array, view: DataView, start: number, en
   return known;
 }
 
-export function rememberClass(bytes: Uint8Array, start: number, end: number, type: JavaClass): void {
+export function cacheClass(bytes: Uint8Array, start: number, end: number, type: JavaClass): void {
   const size = end - start;
   if (size > maxBytes) return;
   slots[slotOf(bytes, start)] = { size, view: new DataView(new Uint8Array(bytes.subarray(start, end)).buffer), type };

@@ -2,11 +2,11 @@
 import { fail, failTruncated, writeUtf8 } from "@pipit/codec/internal";
 import { Input } from "./input.ts";
 import { Output } from "./output.ts";
-import { leastBytes, WireType } from "./wire-type.ts";
+import { minBytes, WireType } from "./wire-type.ts";
 
 /** Reads the binary protocol. */
 export class BinaryInput extends Input {
-  protected readonly leastBytes: readonly number[] = leastBytes.binary;
+  protected readonly minBytes: readonly number[] = minBytes.binary;
 
   beginStruct(): number {
     return 0;
@@ -19,7 +19,7 @@ export class BinaryInput extends Input {
   nextField(): boolean {
     this.fieldType = this.#type();
     if (this.fieldType === WireType.stop) return false;
-    if (!this.leastBytes[this.fieldType]) fail("malformed", `unknown type ${this.fieldType}`);
+    if (!this.minBytes[this.fieldType]) fail("malformed", `unknown wire type ${this.fieldType}`);
     this.fieldId = this.integer(WireType.i16);
     return true;
   }
@@ -48,7 +48,7 @@ export class BinaryInput extends Input {
 
   length(): number {
     const size = this.integer(WireType.i32);
-    if (size < 0) fail("malformed", `a length of ${size}`);
+    if (size < 0) fail("malformed", `negative length ${size}`);
     if (size > this.end - this.pos) failTruncated();
     return size;
   }

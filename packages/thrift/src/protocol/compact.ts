@@ -2,11 +2,11 @@
 import { fail, failTruncated, maxVarintBytes, writeZigzagHalves } from "@pipit/codec/internal";
 import { Input } from "./input.ts";
 import { Output } from "./output.ts";
-import { compactFalse, compactTrue, fromCompact, leastBytes, toCompact, WireType } from "./wire-type.ts";
+import { compactFalse, compactTrue, fromCompact, minBytes, toCompact, WireType } from "./wire-type.ts";
 
 /** Reads the compact protocol. */
 export class CompactInput extends Input {
-  protected readonly leastBytes: readonly number[] = leastBytes.compact;
+  protected readonly minBytes: readonly number[] = minBytes.compact;
   /** The previous field id in the current struct. */
   #lastId = 0;
   #isTrue = false;
@@ -23,7 +23,7 @@ export class CompactInput extends Input {
 
   nextField(): boolean {
     const head = this.bytes[this.take(1)] as number;
-    this.fieldType = fromCompact(head & 15) ?? fail("malformed", `unknown type ${head & 15}`);
+    this.fieldType = fromCompact(head & 15) ?? fail("malformed", `unknown wire type ${head & 15}`);
     if (this.fieldType === WireType.stop) return false;
     this.#isTrue = (head & 15) === compactTrue;
     this.#lastId = head > 15 ? this.#lastId + (head >> 4) : this.integer(WireType.i16);
@@ -80,7 +80,7 @@ export class CompactInput extends Input {
   /** Reads a length or a count: a non-negative 32-bit varint. */
   #size(): number {
     this.varint();
-    if (this.high !== 0 || this.low < 0) fail("malformed", "a length of more than 2^31");
+    if (this.high !== 0 || this.low < 0) fail("malformed", "length exceeds 2^31 - 1");
     return this.low;
   }
 }

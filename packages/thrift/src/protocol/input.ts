@@ -12,7 +12,7 @@ export abstract class Input extends MessageInput {
   count = 0;
 
   /** The minimum size of a value, by wire type. */
-  protected abstract readonly leastBytes: readonly number[];
+  protected abstract readonly minBytes: readonly number[];
   /** Starts a struct. Pass the result to {@link endStruct}. */
   abstract beginStruct(): number;
   abstract endStruct(outer: number): void;
@@ -43,8 +43,8 @@ export abstract class Input extends MessageInput {
   protected checkCount(...types: readonly WireType[]): void {
     if (this.count === 0) return;
     let size = 0;
-    for (const type of types) size += this.leastBytes[type] || fail("malformed", `unknown type ${type}`);
-    if (this.count < 0) fail("malformed", `a count of ${this.count}`);
+    for (const type of types) size += this.minBytes[type] || fail("malformed", `unknown wire type ${type}`);
+    if (this.count < 0) fail("malformed", `negative element count ${this.count}`);
     if (this.count * size > this.end - this.pos) failTruncated();
   }
 
@@ -80,7 +80,7 @@ export abstract class Input extends MessageInput {
         else this.#skipItems(type);
         return this.leave();
       default:
-        return fail("malformed", `unknown type ${type}`);
+        return fail("malformed", `unknown wire type ${type}`);
     }
   }
 

@@ -64,16 +64,16 @@ export class HeadReader {
   #binary(bytes: Uint8Array, start: number, end: number): "ok" | "malformed" | "cut" {
     if (end - start < 4) return "cut";
     const first = i32(bytes, start);
-    const isMarked = first < 0;
-    if (isMarked && first >> 16 !== -0x7fff) return "malformed";
-    if (isMarked && end - start < 8) return "cut";
-    const nameStart = start + (isMarked ? 8 : 4);
-    const size = isMarked ? i32(bytes, start + 4) : first;
+    const isStrict = first < 0;
+    if (isStrict && first >> 16 !== -0x7fff) return "malformed";
+    if (isStrict && end - start < 8) return "cut";
+    const nameStart = start + (isStrict ? 8 : 4);
+    const size = isStrict ? i32(bytes, start + 4) : first;
     if (size < 0 || size > maxNameBytes) return "malformed";
     const nameEnd = nameStart + size;
-    this.bodyStart = nameEnd + (isMarked ? 4 : 5);
+    this.bodyStart = nameEnd + (isStrict ? 4 : 5);
     if (this.bodyStart > end) return "cut";
-    this.type = (isMarked ? first : (bytes[nameEnd] as number)) & 255;
+    this.type = (isStrict ? first : (bytes[nameEnd] as number)) & 255;
     this.seqid = i32(bytes, this.bodyStart - 4);
     this.nameStart = nameStart;
     this.nameEnd = nameEnd;

@@ -16,7 +16,7 @@ const styles = {
 /**
  * A frame length must start with a smaller byte, so the first message is under 2^28 bytes. Text and TLS start higher.
  */
-const frameBelow = 16;
+const frameByteLimit = 16;
 
 /** Returns the shared {@link Style} object for a protocol and transport. */
 export function styleOf(protocol: Protocol["name"], isFramed: boolean): Style {
@@ -29,7 +29,7 @@ export function recogniseStyle(first: Uint8Array): Style | "more" | undefined {
   const buffered = protocolAt(first, 0);
   if (buffered !== undefined) return buffered === "more" ? buffered : styleOf(buffered, false);
   // A frame begins with its length.
-  if ((first[0] as number) >= frameBelow) return undefined;
+  if ((first[0] as number) >= frameByteLimit) return undefined;
   if (first.length < 9) return "more";
   const framed = protocolAt(first, 4);
   if (framed !== undefined) return framed === "more" ? framed : styleOf(framed, true);

@@ -51,7 +51,7 @@ export function fromCompact(number: number): WireType | undefined {
   return compactOrder[number];
 }
 
-/** The type that a value is sent as. */
+/** The wire type of a value. */
 export function wireTypeOf(plan: ValuePlan): WireType {
   switch (plan.kind) {
     case "scalar":
@@ -66,7 +66,7 @@ export function wireTypeOf(plan: ValuePlan): WireType {
 }
 
 /** The minimum size of a value by wire type, used to validate container counts. 0 for invalid types. */
-export const leastBytes: Readonly<Record<"binary" | "compact", readonly number[]>> = {
+export const minBytes: Readonly<Record<"binary" | "compact", readonly number[]>> = {
   binary: [0, 0, 1, 1, 8, 0, 2, 0, 4, 0, 8, 4, 1, 6, 5, 5, 16],
   compact: [0, 0, 1, 1, 8, 0, 1, 0, 1, 0, 1, 1, 1, 1, 1, 1, 16],
 };

@@ -27,7 +27,7 @@ import { costOf } from "../wire/costs.ts";
 import { isZeroIfAbsent } from "../nodes/fields.ts";
 import { joinHalves, type WireInteger, wireIntegers } from "../nodes/integers.ts";
 import { createNodes } from "../nodes/create-nodes.ts";
-import { leavesOut } from "../nodes/scalars.ts";
+import { skipsUnknown } from "../nodes/scalars.ts";
 import { conversionOf } from "../nodes/well-known.ts";
 import { Wire, tagOf, wireTypeOf } from "../wire/wire-type.ts";
 
@@ -79,7 +79,7 @@ export class DecoderGenerator {
     if (group > 0) source.line("G=0;");
     source.line(`if(p<e){let ${next}\nfields:for(;;){switch(t){`);
     if (group > 0) source.line(`case ${groupEnd}:G=p;break fields;`);
-    const usual = fields.filter(({ isUnusual }) => !isUnusual);
+    const usual = fields.filter(({ isRare }) => !isRare);
     usual.forEach(({ tag, read, isRepeated }, i) => {
       const following = usual[i + 1]?.tag;
       source.line(`case ${tag}:{${isRepeated ? "for(;;){" : ""}`);
@@ -87,7 +87,7 @@ export class DecoderGenerator {
       source.line(`if(p>=e)break fields;${next}${isRepeated ? `if(t!==${tag})break;}` : ""}`);
       source.line(following === undefined ? "continue;}" : `if(t!==${following})continue;}`);
     });
-    for (const { tag, read } of fields.filter(({ isUnusual }) => isUnusual)) {
+    for (const { tag, read } of fields.filter(({ isRare }) => isRare)) {
       source.line(`case ${tag}:{`);
       read();
       source.line(`if(p>=e)break fields;${next}continue;}`);
@@ -142,13 +142,13 @@ export class DecoderGenerator {
     const one: Case = {
       tag: tagOf(number, wireTypeOf(value, delimited)),
       isRepeated: true,
-      isUnusual: packed && wire !== Wire.delimited,
+      isRare: packed && wire !== Wire.delimited,
       read: () => this.#keep(plan, (x) => `${f}.push(${x});`),
     };
     if (wire === Wire.delimited) return [one];
     const block: Case = {
       tag: tagOf(number, Wire.delimited),
-      isUnusual: !packed,
+      isRare: !packed,
       read: () => {
         const z = source.bind(`p+${this.#length()}`);
         source.line(`while(p<${z}){`);
@@ -342,7 +342,7 @@ interface Case {
   /** Whether the field usually occurs several times in a row. */
   readonly isRepeated?: boolean;
   /** Whether this encoding is rare, so the fast path omits it. */
-  readonly isUnusual?: boolean;
+  readonly isRare?: boolean;
 }
 
 /** The tags of a member's messages in the undeclared encoding: a group instead of length-delimited, or the reverse. */
@@ -357,7 +357,7 @@ function otherForm({ number, value, delimited }: CasePlan | FieldPlan | ListPlan
 
 /** Whether generated code may read this value as `undefined`, meaning that it counts as an unknown field. */
 function mayBeUnknown(plan: ValuePlan): boolean {
-  if (plan.kind !== "enum" || !leavesOut(plan)) return false;
+  if (plan.kind !== "enum" || !skipsUnknown(plan)) return false;
   // A number that is in the `.proto` but not in the contract is an error, which only the interpreter detects.
   return plan.closed?.every((number) => plan.choices.some((choice) => choice.number === number)) === true;
 }

@@ -77,7 +77,7 @@ export class EncoderGenerator {
   #field({ number, value, presence, delimited }: FieldPlan, v: string): void {
     const { source } = this;
     if (presence !== "implicit") return this.#tagged(number, value, v, delimited);
-    const isSent = sentUnless(value, v);
+    const isSent = sendCondition(value, v);
     if (isSent !== undefined) {
       source.line(`if(${isSent}){`);
       this.#tagged(number, value, v);
@@ -254,7 +254,7 @@ function fixedSize(plan: ValuePlan): number {
 }
 
 /** The condition for sending a field with implicit presence. `undefined` if a simple comparison cannot decide. */
-function sentUnless(plan: ValuePlan, v: string): string | undefined {
+function sendCondition(plan: ValuePlan, v: string): string | undefined {
   if (plan.kind !== "scalar" || plan.type === "uuid") return undefined;
   switch (plan.wire) {
     case "bool":

@@ -4,7 +4,7 @@ import type { CasePlan, FieldPlan, OneofPlan } from "../../match/plan.ts";
 import type { Input } from "../wire/input.ts";
 import type { MemberNode, NodeOf, Pieces, ValueNode } from "./node.ts";
 import type { Output } from "../wire/output.ts";
-import { leavesOut } from "./scalars.ts";
+import { skipsUnknown } from "./scalars.ts";
 import { Wire, tagOf } from "../wire/wire-type.ts";
 
 /** Whether an absent field is read as zero. */
@@ -79,8 +79,8 @@ export function fieldNode(plan: FieldPlan, nodeOf: NodeOf): MemberNode {
       if (slot !== undefined) return valueOf(from, node, slot);
       if (isZeroIfAbsent(plan)) return node.zero();
       const { value, absent } = plan;
-      if (value.kind === "enum" && leavesOut(value) && absent === "refused" && makeDefault === undefined) {
-        fail("missing", `is missing, or none of ${value.choices.map(({ name }) => name).join(", ")}`);
+      if (value.kind === "enum" && skipsUnknown(value) && absent === "refused" && makeDefault === undefined) {
+        fail("missing", `is missing, or not one of ${value.choices.map(({ name }) => name).join(", ")}`);
       }
       return absentValue(plan);
     },

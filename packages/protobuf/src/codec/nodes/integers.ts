@@ -98,7 +98,7 @@ function integerParts({ wire, type }: ScalarPlan): IntegerParts {
   const { range, form, isSigned, is64 } = wireIntegers[wire] as WireInteger;
   return {
     form,
-    check: integerChecker(type, range, `${wire}, as the .proto has it`),
+    check: integerChecker(type, range, `${wire} (the .proto type)`),
     join: integerJoiner(type, isSigned),
     put(bytes, view, start, value) {
       const low = lowHalf(value);

@@ -9,7 +9,7 @@ import type { MemberNode, NodeOf, ValueNode } from "./node.ts";
 import { Wire } from "../wire/wire-type.ts";
 
 /** A member's node and its index in the plan. */
-interface Placed {
+interface IndexedMember {
   readonly i: number;
   readonly node: MemberNode;
 }
@@ -18,8 +18,8 @@ interface Placed {
 interface Members {
   readonly all: readonly MemberNode[];
   /** Sorted by field number, which is the write order. */
-  readonly sorted: readonly Placed[];
-  readonly byNumber: ReadonlyMap<number, Placed>;
+  readonly sorted: readonly IndexedMember[];
+  readonly byNumber: ReadonlyMap<number, IndexedMember>;
   readonly layout: MemberLayout;
 }
 
@@ -82,7 +82,7 @@ export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
 
 function buildMembers(plan: MessagePlan, nodeOf: NodeOf): Members {
   const all = plan.members.map((member) => memberNode(member, nodeOf));
-  const placed = all.map((node, i): Placed => ({ i, node }));
+  const placed = all.map((node, i): IndexedMember => ({ i, node }));
   return {
     all,
     sorted: [...placed].sort((a, b) => Math.min(...a.node.numbers) - Math.min(...b.node.numbers)),

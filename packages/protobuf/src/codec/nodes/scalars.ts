@@ -127,10 +127,10 @@ const bytesNode: ValueNode = {
 export function enumNode(plan: EnumPlan): ValueNode {
   const { numbers, names } = tablesOf(plan);
   const { isOpen = false } = plan;
-  const isUnknown = (number: number): boolean => leavesOut(plan) && plan.closed?.includes(number) === false;
+  const isUnknown = (number: number): boolean => skipsUnknown(plan) && plan.closed?.includes(number) === false;
   const nameOf = (number: number): string | number => {
     const name = names.get(number) ?? plan.fallback ?? (isOpen ? number : undefined);
-    return name ?? fail("variant", `${number} is none of ${[...numbers.keys()].join(", ")}`);
+    return name ?? fail("variant", `enum number ${number} is not one of ${[...numbers.keys()].join(", ")}`);
   };
   return {
     wire: Wire.varint,
@@ -149,7 +149,7 @@ export function enumNode(plan: EnumPlan): ValueNode {
 }
 
 /** Whether numbers that the enum lacks count as unknown fields. */
-export function leavesOut({ closed, fallback }: EnumPlan): boolean {
+export function skipsUnknown({ closed, fallback }: EnumPlan): boolean {
   return closed !== undefined && fallback === undefined;
 }
 

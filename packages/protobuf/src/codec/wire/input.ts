@@ -17,7 +17,7 @@ export class Input extends MessageInput {
   tag(): number {
     this.varint();
     const tag = this.low >>> 0;
-    if (this.high !== 0 || tag < 8) fail("malformed", "field without a valid number");
+    if (this.high !== 0 || tag < 8) fail("malformed", "invalid field number");
     return tag;
   }
 
@@ -60,7 +60,7 @@ export class Input extends MessageInput {
         if (open.push(tag) > maxDepth) fail("depth", `nested deeper than ${maxDepth}`);
         positions.push(this.pos);
       } else if (wire !== Wire.groupEnd) this.skip(tag);
-      else if (tag !== (open.pop() as number) + 1) fail("malformed", "end of a group that did not begin");
+      else if (tag !== (open.pop() as number) + 1) fail("malformed", "end-group tag without a matching start");
       else if (open.length === 0) return contentEnd;
       else ends?.set(positions.pop() as number, contentEnd);
     }

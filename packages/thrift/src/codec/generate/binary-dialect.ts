@@ -31,8 +31,8 @@ function Y(p,b,r){const n=b.length;if(p+n+4+r>L)G(p,n+4+r);V.setInt32(p,n);B.set
     return start + 8;
   },
   writeDouble: (v) => `V.setFloat64(p,${v});p+=8;`,
-  writeListHead: (type, count) => `B[p++]=${type};V.setInt32(p,${count});p+=4;`,
-  writeMapHead: (key, value, count) => `B[p++]=${key};B[p++]=${value};V.setInt32(p,${count});p+=4;`,
+  writeListHeader: (type, count) => `B[p++]=${type};V.setInt32(p,${count});p+=4;`,
+  writeMapHeader: (key, value, count) => `B[p++]=${key};B[p++]=${value};V.setInt32(p,${count});p+=4;`,
 
   decoderFunctions: "",
   keysOf: (id, type) => [(type << 16) | (id & 0xffff)],
@@ -51,7 +51,7 @@ function Y(p,b,r){const n=b.length;if(p+n+4+r>L)G(p,n+4+r);V.setInt32(p,n);B.set
   },
   readDouble: (x) => `const ${x}=V.getFloat64(p);p+=8;`,
   readLength: (n) => `const ${n}=V.getInt32(p);p+=4;`,
-  readListHead: (type, n) => `const ${n}=V.getInt32(p+1);if(B[p]!==${type}&&${n}!==0)bad();p+=5;`,
-  readMapHead: (key, value, n) =>
+  readListHeader: (type, n) => `const ${n}=V.getInt32(p+1);if(B[p]!==${type}&&${n}!==0)bad();p+=5;`,
+  readMapHeader: (key, value, n) =>
     `const ${n}=V.getInt32(p+2);if((B[p]!==${key}||B[p+1]!==${value})&&${n}!==0)bad();p+=6;`,
 };

@@ -1,7 +1,7 @@
 /** Generates a Thrift decoder, with one function per struct. `DecoderSource` and `Dialect` list the variables. */
 import { DecoderSource, isOutside, maxDepth, mayBeLeftOut, readUuid, withUnzigzag } from "@pipit/codec/internal";
 import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
-import { leastBytes, type WireType, wireTypeOf } from "../../protocol/wire-type.ts";
+import { minBytes, type WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isPlain } from "../values/integers.ts";
 import { costOf, inOrder, tableCost } from "../values/members.ts";
 import { type Dialect, isShort } from "./dialect.ts";
@@ -142,7 +142,7 @@ export class DecoderGenerator {
   #list({ item, container }: ListPlan): string {
     const { source } = this;
     const [n, i, items] = [source.newName(), source.newName(), source.newName()];
-    source.line(this.#dialect.readListHead(wireTypeOf(item), n));
+    source.line(this.#dialect.readListHeader(wireTypeOf(item), n));
     source.line(`${this.#checkCount(n, wireTypeOf(item))}${charge(container === "array" ? 0 : tableCost)}`);
     source.line(`const ${items}=[];for(let ${i}=0;${i}<${n};${i}++){`);
     source.line(`${items}.push(${this.#value(item)});}`);
@@ -153,7 +153,7 @@ export class DecoderGenerator {
     const { source } = this;
     const [n, i, map] = [source.newName(), source.newName(), source.newName()];
     const [keyType, valueType] = [wireTypeOf(key), wireTypeOf(value)];
-    source.line(this.#dialect.readMapHead(keyType, valueType, n));
+    source.line(this.#dialect.readMapHeader(keyType, valueType, n));
     source.line(`${this.#checkCount(n, keyType, valueType)}${charge(container === "record" ? 0 : tableCost)}`);
     source.line(`const ${map}=${container === "map" ? "new Map()" : "{}"};for(let ${i}=0;${i}<${n};${i}++){`);
     const k = source.bind(this.#value(key));
@@ -164,7 +164,7 @@ export class DecoderGenerator {
 
   /** The statement that bails out if the rest of the input is too short for `n` elements. */
   #checkCount(n: string, ...types: readonly WireType[]): string {
-    const size = types.reduce<number>((sum, type) => sum + (leastBytes[this.#dialect.name][type] as number), 0);
+    const size = types.reduce<number>((sum, type) => sum + (minBytes[this.#dialect.name][type] as number), 0);
     return `if(!(${n}>=0&&${n}*${size}<=E-p))bad();`;
   }
 

@@ -3,16 +3,9 @@ import type { ScalarPlan } from "../../match/plan.ts";
 import type { WireType } from "../../protocol/wire-type.ts";
 
 /**
- * The source text in which a protocol differs from the other. Names in it:
- *
- * | name | what it is |
- * |---|---|
- * | `x0`, `x1` … | externals, which is all that comes from a contract or a `.thrift`: see `EncoderSource` |
- * | `bad()` | gives up. The interpreter then repeats the whole message, and says what is wrong with it |
- * | `B`, `V`, `p` | the bytes, their `DataView`, and the position in them |
- * | `l` | writing: the number of the field before |
- * | `t` | reading: the number and type of the current field: see {@link Dialect.keysOf} |
- * | `P` | the position after what a function has read |
+ * The code templates that differ between the binary and the compact protocol. Besides the variables of `EncoderSource`
+ * and `DecoderSource`, encoders use `l` for the previous field id, and decoders use `t` for the current field's id and
+ * type: see {@link Dialect.keysOf}.
  */
 export interface Dialect {
   readonly name: "binary" | "compact";
@@ -30,8 +23,8 @@ export interface Dialect {
   /** Writes an `i64` from its 32-bit halves, at run time. Returns the end position. */
   putHalves(bytes: Uint8Array, view: DataView, start: number, low: number, high: number): number;
   writeDouble(v: string): string;
-  writeListHead(type: WireType, count: string): string;
-  writeMapHead(key: WireType, value: WireType, count: string): string;
+  writeListHeader(type: WireType, count: string): string;
+  writeMapHeader(key: WireType, value: WireType, count: string): string;
 
   /** Functions for the decoder. */
   readonly decoderFunctions: string;
@@ -52,8 +45,8 @@ export interface Dialect {
   /** Reads the length of a string or binary value. The caller checks it. */
   readLength(n: string): string;
   /** Reads a list or set header, and checks the element type unless the container is empty. */
-  readListHead(type: WireType, n: string): string;
-  readMapHead(key: WireType, value: WireType, n: string): string;
+  readListHeader(type: WireType, n: string): string;
+  readMapHeader(key: WireType, value: WireType, n: string): string;
 }
 
 /** Whether `wire` is an integer type of at most 32 bits. */

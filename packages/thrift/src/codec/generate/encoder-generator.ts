@@ -7,7 +7,7 @@ import { inOrder } from "../values/members.ts";
 import { type Dialect, isShort } from "./dialect.ts";
 
 /** The maximum size of a field and its header, excluding contents that reserve their own space. */
-const mostFieldBytes = 20;
+const maxFieldBytes = 20;
 
 /** Generates the encoder functions for a struct plan. */
 export class EncoderGenerator {
@@ -20,7 +20,7 @@ export class EncoderGenerator {
 
   /** The name of the function that writes a struct. */
   functionOf(plan: StructPlan): string {
-    return this.source.functionFor(plan, (plan.members.length + 1) * mostFieldBytes, () => {
+    return this.source.functionFor(plan, (plan.members.length + 1) * maxFieldBytes, () => {
       if (plan.form === "union") this.#cases(plan);
       else this.#members(plan);
       this.source.line("B[p++]=0;");
@@ -43,8 +43,8 @@ export class EncoderGenerator {
     const values = source.bindMembers(plan.form, plan.members);
     // The previous field id, if that field is always written.
     let last: number | undefined = 0;
-    const isSure = plan.members.every((member) => !isAbsent(member, undefined) && !isAbsent(member, null));
-    if (!isSure) source.line("let l=0;");
+    const isAlwaysPresent = plan.members.every((member) => !isAbsent(member, undefined) && !isAbsent(member, null));
+    if (!isAlwaysPresent) source.line("let l=0;");
     for (const { member, index } of inOrder(plan)) {
       const { id, absent, makeDefault, isRequired } = member;
       let v = values[index] as string;
@@ -54,7 +54,7 @@ export class EncoderGenerator {
       if (absent === "null") conditions.push(`${v}!==null`);
       source.line(conditions.length > 0 ? `if(${conditions.join("&&")}){` : "{");
       this.#field(member, v, last);
-      if (!isSure) source.line(`l=${id};`);
+      if (!isAlwaysPresent) source.line(`l=${id};`);
       source.line(conditions.length > 0 && isRequired ? "}else bad();" : "}");
       last = conditions.length > 0 ? undefined : id;
     }
@@ -133,7 +133,7 @@ export class EncoderGenerator {
     const n = source.bind(`${items}.length`);
     const i = source.newName();
     source.line(
-      `${this.#dialect.writeListHead(wireTypeOf(item), n)}for(let ${i}=0;${i}<${n};${i}++){${source.reserve()}`,
+      `${this.#dialect.writeListHeader(wireTypeOf(item), n)}for(let ${i}=0;${i}<${n};${i}++){${source.reserve()}`,
     );
     this.#value(item, source.bind(`${items}[${i}]`));
     source.line(`}${source.reserve()}`);
@@ -144,7 +144,7 @@ export class EncoderGenerator {
     const [keys, values] = source.bindEntries(container, v);
     const n = source.bind(`${keys}.length`);
     const i = source.newName();
-    source.line(this.#dialect.writeMapHead(wireTypeOf(key), wireTypeOf(value), n));
+    source.line(this.#dialect.writeMapHeader(wireTypeOf(key), wireTypeOf(value), n));
     source.line(`for(let ${i}=0;${i}<${n};${i}++){${source.reserve()}`);
     this.#value(key, source.bind(`${keys}[${i}]`));
     source.line(source.reserve());

@@ -51,7 +51,7 @@ export function readStruct(from: Input, plan: StructPlan): unknown {
 function unionOf({ name, members }: StructPlan, index: number, parts: readonly unknown[]): unknown {
   const member = members[index];
   if (member !== undefined) return { type: member.name, value: parts[index] };
-  return fail("variant", `${name} has none of ${members.map((one) => one.name).join(", ")}`);
+  return fail("variant", `union ${name} has none of the fields ${members.map((one) => one.name).join(", ")}`);
 }
 
 /** Fills in absent members, and builds the struct's value. */
@@ -111,14 +111,18 @@ function readScalar(from: Input, plan: ScalarPlan): unknown {
 function readEnum(from: Input, plan: EnumPlan): string {
   const number = from.integer(WireType.i32);
   const { names } = enumTables(plan);
-  return names.get(number) ?? plan.fallback ?? fail("variant", `${number} is none of ${[...names.keys()].join(", ")}`);
+  return (
+    names.get(number) ??
+    plan.fallback ??
+    fail("variant", `enum number ${number} is not one of ${[...names.keys()].join(", ")}`)
+  );
 }
 
 /** Throws if the element type differs from the `.thrift` file. An empty container may declare any type. */
 function checkType(from: Input, actual: WireType, plan: ValuePlan): void {
   const wanted = wireTypeOf(plan);
   if (from.count > 0 && actual !== wanted) {
-    fail("malformed", `elements of the type ${actual}, where the .thrift has ${wanted}`);
+    fail("malformed", `expected elements of wire type ${wanted}, got ${actual}`);
   }
 }
 

@@ -28,7 +28,7 @@ export const toWireInteger: (plan: ScalarPlan) => (value: unknown) => number | b
   ({ wire, type }) =>
     type === "date"
       ? toMs
-      : integerChecker(type, contractRanges[wire as WireInteger] as Range, `${wire}, as the .thrift has it`),
+      : integerChecker(type, contractRanges[wire as WireInteger] as Range, `${wire} (the .thrift type)`),
 );
 
 /** Returns the function that converts the 32-bit halves of a wire integer to a contract value, and checks its range. */

@@ -4,18 +4,18 @@ import type { EnumPlan, MemberPlan, StructPlan } from "../../match/plan.ts";
 import { memoize } from "./memoize.ts";
 
 /** A member and its index in the plan. */
-export interface Placed {
+export interface IndexedMember {
   readonly member: MemberPlan;
   readonly index: number;
 }
 
 /** The members sorted by field id, which is the write order. */
-export const inOrder: (plan: StructPlan) => readonly Placed[] = /* @__PURE__ */ memoize(({ members }) =>
+export const inOrder: (plan: StructPlan) => readonly IndexedMember[] = /* @__PURE__ */ memoize(({ members }) =>
   members.map((member, index) => ({ member, index })).sort((a, b) => a.member.id - b.member.id),
 );
 
 /** The members by field id. */
-export const byId: (plan: StructPlan) => ReadonlyMap<number, Placed> = /* @__PURE__ */ memoize(
+export const byId: (plan: StructPlan) => ReadonlyMap<number, IndexedMember> = /* @__PURE__ */ memoize(
   (plan) => new Map(inOrder(plan).map((placed) => [placed.member.id, placed])),
 );
 
