@@ -64,7 +64,7 @@ function G(p,n){w.pos=p;w.reserve(n);B=w.bytes;V=w.view;L=B.length;}
 function F(t){(Z||=[]).push(t);return"";}
 ${g.functions.join("\n")}
 function write(v,p,t){
-${g.functions.length > 0 ? 'const d=0,S={t:""};' : "let X;"}
+${g.functions.length > 0 ? 'const d=0,S={t:""};' : "let X;"}\
 ${body}return ${hasText ? `${g.external(writeText)}(w,p,t,X,Z)` : "p"};
 }
 function encode(writer,v){

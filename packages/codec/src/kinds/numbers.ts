@@ -133,8 +133,8 @@ const intSpec: LeafSpec = {
   },
   genDecode(g) {
     const n = g.newName();
-    g.line(`let ${n}=B[p++];if(${n}<128)${n}=${n}>>>1^-(${n}&1);`);
-    g.line(`else{const h=U(p);p=P;${n}=${g.external(joinZigzag)}(${n},h);}`);
+    const long = `const h=U(p);p=P;${n}=${g.external(joinZigzag)}(${n},h);`;
+    g.line(`let ${n}=B[p++];if(${n}<128)${n}=${n}>>>1^-(${n}&1);else{${long}}`);
     return n;
   },
 };

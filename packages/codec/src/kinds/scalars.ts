@@ -41,7 +41,7 @@ const stringSpec: LeafSpec = {
     const n = g.newName();
     const mark = `M[${g.stringCount++}]`;
     g.line(`if(typeof ${v}!=="string")bad();let ${n}=${v}.length<<1;
-if(${mark}&&(${v}.charCodeAt(0)>255?${mark}|=1:${mark}>1&&${g.external(wideCharacter)}.test(${v})&&(${mark}=4)))
+if(${mark}&&(${v}.charCodeAt(0)>255?${mark}|=1:${mark}>1&&${g.external(wideCharacter)}.test(${v})&&(${mark}=4)))\
 {(X||=[]).push(${v});${n}|=1;}else ${g.textName}+=${v};
 ${g.writeVarint(n)}`);
   },
