@@ -1,6 +1,6 @@
 import type { ByteTransport, Transport } from "@pipit/core";
 import { openPort } from "@pipit/connection";
-import { GrpcShare, type GrpcTransportOptions } from "./calls/grpc-share.ts";
+import { TransportContext, type GrpcTransportOptions } from "./calls/grpc-share.ts";
 import { createClientTransport } from "./client/client-transport.ts";
 import type { Formats } from "./formats/formats.ts";
 import { GrpcWire } from "./server/grpc-wire.ts";
@@ -11,8 +11,8 @@ export function createGrpcTransport(
   formats: Formats,
   options: GrpcTransportOptions = {},
 ): Transport {
-  const share = new GrpcShare(formats, options);
-  const client = createClientTransport(streams, share);
-  const wire = new GrpcWire(client.name, share);
+  const context = new TransportContext(formats, options);
+  const client = createClientTransport(streams, context);
+  const wire = new GrpcWire(client.name, context);
   return { ...client, wire, listen: (where, options) => openPort(streams, [wire], where, options) };
 }

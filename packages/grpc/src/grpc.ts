@@ -4,29 +4,29 @@ import type { ByteTransport, Transport } from "@pipit/core";
 import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
 import { type Proto, readProto } from "@pipit/protobuf";
 import { tcpStreams, type TlsOptions } from "@pipit/transport-tcp";
-import { GrpcShare } from "./calls/grpc-share.ts";
+import { TransportContext } from "./calls/grpc-share.ts";
 import { createClientTransport } from "./client/client-transport.ts";
 import { createGrpcTransport } from "./create-grpc-transport.ts";
 import { ProtoFormats } from "./formats/proto-formats.ts";
 import { Reflection } from "./services/reflection.ts";
 
-/** A `.proto`: the path or URL of a file, or what `parseProto` has made of one. */
+/** A `.proto` file: its path, its URL, or the result of `parseProto`. */
 export type ProtoSource = string | URL | Proto;
 
 /** Options of {@link grpc}. */
 export interface GrpcOptions {
-  /** The `.proto` files of the services. What they import is found beside them or in a folder above. */
+  /** The `.proto` files of the services. Imports are resolved in each file's folder and its parent folders. */
   readonly proto: ProtoSource | readonly ProtoSource[];
-  /** Uses TLS with these options. `true` is TLS with all defaults, for clients of servers whose certificate Node trusts. Default: no TLS. */
+  /** TLS options. `true` uses the defaults, for servers whose certificate Node trusts. Default: no TLS. */
   readonly tls?: Omit<TlsOptions, "alpn"> | true | undefined;
   /**
-   * Server: serves gRPC reflection from the `.proto` files, for tools such as grpcurl. With `"authorized"` its calls pass
-   * through `authorize` and interceptors; with `true` they skip both. `identify` applies either way. Default false.
+   * Server: serves gRPC reflection from the `.proto` files, for tools such as grpcurl. With `"authorized"` its calls
+   * pass through `authorize` and interceptors; with `true` they skip both. `identify` always applies. Default false.
    */
   readonly reflection?: boolean | "authorized" | undefined;
   /**
-   * Server: ends connections after about this time, in milliseconds, when their calls have ended. Clients in other languages keep a connection for
-   * ever, and would never use servers that were added later. Default: never.
+   * Server: gracefully closes each connection after about this many milliseconds. Clients in other languages keep a
+   * connection indefinitely, and would otherwise never use servers that were added later. Default: never.
    */
   readonly maxConnectionAgeMs?: number | undefined;
 }
@@ -34,12 +34,12 @@ export interface GrpcOptions {
 const optionNames: OptionNames<GrpcOptions> = { proto: 1, tls: 1, maxConnectionAgeMs: 1, reflection: 1 };
 
 /**
- * A transport that speaks gRPC, with messages as the `.proto` files describe them. Contracts stay as they are: their names and types are
- * matched with those of the `.proto`.
+ * Creates a gRPC transport for clients and servers, with Protobuf messages as defined in the `.proto` files. Contracts
+ * need no changes: they are matched with the `.proto` files by name and type.
  *
  * @example
  * const client = createClient({ target: "127.0.0.1:50051", transport: grpc({ proto: "helloworld.proto" }) });
- * @throws Error if a file does not exist, SyntaxError with line and column for one that is no `.proto`
+ * @throws Error if a file does not exist; SyntaxError, with line and column, if a file is not valid `.proto` syntax
  */
 export function grpc(options: GrpcOptions): Transport {
   checkOptions("grpc", options, optionNames);
@@ -49,7 +49,7 @@ export function grpc(options: GrpcOptions): Transport {
       `grpc({ maxConnectionAgeMs }): expected a number above 0, got ${describeValue(maxConnectionAgeMs)}`,
     );
   }
-  // A misspelling must not leave reflection open to everybody.
+  // A typo must not leave reflection open to everyone.
   if (typeof reflection === "string" && /^auth/i.test(reflection) && reflection !== "authorized") {
     throw new TypeError(`grpc({ reflection }): expected true, false or "authorized", got ${describeValue(reflection)}`);
   }
@@ -71,14 +71,14 @@ export function grpcClient(options: Pick<GrpcOptions, "proto" | "tls">): Transpo
   checkOptions("grpcClient", options, { proto: 1, tls: 1 });
   const { proto, tls } = options;
   const formats = new ProtoFormats(loadProtos("grpcClient", proto));
-  return createClientTransport(streamsOf(tls), new GrpcShare(formats, { isSecure: tls !== undefined }));
+  return createClientTransport(streamsOf(tls), new TransportContext(formats, { isSecure: tls !== undefined }));
 }
 
 function streamsOf(tls: GrpcOptions["tls"]): ByteTransport {
   return tcpStreams(tls === undefined ? {} : { tls: { ...(tls === true ? {} : tls), alpn: ["h2"] } });
 }
 
-/** Reads the `.proto` files of an option. @throws as {@link grpc} */
+/** Loads the `.proto` files of the `proto` option. @throws the same errors as {@link grpc} */
 export function loadProtos(where: string, proto: ProtoSource | readonly ProtoSource[]): readonly Proto[] {
   const sources = Array.isArray(proto) ? (proto as readonly ProtoSource[]) : [proto as ProtoSource];
   if (sources.length === 0) throw new TypeError(`${where}({ proto }): expected at least one .proto`);

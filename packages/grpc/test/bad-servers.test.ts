@@ -22,8 +22,8 @@ const faults: Readonly<Record<string, readonly [sent: readonly Buffer[], error: 
   "pushes a response": [[frame(FrameType.pushPromise, Flag.endHeaders, 1, Buffer.alloc(5))], /PUSH_PROMISE/],
   "answers a call that was not made": [[frame(FrameType.headers, Flag.endHeaders, 7, Buffer.of(0x88))], /stream 7/],
   "sends nothing but pings": [pings, /control frames/],
-  "sends a header bomb": [[frame(FrameType.headers, Flag.endHeaders, 1, bomb)], /Header list of more than/],
-  "opens a window too far": [[frame(FrameType.windowUpdate, 0, 0, number32(0x7fffffff))], /Window above/],
+  "sends a header bomb": [[frame(FrameType.headers, Flag.endHeaders, 1, bomb)], /Header list too large/],
+  "opens a window too far": [[frame(FrameType.windowUpdate, 0, 0, number32(0x7fffffff))], /window exceeds 2\^31/],
   "speaks HTTP/1": [[Buffer.from("HTTP/1.1 400 Bad Request\r\n\r\n")], /HTTP\/1/],
 };
 

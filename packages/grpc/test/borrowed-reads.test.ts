@@ -5,7 +5,7 @@ import { createGrpcTransport, ProtoFormats } from "@pipit/grpc/wire";
 import { parseProto } from "@pipit/protobuf";
 import { clientStream, service, unary } from "@pipit/protocol";
 import { createServer } from "@pipit/server";
-import { Flag, frameHeadBytes, FrameType } from "../src/http2/frames.ts";
+import { Flag, frameHeaderBytes, FrameType } from "../src/http2/frames.ts";
 import { grpcWorld } from "./support/grpc-world.ts";
 import { frame } from "./support/raw-http2.ts";
 
@@ -41,9 +41,9 @@ for (const method of ["put", "putAll"]) {
     const dataFrame = frame(FrameType.data, Flag.endStream, 1, message);
     const path = `/test.Blobs/${method}`;
     const fields = [":method", "POST", ":scheme", "http", ":path", path, "content-type", "application/grpc"];
-    peer.send(peer.request(1, 0, fields), dataFrame.subarray(0, frameHeadBytes));
+    peer.send(peer.request(1, 0, fields), dataFrame.subarray(0, frameHeaderBytes));
     await clock.advance(20);
-    peer.send(dataFrame.subarray(frameHeadBytes));
+    peer.send(dataFrame.subarray(frameHeaderBytes));
     await clock.advance(20);
 
     assert.deepEqual(

@@ -156,7 +156,7 @@ test("a server does not listen with a contract that does not fit the .proto, or 
   const misfits = await reason("helloworld.Greeter");
   assert.match(misfits, /request\.age: helloworld\.HelloRequest has no field of this name/);
   assert.match(misfits, /wave/);
-  assert.match(await reason("Greeter"), /it has helloworld\.Greeter, and the server Greeter/);
+  assert.match(await reason("Greeter"), /it defines helloworld\.Greeter, but the server has Greeter/);
 });
 
 test("Pipit's own protocol and gRPC share a port", async () => {

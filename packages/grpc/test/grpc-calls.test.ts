@@ -8,7 +8,7 @@ import { createClient } from "@pipit/client";
 import { createServer } from "@pipit/server";
 import { createGrpcTransport } from "@pipit/grpc/wire";
 import { HeaderBlock } from "../src/http2/hpack-encoder.ts";
-import type { Pack } from "../src/rules/compression.ts";
+import type { Compress } from "../src/rules/compression.ts";
 import { seededRandom, type VirtualClock } from "@pipit/simulation";
 import type { Formats } from "../src/formats/formats.ts";
 import { ErrorCode, Flag, FrameType } from "../src/http2/frames.ts";
@@ -195,9 +195,9 @@ const badBodies: Readonly<Record<string, readonly [body: Uint8Array, status: str
   "two messages": [Buffer.concat([message(greeting("Ann")), message(greeting("Bob"))]), "13"],
   "a message that does not decode": [message(Uint8Array.of(255, 255, 255)), "3"],
   "a length of 4 GiB": [Buffer.of(0, 255, 255, 255, 255, 1), "8"],
-  "a packed message, without a word how": [message(gzipSync(greeting("Ann")), 1), "13"],
+  "a compressed message without grpc-encoding": [message(gzipSync(greeting("Ann")), 1), "13"],
   "a message packed in an unknown way": [message(greeting("Ann"), 1), "12", ["grpc-encoding", "zip"]],
-  "a damaged packed message": [message(greeting("Ann"), 1), "13", ["grpc-encoding", "gzip"]],
+  "a damaged compressed message": [message(greeting("Ann"), 1), "13", ["grpc-encoding", "gzip"]],
   "a gzip bomb": [message(gzipSync(Buffer.alloc(5_000_000)), 1), "8", ["grpc-encoding", "gzip"]],
   "metadata of more than 16 KiB": [message(greeting("Ann")), "8", ["large", "x".repeat(17_000)]],
 };
@@ -219,7 +219,7 @@ for (const [name, [body, status, fields = []]] of Object.entries(badBodies)) {
   });
 }
 
-test("packed messages are read, in order with the others", async () => {
+test("compressed messages are read, in order with the others", async () => {
   const { serve, settle, stranger } = grpcWorld();
   const client = await stranger(await serve((server) => server.handle(Shop, handlers)));
   client.send(client.request(1, 0, head("/shop.Shop/echo", "grpc-encoding", "gzip")));
@@ -436,7 +436,7 @@ test("a stream that another server refuses goes there again, with all of its ite
 const Zip = service("shop.Zip", { echo: bidi(string, string, { compress: true }) });
 const [long, longer] = ["a".repeat(2000), "b".repeat(3000)];
 const packOn =
-  (clock: VirtualClock): Pack =>
+  (clock: VirtualClock): Compress =>
   (bytes, done) =>
     void clock.after(5, () => done(gzipSync(bytes)));
 
@@ -459,7 +459,7 @@ test("a method with compress packs its long replies for clients that read them, 
         },
       }),
     {},
-    { pack: (...args) => packOn(clock)(...args) },
+    { compress: (...args) => packOn(clock)(...args) },
   );
   const client = await stranger(address);
   const texts = [long, "short", longer];
@@ -502,7 +502,7 @@ test("a client packs its long requests once the server has said that it reads th
       session.sender.endBody(stream, new HeaderBlock(["grpc-status", "0"]));
     },
   });
-  const transport = createGrpcTransport(network.host("client"), codecFormats, { pack: packOn(clock) });
+  const transport = createGrpcTransport(network.host("client"), codecFormats, { compress: packOn(clock) });
   const client = createClient({ target: address, clock, random: seededRandom(1), transport });
   for (const isPacked of [false, true]) {
     const read = async (): Promise<void> => {

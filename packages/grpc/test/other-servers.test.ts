@@ -10,7 +10,7 @@ import { parseProto } from "@pipit/protobuf";
 import { grpc } from "@pipit/grpc";
 import { createGrpcTransport } from "@pipit/grpc/wire";
 import { HeaderBlock } from "../src/http2/hpack-encoder.ts";
-import type { Unpack } from "../src/rules/compression.ts";
+import type { Decompress } from "../src/rules/compression.ts";
 import { seededRandom } from "@pipit/simulation";
 import { codecFormats } from "./support/codec-formats.ts";
 import { http2World, sendBytes } from "./support/http2-world.ts";
@@ -46,8 +46,9 @@ async function callOf({ head, body, trailers, drains }: Answer, onEnd?: (end: Ca
       if (trailers !== undefined) session.sender.endBody(stream, new HeaderBlock([]), trailers);
     },
   });
-  const unpack: Unpack = (encoding, _packed, _maxBytes, done) => done(new RpcError("unimplemented", `By ${encoding}`));
-  const transport = createGrpcTransport(network.host("client"), codecFormats, { unpack });
+  const decompress: Decompress = (encoding, _packed, _maxBytes, done) =>
+    done(new RpcError("unimplemented", `By ${encoding}`));
+  const transport = createGrpcTransport(network.host("client"), codecFormats, { decompress });
   const client = createClient({ target: address, clock, random: seededRandom(1), transport });
   try {
     return await clock.runUntil(client.service(Shop).greet("Ann", { onEnd }));
@@ -57,8 +58,8 @@ async function callOf({ head, body, trailers, drains }: Answer, onEnd?: (end: Ca
   }
 }
 
-const noServer = "The answer is not from a gRPC server: HTTP status";
-const noStatus = "The response ended without grpc-status. Does a proxy on the way drop the trailers?";
+const noServer = "The response is not from a gRPC server: HTTP status";
+const noStatus = "The response ended without grpc-status. A proxy may be dropping the trailers";
 
 const answers: Readonly<Record<string, readonly [Answer, result: string]>> = {
   "a proxy's page for 502": [
@@ -89,11 +90,11 @@ const answers: Readonly<Record<string, readonly [Answer, result: string]>> = {
   ],
   "metadata before the body that are too long": [
     { head: [...grpcHead, "large", long], body: reply, trailers: ["grpc-status", "0"] },
-    "resource_exhausted: The metadata in the head of the response are too long",
+    "resource_exhausted: The response headers exceed the header list size limit",
   ],
   "trailers that are too long, so that the status is not read": [
     { head: grpcHead, body: reply, trailers: ["large", long, "grpc-status", "0"] },
-    "resource_exhausted: The metadata in the trailers of the response are too long",
+    "resource_exhausted: The response trailers exceed the header list size limit",
   ],
   "an error whose metadata are too long": [
     { head: grpcHead, body: reply, trailers: ["grpc-status", "5", "grpc-message", "gone", "large", long] },

@@ -1,15 +1,15 @@
 import { describeValue } from "@pipit/core/internal";
 
-/** The header of Triple with {@link AttachmentNames.header}. */
+/** Name of the Triple header that carries {@link AttachmentNames.header}. */
 export const spellingsField = "tri-header-convert";
 
-/** The names of attachments that have capitals in Java. Those of metadata, and of headers in HTTP/2, are in lower case. */
+/** Restores the capitalization of Java attachment names, since metadata and HTTP/2 header names are lowercase. */
 export class AttachmentNames {
   readonly #java: ReadonlyMap<string, string>;
-  /** Tells Java over Triple how to spell the names again: JSON, with the names in lower case as keys. Undefined if none has capitals. */
+  /** The value of `tri-header-convert`: JSON that maps lowercase names to Java's. Undefined if there are no names. */
   readonly header: string | undefined;
 
-  /** @throws TypeError for what can be no name of metadata */
+  /** @throws TypeError for an invalid metadata name */
   constructor(names: readonly string[] = []) {
     for (const name of names) {
       if (typeof name === "string" && /^[\w.-]{1,128}$/.test(name)) continue;
@@ -19,7 +19,7 @@ export class AttachmentNames {
     this.header = names.length === 0 ? undefined : JSON.stringify(Object.fromEntries(this.#java));
   }
 
-  /** How Java spells the name of metadata. */
+  /** The Java attachment name for a metadata name. */
   of(name: string): string {
     return this.#java.get(name) ?? name;
   }

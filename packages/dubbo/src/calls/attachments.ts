@@ -14,16 +14,13 @@ import type { HessianWriter } from "../hessian/hessian-writer.ts";
 import { JavaMap } from "../hessian/java-values.ts";
 import type { AttachmentNames } from "./attachment-names.ts";
 
-/*
- * Attachments: names and values beside the arguments of a call, and beside its reply. They carry metadata, and what Pipit's calls have beyond
- * Dubbo's.
- */
+/* Attachments are Dubbo's key-value pairs on requests and responses. They carry metadata and Pipit's call fields. */
 
-/** Attachments by name. Values are text, or bytes of metadata. */
+/** Attachments by name. Values are strings, or bytes for binary metadata. */
 export type Attachments = Map<string, string | Uint8Array>;
 
-/** Names that Dubbo uses itself, and that are no metadata. */
-const dubbosNames: ReadonlySet<string> = new Set([
+/** Attachment names that Dubbo reserves. */
+const reservedNames: ReadonlySet<string> = new Set([
   "path",
   "interface",
   "version",
@@ -39,20 +36,20 @@ const dubbosNames: ReadonlySet<string> = new Set([
   "output",
 ]);
 
-const own = {
-  /** Set by clients of ours, which understand the other names. */
-  isOurs: "pipit",
+const Attachment = {
+  /** Set by Pipit clients, which understand the other `pipit-*` attachments. */
+  isPipitClient: "pipit",
   attempt: "pipit-attempt",
   code: "pipit-code",
   error: "pipit-error",
   retryAfterMs: "pipit-retry-after",
-  /** Names of the metadata that the handler has set for the beginning of the reply, with commas between them. The rest are trailers. */
+  /** Comma-separated names of the attachments that are response metadata. The others are trailers. */
   early: "pipit-early",
 } as const;
 
 /** Whether Dubbo or Pipit uses this attachment name, so that metadata cannot. */
 export function isReservedName(name: string): boolean {
-  return dubbosNames.has(name) || name.startsWith("pipit");
+  return reservedNames.has(name) || name.startsWith("pipit");
 }
 
 /** @throws RpcError `invalid_argument` for metadata that cannot be sent */
@@ -61,7 +58,7 @@ function addMetadata(to: Attachments, metadata: Metadata | undefined): void {
   assertMetadataSize(metadata);
   for (const [name, value] of metadata) {
     if (isReservedName(name)) {
-      throw new RpcError("invalid_argument", `Metadata "${name}" cannot be sent: Dubbo uses this name itself`, {
+      throw new RpcError("invalid_argument", `Metadata "${name}" cannot be sent: the name is reserved`, {
         handled: "no",
       });
     }
@@ -69,13 +66,13 @@ function addMetadata(to: Attachments, metadata: Metadata | undefined): void {
   }
 }
 
-/** What a request says beside its arguments. @throws RpcError `invalid_argument` for metadata that cannot be sent */
+/** The attachments of a request. @throws RpcError `invalid_argument` for metadata that cannot be sent */
 export function requestAttachments(call: OutgoingCall): Attachments {
   const { metadata, leftMs, attempt, idempotencyKey, retriesLent, criticality, traceparent } = call;
-  const to: Attachments = new Map([[own.isOurs, "1"]]);
+  const to: Attachments = new Map([[Attachment.isPipitClient, "1"]]);
   addMetadata(to, metadata);
   if (leftMs !== Number.POSITIVE_INFINITY) to.set("timeout", String(Math.max(1, Math.ceil(leftMs))));
-  if (attempt > 1) to.set(own.attempt, String(attempt));
+  if (attempt > 1) to.set(Attachment.attempt, String(attempt));
   if (idempotencyKey !== undefined) to.set(PipitHeader.idempotencyKey, idempotencyKey);
   if (retriesLent > 0) to.set(PipitHeader.retryBudget, String(retriesLent));
   if (criticality !== 1) to.set(PipitHeader.criticality, String(criticality));
@@ -83,31 +80,31 @@ export function requestAttachments(call: OutgoingCall): Attachments {
   return to;
 }
 
-/** What the attachments of a request say of its call. */
-export interface CallFacts extends CallHeaders {
-  /** Infinity if there is no deadline. */
+/** The parsed attachments of a request. */
+export interface RequestAttachments extends CallHeaders {
+  /** The call's timeout in milliseconds; Infinity if there is none. */
   readonly timeoutMs: number;
-  /** Whether the client is one of ours. */
-  readonly isOurs: boolean;
+  /** Whether the client is a Pipit client. */
+  readonly isPipitClient: boolean;
 }
 
-export function readRequestAttachments(from: Attachments): CallFacts {
+export function readRequestAttachments(from: Attachments): RequestAttachments {
   const timeoutMs = parseCount(textOf(from, "timeout"), 0);
   const traceparent = textOf(from, "traceparent");
   from.delete("traceparent");
   return {
     metadata: toMetadata(from),
     timeoutMs: timeoutMs === 0 ? Number.POSITIVE_INFINITY : timeoutMs,
-    attempt: Math.max(1, parseCount(textOf(from, own.attempt), 1)),
+    attempt: Math.max(1, parseCount(textOf(from, Attachment.attempt), 1)),
     traceparent: parseTraceparent(traceparent),
     idempotencyKey: textOf(from, PipitHeader.idempotencyKey),
     retriesLent: parseRetryBudget(textOf(from, PipitHeader.retryBudget)),
     criticality: parseCriticality(textOf(from, PipitHeader.criticality)),
-    isOurs: from.has(own.isOurs),
+    isPipitClient: from.has(Attachment.isPipitClient),
   };
 }
 
-/** What a reply says beside its value. @throws RpcError `invalid_argument` for metadata that cannot be sent */
+/** The attachments of a successful reply. @throws RpcError `invalid_argument` for metadata that cannot be sent */
 export function replyAttachments(
   metadata: Metadata | undefined,
   trailers: Metadata | undefined,
@@ -116,41 +113,41 @@ export function replyAttachments(
   const to: Attachments = new Map();
   if (metadata !== undefined) {
     addMetadata(to, metadata);
-    to.set(own.early, [...to.keys()].join());
+    to.set(Attachment.early, [...to.keys()].join());
   }
   addMetadata(to, trailers);
   if (retriesUsed > 0) to.set(PipitHeader.retriesUsed, String(retriesUsed));
   return to;
 }
 
-/** The attachments of a failed call. See {@link formatHandled} for `isForPipit`. */
+/** The attachments of a failed call. See {@link formatHandled} for `isPipitClient`. */
 export function failureAttachments(
   failure: RpcError,
   metadata: Metadata | undefined,
   trailers: Metadata | undefined,
   retriesUsed: number,
   isRefused: boolean,
-  isForPipit: boolean,
+  isPipitClient: boolean,
 ): Attachments {
   let to: Attachments;
   try {
     to = replyAttachments(metadata, trailers, retriesUsed);
   } catch {
-    // The error must reach its caller, also if its trailers cannot.
+    // Drops trailers that cannot be sent, so that the error itself still reaches the caller.
     to = replyAttachments(metadata, undefined, retriesUsed);
   }
   const { code, error, retryAfterMs } = failure;
-  const handled = formatHandled(failure, isRefused, isForPipit);
-  to.set(own.code, code);
+  const handled = formatHandled(failure, isRefused, isPipitClient);
+  to.set(Attachment.code, code);
   if (handled !== undefined) to.set(PipitHeader.handled, handled);
-  if (error !== undefined) to.set(own.error, error);
-  if (retryAfterMs !== undefined) to.set(own.retryAfterMs, String(Math.ceil(retryAfterMs)));
+  if (error !== undefined) to.set(Attachment.error, error);
+  if (retryAfterMs !== undefined) to.set(Attachment.retryAfterMs, String(Math.ceil(retryAfterMs)));
   return to;
 }
 
-/** What the attachments of a reply say. Only servers of ours tell more than metadata. */
-export interface ReplyFacts {
-  /** What the handler has set for the beginning of the reply. */
+/** The parsed attachments of a reply. Third-party servers send only `trailers`. */
+export interface ReplyAttachments {
+  /** The response metadata that the handler sent before its reply. */
   readonly metadata: Metadata | undefined;
   readonly trailers: Metadata | undefined;
   readonly retriesUsed: number;
@@ -161,24 +158,24 @@ export interface ReplyFacts {
   readonly retryAfterMs: number | undefined;
 }
 
-export function readReplyAttachments(from: Attachments): ReplyFacts {
+export function readReplyAttachments(from: Attachments): ReplyAttachments {
   const handled = textOf(from, PipitHeader.handled);
-  const retryAfterMs = parseCount(textOf(from, own.retryAfterMs), -1);
-  const early = new Set(textOf(from, own.early)?.split(","));
+  const retryAfterMs = parseCount(textOf(from, Attachment.retryAfterMs), -1);
+  const early = new Set(textOf(from, Attachment.early)?.split(","));
   const both = Array.from(from);
   return {
     metadata: early.size === 0 ? undefined : toMetadata(both.filter(([name]) => early.has(name.toLowerCase()))),
     trailers: toMetadata(early.size === 0 ? both : both.filter(([name]) => !early.has(name.toLowerCase()))),
     retriesUsed: parseCount(textOf(from, PipitHeader.retriesUsed), 0),
-    code: textOf(from, own.code),
-    error: textOf(from, own.error),
+    code: textOf(from, Attachment.code),
+    error: textOf(from, Attachment.error),
     handled: parseHandled(handled),
     isRefused: handled === "refused",
     retryAfterMs: retryAfterMs < 0 ? undefined : retryAfterMs,
   };
 }
 
-/** Java's names may have capitals, which Pipit's have not. What cannot be metadata is left out, and so is what comes past their limit. */
+/** Converts attachments to metadata with lowercase names. Drops invalid names, and entries beyond the size limit. */
 function toMetadata(from: Iterable<[string, string | Uint8Array]>): Metadata | undefined {
   let metadata: Metadata | undefined;
   let size = 0;
@@ -198,7 +195,7 @@ function textOf(from: Attachments, name: string): string | undefined {
   return typeof value === "string" ? value : undefined;
 }
 
-/** @param names how Java spells them */
+/** Writes attachments as a Hessian map, with Java's capitalization from `names`. */
 export function writeAttachments(to: HessianWriter, attachments: Attachments, names: AttachmentNames): void {
   to.beginMap();
   for (const [name, value] of attachments) {
@@ -209,7 +206,7 @@ export function writeAttachments(to: HessianWriter, attachments: Attachments, na
   to.endMap();
 }
 
-/** Attachments as they were read. Java may send numbers and other objects in them: numbers become text, the rest is left out. */
+/** Converts a decoded Java map to attachments. Numbers and booleans become strings; other objects are dropped. */
 export function toAttachments(sent: unknown): Attachments {
   const attachments: Attachments = new Map();
   if (!(sent instanceof JavaMap)) return attachments;

@@ -4,7 +4,7 @@ import { AttachmentNames } from "./attachment-names.ts";
 import { MethodTypes } from "./method-types.ts";
 import type { Signatures } from "./signatures.ts";
 
-/** What the user has said, and what all connections of a transport have in common. */
+/** The options and state that all connections of a Dubbo transport share. */
 export class DubboShare {
   readonly signatures: Signatures;
   readonly group: string | undefined;

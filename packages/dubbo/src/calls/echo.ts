@@ -1,7 +1,7 @@
 import { type CallAcceptor, type Method, RpcError, unary } from "@pipit/core";
 import type { BuiltInMethod } from "@pipit/core/internal";
 
-/** Every Dubbo service answers this method with its argument. Consumers use it to check that the service is available. */
+/** Dubbo's built-in method that returns its argument. Consumers use it to check that a service is available. */
 export const echoName = "$echo";
 
 const echo: BuiltInMethod = { handler: (argument) => argument };

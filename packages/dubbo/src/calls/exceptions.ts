@@ -3,18 +3,18 @@ import { type Code, type Handled, isCode, RpcError } from "@pipit/core";
 import { ClassDefinition, HessianWriter } from "../hessian/hessian-writer.ts";
 import { JavaClass, JavaObject } from "../hessian/java-values.ts";
 import { throwableFields, writeThrowable } from "../hessian/throwable.ts";
-import type { ReplyFacts } from "./attachments.ts";
+import type { ReplyAttachments } from "./attachments.ts";
 import type { ErrorType, MethodTypes } from "./method-types.ts";
 
-/** Dubbo's exception for all that has no exception of its own. */
+/** Dubbo's general exception class, used for all undeclared errors. */
 const rpcException = "org.apache.dubbo.rpc.RpcException";
-/** The same with its name in Dubbo 2.6 and before. */
+/** The name of `RpcException` in Dubbo 2.6 and earlier. */
 const oldRpcException = "com.alibaba.dubbo.rpc.RpcException";
 
-/** Why a provider in Java throws that one for a generic call of a method that it does not have. */
+/** The cause of the `RpcException` that a Java provider throws for a generic call of an unknown method. */
 const noSuchMethod = "java.lang.NoSuchMethodException";
 
-/** Codes of `RpcException`. */
+/** The numeric `RpcException` code for each Pipit code. */
 const numbers: Partial<Record<Code, number>> = {
   deadline_exceeded: 2,
   permission_denied: 4,
@@ -38,10 +38,11 @@ const codes: Readonly<Record<number, Code>> = {
 };
 
 /**
- * Writes an error as Java throws it: a declared one as the exception that the contract names, others as `RpcException`. Java ignores the
- * fields `error`, `status` and `data`, which are there for declared errors without a class.
+ * Writes an error as a Java exception: a declared error as the class that the contract names, any other as
+ * `RpcException`. Declared errors without a class use the extra fields `error`, `status` and `data`, which Java
+ * ignores.
  *
- * @throws RpcError `internal` when the data do not fit the contract
+ * @throws RpcError `internal` if the error's data does not match the contract
  */
 export function writeException(out: Writer, { errors }: MethodTypes, error: RpcError): void {
   const declared = error.error === undefined ? undefined : errors.get(error.error);
@@ -79,13 +80,13 @@ function writeRpcException(
   writeData(to);
 }
 
-/** Whether a value that came in place of a reply is an exception. */
+/** Whether a decoded reply is a Java exception. */
 export function isException(sent: unknown): boolean {
   return sent instanceof JavaObject && throwableFields.every((field) => sent.type.fields.includes(field));
 }
 
-/** The error for an exception that came as the result of a call. */
-export function toRpcError(sent: unknown, facts: ReplyFacts, types: MethodTypes, messageBytes: number): RpcError {
+/** Converts the Java exception that a call returned to an `RpcError`. */
+export function toRpcError(sent: unknown, facts: ReplyAttachments, types: MethodTypes, messageBytes: number): RpcError {
   const { trailers: metadata, retryAfterMs, code, handled = "yes" } = facts;
   const exception = describe(sent);
   const cause = causeOf(sent);
@@ -98,13 +99,13 @@ export function toRpcError(sent: unknown, facts: ReplyFacts, types: MethodTypes,
       const known = [code, exception.status, "failed_precondition"].find(isCode) as Code;
       return new RpcError(known, exception.message, { ...options, error: name, data });
     } catch {
-      // An error that cannot be read in full arrives as one that is not declared.
+      // A declared error whose data does not decode is reported as an undeclared error.
     }
   }
   if (isCode(code)) return new RpcError(code, exception.message, options);
   if (exception.className === rpcException || exception.className === oldRpcException) {
     if (exception.causeClass === noSuchMethod) {
-      // A handler that passes on the exception of a nested generic call throws the same.
+      // A handler that rethrows the exception of a nested generic call looks the same.
       return new RpcError("unimplemented", exception.message, { ...options, handled: "maybe" });
     }
     return new RpcError(codes[exception.number] ?? "unknown", exception.message, options);
@@ -113,8 +114,8 @@ export function toRpcError(sent: unknown, facts: ReplyFacts, types: MethodTypes,
   return new RpcError("unknown", `${exception.className}: ${exception.message}${advice}`, options);
 }
 
-/** For a declared error. */
-const withoutFields = "; it arrives with its fields if dubbo({ overloads }) has the types of the method's parameters";
+/** A hint for a declared error that arrived without its fields, in the reply to a generic call. */
+const withoutFields = "; to receive its fields, list the method's parameter types in dubbo({ overloads })";
 
 function findDeclared(
   { errors }: MethodTypes,
@@ -134,25 +135,25 @@ interface Exception {
   readonly number: number;
   /** Name of a declared error without a class. */
   readonly error: string | undefined;
-  /** The code of such an error. */
+  /** The Pipit code of a declared error without a class. */
   readonly status: unknown;
   readonly causeClass: string | undefined;
-  /** Only its class and message have come. */
+  /** Whether only the class name and message arrived, as in a `GenericException`. */
   readonly isDescribed: boolean;
 }
 
-/** More exceptions inside each other are left out. */
+/** Longest chain of causes that is converted. */
 const maxCauses = 8;
 
-/** The exceptions that an exception has as its reason, each as an error with its class and message. */
+/** Converts an exception's chain of causes to errors, each with the class name and message. */
 function causeOf(sent: unknown, depth = 0): Error | undefined {
   const cause = sent instanceof JavaObject ? sent.get("cause") : undefined;
-  // In Java, an exception without a reason is its own.
+  // In Java, an exception without a cause refers to itself.
   if (!(cause instanceof JavaObject) || cause === sent || depth === maxCauses) return undefined;
   const { className, message } = describe(cause);
   const deeper = causeOf(cause, depth + 1);
   const error = new Error(`${className}: ${message}`, deeper === undefined ? undefined : { cause: deeper });
-  error.stack = error.message; // ours would tell nothing
+  error.stack = error.message; // a local stack trace would be meaningless
   return error;
 }
 
@@ -161,8 +162,8 @@ const noException = /* @__PURE__ */ new JavaObject(/* @__PURE__ */ new JavaClass
 ]);
 
 /**
- * The message of an exception without its stack trace. Java's providers throw a `RuntimeException` in place of one that the consumer may not know, with
- * its class and message, twice, and its stack trace as the message.
+ * Strips the stack trace from an exception message. Java providers wrap exceptions that the consumer may not know in a
+ * `RuntimeException`, whose message is the original class and message, twice, followed by the stack trace.
  */
 function withoutStack(message: string): string {
   const end = message.search(/\r?\n\tat /);
@@ -172,7 +173,7 @@ function withoutStack(message: string): string {
   return text.endsWith(`\n${first}`) ? first : text;
 }
 
-/** Answers to generic calls have the exception's class and message inside a `GenericException`. */
+/** Extracts the fields of an exception. Unwraps the `GenericException` that generic calls return. */
 function describe(sent: unknown): Exception {
   const object = sent instanceof JavaObject ? sent : noException;
   const cause = object.get("cause");

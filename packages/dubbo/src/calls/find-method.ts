@@ -4,19 +4,19 @@ import type { DubboShare } from "./dubbo-share.ts";
 import { echoMethod, echoName } from "./echo.ts";
 import { genericMethod, typesOfDescriptor } from "./signatures.ts";
 
-/** What a request of any kind asks for. */
+/** The method and arguments of a request, over either Dubbo protocol. */
 export interface Invocation {
   readonly service: string;
   readonly name: string;
-  /** Names of the parameters' types. Undefined if the caller did not tell. */
+  /** The parameter type names; undefined if the caller sent none. */
   readonly types: readonly string[] | undefined;
   readonly given: readonly unknown[];
 }
 
-/** Methods that callers without classes of the service use. */
+/** Names of Dubbo's generic methods, for callers that lack the service's classes. */
 export const genericNames: ReadonlySet<string> = new Set([genericMethod, "$invokeAsync"]);
 
-/** The call inside a generic one; any other as it is. */
+/** Unwraps the invocation inside a generic call. Returns any other invocation unchanged. */
 export function unwrapGeneric(invocation: Invocation): Invocation {
   if (!genericNames.has(invocation.name) || invocation.given.length !== 3) return invocation;
   const [name, types, given] = invocation.given;
@@ -28,14 +28,14 @@ export function unwrapGeneric(invocation: Invocation): Invocation {
   };
 }
 
-/** The method that a call is for. @throws RpcError `unimplemented` when there is none */
+/** Finds the server's method for an invocation. @throws RpcError `unimplemented` if there is none */
 export function findMethod(
   share: DubboShare,
   acceptor: CallAcceptor,
   { service, name, types }: Invocation,
-  asked: Asked,
+  asked: VersionAndGroup,
 ): Method {
-  assertAsked(share, service, asked);
+  assertVersionAndGroup(share, service, asked);
   if (name === echoName) return echoMethod(acceptor, service);
   for (const one of share.signatures.find(service, name, types?.map(typeOfName))) {
     const method = acceptor.lookup(service, one);
@@ -44,24 +44,24 @@ export function findMethod(
   throw new RpcError("unimplemented", `No method ${service}.${name} here`, { handled: "no" });
 }
 
-/** `Class.getName` has `[Ljava.lang.String;` for `java.lang.String[]`. */
+/** Converts the result of `Class.getName` to a type name: `[Ljava.lang.String;` to `java.lang.String[]`. */
 function typeOfName(name: string): string {
   return name.startsWith("[") ? (typesOfDescriptor(name.replaceAll(".", "/"))[0] ?? name) : name;
 }
 
-/** What a caller says of the service that it wants. */
-export interface Asked {
+/** The service version and group that a caller requests. */
+export interface VersionAndGroup {
   readonly version: string | undefined;
   readonly group: string | undefined;
 }
 
 /** @throws RpcError `unimplemented` when this server has another version or group */
-export function assertAsked({ version, group }: DubboShare, service: string, asked: Asked): void {
+export function assertVersionAndGroup({ version, group }: DubboShare, service: string, asked: VersionAndGroup): void {
   assertSame("version", service, version, asked.version);
   assertSame("group", service, group, asked.group);
 }
 
-/** A caller that asks for no version or group takes any. */
+/** A request without a version or group matches any. */
 function assertSame(what: string, service: string, here: string | undefined, asked: string | undefined): void {
   if (here === undefined || asked === undefined || asked === "" || asked === "0.0.0" || asked === here) return;
   throw new RpcError("unimplemented", `${service} has the ${what} ${here} here, not ${asked.slice(0, 100)}`, {

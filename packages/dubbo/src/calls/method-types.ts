@@ -10,11 +10,11 @@ import { MessageType } from "../hessian/message-type.ts";
 /** A declared error, which is an exception in Java. */
 export interface ErrorType {
   readonly type: MessageType;
-  /** The class of the exception. Undefined if the contract names none: then only Pipit can tell which error it is. */
+  /** The exception's class. Undefined if the contract names none; only Pipit peers can then identify the error. */
   readonly className: string | undefined;
 }
 
-/** How the messages of a method look in Java. A request that is a tuple has an argument for each element. */
+/** Maps the messages of a method to Java values. A tuple request has one argument per element. */
 export class MethodTypes {
   readonly #request: MessageType;
   readonly #response: MessageType;
@@ -33,7 +33,7 @@ export class MethodTypes {
     );
   }
 
-  /** A request without fields is a method without arguments. */
+  /** The number of Java arguments. A request without fields has none. */
   get argumentCount(): number {
     const { schema } = this.#request;
     if (typeof schema === "object" && schema.type === "tuple") return schema.of.length;
@@ -41,10 +41,10 @@ export class MethodTypes {
   }
 
   /**
-   * Writes the arguments, each as a value of its own.
+   * Writes each argument as a separate Hessian value.
    *
-   * @param around writes what stands around each, and calls its argument for the value itself
-   * @throws RpcError `invalid_argument` when the request does not fit
+   * @param around wraps each argument; it must call `write` to write the value itself
+   * @throws RpcError `invalid_argument` if the request does not match the contract
    */
   writeArguments(to: HessianWriter, request: unknown, around: (write: () => void) => void = run): void {
     encoding("invalid_argument", () => {
@@ -54,7 +54,7 @@ export class MethodTypes {
     });
   }
 
-  /** Makes the request of the arguments that were read. @throws RpcError `invalid_argument` */
+  /** Converts decoded arguments to the request. @throws RpcError `invalid_argument` on a mismatch */
   toRequest(given: readonly unknown[], messageBytes: number): unknown {
     return decoding("invalid_argument", "Request", () => {
       const { schema } = this.#request;
@@ -69,23 +69,23 @@ export class MethodTypes {
     });
   }
 
-  /** Whether Java's method returns nothing: the reply has no fields. */
+  /** Whether the Java method is `void`, because the reply has no fields. */
   get isVoid(): boolean {
     return isEmpty(this.#response);
   }
 
-  /** @throws RpcError `internal` when the reply does not fit */
+  /** Writes the reply. @throws RpcError `internal` if it does not match the contract */
   writeReply(to: HessianWriter, reply: unknown): void {
     encoding("internal", () => this.#response.write(to, reply));
   }
 
-  /** What the caller would decode from a reply, or from the data of a declared error. @throws CodecError */
+  /** Encodes and decodes a reply or a declared error's data, as the caller would see it. @throws CodecError */
   roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
     const type = part === "response" ? this.#response : (this.errors.get(part.error) as ErrorType).type;
     return roundTrip(type.format, message);
   }
 
-  /** @throws RpcError `internal` when the reply does not fit the contract */
+  /** Converts a decoded value to the reply. @throws RpcError `internal` if it does not match the contract */
   toReply(sent: unknown, messageBytes: number): unknown {
     if (sent === null && this.isVoid) return {};
     return decoding("internal", "Reply", () => this.#response.convert(sent, messageBytes));

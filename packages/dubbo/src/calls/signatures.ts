@@ -2,23 +2,23 @@ import type { Method } from "@pipit/core";
 import { describeValue } from "@pipit/core/internal";
 
 /**
- * The Java method for a method of a contract: the types of its parameters, such as `["int", "java.lang.String"]`, or, if it has another name in
- * Java, all of it: `"findUser(int, java.lang.String)"`.
+ * The Java signature of a contract's method: its parameter types, such as `["int", "java.lang.String"]`, or the full
+ * signature if the name differs in Java, such as `"findUser(int, java.lang.String)"`.
  */
 export type Overload = string | readonly string[];
 
-/** A method as Java calls it. */
+/** The name and parameter types of a Java method. */
 export interface Signature {
   readonly name: string;
-  /** Names of the parameters' types. Undefined if the name is enough to find the method. */
+  /** The parameter type names. Undefined if the name alone identifies the method. */
   readonly types: readonly string[] | undefined;
 }
 
-/** Finds methods of Java by those of contracts, and the other way round. */
+/** Maps contract methods to Java signatures and back. */
 export class Signatures {
   readonly #overloads: ReadonlyMap<string, Signature>;
 
-  /** @param overloads by the name of the method in the contract, or `service/method`. @throws TypeError for a malformed one */
+  /** @param overloads keyed by the contract's `method` or `service/method`. @throws TypeError if one is malformed */
   constructor(overloads: Readonly<Record<string, Overload>> = {}) {
     this.#overloads = new Map(Object.entries(overloads).map(([key, overload]) => [key, parse(key, overload)]));
   }
@@ -27,7 +27,7 @@ export class Signatures {
     return this.#overloads.get(`${service}/${name}`) ?? this.#overloads.get(name) ?? { name, types: undefined };
   }
 
-  /** Names in the contract that a method of Java may have, the likeliest first. `types` is undefined if the caller did not tell. */
+  /** The contract method names that may match a Java method, best match first. `types` may be unknown. */
   find(service: string, name: string, types: readonly string[] | undefined): readonly string[] {
     const found: string[] = [];
     for (const [key, signature] of this.#overloads) {
@@ -45,7 +45,7 @@ function parse(key: string, overload: Overload): Signature {
   return signature;
 }
 
-/** `int`, or the full name of a class; arrays with `[]`. */
+/** Whether `type` is a Java primitive or a fully qualified class name, optionally followed by `[]`. */
 function isTypeName(type: unknown): boolean {
   const [, name = "", hasPackage] = /^((?:[\p{L}\d_$]+(\.))*[\p{L}\d_$]+)(?:\[\])*$/u.exec(String(type)) ?? [];
   return hasPackage !== undefined || Object.values(primitives).includes(name);
@@ -78,13 +78,13 @@ const primitives: Readonly<Record<string, string>> = {
   V: "void",
 };
 
-/** Dubbo's method for callers that have no classes of the service: `$invoke(String name, String[] types, Object[] arguments)`. */
+/** Dubbo's generic method: `$invoke(String name, String[] types, Object[] arguments)`. */
 export const genericMethod = "$invoke";
 export const genericTypes: readonly string[] = ["java.lang.String", "java.lang.String[]", "java.lang.Object[]"];
-/** The same as a descriptor, which most calls of ours have. */
+/** The JVM descriptor of {@link genericTypes}, which most calls from Pipit use. */
 export const genericDescriptor = "Ljava/lang/String;[Ljava/lang/String;[Ljava/lang/Object;";
 
-/** The reverse of {@link typesOfDescriptor}. */
+/** Formats type names as a JVM descriptor; the inverse of {@link typesOfDescriptor}. */
 export function descriptorOf(types: readonly string[]): string {
   return types
     .map((type) => {
@@ -95,7 +95,7 @@ export function descriptorOf(types: readonly string[]): string {
     .join("");
 }
 
-/** The types of a descriptor such as `ILjava/lang/String;[J`: `int`, `java.lang.String`, `long[]`. What is malformed is left out. */
+/** Parses a JVM descriptor: `I[J` gives `int` and `long[]`. Skips malformed parts. */
 export function typesOfDescriptor(descriptor: string): readonly string[] {
   if (descriptor === genericDescriptor) return genericTypes;
   const types: string[] = [];

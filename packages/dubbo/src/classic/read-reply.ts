@@ -1,6 +1,6 @@
 import { toCodecError } from "@pipit/codec/internal";
 import { type Code, type Handled, RpcError } from "@pipit/core";
-import { readReplyAttachments, type ReplyFacts, toAttachments } from "../calls/attachments.ts";
+import { readReplyAttachments, type ReplyAttachments, toAttachments } from "../calls/attachments.ts";
 import { toRpcError } from "../calls/exceptions.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
@@ -11,7 +11,7 @@ export const Result = { exception: 0, value: 1, null: 2 } as const;
 export const withAttachments = 3;
 
 /** A decoded response: either a reply or an error. */
-export type ReadReply = Pick<ReplyFacts, "metadata" | "trailers" | "retriesUsed" | "isRefused"> &
+export type ReadReply = Pick<ReplyAttachments, "metadata" | "trailers" | "retriesUsed" | "isRefused"> &
   ({ readonly reply: unknown; readonly error?: undefined } | { readonly error: RpcError });
 
 const noFacts = { metadata: undefined, trailers: undefined, retriesUsed: 0, isRefused: false };

@@ -3,7 +3,7 @@ import type { Metadata, Method, RpcError } from "@pipit/core";
 import type { BuiltInMethod } from "@pipit/core/internal";
 import {
   type Attachments,
-  type CallFacts,
+  type RequestAttachments,
   failureAttachments,
   replyAttachments,
   writeAttachments,
@@ -39,7 +39,7 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
     this.#types = types;
     this.#request = request;
     this.#readsAttachments = request.readsAttachments;
-    this.#isPipit = facts.isOurs;
+    this.#isPipit = facts.isPipitClient;
     this.#deadlineMs = nowMs + facts.timeoutMs;
     this.metadata = facts.metadata;
     this.attempt = facts.attempt;
@@ -124,6 +124,6 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
 export interface RequestRoute {
   readonly method: Method;
   readonly types: MethodTypes;
-  readonly facts: CallFacts;
+  readonly facts: RequestAttachments;
   readonly hasReply: boolean;
 }

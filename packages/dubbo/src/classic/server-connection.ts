@@ -160,7 +160,7 @@ export class ClassicServerConnection
       hasReply,
     };
     const nowMs = clock.now();
-    this.#isPipit = route.facts.isOurs;
+    this.#isPipit = route.facts.isPipitClient;
     if (hasReply) this.keepalive.start();
     // One-way calls get the grace period too, because their client would not learn of a refusal.
     const isInGrace = nowMs < this.#graceEndMs && !(this.#isPipit && hasReply);

@@ -10,31 +10,29 @@ import { createTripleTransport } from "../triple/create-triple-transport.ts";
 
 /** Options of {@link dubbo}. */
 export interface DubboOptions {
-  /**
-   * `triple` runs over HTTP/2, and carries streams; Dubbo 3 speaks it. `dubbo` is the classic protocol, which all versions speak. Default `triple`.
-   */
+  /** `triple` (Dubbo 3) uses HTTP/2 and supports streams. `dubbo` is the classic protocol. Default `triple`. */
   readonly protocol?: "triple" | "dubbo" | undefined;
-  /** Version of the services, as Java's `@DubboService(version = "1.0.0")`. A server then refuses callers that ask for another one. */
+  /** The service version, as in Java's `@DubboService(version = "1.0.0")`. Servers refuse other versions. */
   readonly version?: string | undefined;
-  /** Group of the services, as Java's `@DubboService(group = "eu")`. A server then refuses callers that ask for another one. */
+  /** The service group, as in Java's `@DubboService(group = "eu")`. Servers refuse other groups. */
   readonly group?: string | undefined;
   /**
-   * Types of the parameters, by the name of the method in the contract: `{ findUser: ["int", "java.lang.String"] }`. If the method has another name in
-   * Java: `{ findByName: "findUser(java.lang.String)" }`. Needed where Java has several methods of one name, by providers of Dubbo 2.7.6 to 2.7.8, and
-   * for exceptions to arrive with their fields. Structs and enumerations in such requests need the names of their classes.
+   * Java parameter types by contract method: `{ findUser: ["int", "java.lang.String"] }`, or a full signature if the
+   * Java name differs: `{ findByName: "findUser(java.lang.String)" }`. Required for overloaded methods, for Dubbo 2.7.6
+   * to 2.7.8, and to receive exceptions with their fields. Structs and enums in such requests need class names.
    */
   readonly overloads?: Readonly<Record<string, Overload>> | undefined;
   /**
-   * Names of attachments that have capitals in Java: `["traceId"]`. Metadata have them in lower case, as `traceid`. Java takes `traceid` for another
-   * attachment, so name those here that Java shall get.
+   * Attachment names with capital letters, such as `["traceId"]`. Metadata names are lowercase and Java's are
+   * case-sensitive, so list every such attachment that Java must receive.
    */
   readonly attachments?: readonly string[] | undefined;
   /**
-   * For `triple`: `.proto` files of services that Java also defines in them, as for `grpc()`. Those are plain gRPC, so clients of any language can call
-   * them on the same port. All other services are Java interfaces.
+   * For `triple`: the `.proto` files of services that Java defines in Protobuf, as for `grpc()`. These services are
+   * plain gRPC, which clients in any language can call on the same port. All other services are Java interfaces.
    */
   readonly proto?: ProtoSource | readonly ProtoSource[] | undefined;
-  /** Uses TLS with these options. `true` is TLS with all defaults. Default: no TLS. */
+  /** TLS options. `true` uses the defaults. Default: no TLS. */
   readonly tls?: TlsOptions | true | undefined;
 }
 
@@ -49,14 +47,14 @@ const optionNames: OptionNames<DubboOptions> = {
 };
 
 /**
- * A transport that speaks with Java services of Apache Dubbo. The name of a contract is that of the Java interface, and a request that is a tuple has
- * an argument for each element.
+ * Creates an Apache Dubbo transport, for calling and serving Java services. A contract has the name of the Java
+ * interface, and a tuple request has one argument per element.
  *
  * @example
  * const Users = service("org.acme.UserService", { findUser: unary(tuple([i32, string]), User) });
  * const client = createClient({ target: "127.0.0.1:50051", transport: dubbo() });
  * await client.service(Users).findUser([7, "eu"]);
- * @throws TypeError for an option that does not exist, or is malformed
+ * @throws TypeError for an unknown or malformed option
  */
 export function dubbo(options: DubboOptions = {}): Transport {
   checkOptions("dubbo", options, optionNames);

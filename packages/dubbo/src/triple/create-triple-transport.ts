@@ -11,7 +11,7 @@ export interface TripleTransportOptions {
   readonly plain?: ProtoFormats | undefined;
 }
 
-/** A transport that speaks Triple over any byte streams: gRPC, whose messages are Java's values in Hessian2. */
+/** Creates a Triple transport over any byte streams: gRPC with Hessian2-encoded Java values as messages. */
 export function createTripleTransport(
   streams: ByteTransport,
   share: DubboShare,

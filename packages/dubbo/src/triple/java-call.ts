@@ -14,23 +14,23 @@ import { builtInOf } from "../calls/echo.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
 import { type FoundRequest, Thrown, TypedReply } from "./messages.ts";
 
-/** Tells Java that the message of a response is an exception. The number is that of `RpcException.BIZ_EXCEPTION`. */
+/** Marks a response message as an exception for Java. The value is `RpcException.BIZ_EXCEPTION`. */
 const exceptionMark = /* @__PURE__ */ new Metadata({ "tri-exception-code": "3" });
 
-/** Who calls, and how. */
+/** Options of a {@link JavaCall}. */
 export interface JavaCallOptions {
   readonly share: DubboShare;
-  /** Set if the method was found by the message. */
+  /** The decoded request, if the method was resolved from the message. */
   readonly request: FoundRequest | undefined;
   readonly isFromJava: boolean;
 }
 
-/** A unary call as Java makes it: declared errors are exceptions, and its message may have told which method it is for. */
+/** Adapts a unary call to Java's conventions: declared errors are exceptions, and the message may name the method. */
 export class JavaCall implements IncomingCall {
   readonly method: Method;
   readonly #call: IncomingCall;
   readonly #types: MethodTypes;
-  /** Until it is decoded. */
+  /** The already parsed request, until `decodeRequest` converts it. */
   #request: FoundRequest | undefined;
   readonly #isFound: boolean;
   readonly #isFromJava: boolean;
@@ -58,7 +58,7 @@ export class JavaCall implements IncomingCall {
     return this.#types.roundTrip(part, message);
   }
 
-  /** They go out with the answer, since Java reads them elsewhere, and since an exception needs one more. */
+  /** Defers the metadata until the reply: Java expects it in the trailers, and an exception needs an extra header. */
   sendMetadata(metadata: Metadata): void {
     this.#metadata = metadata;
   }
@@ -66,24 +66,24 @@ export class JavaCall implements IncomingCall {
   reply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void {
     this.#call.reply(
       this.#isFound ? new TypedReply(this.#types, message) : message,
-      this.#sendHead(trailers),
+      this.#sendHeaders(trailers),
       retriesReturned,
     );
   }
 
   fail(error: RpcError, trailers: Metadata | undefined, retriesReturned: number): void {
     const declared = error.error === undefined ? undefined : this.#types.errors.get(error.error);
-    // Others are a status of gRPC, which has no place for data if the method was found by the message.
+    // Other errors are sent as a gRPC status, which cannot carry data if the method was resolved from the message.
     if (declared === undefined || (declared.className === undefined && !this.#isFound)) {
-      return this.#call.fail(error, this.#sendHead(trailers), retriesReturned);
+      return this.#call.fail(error, this.#sendHeaders(trailers), retriesReturned);
     }
     const thrown = new Thrown(error);
     const message = this.#isFound ? new TypedReply(this.#types, thrown) : thrown;
-    this.#call.reply(message, this.#sendHead(trailers, exceptionMark), retriesReturned);
+    this.#call.reply(message, this.#sendHeaders(trailers, exceptionMark), retriesReturned);
   }
 
-  /** Sends the metadata of the head, and returns those of the end. Java takes attachments only from there. */
-  #sendHead(trailers: Metadata | undefined, mark?: Metadata): Metadata | undefined {
+  /** Sends the response headers and returns the trailers. Java reads attachments only from the trailers. */
+  #sendHeaders(trailers: Metadata | undefined, mark?: Metadata): Metadata | undefined {
     const metadata = this.#metadata;
     if (!this.#isFromJava) {
       if (metadata !== undefined) this.#call.sendMetadata(metadata);
@@ -98,7 +98,7 @@ export class JavaCall implements IncomingCall {
     return all;
   }
 
-  /** Java waits for a reply to one-way calls, too, and wants a value in it. */
+  /** Ends a one-way call with a null reply, since Java waits for a value even then. */
   end(trailers: Metadata | undefined, retriesReturned: number): void {
     this.reply(null, trailers, retriesReturned);
   }

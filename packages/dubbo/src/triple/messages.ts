@@ -10,20 +10,20 @@ import { HessianReader } from "../hessian/hessian-reader.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
 import { encodeText, readWrapper, type Span, writeField, writeSerialization, writeText } from "./wrappers.ts";
 
-/** A request as it has come, before it is known which method of a contract it is for. */
+/** A parsed request, before its contract method is known. */
 export interface JavaRequest {
   readonly given: readonly unknown[];
   readonly types: readonly string[];
   readonly messageBytes: number;
 }
 
-/** A {@link JavaRequest} whose method is found. */
+/** A {@link JavaRequest} whose method has been resolved. */
 export interface FoundRequest extends JavaRequest {
-  /** The message as it came, for calls that run once; else empty. */
+  /** The encoded message if the call has an idempotency key; otherwise empty. */
   readonly bytes: Uint8Array;
 }
 
-/** An answer that is an exception, in place of a reply. */
+/** An exception to be sent in place of a reply. */
 export class Thrown {
   readonly error: RpcError;
 
@@ -32,7 +32,7 @@ export class Thrown {
   }
 }
 
-/** A reply to a call whose method was found by its message. */
+/** A reply with its types, for a call whose method was resolved from the message. */
 export class TypedReply {
   readonly types: MethodTypes;
   readonly reply: unknown;
@@ -43,7 +43,7 @@ export class TypedReply {
   }
 }
 
-/** Reads the values of a wrapper, each written on its own. @throws CodecError */
+/** Reads the values of a wrapper message, each a separate Hessian stream. @throws CodecError */
 function readValues(reader: Reader): JavaRequest {
   const { bytes, pos, end } = reader;
   try {
@@ -58,13 +58,13 @@ function readValues(reader: Reader): JavaRequest {
 }
 
 function onlyDecodes(): never {
-  throw new TypeError("This message is only received");
+  throw new TypeError("This message format can only decode");
 }
 
-/** Requests whose method is found by what they contain. */
+/** The format of requests whose method is resolved from the message. */
 export const javaRequests: MessageFormat = { encodeTo: onlyDecodes, decodeFrom: readValues };
 
-/** Requests of a method. Generic ones are those of Java's `$invoke`. */
+/** The request format of a method. With `isGeneric`, requests are calls of Java's `$invoke`. */
 export function requestFormat(types: MethodTypes, signature: Signature, isGeneric: boolean): MessageFormat {
   const typeNames = (isGeneric ? genericTypes : (signature.types ?? [])).map((type) => encodeText(classNameOf(type)));
   return {
@@ -92,18 +92,18 @@ export function requestFormat(types: MethodTypes, signature: Signature, isGeneri
   };
 }
 
-/** `int`, `java.lang.String`, or `[Ljava.lang.String;` for an array: what `Class.getName` returns. */
+/** The result of `Class.getName` for a type: `int`, `java.lang.String`, or `[Ljava.lang.String;` for an array. */
 function classNameOf(type: string): string {
   return type.endsWith("[]") ? descriptorOf([type]).replaceAll("/", ".") : type;
 }
 
-/** Replies of a method. An exception comes as one, too, which nothing else in the message tells. */
+/** The response format of a method. Exceptions arrive as replies too, and are recognized only by their fields. */
 export function responseFormat(types: MethodTypes | undefined, isStream = false): MessageFormat {
   return {
     encodeTo(out, value) {
       const typed = value instanceof TypedReply ? value : undefined;
       const own = typed?.types ?? types;
-      if (own === undefined) throw new TypeError("A reply to a call whose method is not found yet");
+      if (own === undefined) throw new TypeError("Cannot encode a reply before the call's method is resolved");
       const reply = typed === undefined ? value : typed.reply;
       writeSerialization(out);
       writeField(out, 2, () => {

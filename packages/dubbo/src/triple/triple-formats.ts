@@ -8,10 +8,10 @@ import { genericMethod } from "../calls/signatures.ts";
 import { javaRequests, requestFormat, responseFormat } from "./messages.ts";
 import { serveDispatched, serveNamed } from "./serve-java.ts";
 
-/** How Triple's calls travel over gRPC: Java's values in wrappers. */
+/** The gRPC formats of Triple: Java values in Protobuf wrapper messages. */
 export class TripleFormats implements Formats {
   readonly takesAny = true;
-  /** What Dubbo's specification has for messages in wrappers. Java sends `application/grpc+proto` for them. */
+  /** The specification's content type for wrapper messages. Java itself sends `application/grpc+proto`. */
   readonly contentType = "application/triple+wrapper";
   readonly timeoutField = "tri-service-timeout";
   readonly #share: DubboShare;
@@ -28,13 +28,13 @@ export class TripleFormats implements Formats {
     this.#serveDispatched = serveDispatched(share);
   }
 
-  /** Java interfaces fit whatever the contract says; only a `.proto` can tell earlier that a contract does not fit. */
+  /** Validates only services with a `.proto` file, since Java interfaces have no schema to check in advance. */
   prepare(services: readonly Service[]): void {
     const plain = services.filter(({ name }) => this.#isPlain(name));
     if (plain.length > 0) this.#plain?.prepare(plain);
   }
 
-  /** Whether a service is plain gRPC, without Java's values. */
+  /** Whether a service is plain gRPC, without wrapped Java values. */
   #isPlain(service: string): boolean {
     return this.#plain?.has(service) === true;
   }
@@ -77,11 +77,11 @@ export class TripleFormats implements Formats {
       request: requestFormat(types, signature, isGeneric),
       response: responseFormat(types, isStream),
       errors: new Map(errors),
-      ifUnimplemented: "does this provider have the interface, in this version and group?",
+      ifUnimplemented: "check that the provider has the interface in this version and group",
     };
   }
 
-  /** For requests whose method is found by their message. */
+  /** A placeholder method for requests whose method is resolved from the message. */
   #dispatch(service: string, name: string): FoundMethod {
     const method: Method = {
       kind: "unary",

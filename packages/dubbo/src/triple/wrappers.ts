@@ -2,19 +2,19 @@ import type { Writer } from "@pipit/codec";
 import { fail, failTruncated, readLatin1 } from "@pipit/codec/internal";
 
 /*
- * The messages that Triple wraps Java's values in. They are Protobuf:
+ * The Protobuf messages in which Triple wraps Java values:
  *
  * TripleRequestWrapper { 1: string serializeType, 2: repeated bytes args, 3: repeated string argTypes }
  * TripleResponseWrapper { 1: string serializeType, 2: bytes data, 3: string type }
  */
 
-/** A text that is written often, encoded. */
+/** Encodes a string as UTF-8, so that it can be written repeatedly. */
 export const encodeText = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** How the wrappers call Hessian2. Java also sends `hessian2`. */
+/** The wrappers' `serializeType` for Hessian2. Java also sends `hessian2`. */
 const serializeType = /* @__PURE__ */ encodeText("hessian4");
 
-/** Writes the field with which both wrappers begin. */
+/** Writes `serializeType`, the first field of both wrappers. */
 export function writeSerialization(out: Writer): void {
   writeText(out, 1, serializeType);
 }
@@ -27,14 +27,14 @@ export function writeText(out: Writer, number: number, text: Uint8Array): void {
   });
 }
 
-/** Writes a field with a length, whose content `write` appends. */
+/** Writes a length-delimited field, whose content `write` appends. */
 export function writeField(out: Writer, number: number, write: () => void): void {
   out.reserve(2);
   out.bytes[out.pos++] = (number << 3) | 2;
   const start = ++out.pos;
   write();
   const size = out.pos - start;
-  // One byte was left for the length. A longer one moves the content.
+  // One byte was reserved for the length. A longer length shifts the content.
   let more = 0;
   for (let rest = size; rest > 0x7f; rest >>>= 7) more++;
   if (more > 0) {
@@ -49,13 +49,13 @@ export function writeField(out: Writer, number: number, write: () => void): void
   }
 }
 
-/** Where a value lies in the bytes of a message. */
+/** The byte range of a value within a message. */
 export interface Span {
   readonly start: number;
   readonly end: number;
 }
 
-/** A wrapper that has come. */
+/** A parsed wrapper message. */
 export interface ReadWrapper {
   /** The arguments of a request, or the one value of a response. */
   readonly values: readonly Span[];
@@ -63,7 +63,7 @@ export interface ReadWrapper {
   readonly types: readonly string[];
 }
 
-/** Reads either wrapper. @throws Fault for malformed bytes, and for another serialization than Hessian2 */
+/** Parses a request or response wrapper. @throws Fault if it is malformed, or its serialization is not Hessian2 */
 export function readWrapper(bytes: Uint8Array, start: number, end: number): ReadWrapper {
   const values: Span[] = [];
   const types: string[] = [];
@@ -79,7 +79,7 @@ export function readWrapper(bytes: Uint8Array, start: number, end: number): Read
   };
   while (pos < end) {
     const tag = varint();
-    if ((tag & 7) !== 2) fail("malformed", "expected a wrapper of Triple");
+    if ((tag & 7) !== 2) fail("malformed", "expected a Triple wrapper message");
     const size = varint();
     if (size > end - pos) failTruncated();
     const span = { start: pos, end: (pos += size) };
@@ -88,7 +88,7 @@ export function readWrapper(bytes: Uint8Array, start: number, end: number): Read
     // Names of types and serializations are ASCII.
     else if (number === 3) types.push(readLatin1(bytes, span.start, span.end));
     else if (number === 1 && !readLatin1(bytes, span.start, span.end).startsWith("hessian")) {
-      fail("malformed", "expected the serialization hessian2");
+      fail("malformed", "expected Hessian2 serialization");
     }
   }
   return { values, types };

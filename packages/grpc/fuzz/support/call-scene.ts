@@ -13,7 +13,7 @@ import {
 } from "@pipit/protocol";
 import { createGrpcTransport, type Formats } from "@pipit/grpc/wire";
 import { HeaderBlock } from "../../src/http2/hpack-encoder.ts";
-import type { Pack, Unpack } from "../../src/rules/compression.ts";
+import type { Compress, Decompress } from "../../src/rules/compression.ts";
 import { seededRandom } from "@pipit/simulation";
 import { Setting, writeSettings } from "../../src/http2/settings.ts";
 import { codecFormats } from "../../test/support/codec-formats.ts";
@@ -52,8 +52,9 @@ export async function seenWith({ calls, ageMs }: CallPlan, pieceBytes: number | 
   const lists = (): string[][] => Array.from({ length: 2 * calls.length }, () => []);
   const seen: Seen = { client: lists(), trailers: lists(), server: lists() };
   const pause = (ms: number): Promise<void> => new Promise((resolve) => void clock.after(ms, resolve));
-  const pack: Pack = (bytes, done) => void clock.after(1, () => done(gzipSync(bytes)));
-  const unpack: Unpack = (_encoding, packed, _maxBytes, done) => void clock.after(1, () => done(gunzipSync(packed)));
+  const compress: Compress = (bytes, done) => void clock.after(1, () => done(gzipSync(bytes)));
+  const decompress: Decompress = (_encoding, packed, _maxBytes, done) =>
+    void clock.after(1, () => done(gunzipSync(packed)));
 
   async function answer({ id, answer: kind, text }: Asked, context: Context<ErrorsOf>): Promise<string> {
     const own = seen.server[id] ?? [];
@@ -85,14 +86,14 @@ export async function seenWith({ calls, ageMs }: CallPlan, pieceBytes: number | 
         tell: ({ id, text }) => void seen.server[id]?.push(`told ${text.length}`),
       }),
     { random: seededRandom(1) },
-    { pack, unpack, raw: changeLine, maxConnectionAgeMs: ageMs },
+    { compress, decompress, raw: changeLine, maxConnectionAgeMs: ageMs },
   );
   function plainly({ id, text }: Asked): string {
     seen.server[id]?.push(`ask ${text.length}`);
     return text;
   }
 
-  const transport = createGrpcTransport(world.network.host("client"), errorFormats, { pack, unpack });
+  const transport = createGrpcTransport(world.network.host("client"), errorFormats, { compress, decompress });
   const client = world.client(address, { transport, limits: { maxMessageBytes: mostBytes } });
   const shop = client.service(Shop);
   const line = client.service(Line);

@@ -9,12 +9,13 @@ import {
   parseTraceparent,
   PipitHeader,
 } from "@pipit/connection/unstable";
-import { fieldOf, isFieldValue } from "../http2/headers.ts";
+import { isFieldValue } from "../http2/headers.ts";
+import { fieldOf } from "../rules/header-fields.ts";
 import { fieldsToMetadata, metadataToFields } from "../rules/metadata.ts";
 
 /*
- * What Pipit's calls have beyond gRPC's, as header fields that other peers ignore. They are sent only if they are not the default, so that
- * the header blocks of plain calls stay the same.
+ * Maps Pipit's call fields to gRPC headers and trailers, which third-party peers ignore. Default values are omitted, so
+ * that plain calls have identical header blocks.
  */
 
 const field = {
@@ -24,16 +25,16 @@ const field = {
   pushback: "grpc-retry-pushback-ms",
 } as const;
 
-/** How our clients call themselves. */
+/** The `user-agent` of Pipit clients. */
 export const userAgent = "pipit";
 
-/** Used by all calls that need no fields. */
+/** The shared empty list, for calls without extra header fields. */
 export const noFields: readonly string[] = [];
 
 /**
- * The fields that differ in each call, beside {@link commonFields}.
+ * The per-call request headers, which follow the {@link commonFields}.
  *
- * @throws RpcError for metadata or a key that gRPC cannot carry
+ * @throws RpcError if gRPC cannot carry the metadata or the idempotency key
  */
 export function requestFields(call: OutgoingCall): readonly string[] {
   const { metadata, attempt, traceparent, idempotencyKey, criticality } = call;
@@ -49,7 +50,7 @@ function unusualFields(call: OutgoingCall): readonly string[] {
   if (attempt > 1) fields.push(field.attempt, String(attempt - 1));
   if (traceparent !== undefined) fields.push(field.traceparent, traceparent);
   if (idempotencyKey !== undefined) {
-    // Keys are not escaped: an older server would store the escaped form, and a retry at a newer one would run again.
+    // Keys are not escaped: an older server would store the escaped form, so a retry at a newer server would run again.
     assertFieldValue("The idempotency key", idempotencyKey);
     fields.push(PipitHeader.idempotencyKey, idempotencyKey);
   }
@@ -64,7 +65,7 @@ export function assertFieldValue(what: string, value: string): void {
   throw new RpcError("invalid_argument", `${what} cannot be sent over gRPC: ${rule}`, { handled: "no" });
 }
 
-/** The metadata beside the call's own trace context, since two would make both invalid. */
+/** Removes `traceparent` from the metadata, since a second trace context would invalidate both. */
 function withoutTraceparent(metadata: Metadata | undefined): Metadata | undefined {
   if (metadata?.has(field.traceparent) !== true) return metadata;
   const others = new Metadata(metadata);
@@ -72,7 +73,7 @@ function withoutTraceparent(metadata: Metadata | undefined): Metadata | undefine
   return others;
 }
 
-/** The fields that most calls of a method have in common: the time left, as text, and the retries lent to the server. */
+/** The request headers that most calls of a method share: the timeout and the retry budget. */
 export function commonFields(timeout: string | undefined, retriesLent: number): readonly string[] {
   const fields = timeout === undefined ? [] : ["grpc-timeout", timeout];
   if (retriesLent > 0) fields.push(PipitHeader.retryBudget, String(retriesLent));
@@ -104,7 +105,7 @@ export function readCallFields(fields: readonly string[]): CallHeaders {
   };
 }
 
-/** The trailers of a call that ended well. */
+/** The trailers of a successful call, other than its status. */
 export function replyFields(trailers: Metadata | undefined, retriesUsed: number): readonly string[] {
   if (trailers === undefined && retriesUsed === 0) return noFields;
   const fields = metadataToFields(trailers);
@@ -113,29 +114,29 @@ export function replyFields(trailers: Metadata | undefined, retriesUsed: number)
 }
 
 /**
- * The `grpc-message` for a path that no handler has. Clients take this exact text, with the path that they called, as
- * proof that nothing ran, so it must not change.
+ * The `grpc-message` for an unknown method. Clients treat this exact text, with the path that they called, as proof
+ * that no handler ran, so it must not change.
  */
 export function noMethodText(path: string): string {
   return `No method ${path} here`;
 }
 
-/** The trailers of a failed call, other than its status. See {@link formatHandled} for `isForPipit`. */
+/** The trailers of a failed call, other than its status. See {@link formatHandled} for `isPipitClient`. */
 export function failureFields(
   error: RpcError,
   trailers: Metadata | undefined,
   retriesUsed: number,
   isRefused: boolean,
-  isForPipit: boolean,
+  isPipitClient: boolean,
 ): string[] {
   const fields = [...replyFields(sendable(trailers), retriesUsed)];
-  const handled = formatHandled(error, isRefused, isForPipit);
+  const handled = formatHandled(error, isRefused, isPipitClient);
   if (handled !== undefined) fields.push(PipitHeader.handled, handled);
   if (error.retryAfterMs !== undefined) fields.push(field.pushback, String(Math.ceil(error.retryAfterMs)));
   return fields;
 }
 
-/** The error must reach its caller, also if its trailers cannot. */
+/** Drops trailers that cannot be sent, so that the error itself still reaches the caller. */
 function sendable(trailers: Metadata | undefined): Metadata | undefined {
   try {
     metadataToFields(trailers);
@@ -145,7 +146,7 @@ function sendable(trailers: Metadata | undefined): Metadata | undefined {
   }
 }
 
-/** What the trailers of a call say, beside its status. */
+/** The parsed trailers of a call, other than its status. */
 export interface EndFields {
   readonly metadata: Metadata | undefined;
   readonly retriesUsed: number;

@@ -1,66 +1,66 @@
 import type { HeaderBlock } from "../http2/hpack-encoder.ts";
 import type { MessageReceiver } from "./message-intake.ts";
-import { writePacked } from "./write-message.ts";
+import { writeEncoded } from "./write-message.ts";
 
-/** Shorter messages are sent as they are: packing gains little, and takes a turn of the thread pool. */
-const leastBytes = 1024;
+/** Shorter messages are not compressed: the gain is small, and compression takes a trip through the thread pool. */
+const minCompressedBytes = 1024;
 
-/** Sends the messages of a call whose method asks for `compress`: packs the long ones, one after the other, and keeps all in order. */
-export class PackedMessages {
+/** Sends the messages of a method with `compress`. Compresses long messages one at a time, and preserves order. */
+export class CompressedMessages {
   readonly #call: MessageReceiver;
-  /** What comes after the message that is being packed. */
+  /** Steps that wait for the current compression to finish. */
   readonly #later: (() => void)[] = [];
-  #isPacking = false;
-  /** Whether the sender waits for room. */
+  #isCompressing = false;
+  /** Whether the sender waits for `onWritable`. */
   #isWaiting = false;
 
   constructor(call: MessageReceiver) {
     this.#call = call;
   }
 
-  /** Whether another message should be sent now. If not, `onWritable` of the stream follows. */
+  /** Whether another message may be sent now. If not, the stream handler's `onWritable` is called later. */
   get writable(): boolean {
-    const { share, stream } = this.#call;
-    this.#isWaiting = this.#isPacking;
-    return !this.#isPacking && share.session.sender.isWritable(stream);
+    const { context, stream } = this.#call;
+    this.#isWaiting = this.#isCompressing;
+    return !this.#isCompressing && context.session.sender.isWritable(stream);
   }
 
-  /** Sends an encoded message, which must not change any more. */
+  /** Sends an encoded message. The caller must not modify it afterwards. */
   send(message: Uint8Array, isLast: boolean): void {
     this.#inOrder(() =>
-      message.length < leastBytes ? this.#write(message, false, isLast) : this.#pack(message, isLast),
+      message.length < minCompressedBytes ? this.#write(message, false, isLast) : this.#compress(message, isLast),
     );
   }
 
   /** Ends the body after all messages. */
   end(trailers?: HeaderBlock, literals?: readonly string[]): void {
-    const { share, stream } = this.#call;
-    this.#inOrder(() => share.session.sender.endBody(stream, trailers, literals));
+    const { context, stream } = this.#call;
+    this.#inOrder(() => context.session.sender.endBody(stream, trailers, literals));
   }
 
   #inOrder(step: () => void): void {
-    if (this.#isPacking) this.#later.push(step);
+    if (this.#isCompressing) this.#later.push(step);
     else step();
   }
 
-  #pack(message: Uint8Array, isLast: boolean): void {
-    this.#isPacking = true;
-    this.#call.share.pack(message, (packed) => {
-      this.#isPacking = false;
-      const isSmaller = packed !== undefined && packed.length < message.length;
-      this.#write(isSmaller ? packed : message, isSmaller, isLast);
-      while (!this.#isPacking) {
+  #compress(message: Uint8Array, isLast: boolean): void {
+    this.#isCompressing = true;
+    this.#call.context.compress(message, (compressed) => {
+      this.#isCompressing = false;
+      const isSmaller = compressed !== undefined && compressed.length < message.length;
+      this.#write(isSmaller ? compressed : message, isSmaller, isLast);
+      while (!this.#isCompressing) {
         const next = this.#later.shift();
         if (next === undefined) break;
         next();
       }
-      if (!this.#isWaiting || this.#isPacking) return;
+      if (!this.#isWaiting || this.#isCompressing) return;
       this.#isWaiting = false;
       this.#call.stream.handler?.onWritable();
     });
   }
 
-  #write(message: Uint8Array, isPacked: boolean, isLast: boolean): void {
-    writePacked(this.#call, message, isPacked, isLast);
+  #write(message: Uint8Array, isCompressed: boolean, isLast: boolean): void {
+    writeEncoded(this.#call, message, isCompressed, isLast);
   }
 }

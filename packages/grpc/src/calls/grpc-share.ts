@@ -3,10 +3,10 @@ import type { SessionLimits } from "@pipit/core";
 import { BytePool, HeldBytes } from "@pipit/connection/unstable";
 import type { Http2Session } from "../http2/http2-session.ts";
 import { defaultHttp2Limits } from "../http2/limits.ts";
-import type { Pack, Unpack } from "../rules/compression.ts";
-import { systemPack, systemUnpack } from "../rules/system-compression.ts";
+import type { Compress, Decompress } from "../rules/compression.ts";
+import { zlibCompress, zlibDecompress } from "../rules/system-compression.ts";
 import type { Formats } from "../formats/formats.ts";
-import type { MessageShare } from "./message-share.ts";
+import type { ConnectionContext } from "./message-share.ts";
 
 /** Options of a gRPC transport over any byte streams. */
 export interface GrpcTransportOptions {
@@ -17,9 +17,9 @@ export interface GrpcTransportOptions {
   /** Server: drains each connection after this many milliseconds, with 10 % jitter (gRFC A9). Default: never. */
   readonly maxConnectionAgeMs?: number | undefined;
   /** Decompresses received messages. Default: `node:zlib`, in its thread pool. */
-  readonly unpack?: Unpack | undefined;
+  readonly decompress?: Decompress | undefined;
   /** Compresses the messages of methods with `compress`. Default: `node:zlib`, in its thread pool. */
-  readonly pack?: Pack | undefined;
+  readonly compress?: Compress | undefined;
 }
 
 /** Shared by all transports, since the limit applies to the whole process. */
@@ -28,7 +28,7 @@ const processBytes = new BytePool();
 const reader = new Reader();
 
 /** The state that all connections of one transport share. */
-export class GrpcShare {
+export class TransportContext {
   readonly reader: Reader = reader;
   readonly formats: Formats;
   readonly scheme: "http" | "https";
@@ -41,15 +41,15 @@ export class GrpcShare {
   }
 
   /** Creates the state that the calls of one connection share. */
-  messages(session: Http2Session, limits: SessionLimits): MessageShare {
+  messages(session: Http2Session, limits: SessionLimits): ConnectionContext {
     return {
       session,
       maxMessageBytes: limits.maxMessageBytes,
       halfWindowBytes: defaultHttp2Limits.streamWindowBytes / 2,
       held: new HeldBytes(processBytes),
       maxHeldBytes: limits.maxReassemblyBytes,
-      unpack: this.options.unpack ?? systemUnpack,
-      pack: this.options.pack ?? systemPack,
+      decompress: this.options.decompress ?? zlibDecompress,
+      compress: this.options.compress ?? zlibCompress,
       reader,
     };
   }

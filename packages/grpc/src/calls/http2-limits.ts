@@ -3,7 +3,7 @@ import { defaultHttp2Limits, type Http2Limits } from "../http2/limits.ts";
 
 const known = new WeakMap<SessionLimits, Http2Limits>();
 
-/** The bounds of a connection by those of Pipit's clients and servers. The same for the same ones, since all connections keep them. */
+/** The HTTP/2 limits for a client's or server's limits. Cached, since every connection retains the result. */
 export function http2Limits(limits: SessionLimits): Http2Limits {
   let bounds = known.get(limits);
   if (bounds === undefined) known.set(limits, (bounds = toHttp2(limits)));

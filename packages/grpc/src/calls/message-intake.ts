@@ -1,67 +1,64 @@
 import { RpcError } from "@pipit/core";
 import { warn } from "@pipit/core/internal";
 import type { Http2Stream } from "../http2/http2-stream.ts";
-import { messageHeadBytes, type MessageSink, type PartialMessage, readMessages } from "../rules/envelope.ts";
-import type { MessageShare } from "./message-share.ts";
+import { messagePrefixBytes, type MessageSink, type PartialMessage, readMessages } from "../rules/envelope.ts";
+import type { ConnectionContext } from "./message-share.ts";
 
-/** The call that messages are for. */
+/** A client or server call, as a receiver of messages. */
 export interface MessageReceiver {
-  readonly share: MessageShare;
+  readonly context: ConnectionContext;
   readonly stream: Http2Stream;
-  /** Whether there can be many messages, which wait for their reader. */
+  /** Whether the call receives a stream of messages, under backpressure from their consumer. */
   readonly isStream: boolean;
-  /** What receives messages in parts. If there is one, the end of the call must wait for it. */
+  /** Reassembles and decompresses messages. If it is set, the end of the call must wait for it. */
   intake: MessageIntake | undefined;
-  /** How the peer has packed its messages, by `grpc-encoding`. */
+  /** The peer's `grpc-encoding`. */
   readonly encoding: string | undefined;
-  /** Whether the call goes on. */
+  /** Whether the call still accepts messages. */
   readonly isReading: boolean;
-  /** A message is `bytes[start … end)`, valid only until this returns. Report `charge` bytes as consumed. */
+  /** Receives the message `bytes[start … end)`, valid only during the call. Release `charge` bytes once consumed. */
   deliver(bytes: Uint8Array, start: number, end: number, charge: number): void;
-  /** A message cannot be read, so the call must end. */
+  /** Fails the call because a message cannot be read. */
   onUnreadable(error: RpcError): void;
 }
 
-/**
- * Receives messages that come in parts, packed, or many on one call. It passes them on in order, and holds back the peer while nobody reads
- * them.
- */
+/** Receives split, compressed or streamed messages. Delivers them in order, and applies backpressure. */
 export class MessageIntake implements MessageSink {
   readonly #call: MessageReceiver;
-  readonly #share: MessageShare;
+  readonly #context: ConnectionContext;
   #partial: PartialMessage | undefined;
-  /** Bytes of the partial message that are counted as held. */
+  /** Bytes of the partial message that count towards `maxReassemblyBytes`. */
   #heldBytes = 0;
-  /** Bytes of the partial message that were given back to the peer's window before it was complete. */
-  #lentBytes = 0;
-  /** Bytes of messages that were passed on and are not consumed. */
+  /** Bytes of the partial message that were already returned as flow-control credit. */
+  #creditedBytes = 0;
+  /** Bytes of messages that are delivered but not consumed. */
   #unreadBytes = 0;
-  /** What has come after a message that is being unpacked. */
+  /** Steps that wait for the current decompression to finish. */
   #later: (() => void)[] | undefined;
-  #isUnpacking = false;
+  #isDecompressing = false;
 
   constructor(call: MessageReceiver) {
     this.#call = call;
-    this.#share = call.share;
+    this.#context = call.context;
   }
 
   get maxMessageBytes(): number {
-    return this.#share.maxMessageBytes;
+    return this.#context.maxMessageBytes;
   }
 
   get isReading(): boolean {
     return this.#call.isReading;
   }
 
-  /** Whether the last message has come only in part. */
-  get isCutShort(): boolean {
+  /** Whether the last message is only partly received. */
+  get isPartial(): boolean {
     return this.#partial !== undefined;
   }
 
   onData(bytes: Uint8Array, start: number, end: number): void {
     const call = this.#call;
-    // One message is bounded by its limit, and must not wait for itself.
-    if (!call.isStream) this.#share.session.consume(call.stream, end - start);
+    // A single message is bounded by `maxMessageBytes`, and flow control must not block its own completion.
+    if (!call.isStream) this.#context.session.consume(call.stream, end - start);
     try {
       this.#partial = readMessages(this.#partial, bytes, start, end, this);
       if (this.#partial !== undefined || this.#heldBytes > 0) this.#hold();
@@ -77,12 +74,12 @@ export class MessageIntake implements MessageSink {
   }
 
   onMessage(bytes: Uint8Array, start: number, end: number, isCompressed: boolean): void {
-    this.#partial = undefined; // it is this message, if there was one
-    const charge = this.#call.isStream ? end - start + messageHeadBytes - this.#lentBytes : 0;
-    this.#lentBytes = 0;
+    this.#partial = undefined; // any partial message is now complete
+    const charge = this.#call.isStream ? end - start + messagePrefixBytes - this.#creditedBytes : 0;
+    this.#creditedBytes = 0;
     this.#unreadBytes += charge;
-    // Some peers say that nothing is packed, and then it is no gzip.
-    if (isCompressed && end > start) this.#unpack(new Uint8Array(bytes.subarray(start, end)), charge);
+    // Some peers set the compressed flag on an empty payload, which is not valid gzip.
+    if (isCompressed && end > start) this.#decompress(new Uint8Array(bytes.subarray(start, end)), charge);
     else if (this.#later === undefined) this.#call.deliver(bytes, start, end, charge);
     else this.#deliverLater(this.#later, new Uint8Array(bytes.subarray(start, end)), charge);
   }
@@ -91,20 +88,20 @@ export class MessageIntake implements MessageSink {
     later.push(() => this.#call.deliver(message, 0, message.length, charge));
   }
 
-  /** Runs `step` when all messages so far are passed on. */
+  /** Runs `step` once all messages received so far have been delivered. */
   afterMessages(step: () => void): void {
     if (this.#later === undefined) step();
     else this.#later.push(step);
   }
 
-  /** Messages were consumed. */
+  /** Returns flow-control credit for consumed messages. */
   release(bytes: number): void {
     this.#unreadBytes -= bytes;
-    this.#share.session.consume(this.#call.stream, bytes);
-    if (this.#partial !== undefined) this.#lend(this.#partial);
+    this.#context.session.consume(this.#call.stream, bytes);
+    if (this.#partial !== undefined) this.#creditPartial(this.#partial);
   }
 
-  /** The call has ended: forgets what has come in part. */
+  /** Discards all undelivered data, after the call has ended. */
   drop(): void {
     this.#partial = undefined;
     this.#later = undefined;
@@ -113,41 +110,41 @@ export class MessageIntake implements MessageSink {
 
   #hold(): void {
     const size = this.#partial?.heldBytes ?? 0;
-    const { held, maxHeldBytes } = this.#share;
+    const { held, maxHeldBytes } = this.#context;
     if (size >= this.#heldBytes) held.take(size - this.#heldBytes);
     else held.giveBack(this.#heldBytes - size);
     this.#heldBytes = size;
     if (this.#partial === undefined) return;
     if (held.heldBytes > maxHeldBytes) {
-      const text = `Unfinished messages of more than ${maxHeldBytes} bytes (limits.maxReassemblyBytes)`;
+      const text = `Partly received messages exceed ${maxHeldBytes} bytes (limits.maxReassemblyBytes)`;
       throw new RpcError("resource_exhausted", text);
     }
-    this.#lend(this.#partial);
+    this.#creditPartial(this.#partial);
   }
 
-  /** A message longer than the window could never arrive. So its parts count as consumed when its reader has taken all before it. */
-  #lend(partial: PartialMessage): void {
-    if (!this.#call.isStream || this.#unreadBytes > 0 || partial.expectedBytes <= this.#share.halfWindowBytes) return;
-    this.#share.session.consume(this.#call.stream, partial.heldBytes - this.#lentBytes);
-    this.#lentBytes = partial.heldBytes;
+  /** Credits a large partial message once all earlier messages are consumed; it might never fit the window. */
+  #creditPartial(partial: PartialMessage): void {
+    if (!this.#call.isStream || this.#unreadBytes > 0 || partial.expectedBytes <= this.#context.halfWindowBytes) return;
+    this.#context.session.consume(this.#call.stream, partial.heldBytes - this.#creditedBytes);
+    this.#creditedBytes = partial.heldBytes;
   }
 
-  #unpack(packed: Uint8Array, charge: number): void {
+  #decompress(compressed: Uint8Array, charge: number): void {
     const later = (this.#later ??= []);
-    const isFirst = later.length === 0 && !this.#isUnpacking;
+    const isFirst = later.length === 0 && !this.#isDecompressing;
     const run = (): void => {
-      this.#isUnpacking = true;
-      this.#share.unpack(this.#call.encoding, packed, this.maxMessageBytes, (result) => {
-        this.#isUnpacking = false;
+      this.#isDecompressing = true;
+      this.#context.decompress(this.#call.encoding, compressed, this.maxMessageBytes, (result) => {
+        this.#isDecompressing = false;
         if (this.#later !== later || !this.isReading) return;
         if (result instanceof RpcError) return this.#fail(result);
         try {
           this.#call.deliver(result, 0, result.length, charge);
-          this.#goOn(later);
+          this.#runPending(later);
         } catch (error) {
           // This runs in zlib's callback, outside the error boundary of the byte stream.
           warn(error);
-          this.#fail(new RpcError("internal", "A compressed message could not be handled", { cause: error }));
+          this.#fail(new RpcError("internal", "Failed to process a decompressed message", { cause: error }));
         }
       });
     };
@@ -155,8 +152,8 @@ export class MessageIntake implements MessageSink {
     else later.push(run);
   }
 
-  #goOn(later: (() => void)[]): void {
-    while (this.#later === later && !this.#isUnpacking) {
+  #runPending(later: (() => void)[]): void {
+    while (this.#later === later && !this.#isDecompressing) {
       const next = later.shift();
       if (next === undefined) this.#later = undefined;
       else next();

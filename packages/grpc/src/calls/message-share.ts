@@ -1,19 +1,19 @@
 import type { Reader } from "@pipit/codec";
 import type { HeldBytes } from "@pipit/connection/unstable";
 import type { Http2Session } from "../http2/http2-session.ts";
-import type { Pack, Unpack } from "../rules/compression.ts";
+import type { Compress, Decompress } from "../rules/compression.ts";
 
-/** What the calls of a connection share to receive messages. */
-export interface MessageShare {
+/** The state that the calls of one connection share for sending and receiving messages. */
+export interface ConnectionContext {
   readonly session: Http2Session;
   readonly maxMessageBytes: number;
-  /** Longest that a window can hold for sure, since credit is given back in halves. */
+  /** The largest message that always fits the stream window, since credit is returned in halves. */
   readonly halfWindowBytes: number;
-  /** Unfinished messages of the connection. */
+  /** Counts the bytes of the connection's partly received messages. */
   readonly held: HeldBytes;
   readonly maxHeldBytes: number;
-  readonly unpack: Unpack;
-  readonly pack: Pack;
-  /** Set to each message in turn: they are decoded one after the other. */
+  readonly decompress: Decompress;
+  readonly compress: Compress;
+  /** Is reset to each message, since messages are decoded one at a time. */
   readonly reader: Reader;
 }

@@ -2,49 +2,49 @@ import { CodecError } from "@pipit/codec";
 import { RpcError } from "@pipit/core";
 import { encodeWhole, type MessageFormat, rawMessages } from "@pipit/connection/unstable";
 import type { HeaderBlock } from "../http2/hpack-encoder.ts";
-import { messageHeadBytes } from "../rules/envelope.ts";
+import { messagePrefixBytes } from "../rules/envelope.ts";
 import type { MessageReceiver } from "./message-intake.ts";
-import type { MessageShare } from "./message-share.ts";
+import type { ConnectionContext } from "./message-share.ts";
 
 /**
- * Writes a message with its head.
+ * Writes a length-prefixed message.
  *
- * @throws RpcError `code` when it does not encode, `resource_exhausted` when it is too long; nothing of it was sent then
+ * @throws RpcError `code` if encoding fails, `resource_exhausted` if the message is too long. Nothing is sent
  */
 export function writeMessage(
-  share: MessageShare,
+  context: ConnectionContext,
   { stream }: MessageReceiver,
   format: MessageFormat,
   message: unknown,
   isLast: boolean,
   code: "invalid_argument" | "internal",
 ): void {
-  const { sender } = share.session;
-  const frame = sender.beginData(messageHeadBytes);
-  encodeFramed(share, frame, format, message, code);
+  const { sender } = context.session;
+  const frame = sender.beginData(messagePrefixBytes);
+  encodeFramed(context, frame, format, message, code);
   sender.endData(stream, frame, isLast);
 }
 
-/** The same for the only message of a stream, with what comes before and after it. Without `trailers` the message ends the stream. */
+/** Writes the headers, the only message and the trailers of a stream. Without `trailers`, DATA ends the stream. */
 export function writeOnlyMessage(
-  share: MessageShare,
+  context: ConnectionContext,
   { stream }: MessageReceiver,
-  head: HeaderBlock,
+  headers: HeaderBlock,
   format: MessageFormat,
   message: unknown,
   trailers: HeaderBlock | undefined,
   code: "invalid_argument" | "internal",
 ): void {
-  const { sender } = share.session;
-  const frame = sender.beginWhole(stream, head, messageHeadBytes);
-  encodeFramed(share, frame, format, message, code);
+  const { sender } = context.session;
+  const frame = sender.beginWhole(stream, headers, messagePrefixBytes);
+  encodeFramed(context, frame, format, message, code);
   sender.endData(stream, frame, trailers === undefined);
   if (trailers !== undefined) sender.endBody(stream, trailers);
 }
 
-/** Encodes a message into the DATA begun at `frame`, with its head, for which there is room. */
+/** Encodes a message into the DATA frame at `frame`, and fills in its reserved prefix. */
 function encodeFramed(
-  { session: { sender }, maxMessageBytes }: MessageShare,
+  { session: { sender }, maxMessageBytes }: ConnectionContext,
   frame: number,
   format: MessageFormat,
   message: unknown,
@@ -56,8 +56,8 @@ function encodeFramed(
     const size = sender.writer.pos - body;
     if (size > maxMessageBytes) throw tooLong(size, maxMessageBytes);
     const { view } = sender.writer;
-    view.setUint8(body - messageHeadBytes, 0);
-    view.setUint32(body - messageHeadBytes + 1, size);
+    view.setUint8(body - messagePrefixBytes, 0);
+    view.setUint32(body - messagePrefixBytes + 1, size);
   } catch (error) {
     sender.dropData(frame);
     throw notEncoded(error, code);
@@ -68,9 +68,9 @@ function notEncoded(error: unknown, code: "invalid_argument" | "internal"): unkn
   return error instanceof CodecError ? new RpcError(code, error.message, { cause: error, handled: "no" }) : error;
 }
 
-/** Encodes a message that is written later. @throws RpcError as {@link writeMessage} */
+/** Encodes a message to be written later. @throws the same errors as {@link writeMessage} */
 export function encodeForLater(
-  { maxMessageBytes }: MessageShare,
+  { maxMessageBytes }: ConnectionContext,
   format: MessageFormat,
   message: unknown,
   code: "invalid_argument" | "internal",
@@ -80,21 +80,21 @@ export function encodeForLater(
   return bytes;
 }
 
-/** Writes the bytes of a message that may be packed. */
-export function writePacked(
-  { share, stream }: MessageReceiver,
+/** Writes an already encoded message, which may be compressed. */
+export function writeEncoded(
+  { context, stream }: MessageReceiver,
   bytes: Uint8Array,
-  isPacked: boolean,
+  isCompressed: boolean,
   isLast: boolean,
 ): void {
-  const { sender } = share.session;
+  const { sender } = context.session;
   if (stream.closed) return;
-  const frame = sender.beginData(messageHeadBytes);
-  const head = sender.writer.pos - messageHeadBytes;
+  const frame = sender.beginData(messagePrefixBytes);
+  const prefix = sender.writer.pos - messagePrefixBytes;
   rawMessages.encodeTo(sender.writer, bytes);
   const { view } = sender.writer;
-  view.setUint8(head, isPacked ? 1 : 0);
-  view.setUint32(head + 1, bytes.length);
+  view.setUint8(prefix, isCompressed ? 1 : 0);
+  view.setUint32(prefix + 1, bytes.length);
   sender.endData(stream, frame, isLast);
 }
 

@@ -1,5 +1,6 @@
 import {
   type ClientConnection,
+  type Code,
   type Handled,
   Metadata,
   type OutgoingCall,
@@ -9,84 +10,99 @@ import {
 } from "@pipit/core";
 import { decodeReply, type MessageFormat, rawMessages } from "@pipit/connection/unstable";
 import { ErrorCode, nameOfError } from "../http2/frames.ts";
-import { fieldOf, type ResponseHead, type Trailers } from "../http2/headers.ts";
+import type { ResponseHeaders, Trailers } from "../http2/headers.ts";
+import { fieldOf } from "../rules/header-fields.ts";
 import type { HeaderBlock } from "../http2/hpack-encoder.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";
-import { messageHeadBytes } from "../rules/envelope.ts";
+import { messagePrefixBytes } from "../rules/envelope.ts";
 import { ownCopy } from "../rules/metadata.ts";
-import { readsPacked } from "../rules/compression.ts";
-import { codeOfReset, type GrpcStatus, readStatus } from "../rules/status.ts";
+import { acceptsGzip } from "../rules/compression.ts";
+import { type GrpcStatus, readStatus } from "../rules/status.ts";
 import { decodeStatusDetails } from "../rules/status-details.ts";
 import { type EndFields, noMethodText, readEndFields } from "../calls/call-fields.ts";
 import type { MethodFormat } from "../formats/formats.ts";
 import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
 import type { MessageIntake, MessageReceiver } from "../calls/message-intake.ts";
-import type { MessageShare } from "../calls/message-share.ts";
+import type { ConnectionContext } from "../calls/message-share.ts";
 import { acceptedFrame } from "../calls/extension-frames.ts";
-import { PackedMessages } from "../calls/compressed-messages.ts";
-import { meaningOf, tooLong } from "./response-headers.ts";
+import { CompressedMessages } from "../calls/compressed-messages.ts";
+import { effectOf, tooLong } from "./response-headers.ts";
 import { encodeForLater, writeMessage, writeOnlyMessage } from "../calls/write-message.ts";
 
-/** What a call asks of its connection. */
+/** The connection, as its calls see it. */
 export interface CallOwner {
   readonly state: ClientConnection["state"];
   /** Calls that have not ended for their callers. */
   openCalls: number;
   /** Why the connection has ended, if it has. */
   readonly lostBy: RpcError | undefined;
-  /** The server reads packed messages. */
-  onReadsPacked(): void;
+  /** Called when the server has announced that it accepts gzip. */
+  onAcceptsGzip(): void;
   /** Settles a one-way call after the next flush. */
   settleWhenWritten(call: GrpcClientCall): void;
 }
 
-/** What trailers say, found out once for equal ones. */
+/** Parsed trailers, cached for identical header blocks. */
 interface CallEnd {
   readonly status: GrpcStatus | undefined;
   readonly fields: EndFields;
-  /** Whether they say only that the call ended well. */
+  /** Whether the trailers contain only an OK status. */
   readonly isPlain: boolean;
 }
 
-function readEnd(trailers: readonly string[], isCut: boolean): CallEnd {
+function readEnd(trailers: readonly string[], isTruncated: boolean): CallEnd {
   const status = readStatus(trailers);
   const fields = readEndFields(trailers);
   const isOk = status !== undefined && status.code === undefined;
-  const isPlain = isOk && !isCut && fields.metadata === undefined && fields.retriesUsed === 0;
+  const isPlain = isOk && !isTruncated && fields.metadata === undefined && fields.retriesUsed === 0;
   return { status, fields, isPlain };
 }
 
-/** gRPC's servers always send it. */
-const withoutStatus = "The response ended without grpc-status. Does a proxy on the way drop the trailers?";
+/** gRPC servers always send `grpc-status`, so its absence points to a proxy. */
+const withoutStatus = "The response ended without grpc-status. A proxy may be dropping the trailers";
+
+/** The gRPC code for each HTTP/2 error code of a reset stream. All others map to `internal`. */
+const resetCodes: Readonly<Record<number, Code>> = {
+  [ErrorCode.refusedStream]: "unavailable",
+  [ErrorCode.cancel]: "cancelled",
+  [ErrorCode.enhanceYourCalm]: "resource_exhausted",
+  [ErrorCode.inadequateSecurity]: "permission_denied",
+};
 
 const nothing = Symbol("no reply yet");
 
-/** One call of a client: sends its messages, and reports what comes back. */
+/** The client side of a gRPC call. */
 export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageReceiver {
-  readonly share: MessageShare;
+  readonly context: ConnectionContext;
   readonly isStream: boolean;
   stream!: Http2Stream;
   intake: MessageIntake | undefined = undefined;
   readonly #owner: CallOwner;
   readonly #call: OutgoingCall;
   readonly #format: MethodFormat;
-  #head: ResponseHead | undefined;
-  /** The one reply, if there is only one. */
+  #headers: ResponseHeaders | undefined;
+  /** The reply of a call without a response stream. */
   #reply: unknown = nothing;
-  /** No more events: the call was cancelled, or has ended. */
+  /** Whether the call has ended or was cancelled, so that it reports no more events. */
   #isOver = false;
   #isAccepted = false;
-  /** If there is one, all requests go through it. */
-  readonly #packed: PackedMessages | undefined;
+  /** Set if the call uses compression. All requests then go through it. */
+  readonly #compressed: CompressedMessages | undefined;
 
-  /** @param packs whether long requests are packed, as the head of the request says */
-  constructor(share: MessageShare, owner: CallOwner, call: OutgoingCall, format: MethodFormat, packs: boolean) {
-    this.share = share;
+  /** @param compresses whether long requests are compressed, as the request headers announce */
+  constructor(
+    context: ConnectionContext,
+    owner: CallOwner,
+    call: OutgoingCall,
+    format: MethodFormat,
+    compresses: boolean,
+  ) {
+    this.context = context;
     this.isStream = streamsOutput(call.method);
     this.#owner = owner;
     this.#call = call;
     this.#format = format;
-    this.#packed = packs ? new PackedMessages(this) : undefined;
+    this.#compressed = compresses ? new CompressedMessages(this) : undefined;
   }
 
   get isReading(): boolean {
@@ -94,20 +110,28 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
   }
 
   get encoding(): string | undefined {
-    return fieldOf(this.#head?.fields ?? [], "grpc-encoding");
+    return fieldOf(this.#headers?.fields ?? [], "grpc-encoding");
   }
 
-  /** Writes a request that is all of the call, with its head. @throws RpcError `invalid_argument` when it does not encode */
-  sendAll(head: HeaderBlock): this {
+  /** Fast path: writes the headers and the only request. @throws RpcError `invalid_argument` if encoding fails */
+  sendAll(headers: HeaderBlock): this {
     try {
-      writeOnlyMessage(this.share, this, head, this.#format.request, this.#call.request, undefined, "invalid_argument");
+      writeOnlyMessage(
+        this.context,
+        this,
+        headers,
+        this.#format.request,
+        this.#call.request,
+        undefined,
+        "invalid_argument",
+      );
     } catch (error) {
       throw this.#takeBack(error);
     }
     return this;
   }
 
-  /** Writes the one request, whose head is written. @throws as {@link sendAll} */
+  /** Writes the only request, after its headers. @throws the same errors as {@link sendAll} */
   writeRequest(): void {
     const { request, requestBytes } = this.#call;
     try {
@@ -118,18 +142,18 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     }
   }
 
-  /** The head is written and may have changed the server's table, so it must be sent. No handler starts without a message. */
+  /** Cancels the call. Its headers are still sent, to keep HPACK in sync; no handler starts without a message. */
   #takeBack(error: unknown): unknown {
     this.cancel();
     return error;
   }
 
   #write(format: MessageFormat, message: unknown, isLast: boolean): void {
-    if (this.#packed === undefined) writeMessage(this.share, this, format, message, isLast, "invalid_argument");
-    else this.#packed.send(encodeForLater(this.share, format, message, "invalid_argument"), isLast);
+    if (this.#compressed === undefined) writeMessage(this.context, this, format, message, isLast, "invalid_argument");
+    else this.#compressed.send(encodeForLater(this.context, format, message, "invalid_argument"), isLast);
   }
 
-  /** The caller may begin to send. */
+  /** Notifies the caller that it may start sending. */
   accept(): void {
     if (this.#isOver || this.#isAccepted) return;
     this.#isAccepted = true;
@@ -144,7 +168,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     if (this.#call.method.kind === "oneway") this.#owner.settleWhenWritten(this);
   }
 
-  /** A one-way call ends for its caller when it is written. */
+  /** Completes a one-way call, once its request has been written. */
   settle(): void {
     if (this.#isOver) return;
     this.#end();
@@ -152,8 +176,8 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
   }
 
   get writable(): boolean {
-    if (this.#packed !== undefined) return !this.#isOver && this.#packed.writable;
-    return !this.#isOver && this.share.session.sender.isWritable(this.stream);
+    if (this.#compressed !== undefined) return !this.#isOver && this.#compressed.writable;
+    return !this.#isOver && this.context.session.sender.isWritable(this.stream);
   }
 
   send(item: unknown): void {
@@ -162,17 +186,17 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
 
   endInput(): void {
     if (this.#isOver) return;
-    if (this.#packed === undefined) this.share.session.sender.endBody(this.stream);
-    else this.#packed.end();
+    if (this.#compressed === undefined) this.context.session.sender.endBody(this.stream);
+    else this.#compressed.end();
   }
 
   cancel(): void {
     if (this.#isOver) return;
     this.#end();
-    this.share.session.reset(this.stream, ErrorCode.cancel);
+    this.context.session.reset(this.stream, ErrorCode.cancel);
   }
 
-  /** Another attempt encodes the request again. */
+  /** Returns nothing, since a retry encodes the request again. */
   takeRequestBytes(): undefined {
     return undefined;
   }
@@ -185,32 +209,32 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     this.intake?.release(bytes);
   }
 
-  onResponse(head: ResponseHead): void {
-    this.#head = head;
-    if (head.note === undefined) {
-      head.note = meaningOf(head);
-      if (readsPacked(head.fields)) this.#owner.onReadsPacked();
+  onResponse(headers: ResponseHeaders): void {
+    this.#headers = headers;
+    if (headers.note === undefined) {
+      headers.note = effectOf(headers);
+      if (acceptsGzip(headers.fields)) this.#owner.onAcceptsGzip();
     }
-    if (head.note !== "nothing" && !this.#isOver) this.#onMeaning(head.note as RpcError | Metadata);
+    if (headers.note !== "nothing" && !this.#isOver) this.#onHeadersEffect(headers.note as RpcError | Metadata);
   }
 
-  #onMeaning(meaning: RpcError | Metadata): void {
-    if (!(meaning instanceof RpcError)) return this.#call.onMetadata(new Metadata(meaning));
-    this.#fail(meaning, "maybe", false);
-    this.share.session.reset(this.stream, ErrorCode.cancel);
+  #onHeadersEffect(result: RpcError | Metadata): void {
+    if (!(result instanceof RpcError)) return this.#call.onMetadata(new Metadata(result));
+    this.#fail(result, "maybe", false);
+    this.context.session.reset(this.stream, ErrorCode.cancel);
   }
 
-  /** Takes the usual response: one message, and nothing else to be told. */
-  takeResponse(head: ResponseHead, bytes: Uint8Array, start: number, end: number, trailers: Trailers): boolean {
+  /** Fast path for a response with one message, an OK status and no metadata. */
+  takeResponse(headers: ResponseHeaders, bytes: Uint8Array, start: number, end: number, trailers: Trailers): boolean {
     const last = trailers.note as CallEnd | undefined;
-    if (this.isStream || head.note !== "nothing" || last?.isPlain !== true) return false;
-    if (!isOneMessage(bytes, start, end, this.share.maxMessageBytes)) return false;
-    if (!this.#isOver) this.#onOnlyReply(this.#decode(bytes, start + messageHeadBytes, end), last.fields);
+    if (this.isStream || headers.note !== "nothing" || last?.isPlain !== true) return false;
+    if (!isOneMessage(bytes, start, end, this.context.maxMessageBytes)) return false;
+    if (!this.#isOver) this.#onOnlyReply(this.#decode(bytes, start + messagePrefixBytes, end), last.fields);
     return true;
   }
 
   #onOnlyReply(reply: unknown, fields: EndFields): void {
-    if (this.#isOver) return; // it did not decode, or decoding it has ended the call
+    if (this.#isOver) return; // decoding failed, or has ended the call
     if (reply instanceof RpcError) return this.#failAs(reply, fields);
     this.#end();
     this.#call.onReply(reply, undefined, this.#call.retriesLent);
@@ -228,7 +252,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
 
   #decode(bytes: Uint8Array, start: number, end: number): unknown {
     try {
-      return decodeReply(this.#call, this.share.reader, this.#format.response, bytes, start, end);
+      return decodeReply(this.#call, this.context.reader, this.#format.response, bytes, start, end);
     } catch (error) {
       this.onUnreadable(RpcError.from(error));
       return undefined;
@@ -237,10 +261,10 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
 
   onUnreadable(error: RpcError): void {
     if (this.#isOver) return;
-    // For a caller `unimplemented` means that there is no such method, and not a reply that is packed in an unknown way.
-    const isOurs = error.code === "unimplemented";
-    this.#fail(isOurs ? new RpcError("internal", error.message) : error, "yes", false);
-    this.share.session.reset(this.stream, ErrorCode.cancel);
+    // To a caller, `unimplemented` means an unknown method, so it must not stand for an unsupported encoding.
+    const isUnsupportedEncoding = error.code === "unimplemented";
+    this.#fail(isUnsupportedEncoding ? new RpcError("internal", error.message) : error, "yes", false);
+    this.context.session.reset(this.stream, ErrorCode.cancel);
   }
 
   onEnd(trailers: Trailers | undefined): void {
@@ -257,9 +281,9 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     const { lostBy } = this.#owner;
     if (lostBy !== undefined) return this.#fail(lostBy, lostBy.handled ?? "maybe", false);
     // A server that has begun its response has processed the stream, whatever it says later.
-    const isRefused = code === ErrorCode.refusedStream && this.#head === undefined;
+    const isRefused = code === ErrorCode.refusedStream && this.#headers === undefined;
     this.#fail(
-      new RpcError(codeOfReset(code), `${reason}: ${nameOfError(code)}`),
+      new RpcError(resetCodes[code] ?? "internal", `${reason}: ${nameOfError(code)}`),
       isRefused ? "no" : "maybe",
       isRefused,
     );
@@ -271,17 +295,17 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
 
   #onEnd(trailers: Trailers | undefined): void {
     if (this.#isOver) return;
-    // A response without a body has everything in its head.
+    // A trailers-only response has its status in the headers.
     const end =
       trailers === undefined
-        ? readEnd(this.#head?.fields ?? [], false)
-        : (trailers.note ??= readEnd(trailers.fields, trailers.isCut));
+        ? readEnd(this.#headers?.fields ?? [], false)
+        : (trailers.note ??= readEnd(trailers.fields, trailers.isTruncated));
     const { status, fields } = end as CallEnd;
     if (status?.code !== undefined) return this.#failWith(status, fields, trailers === undefined);
-    if (trailers?.isCut === true) return this.#fail(tooLong("trailers"), "maybe", false);
+    if (trailers?.isTruncated === true) return this.#fail(tooLong("trailers"), "maybe", false);
     if (status === undefined) return this.#fail(new RpcError("unknown", withoutStatus), "maybe", false);
-    if (this.intake?.isCutShort === true)
-      return this.#fail(new RpcError("internal", "The last reply is cut off"), "yes", false);
+    if (this.intake?.isPartial === true)
+      return this.#fail(new RpcError("internal", "The response ended in the middle of a message"), "yes", false);
     const reply = this.isStream ? undefined : this.#reply;
     if (reply === nothing) return this.#fail(new RpcError("internal", "The server sent no reply"), "yes", false);
     if (reply instanceof RpcError) return this.#failAs(reply, fields);
@@ -289,7 +313,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     this.#call.onReply(reply, ownCopy(fields.metadata), this.#call.retriesLent - fields.retriesUsed);
   }
 
-  /** For formats whose replies can be errors. */
+  /** Fails the call with an error that the format decoded in place of a reply. */
   #failAs(error: RpcError, { metadata, retriesUsed }: EndFields): void {
     const known = RpcError.with(error, error.message, { metadata: ownCopy(metadata) });
     this.#fail(known, error.handled ?? "yes", false, this.#call.retriesLent - retriesUsed);
@@ -305,7 +329,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     const handled = isRefused ? "no" : (fields.handled ?? "maybe");
     const declared = details === undefined ? undefined : this.#declaredError(details);
     const { ifUnimplemented: advice } = this.#format;
-    // gRPC's C core cancels calls that reach a server which has begun to shut down. The caller has cancelled nothing.
+    // gRPC's C core cancels calls that reach a server during its shutdown. The caller did not cancel.
     const isCutOff = code === "cancelled" && fields.handled === undefined && this.#owner.state === "draining";
     const error = isCutOff
       ? new RpcError("unavailable", "The server cancelled the call while it shut down", { metadata })
@@ -317,7 +341,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     this.#fail(error, handled, isRefused, this.#call.retriesLent - fields.retriesUsed);
   }
 
-  /** The declared error among the details. If its data cannot be read, the error arrives without them. */
+  /** Finds a declared error in the status details. Returns undefined if there is none, or its data does not decode. */
   #declaredError(details: Uint8Array): { readonly error: string; readonly data: unknown } | undefined {
     const sent = decodeStatusDetails(details);
     for (const [name, { type, format }] of this.#format.errors) {
@@ -326,7 +350,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
       try {
         return {
           error: name,
-          data: decodeReply(this.#call, this.share.reader, format, detail.value, 0, detail.value.length),
+          data: decodeReply(this.#call, this.context.reader, format, detail.value, 0, detail.value.length),
         };
       } catch {
         return undefined;

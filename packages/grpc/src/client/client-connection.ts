@@ -13,20 +13,20 @@ import {
 import { Http2ClientConnection } from "../http2/client-connection.ts";
 import { HeaderBlock } from "../http2/hpack-encoder.ts";
 import { formatTimeout, roundTimeout } from "../rules/timeout.ts";
-import { acceptedEncodings, packedBy } from "../rules/compression.ts";
+import { acceptedEncodings, sentEncoding } from "../rules/compression.ts";
 import { assertFieldValue, commonFields, noFields, requestFields, userAgent } from "../calls/call-fields.ts";
 import { type CallOwner, GrpcClientCall } from "./client-call.ts";
 import type { MethodFormat } from "../formats/formats.ts";
 import { decodeIdentity, identityFrame } from "../calls/extension-frames.ts";
 import { http2Limits } from "../calls/http2-limits.ts";
-import type { MessageShare } from "../calls/message-share.ts";
-import type { GrpcShare } from "../calls/grpc-share.ts";
+import type { ConnectionContext } from "../calls/message-share.ts";
+import type { TransportContext } from "../calls/grpc-share.ts";
 
 /** The cached header blocks of a method's requests on one connection. */
 interface MethodBlocks {
   readonly format: MethodFormat;
   /** Whether requests are compressed: the method has `compress`, and the server accepts gzip. */
-  readonly packs: boolean;
+  readonly compresses: boolean;
   /** Whether calls are unary and uncompressed, which allows the fast path. */
   readonly isPlain: boolean;
   /** Header blocks by the text of their {@link commonFields}. */
@@ -42,8 +42,8 @@ interface MethodBlocks {
 export class GrpcClientConnection extends Http2ClientConnection implements ClientConnection, CallOwner {
   /** Only Pipit servers send their identity. */
   server: ServerIdentity | undefined = undefined;
-  readonly #share: GrpcShare;
-  readonly #messages: MessageShare;
+  readonly #context: TransportContext;
+  readonly #messages: ConnectionContext;
   readonly #blocks = new Map<Method, MethodBlocks>();
   #acceptsGzip = false;
   /** One-way calls that wait for the connection. */
@@ -53,10 +53,10 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   /** Streaming calls that are accepted when the outstanding read confirmation arrives. */
   #confirming: readonly GrpcClientCall[] = [];
 
-  constructor(streams: ByteTransport, address: string, options: ConnectOptions, share: GrpcShare) {
-    super(streams, address, options, { limits: http2Limits(options.limits), reader: share.reader });
-    this.#share = share;
-    this.#messages = share.messages(this.session, options.limits);
+  constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: TransportContext) {
+    super(streams, address, options, { limits: http2Limits(options.limits), reader: context.reader });
+    this.#context = context;
+    this.#messages = context.messages(this.session, options.limits);
   }
 
   get heard(): boolean {
@@ -67,7 +67,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     return this.session.isNarrow;
   }
 
-  onReadsPacked(): void {
+  onAcceptsGzip(): void {
     if (this.#acceptsGzip) return;
     this.#acceptsGzip = true;
     this.#blocks.clear(); // the headers of methods with `compress` change
@@ -95,7 +95,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     const { method } = call;
     const blocks = this.#blocks.get(method) ?? this.#blocksOf(method);
     const fields = requestFields(call);
-    const grpcCall = new GrpcClientCall(this.#messages, this, call, blocks.format, blocks.packs);
+    const grpcCall = new GrpcClientCall(this.#messages, this, call, blocks.format, blocks.compresses);
     const block = this.#blockFor(blocks, call.leftMs, call.retriesLent);
     this.openCalls++;
     if (blocks.isPlain && fields === noFields && call.requestBytes === undefined) {
@@ -144,19 +144,19 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     if (this.server !== undefined) this.#unaccepted.length = 0;
     if (this.#confirming.length > 0 || this.#unaccepted.length === 0 || this.closed) return;
     this.#confirming = this.#unaccepted.splice(0);
-    this.session.askWhetherRead();
+    this.session.confirmRead();
   }
 
   #blocksOf(method: Method): MethodBlocks {
-    const format = this.#share.formats.of(method);
+    const format = this.#context.formats.of(method);
     for (const [name, value] of Object.entries({ ":path": format.path, ...format.fields })) {
       assertFieldValue(`Header ${name}`, value);
     }
-    const packs = method.compress && this.#acceptsGzip;
-    const isPlain = method.kind === "unary" && !packs;
+    const compresses = method.compress && this.#acceptsGzip;
+    const isPlain = method.kind === "unary" && !compresses;
     const blocks = {
       format,
-      packs,
+      compresses,
       isPlain,
       byFields: new Map(),
       last: undefined,
@@ -180,7 +180,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     let block = blocks.byFields.get(key);
     if (block === undefined) {
       const all = this.#fieldsOf(blocks.format);
-      if (blocks.packs) all.push("grpc-encoding", packedBy);
+      if (blocks.compresses) all.push("grpc-encoding", sentEncoding);
       // Only the first, most common values are indexed: the others would fill the server's HPACK table.
       block = blocks.byFields.size === 0 ? new HeaderBlock(all.concat(fields)) : new HeaderBlock(all, fields);
       blocks.byFields.set(key, block);
@@ -198,7 +198,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     const authority = serverName ?? (this.address.startsWith("unix:") ? "localhost" : this.address);
     const fields = {
       ":method": "POST",
-      ":scheme": this.#share.scheme,
+      ":scheme": this.#context.scheme,
       ":path": path,
       // Non-ASCII characters of a host are percent-encoded (RFC 3986, section 3.2.2).
       ":authority": authority.replace(/[^\x21-\x7e]+/g, (text) => encodeURIComponent(text)),

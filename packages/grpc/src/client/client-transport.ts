@@ -1,20 +1,20 @@
 import type { ByteTransport, Method, Transport } from "@pipit/core";
 import { encodeWhole } from "@pipit/connection/unstable";
-import type { GrpcShare } from "../calls/grpc-share.ts";
+import type { TransportContext } from "../calls/grpc-share.ts";
 import type { Formats } from "../formats/formats.ts";
 import { isSendable } from "../rules/metadata.ts";
 import { GrpcClientConnection } from "./client-connection.ts";
 
 /** The client half of a gRPC transport. Imports nothing from `server/`, so that bundlers can drop the server half. */
-export function createClientTransport(streams: ByteTransport, share: GrpcShare): Transport {
-  const { formats } = share;
-  const { protocol = "grpc" } = share.options;
+export function createClientTransport(streams: ByteTransport, context: TransportContext): Transport {
+  const { formats } = context;
+  const { protocol = "grpc" } = context.options;
   return {
     name: protocol,
     // Clients select their endpoints in a registry by `wire.protocol`.
     wire: { protocol, recognises: cannotListen, prepare: cannotListen, serve: cannotListen },
     streams,
-    connect: (address, options) => new GrpcClientConnection(streams, address, options, share),
+    connect: (address, options) => new GrpcClientConnection(streams, address, options, context),
     ...(protocol === "grpc" ? { wireName: (method) => protoName(formats, method) } : {}),
     encodeRequest: (method, request) => encodeWhole(formats.of(method).request, request),
     canSendMetadata: isSendable,

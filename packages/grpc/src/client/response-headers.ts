@@ -1,31 +1,32 @@
 import { type Metadata, RpcError } from "@pipit/core";
-import { fieldOf, type ResponseHead } from "../http2/headers.ts";
+import type { ResponseHeaders } from "../http2/headers.ts";
+import { fieldOf } from "../rules/header-fields.ts";
 import { fieldsToMetadata } from "../rules/metadata.ts";
 import { codeOfHttpStatus } from "../rules/status.ts";
 
-/** Dubbo's specification has a name of its own for messages with Java's values. They are framed as gRPC's. */
+/** Content types with gRPC's framing. Dubbo's Triple specification adds a type for wrapped Java values. */
 const framed = /^application\/(?:grpc|triple\+wrapper)(?:$|[+;])/i;
 
 /**
- * What the head of a response means for its call: nothing, metadata for the caller, or the end: its body would not be gRPC's, or part of the
- * metadata is missing.
+ * The effect of response headers on a call: none, metadata for the caller, or an error because the response is not gRPC
+ * or its metadata was truncated.
  */
-export type HeadMeaning = "nothing" | Metadata | RpcError;
+export type HeadersEffect = "nothing" | Metadata | RpcError;
 
-export function meaningOf({ status, fields, isCut }: ResponseHead): HeadMeaning {
-  // A response without a body has status and metadata in its head, which are read when it ends.
+export function effectOf({ status, fields, isTruncated }: ResponseHeaders): HeadersEffect {
+  // The status and metadata of a trailers-only response are read when the stream ends.
   if (fieldOf(fields, "grpc-status") !== undefined) return "nothing";
   const type = fieldOf(fields, "content-type");
-  // Some simple servers say no type.
+  // Some minimal servers send no content-type.
   if (status !== 200 || (type !== undefined && !framed.test(type))) {
     const what = `HTTP status ${status}${type === undefined ? "" : `, ${type}`}`;
-    return new RpcError(codeOfHttpStatus(status), `The answer is not from a gRPC server: ${what}`);
+    return new RpcError(codeOfHttpStatus(status), `The response is not from a gRPC server: ${what}`);
   }
-  if (isCut) return tooLong("head");
+  if (isTruncated) return tooLong("headers");
   return fieldsToMetadata(fields) ?? "nothing";
 }
 
-/** The metadata of a response are longer than we accept. */
-export function tooLong(where: "head" | "trailers"): RpcError {
-  return new RpcError("resource_exhausted", `The metadata in the ${where} of the response are too long`);
+/** The error for response metadata that exceeds the header list limit. */
+export function tooLong(where: "headers" | "trailers"): RpcError {
+  return new RpcError("resource_exhausted", `The response ${where} exceed the header list size limit`);
 }

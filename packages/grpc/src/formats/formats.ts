@@ -2,55 +2,53 @@ import type { CallAcceptor, IncomingCall, Method, Service } from "@pipit/core";
 import type { BuiltInMethod } from "@pipit/core/internal";
 import type { MessageFormat } from "@pipit/connection/unstable";
 
-/** How the calls of a method travel. */
+/** The path, headers and message encodings of a method's calls. */
 export interface MethodFormat {
-  /** `/package.Service/Method`, as the `.proto` spells it. */
+  /** `/package.Service/Method`, as spelled in the `.proto` file. */
   readonly path: string;
-  /** Header fields that every request has beside gRPC's, by name. */
+  /** Additional headers for every request, by name. */
   readonly fields?: Readonly<Record<string, string>> | undefined;
   readonly request: MessageFormat;
-  /** Decodes the one reply of a call to an `RpcError` if the server has sent an error in its place. */
+  /** The response format. It may decode the reply of a unary call to an `RpcError`, which fails the call. */
   readonly response: MessageFormat;
-  /** Declared errors, by their name in the contract. `type` is the full name of the message. */
+  /** Declared errors, by their name in the contract. `type` is the full name of the Protobuf message. */
   readonly errors: ReadonlyMap<string, { readonly type: string; readonly format: MessageFormat }>;
-  /** What to check when a server that is none of ours says that it has no such method. Part of the error's message. */
+  /** A hint that is appended to the error message when a third-party server responds with `unimplemented`. */
   readonly ifUnimplemented?: string | undefined;
 }
 
-/** Finds the formats of methods. */
+/** Maps methods to their formats, and request paths to methods. */
 export interface Formats {
-  /** Whether it may have a method for any path. Other protocols on the same connection are then asked first. */
+  /** Whether `find` may match any path. Other protocols on the same connection then take precedence. */
   readonly takesAny?: boolean | undefined;
-  /** What requests may have as `content-type` in place of `application/grpc`, if there is anything. */
+  /** A `content-type` that requests may use instead of `application/grpc`. */
   readonly contentType?: string | undefined;
-  /** The header field that has the milliseconds of a call without `grpc-timeout`, if there is any. */
+  /** A header with the timeout in milliseconds, for requests without `grpc-timeout`. */
   readonly timeoutField?: string | undefined;
-  /** Called before the port of a server with these services opens. @throws RpcError `failed_precondition` if it cannot serve them, with the reasons */
+  /** Validates a server's services before it listens. @throws RpcError `failed_precondition` with the mismatches */
   prepare?(services: readonly Service[]): void;
-  /** @throws RpcError `failed_precondition` that says what of the contract does not fit */
+  /** The format of a method. @throws RpcError `failed_precondition` if the contract is incompatible */
   of(method: Method): MethodFormat;
-  /** The method for the path of a request; undefined if there is none. @throws RpcError as {@link of} */
+  /** The method for a request path; undefined if there is none. @throws the same errors as {@link of} */
   find(path: string, lookup: Lookup): FoundMethod | undefined;
 }
 
-/** Finds a method of a server by the names in its contract. */
+/** Finds a server's method by the service and method names in its contract. */
 export type Lookup = (service: string, method: string) => Method | undefined;
 
-/** A method of a server, and how its calls travel. */
+/** A server's method and its format. */
 export interface FoundMethod {
   readonly method: Method;
   readonly format: MethodFormat;
-  /** Name of the protocol that its messages belong to. Default: `grpc`. */
+  /** Name of the protocol that the method is served with. Default `grpc`. */
   readonly protocol?: string | undefined;
-  /**
-   * Whether clients of others lose calls when the server tells them that it leaves. So they get a moment to learn it from their registry before.
-   */
+  /** Whether third-party clients lose calls on GOAWAY. It is then delayed, so that their registry updates first. */
   readonly needsNotice?: boolean | undefined;
   /** Set if the protocol implements the method itself. */
   readonly builtIn?: BuiltInMethod | undefined;
-  /** Passes the call on to the server. Default: `acceptor.onCall`. */
+  /** Dispatches the call to the server. Default: `acceptor.onCall`. */
   readonly serve?: ServeCall | undefined;
 }
 
-/** Passes a call on to the server, perhaps adapted, or refuses it. Never answers it: that would bypass the server's checks. */
+/** Dispatches a call to the server, possibly adapted, or refuses it. Replying would bypass the server's checks. */
 export type ServeCall = (call: IncomingCall, acceptor: CallAcceptor) => void;

@@ -1,7 +1,7 @@
 import type { Method, Service } from "@pipit/core";
 import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats.ts";
 
-/** The formats of several protocols that serve the same connections. A request belongs to the first that has a method for its path. */
+/** Combines the formats of protocols that share connections. The first with a method for the path serves it. */
 export class JoinedFormats implements Formats {
   readonly contentType: string | undefined;
   readonly timeoutField: string | undefined;
@@ -19,7 +19,7 @@ export class JoinedFormats implements Formats {
   }
 
   of({ name }: Method): MethodFormat {
-    throw new TypeError(`Only servers speak several protocols on a connection, so ${name} cannot be called`);
+    throw new TypeError(`Cannot call ${name}: only servers can combine several protocols on a connection`);
   }
 
   find(path: string, lookup: Lookup): FoundMethod | undefined {

@@ -6,15 +6,15 @@ import { messageCodec } from "@pipit/protobuf/internal";
 import type { MessageFormat } from "@pipit/connection/unstable";
 import type { Reflection } from "../services/reflection.ts";
 import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats.ts";
-import { messageHeadBytes } from "../rules/envelope.ts";
+import { messagePrefixBytes } from "../rules/envelope.ts";
 import { checkFormat } from "../services/health.ts";
 
-/** Contracts write names as properties: `sayHello` for `SayHello`. */
+/** Also tries the contract's spelling of a method name: `sayHello` for `SayHello`. */
 function toContract(lookup: Lookup): Lookup {
   return (service, name) => lookup(service, name) ?? lookup(service, propertyName(name));
 }
 
-/** The formats of Protobuf: contracts meet `.proto` files by name. */
+/** Protobuf formats, from matching contracts with `.proto` files by name. */
 export class ProtoFormats implements Formats {
   readonly #protos: readonly Proto[];
   readonly #reflection: Reflection | undefined;
@@ -30,12 +30,12 @@ export class ProtoFormats implements Formats {
     if (services.length > 0 && known.length === 0) {
       const theirs = this.#protos.flatMap((proto) => [...proto.services.keys()]);
       const ours = services.map(({ name }) => name);
-      throw misfit(`it has ${theirs.join(", ") || "no services"}, and the server ${ours.join(", ")}`);
+      throw incompatible(`it defines ${theirs.join(", ") || "no services"}, but the server has ${ours.join(", ")}`);
     }
     const mismatches = known.flatMap(
       (service) => matchService(service, this.#protoOf(service.name) as Proto).mismatches,
     );
-    if (mismatches.length > 0) throw misfit(mismatches.join("; "));
+    if (mismatches.length > 0) throw incompatible(mismatches.join("; "));
   }
 
   /** Whether a service is defined in one of the files. */
@@ -68,7 +68,7 @@ export class ProtoFormats implements Formats {
     const { plan, mismatches } = matchService({ name: service, methods: { [name]: method } }, proto as Proto);
     const matched = plan?.methods.get(name);
     if (matched === undefined || mismatches.length > 0) {
-      throw misfit(mismatches.join("; "));
+      throw incompatible(mismatches.join("; "));
     }
     const declared = errors as Readonly<Record<string, unknown>>;
     return {
@@ -86,18 +86,18 @@ export class ProtoFormats implements Formats {
 }
 
 /**
- * For messages that are nothing but `bytes`: one that {@link ownsBuffer} is not copied.
+ * Avoids copying a message of type `bytes` that has its buffer to itself ({@link ownsBuffer}).
  *
- * @param type what the contract says
+ * @param type the message type in the contract
  */
 function withViews(type: unknown, codec: ReturnType<typeof messageCodec>): MessageFormat {
   if ((type as { readonly schema?: unknown } | undefined)?.schema !== "bytes") return codec;
   return {
     encodeTo: (writer, value) => codec.encodeTo(writer, value),
-    decodeFrom: (reader) => codec.decodeFrom(reader, { views: ownsBuffer(reader, messageHeadBytes) }),
+    decodeFrom: (reader) => codec.decodeFrom(reader, { views: ownsBuffer(reader, messagePrefixBytes) }),
   };
 }
 
-function misfit(why: string): RpcError {
-  return new RpcError("failed_precondition", `The contract does not fit the .proto: ${why}`, { handled: "no" });
+function incompatible(why: string): RpcError {
+  return new RpcError("failed_precondition", `The contract is incompatible with the .proto: ${why}`, { handled: "no" });
 }

@@ -23,7 +23,7 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this, this);
   /** The session's `contentFrames` at the last keepalive ping. Until that count grows, the next ping must wait. */
   #contentAtKeepalive = -1;
-  /** The same for {@link ping}. That allows one ping too many; servers close a connection after the third. */
+  /** The session's `contentFrames` at the last {@link ping}. Allows one excess ping; servers close after three. */
   #contentAtPing = -1;
   /** The error from the server's GOAWAY, as text for {@link closeHint}. */
   #goAwayHint = "";
@@ -93,7 +93,7 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
     this.session.ping();
   }
 
-  /** Sends a ping besides those for keepalive. Returns false if no HEADERS or DATA have arrived since the last one. */
+  /** Sends an extra ping. Returns false if no HEADERS or DATA have arrived since the previous ping. */
   ping(): boolean {
     const { contentFrames } = this.session;
     if (contentFrames === this.#contentAtPing) return false;

@@ -1,59 +1,59 @@
-import { ErrorCode, Flag, frameHeadBytes, FrameType, max31, preface } from "./frames.ts";
-import { readResponseHead, readTrailers, type ResponseHead, type Trailers } from "./headers.ts";
+import { ErrorCode, Flag, frameHeaderBytes, FrameType, max31, preface } from "./frames.ts";
+import { readResponseHeaders, readTrailers, type ResponseHeaders, type Trailers } from "./headers.ts";
 import { Http2Session, type Http2SessionOptions, protocolError } from "./http2-session.ts";
 import type { Http2Stream, StreamHandler } from "./http2-stream.ts";
-import { UsualBlock } from "./usual-block.ts";
+import { LastBlockCache } from "./usual-block.ts";
 import { Setting, writeSettings } from "./settings.ts";
 
-/** Streams that we open before the server has said how many it takes. */
+/** Max concurrent streams until the server's SETTINGS arrive. */
 const firstMaxStreams = 100;
 
-/** Ids end at 2^31. The last ones are left, so that the owner can open another connection in time. */
+/** Stream ids end at 2^31. The margin gives the client time to open another connection. */
 const lastUsedId = max31 - 2 ** 20;
 
-/** Flags of trailers. */
+/** Flags of a HEADERS frame that carries trailers. */
 const endFlags = Flag.endHeaders | Flag.endStream;
 
-/** Events of a connection, for its owner. */
+/** Events that a client session reports to its connection. */
 export interface ClientEvents {
-  /** The server's SETTINGS have come. */
+  /** The server's first SETTINGS have arrived. */
   onReady(): void;
   /** More streams may be opened, after {@link Http2ClientSession.canOpen} was false. */
   onRoom(): void;
-  /** Open no more streams. Those that the server has not taken are reset with `refusedStream`. */
+  /** No more streams may be opened. Streams that the server has not processed are reset with `refusedStream`. */
   onGoAway(code: number, reason: string): void;
   onIdle(): void;
-  /** The server has read all that was sent before the oldest {@link Http2ClientSession.askWhetherRead} without an answer. */
+  /** The server has acknowledged the oldest outstanding {@link Http2ClientSession.confirmRead}. */
   onRead(): void;
   onPong(data: Uint8Array): void;
-  /** A frame of a type that HTTP/2 does not have, for the whole connection. */
+  /** An extension frame on stream 0 has arrived. */
   onExtension(type: number, payload: Uint8Array): void;
 }
 
-/** The client's end of a connection. */
+/** The client side of an HTTP/2 connection, without I/O. */
 export class Http2ClientSession extends Http2Session {
-  /** Whether no more streams can be opened on this connection, ever. */
+  /** Whether the connection permanently accepts no new streams: after GOAWAY, or when stream ids run out. */
   isLeaving = false;
   readonly #events: ClientEvents;
   #nextId = 1;
   #maxStreams: number;
   #hasMaxStreams = false;
   #isFull = false;
-  /** Whether the server has read our first SETTINGS. */
-  #isGreeted = false;
-  readonly #usualHead: UsualBlock<ResponseHead>;
-  readonly #usualEnd: UsualBlock<Trailers>;
+  /** Whether the server has acknowledged the client's first SETTINGS. */
+  #isSettingsAcked = false;
+  readonly #lastHeaders: LastBlockCache<ResponseHeaders>;
+  readonly #lastTrailers: LastBlockCache<Trailers>;
 
   constructor(options: Http2SessionOptions, events: ClientEvents) {
     super(options, "client");
     this.#events = events;
-    this.#usualHead = new UsualBlock(this.decoder, readResponseHead, isFinal);
-    this.#usualEnd = new UsualBlock(this.decoder, readTrailers, isAllowed);
+    this.#lastHeaders = new LastBlockCache(this.decoder, readResponseHeaders, isFinal);
+    this.#lastTrailers = new LastBlockCache(this.decoder, readTrailers, isAllowed);
     this.#maxStreams = Math.min(firstMaxStreams, options.limits.maxStreams);
     const writer = this.sender.reserve(preface.length);
     for (let i = 0; i < preface.length; i++) writer.bytes[writer.pos++] = preface.charCodeAt(i);
     const { streamWindowBytes, maxFrameBytes, maxHeaderListBytes } = options.limits;
-    this.writeHello([
+    this.writeInitialSettings([
       [Setting.enablePush, 0],
       [Setting.initialWindowSize, streamWindowBytes],
       [Setting.maxFrameSize, maxFrameBytes],
@@ -61,35 +61,35 @@ export class Http2ClientSession extends Http2Session {
     ]);
   }
 
-  /** Whether the server takes fewer streams than we would open, and has them all. */
+  /** Whether the connection is at the server's max concurrent streams, and that limit is below the client's. */
   get isNarrow(): boolean {
     const isLimited = this.isReady && this.#maxStreams < this.limits.maxStreams;
-    // A server that takes none at all wants a pause, not more connections.
+    // A limit of 0 asks for a pause, not for more connections.
     return isLimited && this.streams.count >= Math.max(1, this.#maxStreams) && !this.isLeaving;
   }
 
-  /** Whether one more stream may be opened now. If not, `onRoom` follows, unless the connection is {@link isLeaving}. */
+  /** Whether another stream may be opened now. If not, `onRoom` follows, unless {@link isLeaving}. */
   get canOpen(): boolean {
     if (this.closed || this.isLeaving) return false;
     this.#isFull = this.streams.count >= this.#maxStreams;
     return !this.#isFull;
   }
 
-  /** Opens a stream. The head of its request must be sent next. */
+  /** Opens a stream. Its request headers must be sent next. */
   begin(handler: StreamHandler): Http2Stream {
     const stream = this.openStream(this.#nextId);
     this.#nextId += 2;
     this.flood.countWork(1);
     stream.handler = handler;
-    if (this.#nextId > lastUsedId) this.#leave(ErrorCode.noError, "No more stream ids");
+    if (this.#nextId > lastUsedId) this.#leave(ErrorCode.noError, "Stream ids exhausted");
     return stream;
   }
 
   /**
-   * Asks for a sign that the server has read all that was sent so far: `onRead` follows. If it refuses a stream as soon as it sees it, that comes
-   * first. The question is an empty SETTINGS frame, since servers of gRPC close connections that ping often.
+   * Asks the server to confirm that it has read everything sent so far; `onRead` follows. An immediate refusal of a
+   * stream arrives first. Sends an empty SETTINGS frame, since gRPC servers close connections that ping often.
    */
-  askWhetherRead(): void {
+  confirmRead(): void {
     writeSettings(this.sender.reserve(0), []);
   }
 
@@ -97,31 +97,31 @@ export class Http2ClientSession extends Http2Session {
     return 0;
   }
 
-  /** HEADERS, a body of one frame, and trailers. */
+  /** Fast path for a complete response: HEADERS, one DATA frame, and trailers. */
   protected override readWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number {
-    const body = pos + frameHeadBytes + (view.getUint32(pos) >>> 8);
-    if (body + frameHeadBytes > end) return pos;
-    const bodyHead = view.getUint32(body);
-    const tail = body + frameHeadBytes + (bodyHead >>> 8);
-    // DATA is type 0, so a head of 0 is that of an empty frame, which counts against floods.
-    if (bodyHead === 0 || (bodyHead & 0xff) !== FrameType.data || tail + frameHeadBytes > end) return pos;
-    const tailHead = view.getUint32(tail);
-    const next = tail + frameHeadBytes + (tailHead >>> 8);
-    if ((tailHead & 0xff) !== FrameType.headers || next > end) return pos;
+    const body = pos + frameHeaderBytes + (view.getUint32(pos) >>> 8);
+    if (body + frameHeaderBytes > end) return pos;
+    const dataHeader = view.getUint32(body);
+    const tail = body + frameHeaderBytes + (dataHeader >>> 8);
+    // DATA is type 0, so a value of 0 means an empty frame, which must count towards flood protection.
+    if (dataHeader === 0 || (dataHeader & 0xff) !== FrameType.data || tail + frameHeaderBytes > end) return pos;
+    const trailersHeader = view.getUint32(tail);
+    const next = tail + frameHeaderBytes + (trailersHeader >>> 8);
+    if ((trailersHeader & 0xff) !== FrameType.headers || next > end) return pos;
     if (bytes[pos + 4] !== Flag.endHeaders || bytes[body + 4] !== 0 || bytes[tail + 4] !== endFlags) return pos;
     const id = view.getInt32(pos + 5);
     if (view.getInt32(body + 5) !== id || view.getInt32(tail + 5) !== id) return pos;
     const stream = this.streams.get(id);
     if (stream === undefined || stream.hasResponse || !stream.localEnded || stream.unsent !== undefined) return pos;
-    const head = this.#usualHead.find(bytes, pos + frameHeadBytes, body);
-    const trailers = this.#usualEnd.find(bytes, tail + frameHeadBytes, next);
-    if (head === undefined || trailers === undefined) return pos;
+    const headers = this.#lastHeaders.find(bytes, pos + frameHeaderBytes, body);
+    const trailers = this.#lastTrailers.find(bytes, tail + frameHeaderBytes, next);
+    if (headers === undefined || trailers === undefined) return pos;
     this.countContent(3);
-    this.window.pass(tail - body - frameHeadBytes);
+    this.window.pass(tail - body - frameHeaderBytes);
     stream.hasResponse = true;
     stream.remoteEnded = true;
     this.forget(stream);
-    tellWhole(stream.handler as StreamHandler, head, bytes, body + frameHeadBytes, tail, trailers);
+    deliverResponse(stream.handler as StreamHandler, headers, bytes, body + frameHeaderBytes, tail, trailers);
     return next;
   }
 
@@ -130,28 +130,28 @@ export class Http2ClientSession extends Http2Session {
     if (stream?.hasResponse === true) {
       const trailers = this.decoder.decode(bytes, start, end, readTrailers);
       if (isEnd && trailers.problem === undefined) return this.endRemote(stream, trailers);
-      return this.failStream(stream, ErrorCode.protocolError, trailers.problem ?? "HEADERS inside the body");
+      return this.failStream(stream, ErrorCode.protocolError, trailers.problem ?? "Trailers without END_STREAM");
     }
-    const head = this.decoder.decode(bytes, start, end, readResponseHead);
+    const headers = this.decoder.decode(bytes, start, end, readResponseHeaders);
     if (stream === undefined) return this.onLateFrame(FrameType.headers, id);
-    const isInformational = head.status < 200 && head.status > 0;
-    if (head.problem !== undefined || head.status === 0 || (isInformational && isEnd)) {
-      return this.failStream(stream, ErrorCode.protocolError, head.problem ?? "Response without a final status");
+    const isInformational = headers.status < 200 && headers.status > 0;
+    if (headers.problem !== undefined || headers.status === 0 || (isInformational && isEnd)) {
+      return this.failStream(stream, ErrorCode.protocolError, headers.problem ?? "Response without a final :status");
     }
     if (isInformational) return this.flood.countControl(this.receivedAtMs);
     stream.hasResponse = true;
-    stream.handler?.onResponse?.(head);
+    stream.handler?.onResponse?.(headers);
     if (isEnd && !stream.closed) this.endRemote(stream, undefined);
   }
 
-  /** Frames that cross with our reset are no fault of the server. */
+  /** Frames that were in flight when the client reset the stream are not a protocol error. */
   protected override onLateFrame(type: number, id: number): void {
     if (id >= this.#nextId || id % 2 === 0) throw protocolError(`Frame on stream ${id}, which is not open`);
     if (type !== FrameType.data) this.flood.countControl(this.receivedAtMs);
   }
 
   protected override onHalfEnded(stream: Http2Stream): void {
-    // The response is complete, so the rest of the request is of no use.
+    // The response is complete, so the rest of the request is not needed.
     if (stream.remoteEnded) this.reset(stream, ErrorCode.noError);
     else stream.handler?.onSent?.();
   }
@@ -161,7 +161,7 @@ export class Http2ClientSession extends Http2Session {
     for (const stream of this.streams.all()) {
       if (stream.id <= lastStreamId) continue;
       this.forget(stream);
-      stream.handler?.onReset(ErrorCode.refusedStream, "The server is going away and has not taken the stream");
+      stream.handler?.onReset(ErrorCode.refusedStream, "The server sent GOAWAY and did not process the stream");
     }
   }
 
@@ -169,18 +169,18 @@ export class Http2ClientSession extends Http2Session {
     if (name !== Setting.maxConcurrentStreams) return;
     this.#hasMaxStreams = true;
     this.#maxStreams = Math.min(value, this.limits.maxStreams);
-    this.#offerRoom();
+    this.#reportCapacity();
   }
 
   protected override onSettingsRead(): void {
-    if (this.#isGreeted) this.#events.onRead();
-    this.#isGreeted = true;
+    if (this.#isSettingsAcked) this.#events.onRead();
+    this.#isSettingsAcked = true;
   }
 
   protected override onFirstSettings(): void {
-    // Without a word about it, the server takes any number.
+    // Without SETTINGS_MAX_CONCURRENT_STREAMS, the server sets no limit.
     if (!this.#hasMaxStreams) this.#maxStreams = this.limits.maxStreams;
-    this.#offerRoom();
+    this.#reportCapacity();
     this.#events.onReady();
   }
 
@@ -194,19 +194,19 @@ export class Http2ClientSession extends Http2Session {
   }
 
   protected override onResetByPeer(): void {
-    // The handler is told.
+    // The stream's handler is notified by `onReset`.
   }
 
   protected override onForgotten(): void {
-    if (this.#isFull) this.#offerRoom();
+    if (this.#isFull) this.#reportCapacity();
     if (this.streams.count === 0) this.#events.onIdle();
   }
 
   override onEndedLate(): void {
-    // Nothing to do: a response that nobody waits for.
+    // Nothing to do: no caller waits for the response.
   }
 
-  #offerRoom(): void {
+  #reportCapacity(): void {
     if (!this.#isFull || this.streams.count >= this.#maxStreams) return;
     this.#isFull = false;
     this.#events.onRoom();
@@ -219,7 +219,7 @@ export class Http2ClientSession extends Http2Session {
   }
 }
 
-function isFinal({ problem, status }: ResponseHead): boolean {
+function isFinal({ problem, status }: ResponseHeaders): boolean {
   return problem === undefined && status >= 200;
 }
 
@@ -227,17 +227,17 @@ function isAllowed({ problem }: Trailers): boolean {
   return problem === undefined;
 }
 
-/** Tells of a response that has come at once. */
-function tellWhole(
+/** Passes a response that arrived in one read to its handler. */
+function deliverResponse(
   handler: StreamHandler,
-  head: ResponseHead,
+  headers: ResponseHeaders,
   bytes: Uint8Array,
   start: number,
   end: number,
   trailers: Trailers,
 ): void {
-  if (handler.takeResponse?.(head, bytes, start, end, trailers) === true) return;
-  handler.onResponse?.(head);
+  if (handler.takeResponse?.(headers, bytes, start, end, trailers) === true) return;
+  handler.onResponse?.(headers);
   handler.onData(bytes, start, end, true);
   handler.onEnd(trailers);
 }

@@ -1,37 +1,44 @@
-import { frameHeadBytes, defaultMaxFrameBytes, defaultWindowBytes, Flag, FrameType, putFrameHead } from "./frames.ts";
+import {
+  frameHeaderBytes,
+  defaultMaxFrameBytes,
+  defaultWindowBytes,
+  Flag,
+  FrameType,
+  putFrameHeader,
+} from "./frames.ts";
 import type { BodyEnd, Http2Stream, Unsent } from "./http2-stream.ts";
 
-/** Longest DATA frame that we send, so that others' frames are not kept waiting. */
-const mostFrameBytes = 64 * 1024;
+/** Largest DATA frame sent, so that frames of other streams do not wait long. */
+const maxSentFrameBytes = 64 * 1024;
 
 /**
- * DATA that waits: for the peer's windows, or for its turn, since it is long. The streams take turns, a frame each. Small messages that fit
- * the windows do not come here.
+ * Queues DATA that is blocked by flow control or too long for the write buffer. Streams send one frame each, in round
+ * robin. Small messages that fit the flow-control windows bypass the queue.
  */
 export class DataQueue {
-  /** How much DATA the peer takes now on all streams. */
+  /** The connection's send window, in bytes. */
   connectionWindow: number = defaultWindowBytes;
-  /** Longest frame that the peer takes. */
+  /** The peer's SETTINGS_MAX_FRAME_SIZE. */
   maxFrameBytes: number = defaultMaxFrameBytes;
-  /** All bytes that wait here. */
+  /** Total bytes in the queue. */
   heldBytes = 0;
-  /** Grows with each frame taken from here. */
+  /** Number of frames taken from the queue so far. */
   takenFrames = 0;
-  /** Streams that could send now, as far as their own window goes. The first one is next. */
+  /** Streams with queued data and an open stream window, in sending order. */
   readonly #ready = new Set<Http2Stream>();
   readonly #onSent: (stream: Http2Stream, end: BodyEnd | undefined) => void;
 
-  /** @param onSent all data of the stream was taken, and `end` comes next */
+  /** @param onSent called when all queued data of a stream has been taken; `end` must be written next */
   constructor(onSent: (stream: Http2Stream, end: BodyEnd | undefined) => void) {
     this.#onSent = onSent;
   }
 
-  /** Whether {@link take} would return something. */
+  /** Whether {@link take} has a frame to return. */
   get isReady(): boolean {
     return this.#ready.size > 0 && this.connectionWindow > 0;
   }
 
-  /** Adds data of a stream: at least one byte. The array belongs to the queue from now on. */
+  /** Queues at least one byte for a stream. The queue takes ownership of `data`. */
   add(stream: Http2Stream, data: Uint8Array): void {
     const unsent = (stream.unsent ??= { parts: [], offset: 0, bytes: 0, end: undefined });
     unsent.parts.push(data);
@@ -40,13 +47,13 @@ export class DataQueue {
     this.onWindow(stream);
   }
 
-  /** The stream's window has changed. */
+  /** Call when the stream's send window has changed. */
   onWindow(stream: Http2Stream): void {
     if (stream.unsent !== undefined && stream.sendWindow > 0) this.#ready.add(stream);
-    else this.#ready.delete(stream); // SETTINGS can make a window smaller
+    else this.#ready.delete(stream); // SETTINGS can shrink a window
   }
 
-  /** The stream has ended: forgets its data. */
+  /** Discards the queued data of a closed stream. */
   drop(stream: Http2Stream): void {
     if (stream.unsent === undefined) return;
     this.heldBytes -= stream.unsent.bytes;
@@ -54,25 +61,26 @@ export class DataQueue {
     this.#ready.delete(stream);
   }
 
-  /** Appends the next DATA frame to `output`: its head and a view of the data. Returns its size. */
+  /** Appends the next DATA frame to `output`, as its header and a view of the data. Returns the frame's size. */
   take(output: Uint8Array[]): number {
     const [stream] = this.#ready;
     const unsent = stream?.unsent;
     const part = unsent?.parts[0];
-    if (stream === undefined || unsent === undefined || part === undefined) throw new Error("No data is ready");
+    if (stream === undefined || unsent === undefined || part === undefined)
+      throw new Error("The DATA queue has no frame to send");
     const { offset } = unsent;
-    const most = Math.min(mostFrameBytes, this.maxFrameBytes, this.connectionWindow, stream.sendWindow);
-    const size = Math.min(part.length - offset, most);
+    const maxBytes = Math.min(maxSentFrameBytes, this.maxFrameBytes, this.connectionWindow, stream.sendWindow);
+    const size = Math.min(part.length - offset, maxBytes);
     const isLast = size === unsent.bytes;
     const endsStream = isLast && unsent.end !== undefined && unsent.end.trailers === undefined;
-    const head = new Uint8Array(frameHeadBytes);
-    putFrameHead(new DataView(head.buffer), 0, size, FrameType.data, endsStream ? Flag.endStream : 0, stream.id);
-    output.push(head, part.subarray(offset, offset + size));
+    const header = new Uint8Array(frameHeaderBytes);
+    putFrameHeader(new DataView(header.buffer), 0, size, FrameType.data, endsStream ? Flag.endStream : 0, stream.id);
+    output.push(header, part.subarray(offset, offset + size));
     this.#count(stream, unsent, size);
     this.#ready.delete(stream);
     if (isLast) this.#onSent(stream, unsent.end);
     else this.onWindow(stream);
-    return frameHeadBytes + size;
+    return frameHeaderBytes + size;
   }
 
   #count(stream: Http2Stream, unsent: Unsent, size: number): void {

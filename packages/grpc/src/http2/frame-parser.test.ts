@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { Reader } from "@pipit/codec";
 import { FrameParser, type FrameSink } from "./frame-parser.ts";
-import { Flag, FrameType, putFrameHead } from "./frames.ts";
+import { Flag, FrameType, putFrameHeader } from "./frames.ts";
 
 function frame(type: number, flags: number, streamId: number, payload: Uint8Array): Buffer {
   const bytes = Buffer.alloc(9 + payload.length);
-  putFrameHead(new DataView(bytes.buffer, bytes.byteOffset), 0, payload.length, type, flags, streamId);
+  putFrameHeader(new DataView(bytes.buffer, bytes.byteOffset), 0, payload.length, type, flags, streamId);
   bytes.set(payload, 9);
   return bytes;
 }
@@ -67,7 +67,7 @@ test("frames are the same, wherever their bytes are cut", () => {
 
 test("an answer in HTTP/1 is named as such, and not as a long frame", () => {
   const answer = Buffer.from("HTTP/1.1 400 Bad Request\r\n\r\n");
-  const message = "The answer is HTTP/1: this port has no gRPC, or expects TLS";
+  const message = "The server responded with HTTP/1: the port does not serve gRPC, or expects TLS";
   assert.throws(() => new FrameParser(16_384, new Reader()).push(answer, recorder().sink), { message });
 });
 

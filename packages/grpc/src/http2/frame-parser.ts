@@ -1,23 +1,23 @@
 import type { Reader } from "@pipit/codec";
 import { FrameAssembler, type FrameLayout } from "@pipit/connection/unstable";
-import { ErrorCode, Flag, frameHeadBytes, FrameType, Http2Fault, u24, u31 } from "./frames.ts";
+import { ErrorCode, Flag, frameHeaderBytes, FrameType, Http2Fault, u24, u31 } from "./frames.ts";
 
-/** Receives frames. Bytes are valid only until the method returns. */
+/** Receives HTTP/2 frames. The bytes passed to a method are valid only until it returns. */
 export interface FrameSink {
-  /** Whether to stop parsing, since a frame has ended the connection. */
+  /** Whether a frame has closed the connection, so that parsing must stop. */
   readonly closed: boolean;
   /**
-   * HEADERS begin at `pos`. Takes them and the frames after them if together they are a whole request or response, and returns where that ends;
-   * `pos` if they are not.
+   * Fast path: consumes the HEADERS frame at `pos` and the following frames if they form a complete request or
+   * response. Returns the position after them, or `pos` if it consumed nothing.
    */
   takeWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number;
-  /** A whole frame of any type but DATA. Its payload is `bytes[start … end)`. */
+  /** Receives a complete frame of any type but DATA. The payload is `bytes[start … end)`. */
   onFrame(type: number, flags: number, streamId: number, bytes: Uint8Array, start: number, end: number): void;
   /**
-   * DATA, or a part of it: `bytes[start … end)`, in the pieces in which it comes.
+   * Receives the payload of a DATA frame, `bytes[start … end)`, in as many parts as it arrives in.
    *
-   * @param padding bytes of the frame that are no data but count for the windows; given with the last part
-   * @param isLast whether it is the last part of the frame
+   * @param padding padding bytes, which count towards flow control; reported with the last part
+   * @param isLast whether this is the last part of the frame
    */
   onData(
     streamId: number,
@@ -30,34 +30,34 @@ export interface FrameSink {
   ): void;
 }
 
-/** Longest frame that is no DATA: these are held until they are complete. */
+/** Largest frame other than DATA. Such frames are buffered until they are complete. */
 const maxHeldFrameBytes = 32 * 1024;
 
-/** Cuts received bytes into frames. A frame within one read is passed on without a copy; DATA always is. */
+/** Splits a byte stream into HTTP/2 frames. DATA, and any frame within one read, is passed on without a copy. */
 export class FrameParser implements FrameLayout<FrameSink> {
-  readonly headerBytes: number = frameHeadBytes;
+  readonly headerBytes: number = frameHeaderBytes;
   readonly #maxFrameBytes: number;
   readonly #reader: Reader;
   readonly #assembler: FrameAssembler<FrameSink> = new FrameAssembler(this);
-  /** The DATA frame whose payload is arriving, and how much of it is missing. */
+  /** The partly received DATA frame: its stream, flags and missing bytes. */
   #dataId = 0;
   #dataFlags = 0;
   #dataLeft = 0;
   #paddingLeft = 0;
   #padding = 0;
 
-  /** @param reader set to what is read. Parsers may share it */
+  /** @param reader is reset to each read. Parsers may share one reader */
   constructor(maxFrameBytes: number, reader: Reader) {
     this.#maxFrameBytes = maxFrameBytes;
     this.#reader = reader;
   }
 
-  /** Whether a frame has come in part. */
+  /** Whether a frame is partly received. */
   get partial(): boolean {
     return this.#assembler.isPartial || this.#dataLeft + this.#paddingLeft > 0;
   }
 
-  /** Parses received bytes. @throws Http2Fault for a frame that is too long, or whose padding is */
+  /** Parses received bytes. @throws Http2Fault for an oversized frame or invalid padding */
   push(bytes: Uint8Array, sink: FrameSink): void {
     const end = bytes.length;
     const start = this.#assembler.isPartial ? this.#assembler.resume(bytes, 0, end, sink) : 0;
@@ -67,7 +67,7 @@ export class FrameParser implements FrameLayout<FrameSink> {
 
   frameBytes(bytes: Uint8Array, start: number): number {
     // A DATA payload is never buffered, so only its Pad Length field can be missing.
-    return frameHeadBytes + (bytes[start + 3] === FrameType.data ? 1 : u24(bytes, start));
+    return frameHeaderBytes + (bytes[start + 3] === FrameType.data ? 1 : u24(bytes, start));
   }
 
   readFrames(bytes: Uint8Array, start: number, end: number, sink: FrameSink): number {
@@ -77,7 +77,7 @@ export class FrameParser implements FrameLayout<FrameSink> {
     for (let pos = start; pos < end && !sink.closed; ) {
       if (this.#dataLeft + this.#paddingLeft > 0) pos = this.#continueData(bytes, pos, sink);
       else {
-        const next = end - pos >= frameHeadBytes ? this.#read(bytes, view, pos, end, sink) : pos;
+        const next = end - pos >= frameHeaderBytes ? this.#read(bytes, view, pos, end, sink) : pos;
         if (next === pos) return pos;
         pos = next;
       }
@@ -85,15 +85,15 @@ export class FrameParser implements FrameLayout<FrameSink> {
     return end;
   }
 
-  /** Reads the frame at `pos`, whose head is complete. Returns where it ends, or `pos` if more of it must come. */
+  /** Reads the frame at `pos`, whose header is complete. Returns its end, or `pos` if more bytes are needed. */
   #read(bytes: Uint8Array, view: DataView, pos: number, end: number, sink: FrameSink): number {
-    const head = view.getUint32(pos);
-    const length = head >>> 8;
-    const type = head & 0xff;
+    const lengthAndType = view.getUint32(pos);
+    const length = lengthAndType >>> 8;
+    const type = lengthAndType & 0xff;
     if (length > this.#maxFrameBytes) throw tooLong(length, this.#maxFrameBytes, ErrorCode.frameSizeError);
     if (type === FrameType.data) return this.#readData(bytes, pos, end, length, sink);
     if (length > maxHeldFrameBytes) throw tooLong(length, maxHeldFrameBytes, ErrorCode.enhanceYourCalm);
-    const start = pos + frameHeadBytes;
+    const start = pos + frameHeaderBytes;
     if (start + length > end) return pos;
     if (type === FrameType.headers) {
       const next = sink.takeWhole(bytes, view, pos, end);
@@ -105,14 +105,14 @@ export class FrameParser implements FrameLayout<FrameSink> {
 
   #readData(bytes: Uint8Array, pos: number, end: number, length: number, sink: FrameSink): number {
     const flags = bytes[pos + 4] as number;
-    const frameEnd = pos + frameHeadBytes + length;
-    let start = pos + frameHeadBytes;
+    const frameEnd = pos + frameHeaderBytes + length;
+    let start = pos + frameHeaderBytes;
     let padding = 0;
     if ((flags & Flag.padded) !== 0) {
-      if (length === 0) throw new Http2Fault(ErrorCode.frameSizeError, "Padded DATA without a length of its padding");
+      if (length === 0) throw new Http2Fault(ErrorCode.frameSizeError, "Padded DATA frame without a Pad Length field");
       if (start === end) return pos;
       const count = bytes[start++] as number;
-      if (count >= length) throw new Http2Fault(ErrorCode.protocolError, "Padding longer than its frame");
+      if (count >= length) throw new Http2Fault(ErrorCode.protocolError, "Padding exceeds the frame payload");
       padding = count + 1;
     }
     const dataEnd = frameEnd - Math.max(padding - 1, 0);
@@ -142,11 +142,11 @@ export class FrameParser implements FrameLayout<FrameSink> {
   }
 }
 
-/** "HTT": what the answer of a server without HTTP/2, "HTTP/1.1 400 …", has where the length of a frame stands. */
+/** The frame length that results from parsing an HTTP/1 response ("HTT") as HTTP/2. */
 const http1Length = 0x485454;
 
-function tooLong(length: number, most: number, code: number): Http2Fault {
+function tooLong(length: number, maxBytes: number, code: number): Http2Fault {
   if (length === http1Length)
-    return new Http2Fault(code, "The answer is HTTP/1: this port has no gRPC, or expects TLS");
-  return new Http2Fault(code, `Frame of ${length} bytes: at most ${most} are accepted`);
+    return new Http2Fault(code, "The server responded with HTTP/1: the port does not serve gRPC, or expects TLS");
+  return new Http2Fault(code, `Frame of ${length} bytes: at maxBytes ${maxBytes} are accepted`);
 }

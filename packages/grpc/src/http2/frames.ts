@@ -1,16 +1,17 @@
 import type { Writer } from "@pipit/codec";
 
 /*
- * The frames of HTTP/2 (RFC 9113, section 4.1): u24 length, u8 type, u8 flags, u32 stream id, all big-endian, then the payload.
+ * HTTP/2 frames (RFC 9113, section 4.1): u24 length, u8 type, u8 flags, u32 stream id, all big-endian, then the
+ * payload.
  */
 
-/** Size of a frame's head, which its length does not count. */
-export const frameHeadBytes = 9;
+/** Size of the frame header, which the length field excludes. */
+export const frameHeaderBytes = 9;
 
-/** What a client says first, before its SETTINGS. */
+/** The client connection preface (RFC 9113, section 3.4). */
 export const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-/** Whether a connection that begins with these bytes speaks HTTP/2; undefined if it takes more of them to tell. */
+/** Whether the first bytes of a connection are the HTTP/2 preface; undefined if more bytes are needed. */
 export function beginsAsHttp2(bytes: Uint8Array): boolean | undefined {
   const length = Math.min(bytes.length, preface.length);
   for (let index = 0; index < length; index++) if (bytes[index] !== preface.charCodeAt(index)) return false;
@@ -32,15 +33,15 @@ export const FrameType = {
 
 export const Flag = {
   endStream: 0x01,
-  /** Of SETTINGS and PING. */
+  /** For SETTINGS and PING frames. */
   ack: 0x01,
   endHeaders: 0x04,
   padded: 0x08,
-  /** HEADERS begins with a priority, which we skip. */
+  /** The HEADERS payload begins with priority fields, which are ignored. */
   priority: 0x20,
 } as const;
 
-/** Why a stream or a connection ended (RFC 9113, section 7). */
+/** Error codes of RST_STREAM and GOAWAY (RFC 9113, section 7). */
 export const ErrorCode = {
   noError: 0,
   protocolError: 1,
@@ -58,22 +59,22 @@ export const ErrorCode = {
   http11Required: 13,
 } as const;
 
-/** `ENHANCE_YOUR_CALM` for 11, as the RFC and other programs call it. */
+/** The RFC's name of an error code, such as `ENHANCE_YOUR_CALM` for 11. */
 export function nameOfError(code: number): string {
   const [name] = Object.entries(ErrorCode).find(([, known]) => known === code) ?? [];
   return name?.replaceAll(/[A-Z]/g, "_$&").toUpperCase() ?? `error ${code}`;
 }
 
-/** Largest id of a stream, and largest flow-control window. */
+/** The largest stream id, and the largest flow-control window. */
 export const max31: number = 0x7fffffff;
 
-/** Window of each connection and stream until SETTINGS or WINDOW_UPDATE change it. */
+/** Initial flow-control window of each connection and stream. */
 export const defaultWindowBytes = 65_535;
 
-/** Largest frame that a peer takes unless it says otherwise. */
+/** Initial value of SETTINGS_MAX_FRAME_SIZE. */
 export const defaultMaxFrameBytes = 16_384;
 
-/** The peer broke HTTP/2: it gets a GOAWAY with `code`, and the connection is closed. */
+/** A protocol violation by the peer. As a connection error, it causes a GOAWAY with `code` and a close. */
 export class Http2Fault extends Error {
   override readonly name = "Http2Fault";
   readonly code: number;
@@ -84,8 +85,8 @@ export class Http2Fault extends Error {
   }
 }
 
-/** Writes the head of a frame at `pos`. There must be room. */
-export function putFrameHead(
+/** Writes a frame header at `pos`. The caller must have reserved the space. */
+export function putFrameHeader(
   view: DataView,
   pos: number,
   length: number,
@@ -98,12 +99,12 @@ export function putFrameHead(
   view.setUint32(pos + 5, streamId);
 }
 
-/** Appends a frame whose payload is one number of 32 bits: RST_STREAM and WINDOW_UPDATE. */
+/** Appends a frame whose payload is one 32-bit integer: RST_STREAM or WINDOW_UPDATE. */
 export function writeNumberFrame(writer: Writer, type: number, streamId: number, value: number): void {
-  writer.reserve(frameHeadBytes + 4);
-  putFrameHead(writer.view, writer.pos, 4, type, 0, streamId);
-  writer.view.setUint32(writer.pos + frameHeadBytes, value);
-  writer.pos += frameHeadBytes + 4;
+  writer.reserve(frameHeaderBytes + 4);
+  putFrameHeader(writer.view, writer.pos, 4, type, 0, streamId);
+  writer.view.setUint32(writer.pos + frameHeaderBytes, value);
+  writer.pos += frameHeaderBytes + 4;
 }
 
 export function u16(bytes: Uint8Array, pos: number): number {
@@ -118,7 +119,7 @@ export function u32(bytes: Uint8Array, pos: number): number {
   return (((bytes[pos] as number) << 24) | u24(bytes, pos + 1)) >>> 0;
 }
 
-/** 31 bits: the highest bit of stream ids and windows is reserved. */
+/** Reads a 31-bit integer, ignoring the reserved high bit of stream ids and window increments. */
 export function u31(bytes: Uint8Array, pos: number): number {
   return (((bytes[pos] as number) & 0x7f) << 24) | u24(bytes, pos + 1);
 }

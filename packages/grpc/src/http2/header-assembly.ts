@@ -1,12 +1,12 @@
 import { ErrorCode, Http2Fault } from "./frames.ts";
 
-/** Longest header block. With Huffman codes and indexed fields this is far more text than a list may have. */
+/** Largest encoded header block. After HPACK decoding, it is far above the header list limit. */
 const maxBlockBytes = 32 * 1024;
 
-/** Most frames of one block, so that nobody sends it byte by byte. */
+/** Most frames per header block, as protection against CONTINUATION floods. */
 const maxBlockFrames = 8;
 
-/** Puts together a header block that comes in several frames: HEADERS, then CONTINUATION. */
+/** Reassembles a header block from a HEADERS frame and its CONTINUATION frames. */
 export class HeaderAssembly {
   readonly streamId: number;
   /** The flags of the HEADERS frame. */

@@ -1,51 +1,52 @@
+import { fieldOf } from "../rules/header-fields.ts";
 import type { HeaderFields } from "./hpack-decoder.ts";
 
-/** Fields that HTTP/2 forbids, since they are about one connection of HTTP/1.1 (RFC 9113, section 8.2.2). */
+/** Connection-specific header fields, which HTTP/2 forbids (RFC 9113, section 8.2.2). */
 const connectionFields = new Set(["connection", "proxy-connection", "keep-alive", "transfer-encoding", "upgrade"]);
 
 const fieldName = /^[!#$%&'*+.^_`|~0-9a-z-]+$/;
 const badValue = /[\0\r\n]/;
 
 /*
- * What header blocks say, checked against the rules for pseudo-fields and names (RFC 9113, section 8). Equal blocks give the same object, so
- * change nothing in it but `note`: a place for the owner's own findings, which it then has to find out only once.
+ * Decoded header blocks, validated against the rules for pseudo-headers and names (RFC 9113, section 8). Identical
+ * blocks share one object, so only `note` may be changed: it caches the result of the owner's own parsing.
  */
 
-/** What a header block says. */
+/** A decoded and validated header block. */
 class BlockContent {
-  /** Those that are no pseudo-fields. */
+  /** The header fields other than pseudo-headers. */
   fields: HeaderFields = [];
   /** Why the block is malformed; undefined if it is not. */
   problem: string | undefined = undefined;
-  /** Whether fields were dropped, since there were too many. */
-  readonly isCut: boolean;
+  /** Whether fields were dropped because the header list exceeds its size limit. */
+  readonly isTruncated: boolean;
   note: unknown = undefined;
 
-  constructor(isCut: boolean) {
-    this.isCut = isCut;
+  constructor(isTruncated: boolean) {
+    this.isTruncated = isTruncated;
   }
 }
 
-/** The head of a request. */
-export class RequestHead extends BlockContent {
+/** The headers of a request. */
+export class RequestHeaders extends BlockContent {
   method = "";
   path = "";
   scheme = "";
   authority = "";
-  /** The value of `content-length`; -1 if there is none. */
+  /** The value of `content-length`; -1 if absent. */
   contentLength = -1;
 }
 
-/** The head of a response. */
-export class ResponseHead extends BlockContent {
-  /** 0 for a block that is trailers. */
+/** The headers of a response. */
+export class ResponseHeaders extends BlockContent {
+  /** The HTTP status; 0 if `:status` is absent. */
   status = 0;
 }
 
-/** Fields after a body. */
+/** The header fields that follow a body. */
 export class Trailers extends BlockContent {}
 
-/** Reads a block, and returns its pseudo-fields. */
+/** Validates `fields` and stores them in `block`. Returns the pseudo-headers. */
 function readBlock(block: BlockContent, fields: HeaderFields, known: ReadonlySet<string>): ReadonlyMap<string, string> {
   const pseudo = new Map<string, string>();
   block.problem = readFields(fields, pseudo) ?? unknownPseudo(pseudo, known);
@@ -53,31 +54,31 @@ function readBlock(block: BlockContent, fields: HeaderFields, known: ReadonlySet
   return pseudo;
 }
 
-export function readRequestHead(fields: HeaderFields, isCut: boolean): RequestHead {
-  const head = new RequestHead(isCut);
-  const pseudo = readBlock(head, fields, requestPseudo);
+export function readRequestHeaders(fields: HeaderFields, isTruncated: boolean): RequestHeaders {
+  const headers = new RequestHeaders(isTruncated);
+  const pseudo = readBlock(headers, fields, requestPseudo);
   const { ":method": method, ":path": path, ":scheme": scheme, ":authority": authority } = Object.fromEntries(pseudo);
-  head.method = method ?? "";
-  head.path = path ?? "";
-  head.scheme = scheme ?? "";
-  head.authority = authority ?? fieldOf(head.fields, "host") ?? "";
+  headers.method = method ?? "";
+  headers.path = path ?? "";
+  headers.scheme = scheme ?? "";
+  headers.authority = authority ?? fieldOf(headers.fields, "host") ?? "";
   const isConnect = method === "CONNECT";
-  if (!method || (!isConnect && (!path || !scheme))) head.problem ??= "Request without :method, :path or :scheme";
-  head.problem ??= readLength(head);
-  return head;
+  if (!method || (!isConnect && (!path || !scheme))) headers.problem ??= "Request without :method, :path or :scheme";
+  headers.problem ??= readLength(headers);
+  return headers;
 }
 
-export function readResponseHead(fields: HeaderFields, isCut: boolean): ResponseHead {
-  const head = new ResponseHead(isCut);
-  const status = readBlock(head, fields, responsePseudo).get(":status");
-  if (status === undefined) return head;
-  if (/^[1-9]\d\d$/.test(status)) head.status = Number(status);
-  else head.problem ??= `Response with status "${status}"`;
-  return head;
+export function readResponseHeaders(fields: HeaderFields, isTruncated: boolean): ResponseHeaders {
+  const headers = new ResponseHeaders(isTruncated);
+  const status = readBlock(headers, fields, responsePseudo).get(":status");
+  if (status === undefined) return headers;
+  if (/^[1-9]\d\d$/.test(status)) headers.status = Number(status);
+  else headers.problem ??= `Invalid :status "${status}"`;
+  return headers;
 }
 
-export function readTrailers(fields: HeaderFields, isCut: boolean): Trailers {
-  const trailers = new Trailers(isCut);
+export function readTrailers(fields: HeaderFields, isTruncated: boolean): Trailers {
+  const trailers = new Trailers(isTruncated);
   readBlock(trailers, fields, noPseudo);
   return trailers;
 }
@@ -90,42 +91,37 @@ export function isFieldValue(text: string): boolean {
   return !/[\0\r\n\u0100-\uffff]/.test(text);
 }
 
-/** The first value of a field. */
-export function fieldOf(fields: HeaderFields, name: string): string | undefined {
-  for (let i = 0; i < fields.length; i += 2) if (fields[i] === name) return fields[i + 1];
-  return undefined;
-}
-
 const requestPseudo = new Set([":method", ":path", ":scheme", ":authority"]);
 const responsePseudo = new Set([":status"]);
 const noPseudo = new Set<string>();
 
-/** Tells fields with a colon, which must come first and once, from the others. Returns what is wrong. */
+/** Validates fields and collects the pseudo-headers, which must come first and be unique. Returns the violation. */
 function readFields(fields: HeaderFields, pseudo: Map<string, string>): string | undefined {
   for (let i = 0; i < fields.length; i += 2) {
     const name = fields[i] as string;
     const value = fields[i + 1] as string;
-    if (badValue.test(value)) return `Field ${name} with a line break or null`;
+    if (badValue.test(value)) return `Header ${name} contains CR, LF or NUL`;
     if (name.startsWith(":")) {
-      if (i > pseudo.size * 2 || pseudo.has(name)) return `Field ${name} twice or too late`;
+      if (i > pseudo.size * 2 || pseudo.has(name)) return `Pseudo-header ${name} is repeated or out of order`;
       pseudo.set(name, value);
       continue;
     }
-    if (!fieldName.test(name)) return "Field name with characters that are not allowed";
-    if (connectionFields.has(name) || (name === "te" && value !== "trailers")) return `Field ${name}: ${value}`;
+    if (!fieldName.test(name)) return "Header name contains invalid characters";
+    if (connectionFields.has(name) || (name === "te" && value !== "trailers"))
+      return `Forbidden header ${name}: ${value}`;
   }
   return undefined;
 }
 
 function unknownPseudo(pseudo: Map<string, string>, known: ReadonlySet<string>): string | undefined {
-  for (const name of pseudo.keys()) if (!known.has(name)) return `Field ${name}, which does not belong here`;
+  for (const name of pseudo.keys()) if (!known.has(name)) return `Unexpected pseudo-header ${name}`;
   return undefined;
 }
 
-function readLength(head: RequestHead): string | undefined {
-  const text = fieldOf(head.fields, "content-length");
+function readLength(headers: RequestHeaders): string | undefined {
+  const text = fieldOf(headers.fields, "content-length");
   if (text === undefined) return undefined;
-  if (!/^\d{1,15}$/.test(text)) return `Content-length of "${text}"`;
-  head.contentLength = Number(text);
+  if (!/^\d{1,15}$/.test(text)) return `Invalid content-length "${text}"`;
+  headers.contentLength = Number(text);
   return undefined;
 }

@@ -1,41 +1,41 @@
 import { ErrorCode, Http2Fault } from "./frames.ts";
 import { lastStaticIndex, staticNames, staticValues } from "./hpack-static-table.ts";
 import { decodeHuffman } from "./huffman.ts";
-import { secretNames, sharedText } from "./shared-texts.ts";
+import { sensitiveNames, intern } from "./shared-texts.ts";
 
-/** Names and values by turns, in the order in which they came. One character per byte. */
+/** Header fields as alternating names and values, in wire order. Each character represents one byte. */
 export type HeaderFields = readonly string[];
 
-/** Makes the result of a block. `isCut`: there were more fields than the limit allows, and the last ones are missing. */
-export type Interpret<T> = (fields: HeaderFields, isCut: boolean) => T;
+/** Converts a decoded header block. `isTruncated`: the last fields were dropped because of the size limit. */
+export type Interpret<T> = (fields: HeaderFields, isTruncated: boolean) => T;
 
-/** What each entry of the table and each field of a list counts beside its text (RFC 7541, section 4.1). */
+/** Bytes that each table entry and each field of a header list counts on top of its text (RFC 7541, section 4.1). */
 export const fieldOverheadBytes = 32;
 
-/** Size of the dynamic table that we offer. It is also the default, so we need not say it. */
+/** Size of the decoder's dynamic table. This is the default, so SETTINGS need not announce it. */
 const maxTableBytes = 4096;
 
-/** A list this many times as long as the limit is not even read to its end. */
-const hopelessFactor = 4;
+/** A header list that exceeds the limit by this factor is a connection error, and is not decoded further. */
+const fatalSizeFactor = 4;
 
-/** Most decoded blocks that are remembered. Few methods are called on one connection, and each has few different blocks. */
-const mostRemembered = 64;
+/** Most cached header blocks. A connection calls few methods, and each method has few distinct blocks. */
+const maxCachedBlocks = 64;
 
-/** Longer blocks are not remembered. */
-const maxRememberedBytes = 256;
+/** Longer header blocks are not cached. */
+const maxCachedBytes = 256;
 
-/** A decoded block. It means the same for as long as the dynamic table does not change. */
-export interface Remembered<T> {
+/** A cached header block. It stays valid until the dynamic table changes. */
+export interface CachedBlock<T> {
   readonly version: number;
-  /** No typed array, which takes as much memory as twenty bytes here. */
+  /** The encoded block. A plain array, since a typed array's overhead equals about twenty elements. */
   readonly bytes: readonly number[];
   readonly interpret: Interpret<T>;
   readonly result: T;
 }
 
 /**
- * Decodes the header blocks of one connection (RFC 7541). Peers send the same few blocks again and again, so results are remembered: what a
- * block means depends only on its bytes and the dynamic table. A block that changes the table is never remembered.
+ * Decodes the header blocks of one connection (RFC 7541). Peers repeat the same few blocks, so results are cached by
+ * the block's bytes and the version of the dynamic table. A block that changes the table is never cached.
  */
 export class HpackDecoder {
   readonly #maxListBytes: number;
@@ -44,36 +44,36 @@ export class HpackDecoder {
   #values: readonly string[] = [];
   #tableBytes = 0;
   #maxTableBytes = maxTableBytes;
-  /** Changes with the dynamic table. */
+  /** Incremented whenever the dynamic table changes. */
   #version = 0;
-  #memory: readonly Remembered<unknown>[] = [];
+  #memory: readonly CachedBlock<unknown>[] = [];
   #pos = 0;
 
-  /** @param maxListBytes fields beyond this size are dropped; each counts its text and {@link fieldOverheadBytes} */
+  /** @param maxListBytes fields beyond this header list size are dropped; see {@link fieldOverheadBytes} */
   constructor(maxListBytes: number) {
     this.#maxListBytes = maxListBytes;
   }
 
   /**
-   * Decodes `bytes[start … end)` and returns what `interpret` makes of it, or has made of an equal block.
+   * Decodes `bytes[start … end)` and returns the result of `interpret`, from the cache if possible.
    *
-   * @throws Http2Fault for a block that is malformed, or so long that nobody could mean it
+   * @throws Http2Fault if the block is malformed or far above the size limit
    */
   decode<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): T {
     const known = this.recall(bytes, start, end, interpret);
     return known === undefined ? this.#decode(bytes, start, end, interpret) : known.result;
   }
 
-  /** An equal block, if it is remembered what `interpret` has made of that. */
-  recall<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): Remembered<T> | undefined {
+  /** Looks up `bytes[start … end)` among the blocks that are cached for `interpret`. */
+  recall<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): CachedBlock<T> | undefined {
     for (const known of this.#memory) {
-      if (known.interpret === interpret && this.isSame(known, bytes, start, end)) return known as Remembered<T>;
+      if (known.interpret === interpret && this.isSame(known, bytes, start, end)) return known as CachedBlock<T>;
     }
     return undefined;
   }
 
-  /** Whether `bytes[start … end)` mean the same as the remembered block. */
-  isSame({ version, bytes: known }: Remembered<unknown>, bytes: Uint8Array, start: number, end: number): boolean {
+  /** Whether `bytes[start … end)` equals a cached block that is still valid. */
+  isSame({ version, bytes: known }: CachedBlock<unknown>, bytes: Uint8Array, start: number, end: number): boolean {
     const { length } = known;
     if (version !== this.#version || length !== end - start) return false;
     for (let i = 0; i < length; i++) if (known[i] !== bytes[start + i]) return false;
@@ -83,15 +83,15 @@ export class HpackDecoder {
   #decode<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): T {
     const version = this.#version;
     const result = this.#read(bytes, start, end, interpret);
-    if (version === this.#version && end - start <= maxRememberedBytes) {
+    if (version === this.#version && end - start <= maxCachedBytes) {
       this.#remember({ version, bytes: Array.from(bytes.subarray(start, end)), interpret, result });
     }
     return result;
   }
 
-  #remember(block: Remembered<unknown>): void {
+  #remember(block: CachedBlock<unknown>): void {
     const valid = this.#memory.filter(({ version }) => version === this.#version);
-    this.#memory = valid.slice(-mostRemembered + 1).concat(block);
+    this.#memory = valid.slice(-maxCachedBlocks + 1).concat(block);
   }
 
   #read<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): T {
@@ -101,21 +101,21 @@ export class HpackDecoder {
     while (this.#pos < end) {
       const first = bytes[this.#pos] as number;
       if ((first & 0xe0) === 0x20) {
-        if (listBytes > 0) throw malformed("Change of the table's size after a field");
+        if (listBytes > 0) throw malformed("HPACK table size update after a header field");
         this.#resize(this.#integer(bytes, end, 5));
         continue;
       }
       const isIndexed = first >= 0x80;
       const isAdded = !isIndexed && (first & 0x40) !== 0;
       const index = this.#integer(bytes, end, isIndexed ? 7 : isAdded ? 6 : 4);
-      if (isIndexed && index === 0) throw malformed("Field with index 0");
+      if (isIndexed && index === 0) throw malformed("Invalid HPACK index 0");
       const name = index === 0 ? this.#text(bytes, end) : this.#lookUp(staticNames, this.#names, index);
       const value = isIndexed ? this.#lookUp(staticValues, this.#values, index) : this.#text(bytes, end);
       if (isAdded) this.#add(name, value);
       listBytes += name.length + value.length + fieldOverheadBytes;
       if (listBytes <= this.#maxListBytes) fields.push(name, value);
-      else if (listBytes > this.#maxListBytes * hopelessFactor) {
-        throw new Http2Fault(ErrorCode.enhanceYourCalm, `Header list of more than ${listBytes - 1} bytes`);
+      else if (listBytes > this.#maxListBytes * fatalSizeFactor) {
+        throw new Http2Fault(ErrorCode.enhanceYourCalm, `Header list too large: at least ${listBytes} bytes`);
       }
     }
     return interpret(fields, listBytes > this.#maxListBytes);
@@ -123,11 +123,11 @@ export class HpackDecoder {
 
   #lookUp(fixed: readonly string[], added: readonly string[], index: number): string {
     const text = index <= lastStaticIndex ? fixed[index] : added[added.length - (index - lastStaticIndex)];
-    if (text === undefined) throw malformed(`Field with index ${index}, which the table does not have`);
+    if (text === undefined) throw malformed(`HPACK index ${index} is not in the table`);
     return text;
   }
 
-  /** An integer whose first byte has `bits` bits for it (RFC 7541, section 5.1). We need none above 2^28. */
+  /** Reads an integer with a prefix of `bits` bits (RFC 7541, section 5.1). Supports values up to about 2^28. */
   #integer(bytes: Uint8Array, end: number, bits: number): number {
     const mask = (1 << bits) - 1;
     let value = (bytes[this.#pos++] as number) & mask;
@@ -138,7 +138,7 @@ export class HpackDecoder {
       value += (byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }
-    throw malformed("Over-long integer");
+    throw malformed("HPACK integer too large");
   }
 
   #text(bytes: Uint8Array, end: number): string {
@@ -152,16 +152,16 @@ export class HpackDecoder {
   }
 
   #resize(size: number): void {
-    if (size > maxTableBytes) throw malformed(`Table of ${size} bytes, where we offer ${maxTableBytes}`);
+    if (size > maxTableBytes) throw malformed(`HPACK table size ${size} exceeds the limit of ${maxTableBytes}`);
     this.#maxTableBytes = size;
     this.#version++;
     this.#evict();
   }
 
   #add(name: string, value: string): void {
-    // New arrays, as one that grows keeps room for 16 more.
-    this.#names = this.#names.concat(sharedText(name));
-    this.#values = this.#values.concat(secretNames.has(name) ? value : sharedText(value));
+    // `concat` allocates exactly, whereas `push` would reserve 16 more elements.
+    this.#names = this.#names.concat(intern(name));
+    this.#values = this.#values.concat(sensitiveNames.has(name) ? value : intern(value));
     this.#tableBytes += name.length + value.length + fieldOverheadBytes;
     this.#version++;
     this.#evict();

@@ -1,19 +1,19 @@
 import type { Writer } from "@pipit/codec";
 import { fieldOverheadBytes, type HeaderFields } from "./hpack-decoder.ts";
 import { lastStaticIndex, staticNames, staticValues } from "./hpack-static-table.ts";
-import { secretNames } from "./shared-texts.ts";
+import { sensitiveNames } from "./shared-texts.ts";
 
-/** Most that we use of the peer's table. What does not fit is sent as text each time. */
+/** Most bytes used of the peer's dynamic table. Fields that do not fit are sent as literals. */
 const maxTableBytes = 4096;
 
 const noBytes: readonly number[] = [];
 const noFields: HeaderFields = [];
 
-/** Fields that are sent often, such as those of a method's requests. Belongs to the one {@link HpackEncoder} that it is used with. */
+/** Header fields that are sent repeatedly, with their cached encoding. Use with only one {@link HpackEncoder}. */
 export class HeaderBlock {
-  /** Put into the peer's table, so that each is sent as one byte from the second time on. */
+  /** Fields that are added to the peer's dynamic table, so that each takes one byte from its second use on. */
   readonly fields: HeaderFields;
-  /** Sent as text each time: for fields with many values. They come last. */
+  /** Fields with many distinct values, which are sent last and never added to the table. */
   readonly literals: HeaderFields;
   /** The encoded block, for {@link version} of the encoder's table. */
   bytes: readonly number[] = noBytes;
@@ -26,34 +26,34 @@ export class HeaderBlock {
 }
 
 /**
- * Encodes the header blocks of one connection (RFC 7541). It never evicts from the peer's table and never uses Huffman codes, so that an
- * encoded block stays valid until another one adds to the table.
+ * Encodes the header blocks of one connection (RFC 7541). It never evicts from the peer's dynamic table and never uses
+ * Huffman coding, so an encoded block stays valid until another block adds to the table.
  *
- * A block that is encoded must also be sent, in order: it may have changed the peer's table.
+ * Every encoded block must be sent, in order, since it may have changed the peer's table.
  */
 export class HpackEncoder {
-  /** Names and values by turns, in the order of insertion. Few, and seldom searched: a map would take more memory than they do. */
+  /** The dynamic table as alternating names and values. It is small and rarely searched, so a Map would cost more. */
   #added: readonly string[] = [];
   #tableBytes = 0;
   #maxTableBytes = maxTableBytes;
-  /** Changes with the table. */
+  /** Incremented whenever the dynamic table changes. */
   #version = 0;
-  /** Sizes to announce in the next block, since the peer has changed its limit. */
+  /** Dynamic table size updates to send with the next block, after the peer has changed its limit. */
   #sizes: number[] = [];
 
-  /** The peer's SETTINGS_HEADER_TABLE_SIZE. */
+  /** Applies the peer's SETTINGS_HEADER_TABLE_SIZE. */
   setTableSize(size: number): void {
     const wanted = Math.min(size, maxTableBytes);
     if (wanted === this.#maxTableBytes) return;
     this.#maxTableBytes = wanted;
-    // Empties the peer's table, since its evictions are not followed here.
+    // Empties the peer's table, since the encoder does not track evictions.
     this.#sizes = wanted === 0 ? [0] : [0, wanted];
     this.#added = [];
     this.#tableBytes = 0;
     this.#version++;
   }
 
-  /** The encoded block, which must be sent next. */
+  /** Returns the encoded block, which must be sent next. */
   encode(block: HeaderBlock): readonly number[] {
     return block.version === this.#version ? block.bytes : this.#encode(block);
   }
@@ -67,9 +67,9 @@ export class HpackEncoder {
     this.#sizes = [];
     for (let i = 0; i < fields.length; i += 2) this.#putField(output, fields[i] as string, fields[i + 1] as string);
     for (let i = 0; i < literals.length; i += 2) putLiteral(output, literals[i] as string, literals[i + 1] as string);
-    if (before !== this.#version) return output; // it adds to the table, and means something else the next time
+    if (before !== this.#version) return output; // not cached: the block adds to the table
     block.version = this.#version;
-    block.bytes = output.slice(); // without room to grow
+    block.bytes = output.slice(); // drops spare capacity
     return output;
   }
 
@@ -83,14 +83,14 @@ export class HpackEncoder {
     }
     const size = name.length + value.length + fieldOverheadBytes;
     if (this.#tableBytes + size > this.#maxTableBytes) return putLiteral(output, name, value);
-    this.#added = added.concat(name, value); // one that grows keeps room for 16 more
+    this.#added = added.concat(name, value); // `push` would reserve 16 more elements
     this.#tableBytes += size;
     this.#version++;
     putNameAndValue(output, 0x40, 6, name, value);
   }
 }
 
-/** Appends fields that differ in each call to a block, as text that the peer does not keep. */
+/** Appends per-call fields to a header block, as literals without indexing. */
 export function writeLiterals(writer: Writer, fields: HeaderFields): void {
   const output: number[] = [];
   for (let i = 0; i < fields.length; i += 2) putLiteral(output, fields[i] as string, fields[i + 1] as string);
@@ -99,7 +99,7 @@ export function writeLiterals(writer: Writer, fields: HeaderFields): void {
   writer.pos += output.length;
 }
 
-/** Index of each whole field in the static table, and of the first with each name. */
+/** Static table indexes: by name and value, and by name alone (the first match). */
 const staticFields = new Map<string, number>();
 const staticNameIndex = new Map<string, number>();
 for (let index = lastStaticIndex; index > 0; index--) {
@@ -109,7 +109,7 @@ for (let index = lastStaticIndex; index > 0; index--) {
 }
 
 function putLiteral(output: number[], name: string, value: string): void {
-  putNameAndValue(output, secretNames.has(name) ? 0x10 : 0, 4, name, value);
+  putNameAndValue(output, sensitiveNames.has(name) ? 0x10 : 0, 4, name, value);
 }
 
 function putNameAndValue(output: number[], pattern: number, bits: number, name: string, value: string): void {
@@ -124,7 +124,7 @@ function putText(output: number[], text: string): void {
   for (let i = 0; i < text.length; i++) output.push(text.charCodeAt(i) & 0xff);
 }
 
-/** An integer in the low `bits` bits of the first byte, and those after it (RFC 7541, section 5.1). */
+/** Writes an integer with a prefix of `bits` bits (RFC 7541, section 5.1). */
 function putInteger(output: number[], pattern: number, bits: number, value: number): void {
   const mask = (1 << bits) - 1;
   if (value < mask) return void output.push(pattern | value);

@@ -2,13 +2,13 @@ import type { Writer } from "@pipit/codec";
 import type { ByteStream } from "@pipit/core";
 import { type MessageEncoder, slabBytes, WriteBuffer } from "@pipit/connection/unstable";
 import { DataQueue } from "./data-queue.ts";
-import { defaultMaxFrameBytes, Flag, frameHeadBytes, FrameType, putFrameHead, writeNumberFrame } from "./frames.ts";
+import { defaultMaxFrameBytes, Flag, frameHeaderBytes, FrameType, putFrameHeader, writeNumberFrame } from "./frames.ts";
 import type { HeaderFields } from "./hpack-decoder.ts";
 import { type HeaderBlock, HpackEncoder, writeLiterals } from "./hpack-encoder.ts";
 import type { BodyEnd, Http2Stream } from "./http2-stream.ts";
 
-/** DATA up to this size is written to the slab; longer data waits in the queue, where streams take turns. */
-const mostSlabDataBytes = 32 * 1024;
+/** DATA up to this size goes straight to the write buffer; longer DATA goes through the {@link DataQueue}. */
+const maxDirectDataBytes = 32 * 1024;
 
 const firstBatchBytes = { client: 32 * 1024, server: 4 * 1024 } as const;
 
@@ -20,13 +20,13 @@ const maxWriteBytes = 256 * 1024;
 
 const noFields: HeaderFields = [];
 
-/** What a sender asks of its session. */
+/** The session's callbacks for its {@link Http2Sender}. */
 export interface SenderHost {
-  /** There is output: call {@link Http2Sender.flush} at the end of this turn. */
+  /** Must arrange a call of {@link Http2Sender.flush} at the end of this turn. */
   scheduleFlush(): void;
-  /** Our half of the stream is sent. */
+  /** END_STREAM has been written for the stream. */
   onLocalEnd(stream: Http2Stream): void;
-  /** The owner has ended a stream that was closed before. */
+  /** The handler has ended a stream that was already closed. */
   onEndedLate(stream: Http2Stream): void;
 }
 
@@ -36,9 +36,9 @@ export class Http2Sender {
   readonly encoder: HpackEncoder = new HpackEncoder();
   readonly #output: WriteBuffer;
   readonly #host: SenderHost;
-  /** Streams whose producers wait for room. Made when there is one: an idle connection needs no set. */
+  /** Streams under backpressure. Created on first use, so that an idle connection needs no set. */
   #blocked: Set<Http2Stream> | undefined = undefined;
-  /** DATA frames that did not pass the queue. */
+  /** DATA frames that bypassed the queue. */
   #sentFrames = 0;
 
   constructor(end: "client" | "server", host: SenderHost) {
@@ -61,7 +61,7 @@ export class Http2Sender {
     return this.#output.isEncoding;
   }
 
-  /** The byte stream is open: output can be sent. */
+  /** Sets the socket, and schedules a flush of the buffered frames. */
   attach(stream: ByteStream): void {
     this.#output.attach(stream);
     this.#output.schedule();
@@ -77,75 +77,76 @@ export class Http2Sender {
     if (this.#blocked !== undefined) this.#wakeAll(this.#blocked);
   }
 
-  /** The peer takes more DATA. */
+  /** Call when a send window has grown. */
   onWindow(): void {
     if (this.queue.isReady) this.#output.schedule();
   }
 
-  /** The stream is closed: forgets what it would have sent. */
+  /** Discards the unsent data of a closed stream. */
   drop(stream: Http2Stream): void {
     if (stream.unsent !== undefined) this.queue.drop(stream);
     if (this.#blocked !== undefined) this.#blocked.delete(stream);
   }
 
-  /** Ends all output. What is not flushed is lost. */
+  /** Ends all output. Frames that were not flushed are discarded. */
   close(): void {
     this.#output.close();
   }
 
   /**
-   * Begins DATA of a stream. Then write to {@link writer} or {@link encode}, and end it by {@link endData} or {@link dropData}.
+   * Begins a DATA frame and returns its position. Write the payload with {@link writer} or {@link encode}, then call
+   * {@link endData} or {@link dropData}.
    *
-   * @param skippedBytes left free at the beginning, to be filled in later
+   * @param skippedBytes bytes reserved at the start of the payload, for the caller to fill in later
    */
   beginData(skippedBytes = 0): number {
-    return this.#output.beginFrame(frameHeadBytes + skippedBytes);
+    return this.#output.beginFrame(frameHeaderBytes + skippedBytes);
   }
 
-  /** The same as {@link sendHeaders} and {@link beginData} in one step, for a stream that is open and on which nothing was sent. */
-  beginWhole(stream: Http2Stream, head: HeaderBlock, skippedBytes: number): number {
+  /** Combines {@link sendHeaders} and {@link beginData}, for an open stream that has sent nothing yet. */
+  beginWhole(stream: Http2Stream, headers: HeaderBlock, skippedBytes: number): number {
     this.#output.flushFullBatch();
-    const encoded = this.encoder.encode(head);
+    const encoded = this.encoder.encode(headers);
     const { length } = encoded;
     if (length > defaultMaxFrameBytes) {
       this.#writeParts(stream.id, Uint8Array.from(encoded), 0);
       return this.beginData(skippedBytes);
     }
-    const restBytes = frameHeadBytes + skippedBytes;
-    const writer = this.#output.reserve(frameHeadBytes + length + restBytes);
+    const restBytes = frameHeaderBytes + skippedBytes;
+    const writer = this.#output.reserve(frameHeaderBytes + length + restBytes);
     const { pos } = writer;
-    const from = pos + frameHeadBytes;
-    putFrameHead(writer.view, pos, length, FrameType.headers, Flag.endHeaders, stream.id);
+    const from = pos + frameHeaderBytes;
+    putFrameHeader(writer.view, pos, length, FrameType.headers, Flag.endHeaders, stream.id);
     copyShort(encoded, writer.bytes, from);
     writer.pos = from + length + restBytes;
     return from + length;
   }
 
-  /** Where the payload is written between `beginData` and `endData`. */
+  /** The target of the payload between `beginData` and `endData`. */
   get writer(): Writer {
     return this.#output.writer;
   }
 
-  /** Appends an encoded message to the payload. @throws what the codec throws; then call {@link dropData} */
+  /** Appends an encoded message to the payload. @throws the codec's error; then call {@link dropData} */
   encode(codec: MessageEncoder, message: unknown): void {
     this.#output.encode(codec, message, this.#output.writer);
   }
 
-  /** Sends what was written since `start = beginData()`, as far as the peer's windows allow; the rest follows. */
+  /** Sends the DATA frame that `beginData` began at `start`, or queues it if it is long or flow control blocks it. */
   endData(stream: Http2Stream, start: number, isLast: boolean): void {
     const { writer } = this.#output;
-    const length = writer.pos - start - frameHeadBytes;
+    const length = writer.pos - start - frameHeaderBytes;
     if (stream.closed || stream.localEnded) {
       writer.pos = start;
       if (isLast) this.endBody(stream);
     } else if (stream.unsent === undefined && this.#fits(stream, length)) {
-      putFrameHead(writer.view, start, length, FrameType.data, isLast ? Flag.endStream : 0, stream.id);
+      putFrameHeader(writer.view, start, length, FrameType.data, isLast ? Flag.endStream : 0, stream.id);
       stream.sendWindow -= length;
       this.queue.connectionWindow -= length;
       this.#sentFrames++;
       if (isLast) this.#host.onLocalEnd(stream);
     } else {
-      const data = this.#output.takeFrom(start + frameHeadBytes);
+      const data = this.#output.takeFrom(start + frameHeaderBytes);
       this.#output.writer.pos = start;
       if (data.length > 0) this.queue.add(stream, data);
       if (isLast) this.endBody(stream);
@@ -153,20 +154,20 @@ export class Http2Sender {
     this.#output.appendNested();
   }
 
-  /** Removes what was written since `start = beginData()`. */
+  /** Discards the DATA frame that `beginData` began at `start`. */
   dropData(start: number): void {
     this.#output.writer.pos = start;
     this.#output.appendNested();
   }
 
-  /** Sends a header block; `isEnd`: nothing follows. `literals` are fields that differ in each call. */
+  /** Sends a header block, with END_STREAM if `isEnd`. `literals` are additional per-call fields. */
   sendHeaders(stream: Http2Stream, block: HeaderBlock, literals: HeaderFields, isEnd: boolean): void {
     if (stream.closed) return isEnd ? this.#host.onEndedLate(stream) : undefined;
     this.writeHeaders(stream.id, block, literals, isEnd);
     if (isEnd) this.#host.onLocalEnd(stream);
   }
 
-  /** Ends our half of the stream, after all of its data. `literals` are trailers that differ in each call. */
+  /** Half-closes the stream after all of its data. `literals` are additional per-call trailers. */
   endBody(stream: Http2Stream, trailers?: HeaderBlock, literals: HeaderFields = noFields): void {
     if (stream.closed) return this.#host.onEndedLate(stream);
     if (stream.localEnded) return;
@@ -175,40 +176,40 @@ export class Http2Sender {
     stream.unsent.end = { trailers, literals };
   }
 
-  /** Whether more data should be written now. If not, `onWritable` follows. */
+  /** Whether the stream may send more data now. If not, its handler's `onWritable` is called later. */
   isWritable(stream: Http2Stream): boolean {
     if (stream.unsent === undefined && this.#socketBytes < maxSocketBytes) return true;
     if (!stream.closed) (this.#blocked ??= new Set()).add(stream);
     return false;
   }
 
-  /** Makes room for a frame, and returns where it is written. */
+  /** Returns the writer for a frame, with capacity for `bytes` more bytes. */
   reserve(bytes: number): Writer {
     return this.#output.reserve(bytes);
   }
 
-  /** Writes a header block, in several frames if it is long. */
+  /** Writes a header block, with CONTINUATION frames if it is long. */
   writeHeaders(streamId: number, block: HeaderBlock, literals: HeaderFields, isEnd: boolean): void {
     const encoded = this.encoder.encode(block);
     const { length } = encoded;
-    const writer = this.#output.reserve(frameHeadBytes + length);
+    const writer = this.#output.reserve(frameHeaderBytes + length);
     const { pos: start } = writer;
-    const from = start + frameHeadBytes;
+    const from = start + frameHeaderBytes;
     copyShort(encoded, writer.bytes, from);
     writer.pos = from + length;
     const flags = isEnd ? Flag.endStream | Flag.endHeaders : Flag.endHeaders;
     if (literals.length > 0 || length > defaultMaxFrameBytes) this.#finishHeaders(streamId, start, literals, flags);
-    else putFrameHead(writer.view, start, length, FrameType.headers, flags, streamId);
+    else putFrameHeader(writer.view, start, length, FrameType.headers, flags, streamId);
   }
 
-  /** Ends a header block that has fields of its own, or is too long for one frame. It begins after the head of its frame, at `start`. */
+  /** Completes the HEADERS frame at `start`, whose block has literals or is too long for one frame. */
   #finishHeaders(streamId: number, start: number, literals: HeaderFields, flags: number): void {
     const { writer } = this.#output;
-    const from = start + frameHeadBytes;
+    const from = start + frameHeaderBytes;
     writeLiterals(writer, literals);
     const size = writer.pos - from;
     if (size <= this.queue.maxFrameBytes) {
-      return putFrameHead(writer.view, start, size, FrameType.headers, flags, streamId);
+      return putFrameHeader(writer.view, start, size, FrameType.headers, flags, streamId);
     }
     const whole = new Uint8Array(writer.bytes.subarray(from, writer.pos));
     writer.pos = start;
@@ -221,28 +222,28 @@ export class Http2Sender {
 
   writeGoAway(lastStreamId: number, code: number, message = ""): void {
     const text = new TextEncoder().encode(message);
-    const writer = this.#output.reserve(frameHeadBytes + 8 + text.length);
+    const writer = this.#output.reserve(frameHeaderBytes + 8 + text.length);
     const start = writer.pos;
-    putFrameHead(writer.view, start, 8 + text.length, FrameType.goAway, 0, 0);
-    writer.view.setUint32(start + frameHeadBytes, lastStreamId);
-    writer.view.setUint32(start + frameHeadBytes + 4, code);
-    writer.bytes.set(text, start + frameHeadBytes + 8);
-    writer.pos = start + frameHeadBytes + 8 + text.length;
+    putFrameHeader(writer.view, start, 8 + text.length, FrameType.goAway, 0, 0);
+    writer.view.setUint32(start + frameHeaderBytes, lastStreamId);
+    writer.view.setUint32(start + frameHeaderBytes + 4, code);
+    writer.bytes.set(text, start + frameHeaderBytes + 8);
+    writer.pos = start + frameHeaderBytes + 8 + text.length;
   }
 
   writePing(data: Uint8Array, start: number, flags: number): void {
-    const writer = this.#output.reserve(frameHeadBytes + 8);
-    putFrameHead(writer.view, writer.pos, 8, FrameType.ping, flags, 0);
-    writer.bytes.set(data.subarray(start, start + 8), writer.pos + frameHeadBytes);
-    writer.pos += frameHeadBytes + 8;
+    const writer = this.#output.reserve(frameHeaderBytes + 8);
+    putFrameHeader(writer.view, writer.pos, 8, FrameType.ping, flags, 0);
+    writer.bytes.set(data.subarray(start, start + 8), writer.pos + frameHeaderBytes);
+    writer.pos += frameHeaderBytes + 8;
   }
 
-  /** Writes a frame of a type that HTTP/2 does not have. Peers ignore those that they do not know. */
+  /** Writes an extension frame. Peers ignore unknown frame types (RFC 9113, section 5.5). */
   writeExtension(type: number, streamId: number, payload: Uint8Array): void {
-    const writer = this.#output.reserve(frameHeadBytes + payload.length);
-    putFrameHead(writer.view, writer.pos, payload.length, type, 0, streamId);
-    writer.bytes.set(payload, writer.pos + frameHeadBytes);
-    writer.pos += frameHeadBytes + payload.length;
+    const writer = this.#output.reserve(frameHeaderBytes + payload.length);
+    putFrameHeader(writer.view, writer.pos, payload.length, type, 0, streamId);
+    writer.bytes.set(payload, writer.pos + frameHeaderBytes);
+    writer.pos += frameHeaderBytes + payload.length;
   }
 
   get #socketBytes(): number {
@@ -277,36 +278,36 @@ export class Http2Sender {
       length <= stream.sendWindow &&
       length <= connectionWindow &&
       length <= maxFrameBytes &&
-      length <= mostSlabDataBytes
+      length <= maxDirectDataBytes
     );
   }
 
-  /** All data of the stream is written, and `end` follows. */
+  /** Ends a stream whose queued data has all been written. */
   #onSent(stream: Http2Stream, end: BodyEnd | undefined): void {
     if (end?.trailers !== undefined) this.#writeEnd(stream, end.trailers, end.literals);
-    else if (end !== undefined) this.#host.onLocalEnd(stream); // the last DATA said so
+    else if (end !== undefined) this.#host.onLocalEnd(stream); // the last DATA frame had END_STREAM
   }
 
   #writeEnd(stream: Http2Stream, trailers: HeaderBlock | undefined, literals: HeaderFields): void {
     if (trailers !== undefined) this.writeHeaders(stream.id, trailers, literals, true);
     else {
-      const writer = this.#output.reserve(frameHeadBytes);
-      putFrameHead(writer.view, writer.pos, 0, FrameType.data, Flag.endStream, stream.id);
-      writer.pos += frameHeadBytes;
+      const writer = this.#output.reserve(frameHeaderBytes);
+      putFrameHeader(writer.view, writer.pos, 0, FrameType.data, Flag.endStream, stream.id);
+      writer.pos += frameHeaderBytes;
     }
     this.#host.onLocalEnd(stream);
   }
 
   #writeParts(streamId: number, block: Uint8Array, headersFlags: number): void {
-    const most = this.queue.maxFrameBytes;
-    for (let pos = 0; pos < block.length; pos += most) {
-      const part = block.subarray(pos, pos + most);
-      const flags = (pos === 0 ? headersFlags : 0) | (pos + most >= block.length ? Flag.endHeaders : 0);
+    const maxBytes = this.queue.maxFrameBytes;
+    for (let pos = 0; pos < block.length; pos += maxBytes) {
+      const part = block.subarray(pos, pos + maxBytes);
+      const flags = (pos === 0 ? headersFlags : 0) | (pos + maxBytes >= block.length ? Flag.endHeaders : 0);
       const type = pos === 0 ? FrameType.headers : FrameType.continuation;
-      const writer = this.#output.reserve(frameHeadBytes + part.length);
-      putFrameHead(writer.view, writer.pos, part.length, type, flags, streamId);
-      writer.bytes.set(part, writer.pos + frameHeadBytes);
-      writer.pos += frameHeadBytes + part.length;
+      const writer = this.#output.reserve(frameHeaderBytes + part.length);
+      putFrameHeader(writer.view, writer.pos, part.length, type, flags, streamId);
+      writer.bytes.set(part, writer.pos + frameHeaderBytes);
+      writer.pos += frameHeaderBytes + part.length;
     }
   }
 
@@ -320,7 +321,7 @@ export class Http2Sender {
   }
 }
 
-/** A native call costs more than a short loop. */
+/** Copies short arrays in a loop, which is faster than a native call of `set`. */
 function copyShort(from: readonly number[], to: Uint8Array, start: number): void {
   const { length } = from;
   if (length > 32) to.set(from, start);

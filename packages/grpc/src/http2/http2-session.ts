@@ -5,10 +5,10 @@ import {
   defaultMaxFrameBytes,
   ErrorCode,
   Flag,
-  frameHeadBytes,
+  frameHeaderBytes,
   FrameType,
   Http2Fault,
-  putFrameHead,
+  putFrameHeader,
   u31,
   u32,
 } from "./frames.ts";
@@ -18,51 +18,51 @@ import { HpackDecoder } from "./hpack-decoder.ts";
 import { Http2Sender, type SenderHost } from "./http2-sender.ts";
 import { Http2Stream } from "./http2-stream.ts";
 import type { Http2Limits } from "./limits.ts";
-import { ReceiveWindow, tooMuch } from "./receive-window.ts";
+import { ReceiveWindow, windowExceeded } from "./receive-window.ts";
 import { SendWindow } from "./send-window.ts";
 import { readSettings, Setting, writeSettings } from "./settings.ts";
 
 /*
- * The part of HTTP/2 (RFC 9113) that client and server share, without I/O: which frames may come when, and what each does. Received bytes come
- * in through `receive`, with the time. What is sent goes through the sender, which the shell asks to flush at the end of the turn.
+ * The HTTP/2 state machine (RFC 9113) that client and server share, without I/O. `receive` takes the received bytes and
+ * the current time. Output goes through the sender, which the connection flushes at the end of the turn.
  */
 
-/** What a frame counts that makes us look at each open stream, or send DATA byte by byte. */
-const dearFrameCount = 10;
+/** Flood protection weight of a frame that forces a scan of all streams, or tiny DATA frames. */
+const costlyFrameWeight = 10;
 
-/** A window that grows by less is opened byte by byte. */
+/** A smaller window increment counts as a data dribble attack (CVE-2019-9511). */
 const smallWindowBytes = 256;
 
 const keepalivePing = new TextEncoder().encode("keepaliv");
 
-/** What is read in one step is no longer: frames and windows of this size are allowed whatever the limits say. */
-const mostWholeBytes = defaultMaxFrameBytes;
+/** Most bytes that the fast path reads at once. Frames and windows of this size are allowed under any limits. */
+const maxFastPathBytes = defaultMaxFrameBytes;
 
-/** What a session asks of its shell, the connection. */
+/** The connection's callbacks for its session. */
 export interface Http2Host {
-  /** Call {@link Http2Sender.flush} at the end of this turn. */
+  /** Must arrange a call of {@link Http2Sender.flush} at the end of this turn. */
   scheduleFlush(): void;
-  /** The session has ended: send what is written, then close the connection. `fault` says what the peer did wrong. */
+  /** Must flush and then close the connection. `fault` is the peer's protocol violation. */
   terminate(fault: Http2Fault): void;
 }
 
-/** What a session is made with. */
+/** Options of an {@link Http2Session}. */
 export interface Http2SessionOptions {
   readonly host: Http2Host;
   readonly limits: Http2Limits;
-  /** Set to what is received. Sessions may share it. */
+  /** Is reset to each read. Sessions may share one reader. */
   readonly reader: Reader;
 }
 
-/** One end of a connection. */
+/** One side of an HTTP/2 connection. */
 export abstract class Http2Session implements FrameSink, StallTarget, SenderHost {
-  /** Nothing more is read or sent. */
+  /** Whether the session has ended: it reads and sends nothing more. */
   closed = false;
-  /** Time of the last received bytes, on the clock of the shell. */
+  /** When bytes were last received, in milliseconds on the connection's clock. */
   receivedAtMs = 0;
   /** Frames read so far. */
   frames = 0;
-  /** HEADERS and DATA among them. */
+  /** HEADERS and DATA frames read so far. */
   contentFrames = 0;
   protected readonly limits: Http2Limits;
   readonly sender: Http2Sender;
@@ -73,10 +73,10 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   readonly #parser: FrameParser;
   protected readonly window: ReceiveWindow;
   readonly #sendWindow: SendWindow;
-  /** The header block that has come in part. */
+  /** The partly received header block. */
   #headers: HeaderAssembly | undefined;
   #hasSettings = false;
-  /** DATA frames sent so far that have allowed the peer control frames. */
+  /** Sent DATA frames that have already been credited to the peer's control frame allowance. */
   #countedFrames = 0;
 
   constructor({ host, limits, reader }: Http2SessionOptions, end: "client" | "server") {
@@ -95,22 +95,22 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     return this.streams.count;
   }
 
-  /** Whether the peer's SETTINGS have come. */
+  /** Whether the peer's first SETTINGS have arrived. */
   get isReady(): boolean {
     return this.#hasSettings;
   }
 
-  /** Whether a frame or header block has come in part, or the peer has said nothing yet. */
+  /** Whether a frame or header block is partly received, or the peer's first SETTINGS are outstanding. */
   get partial(): boolean {
     return this.#parser.partial || this.#headers !== undefined || !this.#hasSettings;
   }
 
-  /** Whether the peer keeps more DATA waiting than it may. */
+  /** Whether the queued DATA exceeds `maxUnsentBytes`. */
   get unfinished(): boolean {
     return this.sender.queue.heldBytes > this.limits.maxUnsentBytes;
   }
 
-  /** Grows with each frame of DATA that had to wait. */
+  /** Number of queued DATA frames sent so far. The stall detector reads it as progress. */
   get chunks(): number {
     return this.sender.queue.takenFrames;
   }
@@ -119,7 +119,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     this.#host.scheduleFlush();
   }
 
-  /** Takes received bytes. Nothing refers to them after this returns. */
+  /** Processes received bytes. Keeps no reference to `chunk`. */
   receive(chunk: Uint8Array, nowMs: number): void {
     if (this.closed) return;
     this.receivedAtMs = nowMs;
@@ -132,19 +132,19 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     }
   }
 
-  /** The peer did wrong: tells it so and ends the connection. */
+  /** Handles a connection error: sends GOAWAY and closes the connection. */
   fail(fault: Http2Fault): void {
     if (this.closed) return;
     this.sender.writeGoAway(this.lastPeerStream, fault.code, fault.message);
     this.#host.terminate(fault);
   }
 
-  /** For the guard of unfinished frames. */
+  /** Closes the connection with ENHANCE_YOUR_CALM. Called by the stall detector. */
   fault(message: string): void {
     this.fail(new Http2Fault(ErrorCode.enhanceYourCalm, message));
   }
 
-  /** The connection has ended: resets all streams. */
+  /** Resets all streams, after the connection has ended. */
   end(code: number, reason: string): void {
     if (this.closed) return;
     this.closed = true;
@@ -152,17 +152,17 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     this.sender.close();
   }
 
-  /** Sends a PING with these 8 bytes. */
+  /** Sends a PING with an 8-byte payload. */
   ping(data: Uint8Array = keepalivePing): void {
     this.sender.writePing(data, 0, 0);
   }
 
-  /** Received data of the stream is consumed: the peer may send more. */
+  /** Marks received DATA of a stream as consumed, which returns flow-control credit to the peer. */
   consume(stream: Http2Stream, bytes: number): void {
     if (!this.closed) this.window.giveFor(stream, bytes);
   }
 
-  /** Ends the stream at once. No events follow. */
+  /** Resets a stream with RST_STREAM. Its handler gets no further events. */
   reset(stream: Http2Stream, code: number): void {
     if (stream.closed) return this.onEndedLate(stream);
     stream.localEnded = true;
@@ -172,7 +172,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
 
   takeWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number {
     if (!this.#hasSettings || this.#headers !== undefined) return pos;
-    return this.readWhole(bytes, view, pos, Math.min(end, pos + mostWholeBytes));
+    return this.readWhole(bytes, view, pos, Math.min(end, pos + maxFastPathBytes));
   }
 
   onFrame(type: number, flags: number, streamId: number, bytes: Uint8Array, start: number, end: number): void {
@@ -194,11 +194,11 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
       case FrameType.priority:
         return this.#onPriority(streamId, bytes, start, end);
       case FrameType.goAway:
-        if (streamId !== 0 || end - start < 8) throw protocolError("GOAWAY on a stream, or too short");
+        if (streamId !== 0 || end - start < 8) throw protocolError("GOAWAY has a stream id, or is too short");
         this.flood.countControl(this.receivedAtMs);
         return this.onGoAway(u31(bytes, start), u32(bytes, start + 4), bytes.subarray(start + 8, end));
       case FrameType.pushPromise:
-        throw protocolError("PUSH_PROMISE, which we have disabled");
+        throw protocolError("Received PUSH_PROMISE, but server push is disabled");
       default:
         this.flood.countControl(this.receivedAtMs);
         this.onExtension(type, streamId, bytes.subarray(start, end));
@@ -216,30 +216,30 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   ): void {
     this.#expect(FrameType.data, streamId);
     const charge = end - start + padding;
-    if (!this.window.take(charge)) throw tooMuch();
+    if (!this.window.take(charge)) throw windowExceeded();
     const stream = this.streams.get(streamId);
     const endsStream = isLast && (flags & Flag.endStream) !== 0;
     if (stream === undefined || stream.remoteEnded) {
       this.window.give(charge);
-      // A stream that is reset may have sent much before it hears of that. Only frames without content are for nothing.
+      // Much DATA may be in flight when a stream is reset, so only empty frames count towards flood protection.
       if (end === start) this.flood.countControl(this.receivedAtMs);
-      if (stream !== undefined) return this.failStream(stream, ErrorCode.streamClosed, "DATA after the end");
+      if (stream !== undefined) return this.failStream(stream, ErrorCode.streamClosed, "DATA after END_STREAM");
       return this.onLateFrame(FrameType.data, streamId, endsStream);
     }
     if (!this.window.takeFor(stream, charge)) {
-      return this.failStream(stream, ErrorCode.flowControlError, "More DATA than the stream's window allows");
+      return this.failStream(stream, ErrorCode.flowControlError, "DATA exceeds the stream's flow-control window");
     }
     if (padding > 0) this.window.giveFor(stream, padding);
     if (end === start && !endsStream) return this.flood.countControl(this.receivedAtMs);
     this.flood.countWork(1);
-    if (stream.promisedBytes !== undefined) stream.promisedBytes -= end - start;
+    if (stream.expectedBytes !== undefined) stream.expectedBytes -= end - start;
     if (end > start) stream.handler?.onData(bytes, start, end, endsStream);
     if (endsStream) this.endRemote(stream, undefined);
   }
 
-  /** See {@link takeWhole}. Only for what equals earlier ones but for its body, and breaks no rule; all others go frame by frame. */
+  /** Implements {@link takeWhole} for valid messages with cached headers. All others are read frame by frame. */
   protected abstract readWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number;
-  /** A header block has come; `end`: it ends the stream. It must be decoded in any case, or the tables of both ends would part. */
+  /** Receives a header block; `isEnd` is END_STREAM. Must always decode it, to keep the HPACK tables in sync. */
   protected abstract onHeaderBlock(
     streamId: number,
     bytes: Uint8Array,
@@ -247,35 +247,35 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     end: number,
     isEnd: boolean,
   ): void;
-  /** A frame for a stream that is not open: it may have ended, or not begun, which is an error. */
+  /** Receives a frame for a closed stream, or for an idle stream, which is a protocol error. */
   protected abstract onLateFrame(type: number, streamId: number, endsStream: boolean): void;
   protected abstract onGoAway(lastStreamId: number, code: number, debug: Uint8Array): void;
   protected abstract onPong(data: Uint8Array): void;
-  /** A frame of a type that HTTP/2 does not have. Ignore those that are not known. */
+  /** Receives an extension frame. Unknown types must be ignored. */
   protected abstract onExtension(type: number, streamId: number, payload: Uint8Array): void;
-  /** A setting of the peer, whose value is allowed. */
+  /** Receives one validated setting of the peer. */
   protected abstract onSettings(name: number, value: number): void;
   protected abstract onFirstSettings(): void;
-  /** The peer has read the oldest of our SETTINGS that it had not read. */
+  /** The peer has acknowledged the oldest outstanding SETTINGS frame. */
   protected abstract onSettingsRead(): void;
   /** The peer has reset an open stream. */
   protected abstract onResetByPeer(stream: Http2Stream): void;
-  /** One half of the stream has ended, and the other goes on. */
+  /** The stream has become half-closed. */
   protected abstract onHalfEnded(stream: Http2Stream): void;
-  /** The stream is closed, and what the handler does with it from now on has no effect. */
+  /** The stream has closed. Further actions of its handler have no effect. */
   protected abstract onForgotten(stream: Http2Stream): void;
-  /** The handler has ended a stream that was closed before. */
+  /** The handler has ended a stream that was already closed. */
   abstract onEndedLate(stream: Http2Stream): void;
-  /** The last stream of the peer that we have taken. */
+  /** The id of the last peer-initiated stream that was processed, for GOAWAY. */
   protected abstract get lastPeerStream(): number;
 
-  /** Says first what we accept. */
-  protected writeHello(settings: readonly (readonly [number, number])[]): void {
+  /** Writes the initial SETTINGS, and opens the connection's receive window. */
+  protected writeInitialSettings(settings: readonly (readonly [number, number])[]): void {
     writeSettings(this.sender.reserve(0), settings);
     this.window.open();
   }
 
-  /** Counts frames that were read together. */
+  /** Counts frames that the fast path has read. */
   protected countContent(frames: number): void {
     this.frames += frames;
     this.contentFrames += frames;
@@ -288,10 +288,10 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     return stream;
   }
 
-  /** The peer has ended its half. */
+  /** Handles END_STREAM from the peer. */
   protected endRemote(stream: Http2Stream, trailers: Trailers | undefined): void {
-    if (stream.promisedBytes !== undefined && stream.promisedBytes !== 0) {
-      return this.failStream(stream, ErrorCode.protocolError, "Body of another length than its header says");
+    if (stream.expectedBytes !== undefined && stream.expectedBytes !== 0) {
+      return this.failStream(stream, ErrorCode.protocolError, "Body length does not match content-length");
     }
     stream.remoteEnded = true;
     if (stream.localEnded && stream.unsent === undefined) this.forget(stream);
@@ -299,7 +299,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     if (!stream.closed && !stream.localEnded) this.onHalfEnded(stream);
   }
 
-  /** The peer broke the rules on one stream: resets it and tells the handler. */
+  /** Handles a stream error: sends RST_STREAM and notifies the handler. */
   protected failStream(stream: Http2Stream, code: number, reason: string): void {
     this.flood.countControl(this.receivedAtMs);
     this.sender.writeReset(stream.id, code);
@@ -335,11 +335,11 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
 
   #expectExactly(type: number, streamId: number): void {
     if (this.#headers !== undefined && (type !== FrameType.continuation || streamId !== this.#headers.streamId)) {
-      throw protocolError("Another frame inside a header block");
+      throw protocolError("Expected a CONTINUATION frame for the open header block");
     }
-    if (!this.#hasSettings && type !== FrameType.settings) throw protocolError("No SETTINGS before other frames");
+    if (!this.#hasSettings && type !== FrameType.settings) throw protocolError("The first frame is not SETTINGS");
     if (streamId === 0 && (type <= FrameType.rstStream || type === FrameType.continuation)) {
-      throw protocolError(`Frame of type ${type} for the connection, not a stream`);
+      throw protocolError(`Frame of type ${type} is not allowed on stream 0`);
     }
   }
 
@@ -348,7 +348,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     let padding = 0;
     if ((flags & Flag.padded) !== 0) {
       if (start === end)
-        throw new Http2Fault(ErrorCode.frameSizeError, "Padded HEADERS without a length of its padding");
+        throw new Http2Fault(ErrorCode.frameSizeError, "Padded HEADERS frame without a Pad Length field");
       padding = bytes[from++] as number;
     }
     if ((flags & Flag.priority) !== 0) {
@@ -356,7 +356,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
       from += 5;
     }
     const to = end - padding;
-    if (from > to) throw protocolError("Padding longer than its frame");
+    if (from > to) throw protocolError("Padding exceeds the frame payload");
     const isEnd = (flags & Flag.endStream) !== 0;
     if ((flags & Flag.endHeaders) !== 0) return this.onHeaderBlock(streamId, bytes, from, to, isEnd);
     this.#headers = new HeaderAssembly(streamId, flags);
@@ -365,7 +365,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
 
   #onContinuation(flags: number, bytes: Uint8Array, start: number, end: number): void {
     const headers = this.#headers;
-    if (headers === undefined) throw protocolError("CONTINUATION of nothing");
+    if (headers === undefined) throw protocolError("CONTINUATION without preceding HEADERS");
     headers.add(bytes, start, end);
     if ((flags & Flag.endHeaders) === 0) return;
     this.#headers = undefined;
@@ -377,7 +377,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     assertLength("WINDOW_UPDATE", end - start, 4);
     const more = u31(bytes, start);
     this.#countSent();
-    this.#countControl(more < smallWindowBytes ? dearFrameCount : 1);
+    this.#countControl(more < smallWindowBytes ? costlyFrameWeight : 1);
     const stream = streamId === 0 ? undefined : this.streams.get(streamId);
     if (stream === undefined && streamId !== 0) return this.onLateFrame(FrameType.windowUpdate, streamId, false);
     const fault = this.#sendWindow.add(stream, more);
@@ -387,16 +387,16 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   }
 
   #onSettings(flags: number, streamId: number, bytes: Uint8Array, start: number, end: number): void {
-    if (streamId !== 0) throw protocolError("SETTINGS on a stream");
+    if (streamId !== 0) throw protocolError("SETTINGS with a non-zero stream id");
     this.flood.countControl(this.receivedAtMs);
     if ((flags & Flag.ack) !== 0) {
-      assertLength("Acknowledgement of SETTINGS", end - start, 0);
+      assertLength("SETTINGS ack", end - start, 0);
       return this.onSettingsRead();
     }
     readSettings(bytes, start, end, (name, value) => this.#applySetting(name, value));
-    const writer = this.sender.reserve(frameHeadBytes);
-    putFrameHead(writer.view, writer.pos, 0, FrameType.settings, Flag.ack, 0);
-    writer.pos += frameHeadBytes;
+    const writer = this.sender.reserve(frameHeaderBytes);
+    putFrameHeader(writer.view, writer.pos, 0, FrameType.settings, Flag.ack, 0);
+    writer.pos += frameHeaderBytes;
     if (this.#hasSettings) return;
     this.#hasSettings = true;
     this.onFirstSettings();
@@ -410,13 +410,13 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   }
 
   #changeWindows(firstBytes: number): void {
-    const isDear = this.streams.count > 0 && firstBytes !== this.#sendWindow.firstBytes;
-    if (isDear) this.#countControl(dearFrameCount);
-    this.#sendWindow.change(firstBytes, isDear ? this.streams.all() : []);
+    const isCostly = this.streams.count > 0 && firstBytes !== this.#sendWindow.firstBytes;
+    if (isCostly) this.#countControl(costlyFrameWeight);
+    this.#sendWindow.change(firstBytes, isCostly ? this.streams.all() : []);
   }
 
   #onPing(flags: number, streamId: number, bytes: Uint8Array, start: number, end: number): void {
-    if (streamId !== 0) throw protocolError("PING on a stream");
+    if (streamId !== 0) throw protocolError("PING with a non-zero stream id");
     assertLength("PING", end - start, 8);
     this.#countSent();
     this.flood.countControl(this.receivedAtMs);
@@ -440,8 +440,9 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   }
 
   /**
-   * Each DATA frame that we send allows the peer more control frames. Some give credit for every few KiB that they read, and grpc-go measures the
-   * line by a WINDOW_UPDATE and a PING for nearly every message. Netty resets a stream that it has left once more for each frame that was on its way.
+   * Each sent DATA frame allows the peer more control frames. Some peers send a WINDOW_UPDATE every few KiB, grpc-go's
+   * BDP estimation sends a WINDOW_UPDATE and a PING for nearly every message, and Netty repeats RST_STREAM for each
+   * frame that was in flight.
    */
   #countSent(): void {
     const { sentFrames } = this.sender;
@@ -455,7 +456,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
 }
 
 function assertLength(name: string, length: number, expected: number): void {
-  if (length !== expected) throw new Http2Fault(ErrorCode.frameSizeError, `${name} of ${length} bytes`);
+  if (length !== expected) throw new Http2Fault(ErrorCode.frameSizeError, `Invalid ${name} length: ${length} bytes`);
 }
 
 export function protocolError(message: string): Http2Fault {

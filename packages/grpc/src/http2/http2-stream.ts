@@ -1,46 +1,46 @@
 import type { HeaderBlock } from "./hpack-encoder.ts";
-import type { ResponseHead, Trailers } from "./headers.ts";
+import type { ResponseHeaders, Trailers } from "./headers.ts";
 import type { HeaderFields } from "./hpack-decoder.ts";
 
-/** Events of one stream. None comes after `onReset`, or after both ends have ended the stream. */
+/** Events of one stream. No event follows `onReset`, or the end of the stream in both directions. */
 export interface StreamHandler {
   /**
-   * A part of the body: `bytes[start … end)`. Report it as consumed, at once or later.
+   * Receives a part of the body, `bytes[start … end)`. Report it to the session's `consume`, now or later.
    *
-   * @param isLast whether {@link onEnd} follows at once. The bytes are valid until this returns, and in that case until that returns
+   * @param isLast whether {@link onEnd} follows immediately. The bytes stay valid until the last of these calls returns
    */
   onData(bytes: Uint8Array, start: number, end: number, isLast: boolean): void;
-  /** At a client: the head of the response has come. Informational ones (1xx) are skipped. */
-  onResponse?(head: ResponseHead): void;
-  /** At a client: the whole request has passed flow control, and leaves with the next flush. */
+  /** Client: receives the response headers. Informational responses (1xx) are skipped. */
+  onResponse?(headers: ResponseHeaders): void;
+  /** Client: the whole request has passed flow control, and is sent with the next flush. */
   onSent?(): void;
-  /** At a client: a frame of a type that HTTP/2 does not have. */
+  /** Client: an extension frame has arrived on the stream. */
   onExtension?(type: number): void;
-  /** The peer has ended its half. `trailers` are the fields after the body, if there were any. */
+  /** The peer has half-closed the stream, with `trailers` if it sent any. */
   onEnd(trailers: Trailers | undefined): void;
   /**
-   * At a server: the whole body has come at once, and is consumed. It is `bytes[start … end)`, valid until this returns. Returns whether it was taken:
-   * otherwise {@link onData} and {@link onEnd} follow.
+   * Server fast path: receives a complete, already consumed body. `bytes[start … end)` is valid only during the call.
+   * Return false to get {@link onData} and {@link onEnd} instead.
    */
   takeBody?(bytes: Uint8Array, start: number, end: number): boolean;
-  /** The same at a client, for a whole response. Its stream has ended. Otherwise {@link onResponse}, {@link onData} and {@link onEnd} follow. */
-  takeResponse?(head: ResponseHead, bytes: Uint8Array, start: number, end: number, trailers: Trailers): boolean;
-  /** The peer has reset the stream, or broken the rules on it, or the connection has ended. */
+  /** Client fast path: receives a complete response. Return false to get the separate events instead. */
+  takeResponse?(headers: ResponseHeaders, bytes: Uint8Array, start: number, end: number, trailers: Trailers): boolean;
+  /** The stream has ended abnormally: by RST_STREAM, a stream error, or the end of the connection. */
   onReset(code: number, reason: string): void;
-  /** There is room for more data, after `isWritable` has returned false. */
+  /** Backpressure has ended, after `isWritable` returned false. */
   onWritable(): void;
 }
 
-/** The end of a body: nothing more follows, or these trailers. */
+/** How a body ends: with trailers, or without if `trailers` is undefined. */
 export interface BodyEnd {
   readonly trailers: HeaderBlock | undefined;
   readonly literals: HeaderFields;
 }
 
-/** DATA that does not fit the peer's windows yet, or is too long for the slab. */
+/** A stream's queued DATA, which is blocked by flow control or too long for the write buffer. */
 export interface Unsent {
   readonly parts: Uint8Array[];
-  /** How much of the first part is sent. */
+  /** Bytes of the first part that have been sent. */
   offset: number;
   bytes: number;
   end: BodyEnd | undefined;
@@ -50,21 +50,21 @@ export interface Unsent {
 export class Http2Stream {
   readonly id: number;
   handler: StreamHandler | undefined = undefined;
-  /** How much DATA the peer takes now. */
+  /** The stream's send window, in bytes. */
   sendWindow: number;
-  /** DATA that has come and is not consumed. */
+  /** Bytes of DATA that are received but not consumed. */
   unreadBytes = 0;
-  /** DATA that is consumed and not yet given back to the peer's window. */
+  /** Consumed bytes that no WINDOW_UPDATE has returned to the peer yet. */
   creditBytes = 0;
-  /** How much more DATA the header has promised, if it said how much comes. */
-  promisedBytes: number | undefined = undefined;
+  /** Bytes of DATA still expected according to `content-length`; undefined without that header. */
+  expectedBytes: number | undefined = undefined;
   unsent: Unsent | undefined = undefined;
-  /** Whether we have said all: the end of the stream was sent, or waits behind `unsent`. */
+  /** Whether END_STREAM has been sent, or is queued behind `unsent`. */
   localEnded = false;
   remoteEnded = false;
-  /** At a client: whether the head of the response has come. */
+  /** Client: whether the response headers have arrived. */
   hasResponse = false;
-  /** Reset by one side, or ended by both. */
+  /** Whether the stream has been reset, or ended in both directions. */
   closed = false;
 
   constructor(id: number, sendWindow: number) {

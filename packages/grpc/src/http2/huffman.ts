@@ -1,42 +1,43 @@
 import { ErrorCode, Http2Fault } from "./frames.ts";
 
 /*
- * Decodes strings in HPACK's Huffman code (RFC 7541, appendix B). We never encode with it: a header block is sent often and encoded once, so
- * there is nothing to save.
+ * Decodes HPACK's Huffman code (RFC 7541, appendix B). There is no encoder: repeated header fields are indexed, so
+ * Huffman coding would save almost nothing.
  */
 
 /**
- * The lengths of the codes of symbols 0 to 256, as letters: `a` is 0, `z` is 25, `A` is 26. The codes follow from them: the code is canonical,
- * so symbols have ascending codes in the order of length, then symbol.
+ * The code lengths of symbols 0 to 256, as letters: `a` is 0, `z` is 25, `A` is 26. The code is canonical, so the
+ * lengths determine it: codes ascend by length, then by symbol.
  */
 const codeLengths =
-  "nxCCCCCCCyECCECCCCCCCCECCCCCCCCCgkkmngilkkiligggfffggggggghipgmknghhhhhhhhhhhhhhhhhhhhhhihintnogpfgfgfgggfhhgggfghgffghhhhhplon" +
-  "CuwuuwwwxwxxxxxyxyywxyxxxxvwxwxxywvuwwxxvxwwyvwxxvvwvxwxxuwwwxwwxAAutwxwzAAABBAyztvABBAByvvAACBBBuyuvwvvxwwzzyyAxABAABBBBBCBBBBBAE";
+  "nxCCCCCCCyECCECCCCCCCCECCCCCCCCCgkkmngilkkiligggfffggggggghipgmknghhhhhhhhhhhhhhhhhhhh" +
+  "hhihintnogpfgfgfgggfhhgggfghgffghhhhhplonCuwuuwwwxwxxxxxyxyywxyxxxxvwxwxxywvuwwxxvxwwy" +
+  "vwxxvvwvxwxxuwwwxwwxAAutwxwzAAABBAyztvABBAByvvAACBBBuyuvwvvxwwzzyyAxABAABBBBBCBBBBBAE";
 
-/** The last symbol. It ends no string: a code for it is an error. */
+/** The EOS symbol. Its code inside a string is a decoding error. */
 const endOfString = 256;
 
 /** A whole byte of padding or more is an error. */
 const maxPaddingBits = 7;
 
-/** In an entry of the table: the next node in the low 8 bits, then the symbol in 9, then whether there is one. */
+/** Layout of a table entry: the next node in the low 8 bits, the symbol in 9 bits, then a has-symbol bit. */
 const symbolShift = 8;
 const hasSymbol = 1 << 17;
 
 interface HuffmanTable {
-  /** What each node does with each 4 bits. */
+  /** The transition for each node and each 4 bits of input. */
   readonly steps: Int32Array;
-  /** Nodes where a string may end, since only ones have come since the last symbol. */
+  /** Nodes at which a string may end, because only 1 bits (padding) have followed the last symbol. */
   readonly mayEnd: Uint8Array;
 }
 
-/** Built by the first string that needs it. */
+/** Built on first use. */
 let table: HuffmanTable | undefined;
 
 /**
  * Decodes `bytes[start … end)` to a string with one character per byte.
  *
- * @throws Http2Fault for wrong padding
+ * @throws Http2Fault for invalid padding or an EOS symbol
  */
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string {
   const { steps, mayEnd } = (table ??= buildTable());
@@ -48,17 +49,18 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number): st
       const step = steps[node * 16 + ((byte >> shift) & 15)] as number;
       if (step >= hasSymbol) {
         const symbol = (step >> symbolShift) & 511;
-        if (symbol === endOfString) throw new Http2Fault(ErrorCode.compressionError, "End of string inside a string");
+        if (symbol === endOfString)
+          throw new Http2Fault(ErrorCode.compressionError, "EOS symbol inside a Huffman-coded string");
         text += String.fromCharCode(symbol);
       }
       node = step & 255;
     }
   }
-  if (mayEnd[node] === 0) throw new Http2Fault(ErrorCode.compressionError, "Wrong padding after a Huffman code");
+  if (mayEnd[node] === 0) throw new Http2Fault(ErrorCode.compressionError, "Invalid padding in a Huffman-coded string");
   return text;
 }
 
-/** A node of the tree: where 0 and 1 lead. Negative: to the symbol `-2 - value`. */
+/** A tree node: its children for the bits 0 and 1. A negative value is a leaf with the symbol `-2 - value`. */
 type Node = [zero: number, one: number];
 const unset = -1;
 
@@ -74,7 +76,7 @@ function buildTable(): HuffmanTable {
   return { steps, mayEnd };
 }
 
-/** No code is shorter than 5 bits, so 4 bits end one symbol at most. */
+/** No code is shorter than 5 bits, so 4 bits complete at most one symbol. */
 function takeFourBits(nodes: readonly Node[], from: number, bits: number): number {
   let node = from;
   let found = 0;

@@ -3,17 +3,14 @@ import type { Http2Stream } from "./http2-stream.ts";
 import type { Http2Limits } from "./limits.ts";
 import type { Http2Sender } from "./http2-sender.ts";
 
-/**
- * How much DATA the peer may send. Its windows grow again by what is consumed, so unread data is bounded for each stream and for the
- * connection.
- */
+/** Inbound flow control. Only consumed bytes are returned as credit, which bounds the unread data. */
 export class ReceiveWindow {
   readonly #sender: Http2Sender;
   readonly #streamBytes: number;
   readonly #connectionBytes: number;
-  /** DATA of all streams that has come and is not consumed. */
+  /** Bytes of DATA on all streams that are received but not consumed. */
   #unreadBytes = 0;
-  /** DATA that is consumed and not yet given back to the connection's window. */
+  /** Consumed bytes that no connection-level WINDOW_UPDATE has returned to the peer yet. */
   #creditBytes = 0;
 
   constructor(sender: Http2Sender, limits: Http2Limits) {
@@ -22,32 +19,32 @@ export class ReceiveWindow {
     this.#connectionBytes = Math.max(limits.connectionWindowBytes, defaultWindowBytes);
   }
 
-  /** Opens the connection's window: SETTINGS change only those of streams. */
+  /** Enlarges the connection window with a WINDOW_UPDATE, since SETTINGS affect only stream windows. */
   open(): void {
     const more = this.#connectionBytes - defaultWindowBytes;
     if (more > 0) writeNumberFrame(this.#sender.reserve(0), FrameType.windowUpdate, 0, more);
   }
 
-  /** DATA has come. Returns whether it fits the connection's window. */
+  /** Counts received DATA. Returns whether it fits the connection window. */
   take(bytes: number): boolean {
     this.#unreadBytes += bytes;
     return this.#unreadBytes + this.#creditBytes <= this.#connectionBytes;
   }
 
-  /** DATA has come and is consumed at once. @throws Http2Fault if it does not fit the connection's window */
+  /** Counts DATA that is consumed on receipt. @throws Http2Fault if it exceeds the connection window */
   pass(bytes: number): void {
     this.#creditBytes += bytes;
-    if (this.#unreadBytes + this.#creditBytes > this.#connectionBytes) throw tooMuch();
+    if (this.#unreadBytes + this.#creditBytes > this.#connectionBytes) throw windowExceeded();
     if (this.#creditBytes * 2 >= this.#connectionBytes) this.#returnCredit();
   }
 
-  /** The same for the stream's window. */
+  /** Counts received DATA for a stream. Returns whether it fits the stream window. */
   takeFor(stream: Http2Stream, bytes: number): boolean {
     stream.unreadBytes += bytes;
     return stream.unreadBytes + stream.creditBytes <= Math.max(this.#streamBytes, defaultWindowBytes);
   }
 
-  /** DATA is consumed. */
+  /** Counts consumed DATA towards the connection's next WINDOW_UPDATE. */
   give(bytes: number): void {
     this.#unreadBytes -= bytes;
     this.#creditBytes += bytes;
@@ -59,7 +56,7 @@ export class ReceiveWindow {
     this.#creditBytes = 0;
   }
 
-  /** DATA of a stream is consumed: all of it if the stream has ended before that is reported. */
+  /** Counts consumed DATA of a stream. Has no effect after the stream has closed, which returns all its credit. */
   giveFor(stream: Http2Stream, bytes: number): void {
     const consumed = Math.min(bytes, stream.unreadBytes);
     if (consumed === 0) return;
@@ -73,7 +70,7 @@ export class ReceiveWindow {
   }
 }
 
-/** DATA beyond the connection's window has come. */
-export function tooMuch(): Http2Fault {
-  return new Http2Fault(ErrorCode.flowControlError, "More DATA than the window allows");
+/** The error for DATA that exceeds the connection window. */
+export function windowExceeded(): Http2Fault {
+  return new Http2Fault(ErrorCode.flowControlError, "DATA exceeds the connection's flow-control window");
 }

@@ -2,9 +2,9 @@ import { defaultWindowBytes, ErrorCode, Http2Fault, max31 } from "./frames.ts";
 import type { Http2Sender } from "./http2-sender.ts";
 import type { Http2Stream } from "./http2-stream.ts";
 
-/** How much DATA the peer takes: at first what its SETTINGS say, and more by each WINDOW_UPDATE. */
+/** Outbound flow control: applies the peer's SETTINGS_INITIAL_WINDOW_SIZE and WINDOW_UPDATE frames. */
 export class SendWindow {
-  /** Window of new streams. */
+  /** Initial window of new streams, in bytes. */
   firstBytes: number = defaultWindowBytes;
   readonly #sender: Http2Sender;
 
@@ -12,18 +12,18 @@ export class SendWindow {
     this.#sender = sender;
   }
 
-  /** The peer takes more on the stream, or on all together if there is none. Returns what is wrong with that. */
+  /** Applies a WINDOW_UPDATE to a stream, or to the connection if `stream` is undefined. Returns any violation. */
   add(stream: Http2Stream | undefined, more: number): Http2Fault | undefined {
-    if (more === 0) return new Http2Fault(ErrorCode.protocolError, "WINDOW_UPDATE of 0");
+    if (more === 0) return new Http2Fault(ErrorCode.protocolError, "WINDOW_UPDATE with an increment of 0");
     if (stream !== undefined) return this.#addFor(stream, more);
     const { queue } = this.#sender;
     queue.connectionWindow += more;
-    if (queue.connectionWindow > max31) return tooWide();
+    if (queue.connectionWindow > max31) return windowOverflow();
     this.#sender.onWindow();
     return undefined;
   }
 
-  /** Changes the window of new streams, and by the same those of open ones (RFC 9113, section 6.9.2). They can become negative. */
+  /** Sets the initial window and adjusts open streams, whose windows may become negative (RFC 9113, 6.9.2). */
   change(firstBytes: number, open: readonly Http2Stream[]): void {
     const more = firstBytes - this.firstBytes;
     this.firstBytes = firstBytes;
@@ -35,7 +35,7 @@ export class SendWindow {
 
   #addFor(stream: Http2Stream, more: number): Http2Fault | undefined {
     stream.sendWindow += more;
-    if (stream.sendWindow > max31) return tooWide();
+    if (stream.sendWindow > max31) return windowOverflow();
     if (stream.unsent === undefined) return undefined;
     this.#sender.queue.onWindow(stream);
     this.#sender.onWindow();
@@ -43,6 +43,6 @@ export class SendWindow {
   }
 }
 
-function tooWide(): Http2Fault {
-  return new Http2Fault(ErrorCode.flowControlError, "Window above 2^31 - 1");
+function windowOverflow(): Http2Fault {
+  return new Http2Fault(ErrorCode.flowControlError, "Flow-control window exceeds 2^31 - 1");
 }

@@ -7,7 +7,7 @@ import {
 } from "@pipit/connection/unstable";
 import { type ByteStream, RpcError, type ServeOptions } from "@pipit/core";
 import { ErrorCode, type Http2Fault } from "./frames.ts";
-import type { RequestHead } from "./headers.ts";
+import type { RequestHeaders } from "./headers.ts";
 import type { Http2Host, Http2SessionOptions } from "./http2-session.ts";
 import type { Http2Stream } from "./http2-stream.ts";
 import { Http2ServerSession, type RequestAcceptor } from "./server-session.ts";
@@ -38,7 +38,7 @@ export abstract class Http2ServerConnection
     this.checkStall();
   }
 
-  abstract onRequest(stream: Http2Stream, head: RequestHead, hasBody: boolean): void;
+  abstract onRequest(stream: Http2Stream, headers: RequestHeaders, hasBody: boolean): void;
 
   get openCalls(): number {
     return this.session.openStreams;

@@ -1,55 +1,55 @@
-import { ErrorCode, Flag, frameHeadBytes, FrameType, Http2Fault, max31, preface } from "./frames.ts";
-import { readRequestHead, readTrailers, type RequestHead } from "./headers.ts";
+import { ErrorCode, Flag, frameHeaderBytes, FrameType, Http2Fault, max31, preface } from "./frames.ts";
+import { readRequestHeaders, readTrailers, type RequestHeaders } from "./headers.ts";
 import { Http2Session, type Http2SessionOptions, protocolError } from "./http2-session.ts";
 import type { Http2Stream, StreamHandler } from "./http2-stream.ts";
-import { UsualBlock } from "./usual-block.ts";
+import { LastBlockCache } from "./usual-block.ts";
 import { Setting } from "./settings.ts";
 
-/** Resets that a peer may send each second, whatever else it does. */
+/** Resets per second that are always allowed, as part of the rapid reset protection (CVE-2023-44487). */
 const resetsPerSecond = 100;
 
-/** Streams that we ended before the peer did, whose late frames are expected. Those before the oldest of them are forgiven, too. */
-const mostCutStreams = 1024;
+/** Most streams tracked that the server closed first, whose late frames are tolerated. So are those of older ids. */
+const maxClosedEarly = 1024;
 
-/** Takes the requests of a connection. */
+/** Receives the requests of a connection. */
 export interface RequestAcceptor {
   /**
-   * A request has come; `hasBody`: DATA or trailers follow. Set `stream.handler` before this returns. End each stream, also one that the
-   * client has reset: until then it counts as one of the client's streams, so that nobody can start work without end by resetting it.
+   * Receives a request; `hasBody`: DATA or trailers follow. Set `stream.handler` before returning. Always end the
+   * stream, even after a reset: it counts towards `maxStreams` until then, so that resets cannot start unbounded work.
    */
-  onRequest(stream: Http2Stream, head: RequestHead, hasBody: boolean): void;
-  /** No stream is open any more. */
+  onRequest(stream: Http2Stream, headers: RequestHeaders, hasBody: boolean): void;
+  /** The last handler has ended its stream. */
   onIdle(): void;
-  /** The client has answered a ping. */
+  /** The client has acknowledged a ping. */
   onPong(data: Uint8Array): void;
 }
 
-/** The server's end of a connection. */
+/** The server side of an HTTP/2 connection, without I/O. */
 export class Http2ServerSession extends Http2Session {
-  /** Streams taken so far that broke no rule. */
+  /** Number of streams accepted so far. */
   takenCount = 0;
-  /** Whether later streams are refused: we have said so. */
+  /** Whether the final GOAWAY has been sent, so that new streams are refused. */
   isFinal = false;
   readonly #acceptor: RequestAcceptor;
   #prefaceRead = 0;
   #lastId = 0;
   /** Streams whose handler has not ended, though the client may have reset them. */
   #busyCount = 0;
-  /** Those that it has reset. Made for the first one, as the next set is. */
+  /** Reset streams whose handler has not ended. Created on first use. */
   #abandoned: Set<Http2Stream> | undefined = undefined;
   #resetCount = 0;
   #endedCount = 0;
   #firstResetAtMs = 0;
-  #cut: Set<number> | undefined = undefined;
-  #forgivenId = 0;
-  readonly #usualHead: UsualBlock<RequestHead>;
+  #closedEarly: Set<number> | undefined = undefined;
+  #toleratedId = 0;
+  readonly #lastHeaders: LastBlockCache<RequestHeaders>;
 
   constructor(options: Http2SessionOptions, acceptor: RequestAcceptor) {
     super(options, "server");
     this.#acceptor = acceptor;
-    this.#usualHead = new UsualBlock(this.decoder, readRequestHead, isUsual);
+    this.#lastHeaders = new LastBlockCache(this.decoder, readRequestHeaders, suitsFastPath);
     const { maxStreams, streamWindowBytes, maxFrameBytes, maxHeaderListBytes } = options.limits;
-    this.writeHello([
+    this.writeInitialSettings([
       [Setting.maxConcurrentStreams, maxStreams],
       [Setting.initialWindowSize, streamWindowBytes],
       [Setting.maxFrameSize, maxFrameBytes],
@@ -57,7 +57,7 @@ export class Http2ServerSession extends Http2Session {
     ]);
   }
 
-  /** Handlers that have not ended. */
+  /** Number of streams whose handler has not ended. */
   get busyCount(): number {
     return this.#busyCount;
   }
@@ -66,18 +66,18 @@ export class Http2ServerSession extends Http2Session {
     let pos = 0;
     for (; this.#prefaceRead < preface.length && pos < chunk.length; pos++) {
       if (chunk[pos] === preface.charCodeAt(this.#prefaceRead++)) continue;
-      this.fail(protocolError("The client does not speak HTTP/2"));
+      this.fail(protocolError("Invalid HTTP/2 connection preface"));
       return;
     }
     if (pos < chunk.length) super.receive(pos === 0 ? chunk : chunk.subarray(pos), nowMs);
   }
 
-  /** Tells the client to open no more streams. Those that it has opened meanwhile are still taken, until {@link finishGoAway}. */
+  /** Sends the first GOAWAY of a graceful shutdown. Streams are still accepted until {@link finishGoAway}. */
   goAway(): void {
     this.sender.writeGoAway(max31, ErrorCode.noError);
   }
 
-  /** Says which streams were taken. All later ones are refused, and can go elsewhere. */
+  /** Sends the final GOAWAY with the last accepted stream id. Later streams are refused, and can be retried. */
   finishGoAway(): void {
     if (this.isFinal) return;
     this.isFinal = true;
@@ -88,33 +88,33 @@ export class Http2ServerSession extends Http2Session {
     return this.#lastId;
   }
 
-  /** HEADERS, and a body of one frame. */
+  /** Fast path for a complete request: HEADERS and one DATA frame. */
   protected override readWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number {
-    const body = pos + frameHeadBytes + (view.getUint32(pos) >>> 8);
-    if (body + frameHeadBytes > end) return pos;
-    const bodyHead = view.getUint32(body);
-    const start = body + frameHeadBytes;
-    const next = start + (bodyHead >>> 8);
-    if ((bodyHead & 0xff) !== FrameType.data || next > end) return pos;
-    const id = view.getInt32(pos + 5); // below 0 with the reserved bit, which is for the slow way to ignore
+    const body = pos + frameHeaderBytes + (view.getUint32(pos) >>> 8);
+    if (body + frameHeaderBytes > end) return pos;
+    const dataHeader = view.getUint32(body);
+    const start = body + frameHeaderBytes;
+    const next = start + (dataHeader >>> 8);
+    if ((dataHeader & 0xff) !== FrameType.data || next > end) return pos;
+    const id = view.getInt32(pos + 5); // negative if the reserved bit is set, which selects the slow path
     if (bytes[pos + 4] !== Flag.endHeaders || bytes[body + 4] !== Flag.endStream || view.getInt32(body + 5) !== id) {
       return pos;
     }
-    if (id <= this.#lastId || id % 2 === 0 || !this.#hasRoom()) return pos;
-    const head = this.#usualHead.find(bytes, pos + frameHeadBytes, body);
-    if (head === undefined) return pos;
+    if (id <= this.#lastId || id % 2 === 0 || !this.#hasCapacity()) return pos;
+    const headers = this.#lastHeaders.find(bytes, pos + frameHeaderBytes, body);
+    if (headers === undefined) return pos;
     this.#lastId = id;
     this.countContent(2);
     this.window.pass(next - start);
     const stream = this.#take(id);
     stream.remoteEnded = true;
-    this.#acceptor.onRequest(stream, head, true);
-    if (!stream.closed) tellBody(stream.handler, bytes, start, next);
+    this.#acceptor.onRequest(stream, headers, true);
+    if (!stream.closed) deliverBody(stream.handler, bytes, start, next);
     return next;
   }
 
-  /** Whether another request is taken. */
-  #hasRoom(): boolean {
+  /** Whether another stream can be accepted. */
+  #hasCapacity(): boolean {
     return this.#busyCount < this.limits.maxStreams && !this.unfinished && !this.isFinal;
   }
 
@@ -126,44 +126,43 @@ export class Http2ServerSession extends Http2Session {
   }
 
   protected override onHeaderBlock(id: number, bytes: Uint8Array, start: number, end: number, isEnd: boolean): void {
-    if (id % 2 === 0) throw protocolError(`A client opened stream ${id}, which is even`);
+    if (id % 2 === 0) throw protocolError(`The client opened a stream with the even id ${id}`);
     if (id <= this.#lastId) return this.#onTrailers(id, bytes, start, end, isEnd);
     this.#lastId = id;
-    const head = this.decoder.decode(bytes, start, end, readRequestHead);
-    if (head.problem !== undefined || (isEnd && head.contentLength > 0)) {
+    const headers = this.decoder.decode(bytes, start, end, readRequestHeaders);
+    if (headers.problem !== undefined || (isEnd && headers.contentLength > 0)) {
       return this.#refuse(id, ErrorCode.protocolError, isEnd);
     }
-    if (!this.#hasRoom()) return this.#refuse(id, ErrorCode.refusedStream, isEnd);
+    if (!this.#hasCapacity()) return this.#refuse(id, ErrorCode.refusedStream, isEnd);
     const stream = this.#take(id);
-    if (head.contentLength >= 0) stream.promisedBytes = head.contentLength;
+    if (headers.contentLength >= 0) stream.expectedBytes = headers.contentLength;
     stream.remoteEnded = isEnd;
-    this.#acceptor.onRequest(stream, head, !isEnd);
+    this.#acceptor.onRequest(stream, headers, !isEnd);
   }
 
   #onTrailers(id: number, bytes: Uint8Array, start: number, end: number, isEnd: boolean): void {
     const trailers = this.decoder.decode(bytes, start, end, readTrailers);
     const stream = this.streams.get(id);
     if (stream === undefined) return this.onLateFrame(FrameType.headers, id, isEnd);
-    if (stream.remoteEnded) return this.failStream(stream, ErrorCode.streamClosed, "HEADERS after the end");
+    if (stream.remoteEnded) return this.failStream(stream, ErrorCode.streamClosed, "HEADERS after END_STREAM");
     if (!isEnd || trailers.problem !== undefined) {
-      return this.failStream(stream, ErrorCode.protocolError, trailers.problem ?? "HEADERS inside the body");
+      return this.failStream(stream, ErrorCode.protocolError, trailers.problem ?? "Trailers without END_STREAM");
     }
     this.endRemote(stream, trailers);
   }
 
   protected override onLateFrame(type: number, id: number, endsStream: boolean): void {
     if (id > this.#lastId || id % 2 === 0) throw protocolError(`Frame on stream ${id}, which is not open`);
-    const isExpected = id <= this.#forgivenId || this.#cut?.has(id) === true;
-    if (endsStream) this.#cut?.delete(id);
+    const isExpected = id <= this.#toleratedId || this.#closedEarly?.has(id) === true;
+    if (endsStream) this.#closedEarly?.delete(id);
     if (!isExpected || type !== FrameType.data) this.flood.countControl(this.receivedAtMs);
     if (isExpected || type === FrameType.rstStream || type === FrameType.windowUpdate) return;
-    if (type === FrameType.headers)
-      throw new Http2Fault(ErrorCode.streamClosed, `HEADERS on stream ${id}, which has ended`);
+    if (type === FrameType.headers) throw new Http2Fault(ErrorCode.streamClosed, `HEADERS on closed stream ${id}`);
     this.sender.writeReset(id, ErrorCode.streamClosed);
   }
 
   protected override onHalfEnded(stream: Http2Stream): void {
-    // The response is complete, and nobody reads the rest of the request.
+    // The response is complete, so the rest of the request is not needed.
     if (stream.localEnded) this.reset(stream, ErrorCode.noError);
   }
 
@@ -171,11 +170,11 @@ export class Http2ServerSession extends Http2Session {
     stream.remoteEnded = true;
     if (this.#resetCount++ === 0) this.#firstResetAtMs = this.receivedAtMs;
     const seconds = Math.floor((this.receivedAtMs - this.#firstResetAtMs) / 1000);
-    const most = this.limits.maxResets + this.#endedCount + seconds * resetsPerSecond;
-    if (this.#resetCount <= most) return;
+    const maxResets = this.limits.maxResets + this.#endedCount + seconds * resetsPerSecond;
+    if (this.#resetCount <= maxResets) return;
     throw new Http2Fault(
       ErrorCode.enhanceYourCalm,
-      `${this.#resetCount} streams reset, ${this.#endedCount} ended well`,
+      `Too many RST_STREAM frames: ${this.#resetCount} streams reset, ${this.#endedCount} completed`,
     );
   }
 
@@ -191,7 +190,7 @@ export class Http2ServerSession extends Http2Session {
   }
 
   protected override onGoAway(): void {
-    // The client opens no more streams, which we see anyway.
+    // Nothing to do: the server opens no streams.
   }
 
   protected override onPong(data: Uint8Array): void {
@@ -199,19 +198,19 @@ export class Http2ServerSession extends Http2Session {
   }
 
   protected override onExtension(): void {
-    // Clients have none that we know.
+    // No extension frames are defined for clients.
   }
 
   protected override onSettings(): void {
-    // What matters to a server is handled by the session.
+    // The base class applies all settings that matter to a server.
   }
 
   protected override onSettingsRead(): void {
-    // They hold from the beginning.
+    // The server's settings apply from the start.
   }
 
   protected override onFirstSettings(): void {
-    // Requests follow.
+    // Nothing to do until requests arrive.
   }
 
   #leave(): void {
@@ -226,22 +225,22 @@ export class Http2ServerSession extends Http2Session {
   }
 
   #remember(id: number): void {
-    const cut = (this.#cut ??= new Set());
-    cut.add(id);
-    if (cut.size <= mostCutStreams) return;
-    const [oldest = 0] = cut;
-    cut.delete(oldest);
-    this.#forgivenId = Math.max(this.#forgivenId, oldest);
+    const closedEarly = (this.#closedEarly ??= new Set());
+    closedEarly.add(id);
+    if (closedEarly.size <= maxClosedEarly) return;
+    const [oldest = 0] = closedEarly;
+    closedEarly.delete(oldest);
+    this.#toleratedId = Math.max(this.#toleratedId, oldest);
   }
 }
 
-/** A body of a promised length is checked frame by frame. */
-function isUsual({ problem, contentLength }: RequestHead): boolean {
+/** Whether a request may take the fast path. A body with `content-length` is validated frame by frame. */
+function suitsFastPath({ problem, contentLength }: RequestHeaders): boolean {
   return problem === undefined && contentLength < 0;
 }
 
-/** Tells of a body that has come at once. */
-function tellBody(handler: StreamHandler | undefined, bytes: Uint8Array, start: number, end: number): void {
+/** Passes a body that arrived in one read to its handler. */
+function deliverBody(handler: StreamHandler | undefined, bytes: Uint8Array, start: number, end: number): void {
   if (handler?.takeBody?.(bytes, start, end) === true) return;
   if (end > start) handler?.onData(bytes, start, end, true);
   handler?.onEnd(undefined);

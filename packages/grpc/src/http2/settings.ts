@@ -3,15 +3,15 @@ import {
   defaultMaxFrameBytes,
   ErrorCode,
   FrameType,
-  frameHeadBytes,
+  frameHeaderBytes,
   Http2Fault,
   max31,
-  putFrameHead,
+  putFrameHeader,
   u16,
   u32,
 } from "./frames.ts";
 
-/** Names of settings (RFC 9113, section 6.5.2). */
+/** Identifiers of settings (RFC 9113, section 6.5.2). */
 export const Setting = {
   headerTableSize: 1,
   enablePush: 2,
@@ -22,13 +22,13 @@ export const Setting = {
 } as const;
 
 const settingBytes = 6;
-const mostFrameBytes = 0xffffff;
+const maxFrameSizeLimit = 0xffffff;
 
 export function writeSettings(writer: Writer, settings: readonly (readonly [name: number, value: number])[]): void {
   const length = settings.length * settingBytes;
-  writer.reserve(frameHeadBytes + length);
-  putFrameHead(writer.view, writer.pos, length, FrameType.settings, 0, 0);
-  writer.pos += frameHeadBytes;
+  writer.reserve(frameHeaderBytes + length);
+  putFrameHeader(writer.view, writer.pos, length, FrameType.settings, 0, 0);
+  writer.pos += frameHeaderBytes;
   for (const [name, value] of settings) {
     writer.view.setUint16(writer.pos, name);
     writer.view.setUint32(writer.pos + 2, value);
@@ -36,14 +36,14 @@ export function writeSettings(writer: Writer, settings: readonly (readonly [name
   }
 }
 
-/** Calls `apply` for each setting. @throws Http2Fault for one with a wrong value */
+/** Calls `apply` for each setting of a SETTINGS payload. @throws Http2Fault for an invalid length or value */
 export function readSettings(
   bytes: Uint8Array,
   start: number,
   end: number,
   apply: (name: number, value: number) => void,
 ): void {
-  if ((end - start) % settingBytes !== 0) throw new Http2Fault(ErrorCode.frameSizeError, "SETTINGS of a broken length");
+  if ((end - start) % settingBytes !== 0) throw new Http2Fault(ErrorCode.frameSizeError, "Invalid SETTINGS length");
   for (let pos = start; pos < end; pos += settingBytes) {
     const name = u16(bytes, pos);
     const value = u32(bytes, pos + 2);
@@ -57,11 +57,11 @@ function assertValue(name: number, value: number): void {
   if (name === Setting.initialWindowSize && value > max31) {
     throw wrong("INITIAL_WINDOW_SIZE", value, ErrorCode.flowControlError);
   }
-  if (name === Setting.maxFrameSize && (value < defaultMaxFrameBytes || value > mostFrameBytes)) {
+  if (name === Setting.maxFrameSize && (value < defaultMaxFrameBytes || value > maxFrameSizeLimit)) {
     throw wrong("MAX_FRAME_SIZE", value);
   }
 }
 
 function wrong(name: string, value: number, code: number = ErrorCode.protocolError): Http2Fault {
-  return new Http2Fault(code, `Setting ${name} of ${value}`);
+  return new Http2Fault(code, `Invalid value ${value} for SETTINGS_${name}`);
 }

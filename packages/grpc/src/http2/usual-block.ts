@@ -1,19 +1,19 @@
-import type { HpackDecoder, Interpret, Remembered } from "./hpack-decoder.ts";
+import type { HpackDecoder, Interpret, CachedBlock } from "./hpack-decoder.ts";
 
-/** The last header block of a kind: the next one is mostly the same, and its meaning is then known without a search. */
-export class UsualBlock<T> {
+/** Caches the last header block of one kind. The next block is usually identical, and then needs no search. */
+export class LastBlockCache<T> {
   readonly #decoder: HpackDecoder;
   readonly #interpret: Interpret<T>;
-  readonly #isUsual: (meaning: T) => boolean;
-  #last: Remembered<T> | undefined = undefined;
+  readonly #suitsFastPath: (result: T) => boolean;
+  #last: CachedBlock<T> | undefined = undefined;
 
-  constructor(decoder: HpackDecoder, interpret: Interpret<T>, isUsual: (meaning: T) => boolean) {
+  constructor(decoder: HpackDecoder, interpret: Interpret<T>, suitsFastPath: (result: T) => boolean) {
     this.#decoder = decoder;
     this.#interpret = interpret;
-    this.#isUsual = isUsual;
+    this.#suitsFastPath = suitsFastPath;
   }
 
-  /** What `bytes[start … end)` means; undefined if no equal block has come before, or if it is not usual. */
+  /** The cached result for `bytes[start … end)`; undefined if there is none, or it does not suit the fast path. */
   find(bytes: Uint8Array, start: number, end: number): T | undefined {
     const last = this.#last;
     return last !== undefined && this.#decoder.isSame(last, bytes, start, end)
@@ -23,7 +23,7 @@ export class UsualBlock<T> {
 
   #search(bytes: Uint8Array, start: number, end: number): T | undefined {
     const known = this.#decoder.recall(bytes, start, end, this.#interpret);
-    if (known === undefined || !this.#isUsual(known.result)) return undefined;
+    if (known === undefined || !this.#suitsFastPath(known.result)) return undefined;
     this.#last = known;
     return known.result;
   }

@@ -1,29 +1,29 @@
 import type { RpcError } from "@pipit/core";
-import { fieldOf } from "../http2/headers.ts";
+import { fieldOf } from "./header-fields.ts";
 
 /**
- * Unpacks a message without blocking the event loop, and calls `done` once, later.
+ * Decompresses a message without blocking the event loop. Calls `done` once, asynchronously.
  *
- * @param encoding how it is packed, by `grpc-encoding`; undefined if the peer has not said
- * @param maxBytes longest result. Nothing longer is ever allocated
+ * @param encoding the peer's `grpc-encoding`; undefined if absent
+ * @param maxBytes the size limit of the result. No more than this is allocated
  */
-export type Unpack = (
+export type Decompress = (
   encoding: string | undefined,
-  packed: Uint8Array,
+  compressed: Uint8Array,
   maxBytes: number,
   done: (result: Uint8Array | RpcError) => void,
 ) => void;
 
-/** Packs a message by gzip without blocking the event loop, and calls `done` once, later; with undefined if that failed. */
-export type Pack = (message: Uint8Array, done: (packed: Uint8Array | undefined) => void) => void;
+/** Compresses a message with gzip, off the event loop. Calls `done` once, later, with undefined on failure. */
+export type Compress = (message: Uint8Array, done: (compressed: Uint8Array | undefined) => void) => void;
 
-/** How we pack messages. */
-export const packedBy = "gzip";
+/** The `grpc-encoding` of messages that Pipit compresses. */
+export const sentEncoding = "gzip";
 
-/** Whether a peer reads messages that are {@link packedBy} gzip, by the fields of its head. */
-export function readsPacked(fields: readonly string[]): boolean {
-  return fieldOf(fields, "grpc-accept-encoding")?.split(/ *, */).includes(packedBy) === true;
+/** Whether the peer's headers list gzip in `grpc-accept-encoding`. */
+export function acceptsGzip(fields: readonly string[]): boolean {
+  return fieldOf(fields, "grpc-accept-encoding")?.split(/ *, */).includes(sentEncoding) === true;
 }
 
-/** What {@link Unpack} must know, for `grpc-accept-encoding`. */
+/** The value of `grpc-accept-encoding`: the encodings that {@link Decompress} must support. */
 export const acceptedEncodings = "identity,deflate,gzip";

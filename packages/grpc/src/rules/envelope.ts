@@ -1,29 +1,29 @@
 import { FrameAssembler, type FrameLayout } from "@pipit/connection/unstable";
 import { RpcError } from "@pipit/core";
 
-/** Before each message: whether it is compressed (0 or 1), and its length in 4 bytes. */
-export const messageHeadBytes = 5;
+/** Size of gRPC's message prefix: the compressed flag (0 or 1), and a 4-byte big-endian length. */
+export const messagePrefixBytes = 5;
 
-/** Receives whole messages. */
+/** Receives complete gRPC messages. */
 export interface MessageSink {
-  /** Longest message, in bytes. */
+  /** Largest accepted message, in bytes. */
   readonly maxMessageBytes: number;
-  /** Whether to go on: a message may have ended the call. */
+  /** Whether to continue reading. A message may have ended the call. */
   readonly isReading: boolean;
-  /** A message is `bytes[start … end)`, valid only until this returns. */
+  /** Receives the message `bytes[start … end)`, which is valid only during the call. */
   onMessage(bytes: Uint8Array, start: number, end: number, isCompressed: boolean): void;
 }
 
 /** A partly received message. */
 export type PartialMessage = FrameAssembler<MessageSink>;
 
-const layout: FrameLayout<MessageSink> = { headerBytes: messageHeadBytes, frameBytes, readFrames };
+const layout: FrameLayout<MessageSink> = { headerBytes: messagePrefixBytes, frameBytes, readFrames };
 
 /**
- * Cuts a body into messages: passes on the whole ones in `bytes[start … end)`, and returns the last one if it has come only in part. Give that
- * back with the next bytes.
+ * Splits `bytes[start … end)` into length-prefixed messages and passes them to the sink. Returns a partly received last
+ * message; pass it back as `partial` with the next bytes.
  *
- * @throws RpcError for a message that is too long, or whose head is malformed
+ * @throws RpcError if a message is too long or its prefix is malformed
  */
 export function readMessages(
   partial: PartialMessage | undefined,
@@ -44,9 +44,9 @@ export function readMessages(
 function readFrames(bytes: Uint8Array, start: number, end: number, sink: MessageSink): number {
   let pos = start;
   while (pos < end && sink.isReading) {
-    const next = end - pos < messageHeadBytes ? end + 1 : pos + frameBytes(bytes, pos, sink);
+    const next = end - pos < messagePrefixBytes ? end + 1 : pos + frameBytes(bytes, pos, sink);
     if (next > end) return pos;
-    sink.onMessage(bytes, pos + messageHeadBytes, next, bytes[pos] === 1);
+    sink.onMessage(bytes, pos + messagePrefixBytes, next, bytes[pos] === 1);
     pos = next;
   }
   return end;
@@ -55,10 +55,10 @@ function readFrames(bytes: Uint8Array, start: number, end: number, sink: Message
 /** Validates the prefix at `pos`, and returns the size of the message with its prefix. */
 function frameBytes(bytes: Uint8Array, pos: number, { maxMessageBytes }: MessageSink): number {
   const flag = bytes[pos] as number;
-  if (flag > 1) throw new RpcError("internal", `Message with the unknown flag ${flag}`);
+  if (flag > 1) throw new RpcError("internal", `Invalid compressed flag ${flag} in a gRPC message prefix`);
   const high = ((bytes[pos + 1] as number) << 24) | ((bytes[pos + 2] as number) << 16);
   const length = (high | ((bytes[pos + 3] as number) << 8) | (bytes[pos + 4] as number)) >>> 0;
-  if (length <= maxMessageBytes) return messageHeadBytes + length;
+  if (length <= maxMessageBytes) return messagePrefixBytes + length;
   throw new RpcError(
     "resource_exhausted",
     `Message of ${length} bytes: at most ${maxMessageBytes} are accepted (limits.maxMessageBytes)`,

@@ -1,18 +1,20 @@
 import { assertMetadataSize } from "@pipit/connection/unstable";
 import { Metadata, RpcError } from "@pipit/core";
 
-/** Names that HTTP/2, gRPC and we ourselves use, and that are no metadata. */
-const reserved =
-  /^(?::|grpc-|pipit-)|^(?:content-type|te|host|accept-encoding|content-length|user-agent|connection|proxy-connection|keep-alive|transfer-encoding|upgrade)$/;
+/** Header names that HTTP/2, gRPC and Pipit reserve, and that cannot be used for metadata. */
+const reserved = new RegExp(
+  "^(?::|grpc-|pipit-)|^(?:content-type|te|host|accept-encoding|content-length|user-agent|" +
+    "connection|proxy-connection|keep-alive|transfer-encoding|upgrade)$",
+);
 
-/** Tells how Dubbo spells the names of the others. `@pipit/dubbo` sends it with metadata, but it is none for those who get it. */
+/** Triple's header for the capitalization of other names. `@pipit/dubbo` sends it as metadata; receivers hide it. */
 const spellings = "tri-header-convert";
 
-/** What a header value may have. */
+/** The characters allowed in ASCII metadata values. */
 const printable = /^[\x20-\x7e]*$/;
 
 /**
- * Metadata as header fields: names and values by turns. Names that end in `-bin` have bytes, sent as base64; all others printable ASCII.
+ * Converts metadata to alternating header names and values. `-bin` values become base64; others must be ASCII.
  *
  * @throws RpcError `invalid_argument` for metadata that gRPC cannot carry
  */
@@ -21,11 +23,11 @@ export function metadataToFields(metadata: Metadata | undefined): string[] {
   if (metadata === undefined) return fields;
   assertMetadataSize(metadata);
   for (const [name, value] of metadata) {
-    if (reserved.test(name)) throw refused(name, "gRPC and HTTP use this name themselves");
+    if (reserved.test(name)) throw refused(name, "the name is reserved by gRPC or HTTP");
     if (name.endsWith("-bin")) fields.push(name, toBase64(value));
-    else if (typeof value !== "string") throw refused(name, "bytes need a name that ends in -bin");
+    else if (typeof value !== "string") throw refused(name, "a binary value needs a name that ends in -bin");
     else if (!printable.test(value)) throw refused(name, "text beyond printable ASCII needs a name that ends in -bin");
-    else fields.push(name, value.trim()); // HTTP/2 allows no spaces around a value, and Node drops such fields
+    else fields.push(name, value.trim()); // HTTP/2 forbids surrounding spaces, and Node drops such fields
   }
   return fields;
 }
@@ -35,21 +37,21 @@ export function isSendable(name: string, value: string): boolean {
   return !reserved.test(name) && (name.endsWith("-bin") || printable.test(value));
 }
 
-/** Metadata among header fields; undefined if there is none. */
+/** Extracts the metadata from header fields; undefined if there is none. */
 export function fieldsToMetadata(fields: readonly string[]): Metadata | undefined {
   let metadata: Metadata | undefined;
   for (let i = 0; i < fields.length; i += 2) {
     const name = fields[i] as string;
     const value = fields[i + 1] as string;
     if (reserved.test(name) || name === spellings || !/^[a-z0-9_.-]{1,128}$/.test(name)) continue;
-    // As grpc-js does. Else a server that passes its metadata on, to a call or in its reply, could not send them.
+    // Dropped, as in grpc-js. Otherwise a server that forwards its metadata would fail to send it.
     if (!printable.test(value)) continue;
     metadata ??= new Metadata();
     if (name.endsWith("-bin")) {
-      // Of several values the first one counts, whether they come in one field or in several.
+      // The first of several values wins, whether they arrive in one field or in several.
       if (!metadata.has(name)) metadata.set(name, fromBase64(value));
     } else {
-      // Several fields of one name are the same as one with all values.
+      // Repeated fields are equivalent to one field with comma-separated values.
       const before = metadata.text(name);
       metadata.set(name, before === undefined ? value : `${before},${value}`);
     }
@@ -57,7 +59,7 @@ export function fieldsToMetadata(fields: readonly string[]): Metadata | undefine
   return metadata;
 }
 
-/** For one call, which may change them. What was read from a header belongs to all calls with an equal one. */
+/** Copies metadata for one call to modify, since calls with identical headers share the parsed metadata. */
 export function ownCopy(metadata: Metadata | undefined): Metadata | undefined {
   return metadata && new Metadata(metadata);
 }
@@ -68,7 +70,7 @@ export function toBase64(value: string | Uint8Array): string {
   return bytes.toString("base64").replace(/=+$/, "");
 }
 
-/** Accepts padded and unpadded base64. Of several values, joined by commas, it takes the first. */
+/** Decodes padded or unpadded base64. Of several comma-separated values, decodes the first. */
 export function fromBase64(text: string): Uint8Array {
   const [first = ""] = text.split(",");
   return new Uint8Array(Buffer.from(first, "base64"));

@@ -1,13 +1,11 @@
-/*
- * Protobuf by hand, for the few messages that gRPC itself has: they are small and seldom, and known before any `.proto`.
- */
+/* Minimal Protobuf encoding for gRPC's own few messages, which are small, rare and need no `.proto` file. */
 
-/** A field with text, bytes or a message. */
+/** Encodes a length-delimited field: a string, bytes or a message. */
 export function delimited(number: number, value: ArrayLike<number>): number[] {
   return [...varint((number << 3) | 2), ...varint(value.length), ...Array.from(value)];
 }
 
-/** A whole number. Negative ones take 10 bytes. */
+/** Encodes an integer as a varint. Negative values take 10 bytes. */
 export function varint(value: number): number[] {
   const bytes: number[] = [];
   if (value < 0) {
@@ -21,18 +19,18 @@ export function varint(value: number): number[] {
   return bytes;
 }
 
-/** The fields of a message that are texts, bytes or messages, up to the first that is malformed. */
+/** Decodes the length-delimited fields of a message, up to the first malformed field. */
 export function fieldsOf(bytes: Uint8Array): [number: number, value: Uint8Array][] {
   return allFields(bytes).filter((field): field is [number, Uint8Array] => typeof field[1] !== "number");
 }
 
-/** The integer in a field; 0 if it is not there. */
+/** Decodes the varint field `number` of a message; 0 if absent. */
 export function integerOf(bytes: Uint8Array, number: number): number {
   const found = allFields(bytes).findLast((field) => field[0] === number && typeof field[1] === "number");
   return (found?.[1] as number | undefined) ?? 0;
 }
 
-/** Numbers of 4 and 8 bytes are left out: none of these messages has some. */
+/** Decodes all fields except fixed32 and fixed64, which none of gRPC's own messages use. */
 function allFields(bytes: Uint8Array): [number: number, value: Uint8Array | number][] {
   const fields: [number, Uint8Array | number][] = [];
   let pos = 0;

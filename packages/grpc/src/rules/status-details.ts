@@ -2,11 +2,11 @@ import { type Code, codeToNumber } from "@pipit/core";
 import { delimited, fieldsOf } from "./plain-fields.ts";
 
 /*
- * `google.rpc.Status`, which carries typed details of an error: { 1: code, 2: message, 3: repeated Any { 1: type_url, 2: value } }. It is
- * written by hand, since every gRPC connection needs it, whatever its messages.
+ * `google.rpc.Status`, which carries typed error details. Encoded by hand, since every connection needs it:
+ * { 1: code, 2: message, 3: repeated Any { 1: type_url, 2: value } }
  */
 
-/** One detail: a message with its type. */
+/** One error detail: an encoded message and its type. */
 export interface StatusDetail {
   /** Full name of the message, such as `google.rpc.BadRequest`. */
   readonly type: string;
@@ -17,7 +17,7 @@ const typeUrlPrefix = "type.googleapis.com/";
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Most details that are read. */
+/** Most details that are decoded from one status. */
 const maxDetails = 32;
 
 export function encodeStatusDetails(code: Code, message: string, details: readonly StatusDetail[]): Uint8Array {
@@ -28,7 +28,7 @@ export function encodeStatusDetails(code: Code, message: string, details: readon
   return Uint8Array.from([0x08, codeToNumber(code), ...delimited(2, encoder.encode(message)), ...any]);
 }
 
-/** The details of an encoded status. What is malformed ends the list: details never make an error worse. */
+/** Decodes the details of a status. Stops at malformed data instead of throwing, so that the error still arrives. */
 export function decodeStatusDetails(bytes: Uint8Array): StatusDetail[] {
   const details: StatusDetail[] = [];
   for (const [number, value] of fieldsOf(bytes)) {

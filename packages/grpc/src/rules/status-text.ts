@@ -1,12 +1,12 @@
-/** What `grpc-message` may have as it is: printable ASCII except `%`. */
+/** Text that `grpc-message` carries unescaped: printable ASCII except `%`. */
 const plain = /^[\x20-\x24\x26-\x7e]*$/;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /**
- * Encodes the text of `grpc-message`: each byte of its UTF-8 that is not printable ASCII, and `%`, becomes `%XX`. So does a space at either end,
- * since Node's HTTP/2 drops fields that have one.
+ * Percent-encodes `grpc-message`: `%` and each UTF-8 byte that is not printable ASCII become `%XX`. So do leading and
+ * trailing spaces, since Node's HTTP/2 drops fields that have them.
  */
 export function encodeStatusText(text: string): string {
   if (plain.test(text)) return text.replaceAll(/^ | $/g, "%20");
@@ -18,7 +18,7 @@ export function encodeStatusText(text: string): string {
   return encoded.replaceAll(/^ | $/g, "%20");
 }
 
-/** Decodes `grpc-message`. Never fails: what is malformed stays as it is. */
+/** Decodes `grpc-message`. Never fails: malformed escapes are left unchanged. */
 export function decodeStatusText(text: string): string {
   if (plain.test(text)) return text;
   const bytes: number[] = [];

@@ -1,12 +1,12 @@
-/** Milliseconds of each unit of `grpc-timeout`. */
+/** Milliseconds per unit of `grpc-timeout`. */
 const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** Longest time that can be said: 8 digits of seconds, of which we use two. */
+/** The largest timeout: 8 digits of seconds, two of them significant. */
 const maxSeconds = 99_000_000;
 
 /**
- * The value of `grpc-timeout` for so many milliseconds, rounded up to two digits. So there are few different ones, and both ends find the
- * whole header block in their memory. The caller keeps the exact time itself. Undefined for Infinity: no deadline.
+ * Formats `grpc-timeout`, rounded up to two significant digits. Few distinct values keep header blocks cacheable on
+ * both sides; the caller enforces the exact deadline itself. Returns undefined for Infinity.
  */
 export function formatTimeout(ms: number): string | undefined {
   if (ms === Number.POSITIVE_INFINITY) return undefined;
@@ -14,19 +14,19 @@ export function formatTimeout(ms: number): string | undefined {
   return `${Math.min(roundUp(ms / 1000), maxSeconds)}S`;
 }
 
-/** The largest time that {@link formatTimeout} rounds up to the same text as `ms`. */
+/** The largest timeout that {@link formatTimeout} formats like `ms`. */
 export function roundTimeout(ms: number): number {
   if (ms === Number.POSITIVE_INFINITY) return ms;
   return ms < 10_000 ? Math.max(roundUp(ms), 1) : roundUp(ms / 1000) * 1000;
 }
 
-/** Reads `grpc-timeout`, in milliseconds; undefined if it is malformed. */
+/** Parses `grpc-timeout` to milliseconds; undefined if it is malformed. */
 export function parseTimeout(text: string): number | undefined {
   const [, digits, unit] = /^(\d{1,8})([HMSmun])$/.exec(text) ?? [];
   return unit === undefined ? undefined : Number(digits) * (unitMs[unit] as number);
 }
 
-/** Rounds up to two digits. */
+/** Rounds up to two significant digits. */
 function roundUp(value: number): number {
   let step = 1;
   while (value > 99 * step) step *= 10;

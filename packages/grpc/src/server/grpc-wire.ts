@@ -1,22 +1,22 @@
 import type { ByteStream, CallAcceptor, ServeOptions, Wire, WireConnection } from "@pipit/core";
 import { beginsAsHttp2, FrameType } from "../http2/frames.ts";
-import { GrpcShare } from "../calls/grpc-share.ts";
+import { TransportContext } from "../calls/grpc-share.ts";
 import { JoinedFormats } from "../formats/joined-formats.ts";
 import { GrpcServerConnection } from "./server-connection.ts";
 
-/** An empty SETTINGS frame, with which every server of HTTP/2 may begin. */
+/** An empty SETTINGS frame, which is a valid server connection preface. */
 const noSettings = Uint8Array.of(0, 0, 0, FrameType.settings, 0, 0, 0, 0, 0);
 
-/** The server's end of gRPC, and of protocols that send their own messages over it. Several can serve the same connection. */
+/** The server side of gRPC and of protocols built on it, such as Triple. Several can share a connection. */
 export class GrpcWire implements Wire {
   readonly protocol: string;
   readonly alpn: readonly string[] = ["h2"];
   readonly greeting: Uint8Array = noSettings;
-  readonly #share: GrpcShare;
+  readonly #context: TransportContext;
 
-  constructor(protocol: string, share: GrpcShare) {
+  constructor(protocol: string, context: TransportContext) {
     this.protocol = protocol;
-    this.#share = share;
+    this.#context = context;
   }
 
   recognises(first: Uint8Array): boolean | undefined {
@@ -24,21 +24,23 @@ export class GrpcWire implements Wire {
   }
 
   prepare(acceptor: CallAcceptor): void {
-    this.#share.formats.prepare?.(acceptor.services?.() ?? []);
+    this.#context.formats.prepare?.(acceptor.services?.() ?? []);
   }
 
   join(others: readonly Wire[]): Wire | undefined {
     const wires = [this, ...others.filter((wire) => wire instanceof GrpcWire)];
     const protocols = new Set(wires.map(({ protocol }) => protocol));
-    // Nothing tells two of the same protocol apart.
+    // Two transports of the same protocol cannot be distinguished.
     if (protocols.size <= others.length) return undefined;
-    const formats = new JoinedFormats(wires.map((wire) => wire.#share.formats));
-    const ageMs = Math.min(...wires.map((wire) => wire.#share.options.maxConnectionAgeMs ?? Number.POSITIVE_INFINITY));
-    const options = { ...this.#share.options, maxConnectionAgeMs: Number.isFinite(ageMs) ? ageMs : undefined };
-    return new GrpcWire([...protocols].join(" and "), new GrpcShare(formats, options));
+    const formats = new JoinedFormats(wires.map((wire) => wire.#context.formats));
+    const ageMs = Math.min(
+      ...wires.map((wire) => wire.#context.options.maxConnectionAgeMs ?? Number.POSITIVE_INFINITY),
+    );
+    const options = { ...this.#context.options, maxConnectionAgeMs: Number.isFinite(ageMs) ? ageMs : undefined };
+    return new GrpcWire([...protocols].join(" and "), new TransportContext(formats, options));
   }
 
   serve(stream: ByteStream, options: ServeOptions): WireConnection {
-    return new GrpcServerConnection(stream, options, this.#share);
+    return new GrpcServerConnection(stream, options, this.#context);
   }
 }

@@ -15,7 +15,7 @@ import { type CallHeaders, decodeWhole, roundTrip } from "@pipit/connection/unst
 import { CodecError, Writer } from "@pipit/codec";
 import { ErrorCode } from "../http2/frames.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";
-import { messageHeadBytes } from "../rules/envelope.ts";
+import { messagePrefixBytes } from "../rules/envelope.ts";
 import { metadataToFields, ownCopy } from "../rules/metadata.ts";
 import { statusToFields } from "../rules/status.ts";
 import { encodeStatusDetails } from "../rules/status-details.ts";
@@ -25,27 +25,27 @@ import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
 import type { MessageIntake, MessageReceiver } from "../calls/message-intake.ts";
 import type { GrpcServerConnection } from "./server-connection.ts";
 import { acceptedFrame } from "../calls/extension-frames.ts";
-import type { MessageShare } from "../calls/message-share.ts";
-import { PackedMessages } from "../calls/compressed-messages.ts";
-import { encodeForLater, writeMessage, writeOnlyMessage } from "../calls/write-message.ts";
+import type { ConnectionContext } from "../calls/message-share.ts";
+import { CompressedMessages } from "../calls/compressed-messages.ts";
+import { encodeForLater, writeEncoded, writeMessage, writeOnlyMessage } from "../calls/write-message.ts";
 
-/** What the head of a request says, found out once for equal ones. */
+/** Parsed request headers, cached for identical header blocks. */
 export interface Route extends FoundMethod {
-  /** Infinity if there is no deadline. */
+  /** The call's timeout in milliseconds; Infinity if there is none. */
   readonly timeoutMs: number;
   readonly encoding: string | undefined;
   readonly fields: CallHeaders;
-  /** Whether the client is one of ours. */
-  readonly isOurs: boolean;
-  /** Whether replies are packed: the method asks for it, and the client can read them. */
-  readonly packs: boolean;
+  /** Whether the client is a Pipit client. */
+  readonly isPipitClient: boolean;
+  /** Whether replies are compressed: the method has `compress`, and the client accepts gzip. */
+  readonly compresses: boolean;
 }
 
 const noBytes = new Uint8Array(0);
 
-/** One call at a server. */
+/** The server side of a gRPC call. */
 export class GrpcServerCall implements IncomingCall, StreamHandler, MessageReceiver {
-  readonly share: MessageShare;
+  readonly context: ConnectionContext;
   readonly isStream: boolean;
   readonly stream: Http2Stream;
   intake: MessageIntake | undefined = undefined;
@@ -53,19 +53,19 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   readonly #route: Route;
   readonly deadlineMs: number;
   handler: IncomingHandler | undefined = undefined;
-  /** Whether the call has not ended. */
+  /** Whether the call is still in progress. */
   open = true;
-  #hasHead = false;
-  /** If there is one, all that is sent after the head goes through it. */
-  #packed: PackedMessages | undefined = undefined;
-  /** The one request, until it is decoded. */
+  #hasSentHeaders = false;
+  /** Set if the call uses compression. Everything after the response headers then goes through it. */
+  #compressed: CompressedMessages | undefined = undefined;
+  /** The request of a call without a request stream, until it is decoded. */
   #request: Uint8Array = noBytes;
   #start = 0;
   #end = 0;
   #hasRequest = false;
 
   constructor(connection: GrpcServerConnection, stream: Http2Stream, route: Route, nowMs: number) {
-    this.share = connection.messages;
+    this.context = connection.messages;
     this.isStream = streamsInput(route.method);
     this.stream = stream;
     this.#connection = connection;
@@ -133,7 +133,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     const bytes = this.#request;
     this.#request = noBytes;
     return decodeWhole(
-      this.share.reader,
+      this.context.reader,
       this.#route.format.request,
       bytes,
       this.#start,
@@ -145,11 +145,11 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
     const { response, errors } = this.#route.format;
     const format = part === "response" ? response : errors.get(part.error)?.format;
-    // Data without a format are not sent.
+    // Error data without a format is not sent.
     return format === undefined ? message : roundTrip(format, message);
   }
 
-  /** Passes the call on to who serves it. */
+  /** Dispatches the call to the server. */
   begin(): void {
     const { serve } = this.#route;
     const { acceptor } = this.#connection;
@@ -168,7 +168,8 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   deliver(bytes: Uint8Array, start: number, end: number, charge: number): void {
     if (!this.open) return;
     if (this.isStream) return this.#deliverItem(bytes, start, end, charge);
-    if (this.#hasRequest) return this.onUnreadable(new RpcError("internal", "More than one request message"));
+    if (this.#hasRequest)
+      return this.onUnreadable(new RpcError("internal", "The client sent more than one request message"));
     this.#hasRequest = true;
     this.#request = bytes;
     this.#start = start;
@@ -178,14 +179,14 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   #deliverItem(bytes: Uint8Array, start: number, end: number, charge: number): void {
     let item: unknown;
     try {
-      item = decodeWhole(this.share.reader, this.#route.format.request, bytes, start, end, "invalid_argument");
+      item = decodeWhole(this.context.reader, this.#route.format.request, bytes, start, end, "invalid_argument");
     } catch (error) {
       return this.onUnreadable(RpcError.from(error));
     }
     this.handler?.onItem(item, charge);
   }
 
-  /** Ends a call whose message cannot be read: cancels the handler, and tells the caller why. */
+  /** Fails a call whose message cannot be read: reports the error to the client, and cancels the handler. */
   onUnreadable(error: RpcError): void {
     if (!this.open) return;
     const { handler } = this;
@@ -199,15 +200,15 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
 
   onData(bytes: Uint8Array, start: number, end: number, isLast = false): void {
     receiveData(this, bytes, start, end);
-    // Usually the request ends with its message, and is handled while its bytes are still there.
+    // Usually the stream ends with its message, which is then decoded before the read buffer is reused.
     if (!isLast) this.#keepRequest();
   }
 
-  /** Takes the usual body: one message. */
+  /** Fast path for a body with exactly one uncompressed message. */
   takeBody(bytes: Uint8Array, start: number, end: number): boolean {
-    if (this.isStream || !isOneMessage(bytes, start, end, this.share.maxMessageBytes)) return false;
+    if (this.isStream || !isOneMessage(bytes, start, end, this.context.maxMessageBytes)) return false;
     this.#request = bytes;
-    this.#start = start + messageHeadBytes;
+    this.#start = start + messagePrefixBytes;
     this.#end = end;
     this.begin();
     if (this.#request !== noBytes) this.#keepRequest();
@@ -229,8 +230,8 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
 
   #onEnd(): void {
     if (!this.open) return;
-    if (this.intake?.isCutShort === true)
-      return this.onUnreadable(new RpcError("internal", "The last message is cut off"));
+    if (this.intake?.isPartial === true)
+      return this.onUnreadable(new RpcError("internal", "The request ended in the middle of a message"));
     if (this.isStream) return this.handler?.onInputEnd();
     if (!this.#hasRequest) return this.onUnreadable(new RpcError("internal", "The call has no request message"));
     this.begin();
@@ -251,8 +252,8 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     // Keeps the request: a one-way or `once` call that is still waiting runs later.
     this.open = false;
     this.intake?.drop();
-    this.share.session.reset(this.stream, ErrorCode.cancel);
-    const code = this.share.session.closed ? "unavailable" : "cancelled";
+    this.context.session.reset(this.stream, ErrorCode.cancel);
+    const code = this.context.session.closed ? "unavailable" : "cancelled";
     handler?.onCancel(new RpcError(code, reason, { handled: "maybe" }));
   }
 
@@ -260,20 +261,20 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     if (this.open) this.handler?.onWritable();
   }
 
-  /** gRPC has no word for it, so only our own clients are told, and wait for it. */
+  /** Notifies a Pipit client that the handler is starting. gRPC itself has no such signal. */
   accept(): void {
-    if (this.open && this.#route.isOurs) {
-      this.share.session.sender.writeExtension(acceptedFrame, this.stream.id, noBytes);
+    if (this.open && this.#route.isPipitClient) {
+      this.context.session.sender.writeExtension(acceptedFrame, this.stream.id, noBytes);
     }
   }
 
   sendMetadata(metadata: Metadata): void {
-    if (this.open && !this.#hasHead) this.#sendHead(metadataToFields(metadata));
+    if (this.open && !this.#hasSentHeaders) this.#sendHeaders(metadataToFields(metadata));
   }
 
   get writable(): boolean {
-    if (this.#packed !== undefined) return this.open && this.#packed.writable;
-    return this.open && this.share.session.sender.isWritable(this.stream);
+    if (this.#compressed !== undefined) return this.open && this.#compressed.writable;
+    return this.open && this.context.session.sender.isWritable(this.stream);
   }
 
   send(item: unknown): void {
@@ -282,73 +283,74 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
 
   reply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
-    // Trailers that cannot be sent are the handler's error, so they come first.
+    // Trailers that cannot be sent are the handler's error, so they are validated before the reply is written.
     const fields = replyFields(trailers, this.retriesLent - retriesReturned);
-    if (fields === noFields && !this.#hasHead && !this.#route.packs) return this.#replyAtOnce(message);
+    if (fields === noFields && !this.#hasSentHeaders && !this.#route.compresses) return this.#replyAtOnce(message);
     this.#write(message);
     this.#endWith(fields);
   }
 
   #replyAtOnce(message: unknown): void {
-    const { okHead, okEnd } = this.#connection;
-    this.#hasHead = true;
-    writeOnlyMessage(this.share, this, okHead, this.#route.format.response, message, okEnd, "internal");
+    const { okHeaders, okTrailers } = this.#connection;
+    this.#hasSentHeaders = true;
+    writeOnlyMessage(this.context, this, okHeaders, this.#route.format.response, message, okTrailers, "internal");
     if (this.open) this.#finish();
   }
 
   end(trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
     const fields = replyFields(trailers, this.retriesLent - retriesReturned);
-    if (!this.#hasHead) this.#sendHead(noFields);
-    // A one-way call has a reply on this wire: an empty message.
-    if (!streamsOutput(this.method)) this.#connection.writeEmpty(this.stream);
+    if (!this.#hasSentHeaders) this.#sendHeaders(noFields);
+    // Over gRPC, a one-way call has an empty message as its reply.
+    if (!streamsOutput(this.method)) writeEncoded(this, noBytes, false, false);
     this.#endWith(fields);
   }
 
   fail(error: RpcError, trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
     const retriesUsed = this.retriesLent - retriesReturned;
-    this.#failWith(error, failureFields(error, trailers, retriesUsed, false, this.#route.isOurs));
+    this.#failWith(error, failureFields(error, trailers, retriesUsed, false, this.#route.isPipitClient));
   }
 
   refuse(error: RpcError): void {
-    if (this.open) this.#failWith(error, failureFields(error, undefined, 0, true, this.#route.isOurs));
+    if (this.open) this.#failWith(error, failureFields(error, undefined, 0, true, this.#route.isPipitClient));
   }
 
   #write(message: unknown): void {
-    if (!this.#hasHead) this.#sendHead(noFields);
+    if (!this.#hasSentHeaders) this.#sendHeaders(noFields);
     const { response } = this.#route.format;
-    if (this.#packed === undefined) writeMessage(this.share, this, response, message, false, "internal");
-    else this.#packed.send(encodeForLater(this.share, response, message, "internal"), false);
+    if (this.#compressed === undefined) writeMessage(this.context, this, response, message, false, "internal");
+    else this.#compressed.send(encodeForLater(this.context, response, message, "internal"), false);
   }
 
-  #sendHead(fields: readonly string[]): void {
-    this.#hasHead = true;
-    const { packs } = this.#route;
-    if (packs) this.#packed = new PackedMessages(this);
-    const head = packs ? this.#connection.packedHead : this.#connection.okHead;
-    this.share.session.sender.sendHeaders(this.stream, head, fields, false);
+  #sendHeaders(fields: readonly string[]): void {
+    this.#hasSentHeaders = true;
+    const { compresses } = this.#route;
+    if (compresses) this.#compressed = new CompressedMessages(this);
+    const headers = compresses ? this.#connection.compressedHeaders : this.#connection.okHeaders;
+    this.context.session.sender.sendHeaders(this.stream, headers, fields, false);
   }
 
   #endWith(fields: readonly string[]): void {
     // A getter of the message may have ended the call.
     if (!this.open) return;
     this.#finish();
-    if (this.#packed === undefined) this.share.session.sender.endBody(this.stream, this.#connection.okEnd, fields);
-    else this.#packed.end(this.#connection.okEnd, fields);
+    if (this.#compressed === undefined)
+      this.context.session.sender.endBody(this.stream, this.#connection.okTrailers, fields);
+    else this.#compressed.end(this.#connection.okTrailers, fields);
   }
 
   #failWith(error: RpcError, fields: readonly string[]): void {
     const status = statusToFields(error.code, error.message, this.#detailsOf(error));
     this.#finish();
-    const { sender } = this.share.session;
-    const { failedEnd } = this.#connection;
-    if (this.#packed !== undefined) this.#packed.end(failedEnd, [...status, ...fields]);
-    else if (this.#hasHead) sender.endBody(this.stream, failedEnd, [...status, ...fields]);
-    else sender.sendHeaders(this.stream, this.#connection.okHead, [...status, ...fields], true);
+    const { sender } = this.context.session;
+    const { errorTrailers } = this.#connection;
+    if (this.#compressed !== undefined) this.#compressed.end(errorTrailers, [...status, ...fields]);
+    else if (this.#hasSentHeaders) sender.endBody(this.stream, errorTrailers, [...status, ...fields]);
+    else sender.sendHeaders(this.stream, this.#connection.okHeaders, [...status, ...fields], true);
   }
 
-  /** A declared error, as gRPC's clients of any language read it. @throws RpcError when its data do not encode */
+  /** Encodes a declared error as `google.rpc.Status` details. @throws RpcError if its data does not encode */
   #detailsOf({ code, message, error, data }: RpcError): Uint8Array | undefined {
     const declared = error === undefined ? undefined : this.#route.format.errors.get(error);
     if (declared === undefined) return undefined;

@@ -2,34 +2,33 @@ import { type ByteStream, type CallAcceptor, type CallSource, RpcError, type Ser
 import { uniform } from "@pipit/core/internal";
 import { probeStatus } from "@pipit/connection/unstable";
 import { ErrorCode } from "../http2/frames.ts";
-import { fieldOf, type RequestHead } from "../http2/headers.ts";
+import type { RequestHeaders } from "../http2/headers.ts";
+import { fieldOf } from "../rules/header-fields.ts";
 import { HeaderBlock } from "../http2/hpack-encoder.ts";
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import { Http2ServerConnection } from "../http2/server-connection.ts";
 import { statusToFields } from "../rules/status.ts";
 import { parseTimeout } from "../rules/timeout.ts";
-import { acceptedEncodings, packedBy, readsPacked } from "../rules/compression.ts";
+import { acceptedEncodings, sentEncoding, acceptsGzip } from "../rules/compression.ts";
 import { failureFields, noFields, noMethodText, readCallFields, userAgent } from "../calls/call-fields.ts";
 import type { Formats, Lookup } from "../formats/formats.ts";
-import type { GrpcShare } from "../calls/grpc-share.ts";
+import type { TransportContext } from "../calls/grpc-share.ts";
 import { findHealth, type HealthSource } from "../services/health.ts";
 import { encodeIdentity, identityFrame } from "../calls/extension-frames.ts";
 import { http2Limits } from "../calls/http2-limits.ts";
-import type { MessageShare } from "../calls/message-share.ts";
+import type { ConnectionContext } from "../calls/message-share.ts";
 import { GrpcServerCall, type Route } from "./server-call.ts";
 
 // Shared by all connections, to keep the memory of idle connections low.
 const okFields = [":status", "200", "content-type", "application/grpc", "grpc-accept-encoding", acceptedEncodings];
-const packedFields = [...okFields, "grpc-encoding", packedBy];
-const okEndFields = ["grpc-status", "0"];
+const compressedFields = [...okFields, "grpc-encoding", sentEncoding];
+const okTrailerFields = ["grpc-status", "0"];
 
 /** The result of routing request headers: either a method, or the complete response. */
 interface Resolution {
   readonly route?: Route;
   readonly answer?: RpcError | HeaderBlock;
 }
-
-const emptyMessage = new Uint8Array(5);
 
 /** How long clients of methods with `needsNotice` may keep calling after draining starts, in milliseconds. */
 const noticeMs = 1_000;
@@ -39,35 +38,35 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
   readonly acceptor: CallAcceptor;
   readonly identity: unknown;
   readonly source: CallSource = { running: 0 };
-  readonly messages: MessageShare;
+  readonly messages: ConnectionContext;
   /** Header blocks that all calls share. */
-  readonly okHead: HeaderBlock = new HeaderBlock(okFields);
-  readonly okEnd: HeaderBlock = new HeaderBlock(okEndFields);
-  readonly failedEnd: HeaderBlock = new HeaderBlock(noFields);
-  #packedHead: HeaderBlock | undefined = undefined;
+  readonly okHeaders: HeaderBlock = new HeaderBlock(okFields);
+  readonly okTrailers: HeaderBlock = new HeaderBlock(okTrailerFields);
+  readonly errorTrailers: HeaderBlock = new HeaderBlock(noFields);
+  #compressedHeaders: HeaderBlock | undefined = undefined;
   #needsNotice = false;
-  readonly #share: GrpcShare;
+  readonly #context: TransportContext;
   readonly #stopAging: (() => void) | undefined;
   #isDraining = false;
   #drainListeners: Set<() => void> | undefined = undefined;
 
-  constructor(stream: ByteStream, options: ServeOptions, share: GrpcShare) {
+  constructor(stream: ByteStream, options: ServeOptions, context: TransportContext) {
     const { clock, limits } = options;
-    super(stream, options, { limits: http2Limits(limits), reader: share.reader });
+    super(stream, options, { limits: http2Limits(limits), reader: context.reader });
     this.acceptor = options.acceptor;
     this.identity = options.caller;
-    this.#share = share;
-    const { maxConnectionAgeMs: ageMs } = share.options;
+    this.#context = context;
+    const { maxConnectionAgeMs: ageMs } = context.options;
     // With jitter, so that clients that connected together do not reconnect together (gRFC A9).
     const jitter = 0.9 + 0.2 * uniform(options.random);
     if (ageMs !== undefined) this.#stopAging = clock.after(ageMs * jitter, () => this.drain(), { background: true });
     this.session.sender.writeExtension(identityFrame, 0, encodeIdentity(options.identity));
-    this.messages = share.messages(this.session, limits);
+    this.messages = context.messages(this.session, limits);
   }
 
   /** The response headers for compressed replies. */
-  get packedHead(): HeaderBlock {
-    return (this.#packedHead ??= new HeaderBlock(packedFields));
+  get compressedHeaders(): HeaderBlock {
+    return (this.#compressedHeaders ??= new HeaderBlock(compressedFields));
   }
 
   override drain(why?: RpcError): void {
@@ -105,24 +104,13 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     });
   }
 
-  /** Writes a message without fields. */
-  writeEmpty(stream: Http2Stream): void {
-    const { sender } = this.session;
-    const frame = sender.beginData();
-    const { writer } = sender;
-    writer.reserve(emptyMessage.length);
-    writer.bytes.set(emptyMessage, writer.pos);
-    writer.pos += emptyMessage.length;
-    sender.endData(stream, frame, false);
-  }
-
-  onRequest(stream: Http2Stream, head: RequestHead, hasBody: boolean): void {
+  onRequest(stream: Http2Stream, headers: RequestHeaders, hasBody: boolean): void {
     const { session } = this;
     // Handlers of cancelled calls keep running, and count until they return.
     if (this.source.running >= this.options.limits.maxStreams) return session.reset(stream, ErrorCode.refusedStream);
-    const { route } = (head.note ??= this.#resolve(head)) as Resolution;
-    if (route === undefined) return this.#respondWithoutCall(stream, head);
-    if (route.needsNotice === true && !route.isOurs) this.#needsNotice = true;
+    const { route } = (headers.note ??= this.#resolve(headers)) as Resolution;
+    if (route === undefined) return this.#respondWithoutCall(stream, headers);
+    if (route.needsNotice === true && !route.isPipitClient) this.#needsNotice = true;
     const call = new GrpcServerCall(this, stream, route, session.receivedAtMs);
     stream.handler = call;
     if (call.isStream) call.begin();
@@ -130,24 +118,24 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
   }
 
   /** Responds to a health probe, or to a request that matches no method. */
-  #respondWithoutCall(stream: Http2Stream, head: RequestHead): void {
+  #respondWithoutCall(stream: Http2Stream, headers: RequestHeaders): void {
     const { session } = this;
-    const isRead = head.method === "GET" || head.method === "HEAD";
-    const health = isRead ? probeStatus(head.path, this.acceptor.ready()) : undefined;
+    const isRead = headers.method === "GET" || headers.method === "HEAD";
+    const health = isRead ? probeStatus(headers.path, this.acceptor.ready()) : undefined;
     if (health !== undefined) {
       return session.sender.sendHeaders(stream, new HeaderBlock([":status", String(health)]), [], true);
     }
-    const { answer } = head.note as Resolution;
+    const { answer } = headers.note as Resolution;
     if (answer instanceof HeaderBlock) return session.sender.sendHeaders(stream, answer, [], true);
     const status = statusToFields(answer?.code ?? "internal", answer?.message ?? "", undefined);
-    const isForPipit = fieldOf(head.fields, "user-agent") === userAgent;
-    if (answer?.code === "unimplemented") status.push(...failureFields(answer, undefined, 0, true, isForPipit));
-    session.sender.sendHeaders(stream, this.okHead, status, true);
+    const isPipitClient = fieldOf(headers.fields, "user-agent") === userAgent;
+    if (answer?.code === "unimplemented") status.push(...failureFields(answer, undefined, 0, true, isPipitClient));
+    session.sender.sendHeaders(stream, this.okHeaders, status, true);
   }
 
-  #resolve(head: RequestHead): Resolution {
+  #resolve(headers: RequestHeaders): Resolution {
     try {
-      const found = this.#route(head);
+      const found = this.#route(headers);
       return found instanceof HeaderBlock || found instanceof RpcError ? { answer: found } : { route: found };
     } catch (error) {
       // The contract is incompatible with the `.proto` file.
@@ -156,23 +144,23 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
   }
 
   /** The route of a request; an error if the request is malformed, or the complete response if it is not gRPC. */
-  #route(head: RequestHead): Route | RpcError | HeaderBlock {
-    const { fields, path, isCut } = head;
-    const { formats } = this.#share;
+  #route(headers: RequestHeaders): Route | RpcError | HeaderBlock {
+    const { fields, path, isTruncated } = headers;
+    const { formats } = this.#context;
     const type = fieldOf(fields, "content-type") ?? "";
-    if (head.method !== "POST") return new HeaderBlock([":status", "405", "allow", "POST"]);
+    if (headers.method !== "POST") return new HeaderBlock([":status", "405", "allow", "POST"]);
     if (!/^application\/grpc(?:$|[+;])/.test(type) && type !== formats.contentType)
       return new HeaderBlock([":status", "415"]);
-    if (isCut) return new RpcError("resource_exhausted", "The metadata are too long");
+    if (isTruncated) return new RpcError("resource_exhausted", "The request headers exceed the header list size limit");
     const timeoutMs = timeoutOf(fields, formats);
     if (timeoutMs === undefined) return new RpcError("internal", "The grpc-timeout is malformed");
     const lookup: Lookup = (service, name) => this.acceptor.lookup(service, name);
     const found = formats.find(path, lookup) ?? findHealth(path, lookup, this);
     if (found === undefined) return new RpcError("unimplemented", noMethodText(path));
     const encoding = fieldOf(fields, "grpc-encoding");
-    const isOurs = fieldOf(fields, "user-agent") === userAgent;
-    const packs = found.method.compress && readsPacked(fields);
-    return { ...found, timeoutMs, encoding, isOurs, packs, fields: readCallFields(fields) };
+    const isPipitClient = fieldOf(fields, "user-agent") === userAgent;
+    const compresses = found.method.compress && acceptsGzip(fields);
+    return { ...found, timeoutMs, encoding, isPipitClient, compresses, fields: readCallFields(fields) };
   }
 }
 

@@ -1,13 +1,13 @@
 import type { Proto, ProtoEnum, ProtoExtension, ProtoFile, ProtoMessage } from "@pipit/protobuf";
 import { encodeDescriptor } from "./encode-descriptor.ts";
 
-/** Finds `.proto` files by what they declare, for reflection. */
+/** An index of `.proto` files by name, symbol and extension, for reflection. */
 export class DescribedFiles {
-  /** Files by the names by which they are imported. */
+  /** Files by import name. */
   readonly #files = new Map<string, ProtoFile>();
-  /** The names of the files with each service, method, message, enum and extension. */
+  /** File names by symbol: services, methods, messages, enums and extensions. */
   readonly #symbols = new Map<string, string>();
-  /** The same for extensions, by the message that they extend, and their number. */
+  /** File names by extended message and extension number. */
   readonly #extensions = new Map<string, Map<number, string>>();
   readonly #encoded = new Map<string, Uint8Array>();
 
@@ -17,7 +17,7 @@ export class DescribedFiles {
     }
   }
 
-  /** Adds a file, unless there is one of this name. */
+  /** Adds a file, unless the index already has a file of that name. */
   add(file: ProtoFile, name: string): void {
     if (this.#files.has(name)) return;
     this.#files.set(name, file);
@@ -29,12 +29,12 @@ export class DescribedFiles {
     }
   }
 
-  /** The file with this symbol; undefined if there is none. */
+  /** The name of the file that declares a symbol; undefined if there is none. */
   fileWith(symbol: string): string | undefined {
     return this.#symbols.get(symbol);
   }
 
-  /** The file with an extension. */
+  /** The name of the file that declares the extension `number` of the message `type`. */
   fileWithExtension(type: string, number: number): string | undefined {
     return this.#extensions.get(type)?.get(number);
   }
@@ -44,7 +44,7 @@ export class DescribedFiles {
     return Array.from(this.#extensions.get(type)?.keys() ?? []);
   }
 
-  /** The `FileDescriptorProto` of a file, encoded. */
+  /** The encoded `FileDescriptorProto` of a file. */
   encoded(name: string): Uint8Array | undefined {
     const file = this.#files.get(name);
     if (file === undefined) return undefined;
@@ -53,7 +53,7 @@ export class DescribedFiles {
     return encoded;
   }
 
-  /** Where a file is on this machine is nobody's business. Text that was passed without a name needs one. */
+  /** The public name of a top-level file. Hides the local path, and names a file that was parsed from text. */
   #mainName({ path }: ProtoFile, index: number): string {
     const name = path.replace(/^.*[\\/]/, "");
     return name === "" ? `${index}.proto` : this.#files.has(name) ? `${index}/${name}` : name;

@@ -1,10 +1,10 @@
 import { type Descriptor, descriptorOf, parseProto, type ProtoFile, type ProtoMessage } from "@pipit/protobuf";
 import { delimited, varint } from "../rules/plain-fields.ts";
 
-/** The type of a descriptor, from the `.proto` that describes itself. Made at the first use. */
+/** The `FileDescriptorProto` message type, parsed from `descriptor.proto` on first use. */
 let descriptorType: ProtoMessage | undefined;
 
-/** The `FileDescriptorProto` of a file, encoded. `name` is the one by which others import it. */
+/** Encodes the `FileDescriptorProto` of a file. `name` is the file's import name. */
 export function encodeDescriptor(file: ProtoFile, name: string): Uint8Array {
   descriptorType ??= parseProto('syntax = "proto3"; import "google/protobuf/descriptor.proto";').types.get(
     "google.protobuf.FileDescriptorProto",
@@ -12,7 +12,7 @@ export function encodeDescriptor(file: ProtoFile, name: string): Uint8Array {
   return Uint8Array.from(encode(descriptorType, { ...descriptorOf(file), name }));
 }
 
-/** Encodes a message in Protobuf's JSON form. Descriptors have texts, integers, booleans, enums and messages. */
+/** Encodes a message given in Protobuf's JSON form. Supports strings, integers, booleans, enums and messages. */
 function encode(message: ProtoMessage, value: Descriptor): number[] {
   const bytes: number[] = [];
   for (const field of message.fields) {
@@ -21,7 +21,7 @@ function encode(message: ProtoMessage, value: Descriptor): number[] {
     const items = field.cardinality === "repeated" ? (item as readonly unknown[]) : [item];
     for (const one of items) {
       const { type, number } = field;
-      // Without a call that spreads the bytes as arguments: there can be too many.
+      // Not `push(...encoded)`, which can exceed the limit on arguments.
       const encoded =
         typeof type === "object" && type.kind === "message"
           ? delimited(number, encode(type, one as Descriptor))

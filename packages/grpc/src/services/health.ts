@@ -5,8 +5,8 @@ import type { MessageFormat } from "@pipit/connection/unstable";
 import type { FoundMethod, Lookup, MethodFormat } from "../formats/formats.ts";
 
 /*
- * `grpc.health.v1.Health`, which load balancers, Kubernetes and clients ask. `Check` is Pipit's own `pipit.Health`, for servers and clients.
- * `Watch` tells the state at once, and its change: a server takes calls until it drains.
+ * `grpc.health.v1.Health`, used by load balancers, Kubernetes and clients. `Check` maps to Pipit's `pipit.Health`.
+ * `Watch` sends the current status immediately, and the changed status when the connection drains.
  */
 
 const text = `
@@ -26,7 +26,7 @@ const Request = struct({ service: string });
 const Response = struct({ status: enumeration(["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"]) });
 type Status = Infer<typeof Response>["status"];
 
-/** The state of a connection and its server, as `Watch` needs it. */
+/** The state of a connection and its server, for the health service's `Watch`. */
 export interface HealthSource {
   hasService(name: string): boolean;
   /** Whether the server accepts calls. */
@@ -41,11 +41,11 @@ interface Messages {
   readonly watch: Method;
 }
 
-/** Made at the first question, as the messages. */
+/** Created on first use, like `messages`. */
 let proto: Proto | undefined;
 let messages: Messages | undefined;
 
-/** The `.proto` of the service. */
+/** The parsed `.proto` file of the health service. */
 export function healthProto(): Proto {
   return (proto ??= parseProto(text));
 }
@@ -65,20 +65,20 @@ function makeMessages(): Messages {
   };
 }
 
-/** The method for the health of the server; undefined for other paths, and if the server has no health check. */
+/** The health method for a request path; undefined for other paths, or if the server has no health check. */
 export function findHealth(path: string, lookup: Lookup, source: HealthSource): FoundMethod | undefined {
-  const [, question] = /^\/grpc\.health\.v1\.Health\/(Check|Watch)$/.exec(path) ?? [];
-  const check = question === undefined ? undefined : lookup("pipit.Health", "check");
+  const [, rpc] = /^\/grpc\.health\.v1\.Health\/(Check|Watch)$/.exec(path) ?? [];
+  const check = rpc === undefined ? undefined : lookup("pipit.Health", "check");
   if (check === undefined) return undefined;
   const { request, response, watch } = (messages ??= makeMessages());
-  if (question === "Check") return { method: check, format: checkFormat(path) };
+  if (rpc === "Check") return { method: check, format: checkFormat(path) };
   const format = { path, request, response, errors: new Map() } as MethodFormat;
   const handler = (input: unknown, context: Context): unknown =>
     watchHealth(input as Infer<typeof Request>, context, source);
   return { method: watch, format, builtIn: { handler, authorizeAs: check } };
 }
 
-/** How `Check` travels: its messages, as those of `pipit.Health`. */
+/** The format that maps the messages of `pipit.Health` to those of gRPC's `Check`. */
 export function checkFormat(path = "/grpc.health.v1.Health/Check"): MethodFormat {
   const { request, response } = (messages ??= makeMessages());
   const requests: MessageFormat = {
@@ -96,7 +96,7 @@ export function checkFormat(path = "/grpc.health.v1.Health/Check"): MethodFormat
     },
     decodeFrom: (reader) => ({
       status: response.decodeFrom(reader).status === "SERVING" ? "serving" : "draining",
-      services: [], // gRPC does not tell
+      services: [], // not reported by gRPC's health service
     }),
   };
   return { path, request: requests, response: replies, errors: new Map() };

@@ -7,38 +7,38 @@ import type { FoundMethod, Lookup } from "../formats/formats.ts";
 import { hasHealth, healthProto } from "./health.ts";
 
 /*
- * gRPC's reflection, by which tools such as grpcurl learn what a server has: `grpc.reflection.v1` and `v1alpha`, which differ only in name.
- * The client sends questions, and each gets one answer.
+ * gRPC server reflection, for tools such as grpcurl: `grpc.reflection.v1` and `v1alpha`, which differ only in name.
+ * Each request on the stream gets one response.
  */
 
 const paths = /^\/grpc\.reflection\.(?:v1|v1alpha)\.ServerReflection\/ServerReflectionInfo$/;
 
-/** Numbers of the fields that matter (`reflection.proto`). */
-const Question = {
+/** Field numbers of the request and response messages in `reflection.proto`. */
+const RequestField = {
   fileByName: 3,
   fileWithSymbol: 4,
   fileWithExtension: 5,
   extensionNumbers: 6,
   listServices: 7,
 } as const;
-const Answer = { host: 1, question: 2, files: 4, extensionNumbers: 5, services: 6, error: 7 } as const;
+const ResponseField = { host: 1, request: 2, files: 4, extensionNumbers: 5, services: 6, error: 7 } as const;
 
-/** The health check, which every port has, and the name by which others import its file. */
+/** The health service, which every port serves, and the import name of its file. */
 const healthName = "grpc.health.v1.Health";
 const healthPath = "grpc/health/v1/health.proto";
 
 /** A request holds one file or symbol name. The response repeats the request, and is built byte by byte. */
-const maxQuestionBytes = 16 * 1024;
+const maxRequestBytes = 16 * 1024;
 
 const decoder = new TextDecoder();
 const encoder = new TextEncoder();
 
-/** Answers questions about `.proto` files. */
+/** Serves gRPC reflection from `.proto` files. */
 export class Reflection {
   readonly #protos: readonly Proto[];
   readonly #files: DescribedFiles;
   readonly #isPublic: boolean;
-  /** Both versions have this name for `identify`, `authorize` and interceptors. */
+  /** Both versions of reflection appear as this method to `identify`, `authorize` and interceptors. */
   readonly #method: Method = service("grpc.reflection.v1.ServerReflection", { serverReflectionInfo: bidi() }).methods
     .serverReflectionInfo;
 
@@ -52,51 +52,52 @@ export class Reflection {
     }
   }
 
-  /** The service itself, if `path` is for it. */
+  /** The reflection method, if `path` refers to it. */
   find(path: string, lookup: Lookup): FoundMethod | undefined {
     if (!paths.test(path)) return undefined;
     const format = { path, request: rawMessages, response: rawMessages, errors: new Map() };
-    const handler = (questions: unknown): unknown => this.#answerAll(questions as AsyncIterable<Uint8Array>, lookup);
+    const handler = (requests: unknown): unknown => this.#respondToAll(requests as AsyncIterable<Uint8Array>, lookup);
     return { method: this.#method, format, builtIn: { handler, isPublic: this.#isPublic } };
   }
 
-  async *#answerAll(questions: AsyncIterable<Uint8Array>, lookup: Lookup): AsyncGenerator<Uint8Array> {
-    for await (const question of questions) {
-      if (question.length > maxQuestionBytes) {
-        const text = `Reflection request of ${question.length} bytes: at most ${maxQuestionBytes} are accepted`;
+  async *#respondToAll(requests: AsyncIterable<Uint8Array>, lookup: Lookup): AsyncGenerator<Uint8Array> {
+    for await (const request of requests) {
+      if (request.length > maxRequestBytes) {
+        const text = `Reflection request of ${request.length} bytes: at most ${maxRequestBytes} are accepted`;
         throw new RpcError("resource_exhausted", text);
       }
-      yield this.#answer(question, lookup);
+      yield this.#respond(request, lookup);
     }
   }
 
-  #answer(question: Uint8Array, lookup: Lookup): Uint8Array {
-    const fields = new Map(fieldsOf(question));
+  #respond(request: Uint8Array, lookup: Lookup): Uint8Array {
+    const fields = new Map(fieldsOf(request));
     const text = (number: number): string => decoder.decode(fields.get(number));
-    let answer: number[];
-    if (fields.has(Question.listServices)) answer = this.#listServices(lookup);
-    else if (fields.has(Question.fileByName)) answer = this.#fileOf(text(Question.fileByName));
-    else if (fields.has(Question.fileWithSymbol)) {
-      const symbol = text(Question.fileWithSymbol);
-      answer = this.#fileOf(this.#files.fileWith(symbol) ?? symbol);
-    } else if (fields.has(Question.fileWithExtension)) answer = this.#fileWithExtension(fields);
-    else if (fields.has(Question.extensionNumbers)) answer = this.#extensionsOf(text(Question.extensionNumbers));
-    else answer = errorOf("unimplemented", "This question is not known here");
+    let response: number[];
+    if (fields.has(RequestField.listServices)) response = this.#listServices(lookup);
+    else if (fields.has(RequestField.fileByName)) response = this.#fileOf(text(RequestField.fileByName));
+    else if (fields.has(RequestField.fileWithSymbol)) {
+      const symbol = text(RequestField.fileWithSymbol);
+      response = this.#fileOf(this.#files.fileWith(symbol) ?? symbol);
+    } else if (fields.has(RequestField.fileWithExtension)) response = this.#fileWithExtension(fields);
+    else if (fields.has(RequestField.extensionNumbers))
+      response = this.#extensionsOf(text(RequestField.extensionNumbers));
+    else response = errorOf("unimplemented", "Unsupported reflection request");
     return Uint8Array.from([
-      ...delimited(Answer.host, fields.get(1) ?? []),
-      ...delimited(Answer.question, question),
-      ...answer,
+      ...delimited(ResponseField.host, fields.get(1) ?? []),
+      ...delimited(ResponseField.request, request),
+      ...response,
     ]);
   }
 
-  /** The services of the files that this server has. */
+  /** Lists the services of the `.proto` files that the server implements. */
   #listServices(lookup: Lookup): number[] {
     const services = this.#protos.flatMap((proto) => [...proto.services.values()]);
     const served = services.filter(({ name, methods }) => methods.some((method) => lookup(name, method.name)));
     const names = new Set(served.map(({ name }) => name));
     if (hasHealth(lookup)) names.add(healthName);
     return delimited(
-      Answer.services,
+      ResponseField.services,
       Array.from(names).flatMap((name) => delimited(1, delimited(1, encoder.encode(name)))),
     );
   }
@@ -104,26 +105,26 @@ export class Reflection {
   #fileOf(name: string): number[] {
     const encoded = this.#files.encoded(name);
     return encoded === undefined
-      ? errorOf("not_found", `No ${name} here`)
-      : delimited(Answer.files, delimited(1, encoded));
+      ? errorOf("not_found", `File or symbol not found: ${name}`)
+      : delimited(ResponseField.files, delimited(1, encoded));
   }
 
   #fileWithExtension(fields: ReadonlyMap<number, Uint8Array>): number[] {
-    const question = fields.get(Question.fileWithExtension) ?? new Uint8Array();
-    const type = decoder.decode(new Map(fieldsOf(question)).get(1));
-    const number = integerOf(question, 2);
+    const request = fields.get(RequestField.fileWithExtension) ?? new Uint8Array();
+    const type = decoder.decode(new Map(fieldsOf(request)).get(1));
+    const number = integerOf(request, 2);
     return this.#fileOf(this.#files.fileWithExtension(type, number) ?? `extension ${number} of ${type}`);
   }
 
-  /** Messages without extensions have an empty list: grpcurl asks about each message that could have some. */
+  /** Lists a message's extension numbers. An empty list is no error: grpcurl asks about every extendable message. */
   #extensionsOf(type: string): number[] {
-    if (this.#files.fileWith(type) === undefined) return errorOf("not_found", `No ${type} here`);
+    if (this.#files.fileWith(type) === undefined) return errorOf("not_found", `Type not found: ${type}`);
     const numbers = this.#files.extensionsOf(type).flatMap(varint);
-    return delimited(Answer.extensionNumbers, [...delimited(1, encoder.encode(type)), ...delimited(2, numbers)]);
+    return delimited(ResponseField.extensionNumbers, [...delimited(1, encoder.encode(type)), ...delimited(2, numbers)]);
   }
 }
 
 function errorOf(code: "not_found" | "unimplemented", message: string): number[] {
   const number = [0x08, ...varint(codeToNumber(code))];
-  return delimited(Answer.error, [...number, ...delimited(2, encoder.encode(message))]);
+  return delimited(ResponseField.error, [...number, ...delimited(2, encoder.encode(message))]);
 }

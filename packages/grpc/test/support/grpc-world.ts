@@ -10,19 +10,19 @@ import {
   virtualClock,
 } from "@pipit/simulation";
 import { createGrpcTransport } from "@pipit/grpc/wire";
-import { GrpcShare, type GrpcTransportOptions } from "../../src/calls/grpc-share.ts";
-import type { Unpack } from "../../src/rules/compression.ts";
-import type { RequestHead } from "../../src/http2/headers.ts";
+import { TransportContext, type GrpcTransportOptions } from "../../src/calls/grpc-share.ts";
+import type { Decompress } from "../../src/rules/compression.ts";
+import type { RequestHeaders } from "../../src/http2/headers.ts";
 import type { Http2Stream } from "../../src/http2/http2-stream.ts";
 import type { Http2ServerSession } from "../../src/http2/server-session.ts";
 import { GrpcWire } from "../../src/server/grpc-wire.ts";
 import { GrpcServerConnection } from "../../src/server/server-connection.ts";
-import { systemUnpack } from "../../src/rules/system-compression.ts";
+import { zlibDecompress } from "../../src/rules/system-compression.ts";
 import { codecFormats } from "./codec-formats.ts";
 import { RawHttp2 } from "./raw-http2.ts";
 
 /** Answers a request at the level of HTTP/2, in place of the gRPC server. Returns whether it takes the request. */
-export type RawHandler = (session: Http2ServerSession, stream: Http2Stream, head: RequestHead) => boolean;
+export type RawHandler = (session: Http2ServerSession, stream: Http2Stream, head: RequestHeaders) => boolean;
 
 type WireOptions = GrpcTransportOptions & { readonly raw?: RawHandler };
 
@@ -30,11 +30,11 @@ function serverTransport(streams: ByteTransport, { raw, ...options }: WireOption
   const transport = createGrpcTransport(streams, codecFormats, options);
   if (raw === undefined) return transport;
   class RawConnection extends GrpcServerConnection {
-    override onRequest(stream: Http2Stream, head: RequestHead, hasBody: boolean): void {
+    override onRequest(stream: Http2Stream, head: RequestHeaders, hasBody: boolean): void {
       if (raw?.(this.session, stream, head) !== true) super.onRequest(stream, head, hasBody);
     }
   }
-  const share = new GrpcShare(codecFormats, options);
+  const share = new TransportContext(codecFormats, options);
   const wire = new GrpcWire("grpc", share);
   wire.serve = (stream, serveOptions) => new RawConnection(stream, serveOptions, share);
   return { ...transport, wire, listen: (where, listenOptions) => openPort(streams, [wire], where, listenOptions) };
@@ -62,11 +62,11 @@ export function grpcWorld(pieceBytes?: number | "random"): GrpcWorld {
     ...(pieceBytes === undefined ? {} : { pieceBytes }),
   });
   const random = seededRandom(6);
-  const unpacking: Promise<void>[] = [];
-  const unpack: Unpack = (encoding, packed, maxBytes, done) =>
-    void unpacking.push(
+  const decompressions: Promise<void>[] = [];
+  const decompress: Decompress = (encoding, packed, maxBytes, done) =>
+    void decompressions.push(
       new Promise((resolve) => {
-        systemUnpack(encoding, packed, maxBytes, (result) => {
+        zlibDecompress(encoding, packed, maxBytes, (result) => {
           done(result);
           resolve();
         });
@@ -78,7 +78,7 @@ export function grpcWorld(pieceBytes?: number | "random"): GrpcWorld {
     async serve(handle, options, wire) {
       const server = createServer({ clock, random, onError: () => undefined, ...options });
       handle(server);
-      const transport = serverTransport(network.host("server"), { unpack, ...wire });
+      const transport = serverTransport(network.host("server"), { decompress, ...wire });
       const { host, port } = await clock.runUntil(server.listen({ transport }));
       return `${host}:${port}`;
     },
@@ -92,8 +92,8 @@ export function grpcWorld(pieceBytes?: number | "random"): GrpcWorld {
       }),
     async settle() {
       await clock.advance(20);
-      while (unpacking.length > 0) {
-        await unpacking.shift();
+      while (decompressions.length > 0) {
+        await decompressions.shift();
         await clock.advance(20);
       }
     },

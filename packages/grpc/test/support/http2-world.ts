@@ -9,7 +9,7 @@ import {
 } from "@pipit/simulation";
 import { Http2ClientConnection } from "../../src/http2/client-connection.ts";
 import type { Http2Fault } from "../../src/http2/frames.ts";
-import type { RequestHead, ResponseHead, Trailers } from "../../src/http2/headers.ts";
+import type { RequestHeaders, ResponseHeaders, Trailers } from "../../src/http2/headers.ts";
 import { HeaderBlock } from "../../src/http2/hpack-encoder.ts";
 import type { Http2Session } from "../../src/http2/http2-session.ts";
 import type { Http2Stream, StreamHandler } from "../../src/http2/http2-stream.ts";
@@ -22,7 +22,7 @@ import { post, RawHttp2 } from "./raw-http2.ts";
 export interface ServedRequest {
   readonly session: Http2ServerSession;
   readonly stream: Http2Stream;
-  readonly head: RequestHead;
+  readonly head: RequestHeaders;
   readonly body: Buffer[];
   trailers: Trailers | undefined;
   /** The code with which the client reset the stream. */
@@ -76,7 +76,7 @@ export async function http2World(options: Http2WorldOptions = {}): Promise<Http2
       const limits = { ...defaultLimits, ...options.limits };
       const served = { clock, limits, onGone: () => void faults.push(connection.fault) } as Partial<ServeOptions>;
       class Server extends Http2ServerConnection {
-        onRequest(stream: Http2Stream, head: RequestHead, hasBody: boolean): void {
+        onRequest(stream: Http2Stream, head: RequestHeaders, hasBody: boolean): void {
           const { session } = this;
           const request: ServedRequest = {
             session,
@@ -160,7 +160,7 @@ export function sendBytes(session: Http2Session, stream: Http2Stream, bytes: Uin
 /** Records what a client gets for one request. */
 export class Answer implements StreamHandler {
   status = 0;
-  head: ResponseHead | undefined;
+  head: ResponseHeaders | undefined;
   readonly parts: Buffer[] = [];
   trailers: readonly string[] | undefined;
   ended = false;
@@ -172,7 +172,7 @@ export class Answer implements StreamHandler {
     return Buffer.concat(this.parts);
   }
 
-  onResponse(head: ResponseHead): void {
+  onResponse(head: ResponseHeaders): void {
     this.head = head;
     this.status = head.status;
   }

@@ -1,5 +1,5 @@
 import type { ByteStream } from "@pipit/protocol";
-import { Flag, frameHeadBytes, FrameType, preface, putFrameHead, u24, u31, u32 } from "../../src/http2/frames.ts";
+import { Flag, frameHeaderBytes, FrameType, preface, putFrameHeader, u24, u31, u32 } from "../../src/http2/frames.ts";
 import { HeaderBlock, HpackEncoder } from "../../src/http2/hpack-encoder.ts";
 
 /** Fields of a request without a body, and of one with. */
@@ -70,9 +70,9 @@ export class RawHttp2 {
 }
 
 export function frame(type: number, flags: number, streamId: number, payload: Uint8Array = Buffer.alloc(0)): Buffer {
-  const bytes = Buffer.alloc(frameHeadBytes + payload.length);
-  putFrameHead(new DataView(bytes.buffer, bytes.byteOffset), 0, payload.length, type, flags, streamId);
-  bytes.set(payload, frameHeadBytes);
+  const bytes = Buffer.alloc(frameHeaderBytes + payload.length);
+  putFrameHeader(new DataView(bytes.buffer, bytes.byteOffset), 0, payload.length, type, flags, streamId);
+  bytes.set(payload, frameHeaderBytes);
   return bytes;
 }
 
@@ -85,8 +85,8 @@ export function number32(value: number): Buffer {
 
 export function framesOf(bytes: Buffer): RawFrame[] {
   const frames: RawFrame[] = [];
-  for (let pos = 0; pos + frameHeadBytes <= bytes.length; ) {
-    const start = pos + frameHeadBytes;
+  for (let pos = 0; pos + frameHeaderBytes <= bytes.length; ) {
+    const start = pos + frameHeaderBytes;
     const end = start + u24(bytes, pos);
     frames.push({
       type: bytes[pos + 3] as number,
