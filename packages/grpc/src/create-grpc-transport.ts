@@ -1,6 +1,6 @@
 import type { ByteTransport, Transport } from "@pipit/core";
 import { openPort } from "@pipit/connection";
-import { TransportContext, type GrpcTransportOptions } from "./calls/grpc-share.ts";
+import { TransportContext, type GrpcTransportOptions } from "./calls/transport-context.ts";
 import { createClientTransport } from "./client/client-transport.ts";
 import type { Formats } from "./formats/formats.ts";
 import { GrpcWire } from "./server/grpc-wire.ts";

@@ -4,7 +4,7 @@ import type { ByteTransport, Transport } from "@pipit/core";
 import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
 import { type Proto, readProto } from "@pipit/protobuf";
 import { tcpStreams, type TlsOptions } from "@pipit/transport-tcp";
-import { TransportContext } from "./calls/grpc-share.ts";
+import { TransportContext } from "./calls/transport-context.ts";
 import { createClientTransport } from "./client/client-transport.ts";
 import { createGrpcTransport } from "./create-grpc-transport.ts";
 import { ProtoFormats } from "./formats/proto-formats.ts";

@@ -2,7 +2,7 @@ import { RpcError } from "@pipit/core";
 import { warn } from "@pipit/core/internal";
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import { messagePrefixBytes, type MessageSink, type PartialMessage, readMessages } from "../rules/envelope.ts";
-import type { ConnectionContext } from "./message-share.ts";
+import type { ConnectionContext } from "./connection-context.ts";
 
 /** A client or server call, as a receiver of messages. */
 export interface MessageReceiver {

@@ -4,7 +4,7 @@ import { encodeWhole, type MessageFormat, rawMessages } from "@pipit/connection/
 import type { HeaderBlock } from "../http2/hpack-encoder.ts";
 import { messagePrefixBytes } from "../rules/envelope.ts";
 import type { MessageReceiver } from "./message-intake.ts";
-import type { ConnectionContext } from "./message-share.ts";
+import type { ConnectionContext } from "./connection-context.ts";
 
 /**
  * Writes a length-prefixed message.

@@ -23,7 +23,7 @@ import { type EndFields, noMethodText, readEndFields } from "../calls/call-field
 import type { MethodFormat } from "../formats/formats.ts";
 import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
 import type { MessageIntake, MessageReceiver } from "../calls/message-intake.ts";
-import type { ConnectionContext } from "../calls/message-share.ts";
+import type { ConnectionContext } from "../calls/connection-context.ts";
 import { acceptedFrame } from "../calls/extension-frames.ts";
 import { CompressedMessages } from "../calls/compressed-messages.ts";
 import { effectOf, tooLong } from "./response-headers.ts";

@@ -19,8 +19,8 @@ import { type CallOwner, GrpcClientCall } from "./client-call.ts";
 import type { MethodFormat } from "../formats/formats.ts";
 import { decodeIdentity, identityFrame } from "../calls/extension-frames.ts";
 import { http2Limits } from "../calls/http2-limits.ts";
-import type { ConnectionContext } from "../calls/message-share.ts";
-import type { TransportContext } from "../calls/grpc-share.ts";
+import type { ConnectionContext } from "../calls/connection-context.ts";
+import type { TransportContext } from "../calls/transport-context.ts";
 
 /** The cached header blocks of a method's requests on one connection. */
 interface MethodBlocks {

@@ -1,6 +1,6 @@
 import type { ByteTransport, Method, Transport } from "@pipit/core";
 import { encodeWhole } from "@pipit/connection/unstable";
-import type { TransportContext } from "../calls/grpc-share.ts";
+import type { TransportContext } from "../calls/transport-context.ts";
 import type { Formats } from "../formats/formats.ts";
 import { isSendable } from "../rules/metadata.ts";
 import { GrpcClientConnection } from "./client-connection.ts";

@@ -2,7 +2,7 @@ import { ErrorCode, Flag, frameHeaderBytes, FrameType, max31, preface } from "./
 import { readResponseHeaders, readTrailers, type ResponseHeaders, type Trailers } from "./headers.ts";
 import { Http2Session, type Http2SessionOptions, protocolError } from "./http2-session.ts";
 import type { Http2Stream, StreamHandler } from "./http2-stream.ts";
-import { LastBlockCache } from "./usual-block.ts";
+import { LastBlockCache } from "./last-block-cache.ts";
 import { Setting, writeSettings } from "./settings.ts";
 
 /** Max concurrent streams until the server's SETTINGS arrive. */

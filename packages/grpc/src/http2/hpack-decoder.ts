@@ -1,7 +1,7 @@
 import { ErrorCode, Http2Fault } from "./frames.ts";
 import { lastStaticIndex, staticNames, staticValues } from "./hpack-static-table.ts";
 import { decodeHuffman } from "./huffman.ts";
-import { sensitiveNames, intern } from "./shared-texts.ts";
+import { sensitiveNames, intern } from "./intern.ts";
 
 /** Header fields as alternating names and values, in wire order. Each character represents one byte. */
 export type HeaderFields = readonly string[];

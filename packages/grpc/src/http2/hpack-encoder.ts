@@ -1,7 +1,7 @@
 import type { Writer } from "@pipit/codec";
 import { fieldOverheadBytes, type HeaderFields } from "./hpack-decoder.ts";
 import { lastStaticIndex, staticNames, staticValues } from "./hpack-static-table.ts";
-import { sensitiveNames } from "./shared-texts.ts";
+import { sensitiveNames } from "./intern.ts";
 
 /** Most bytes used of the peer's dynamic table. Fields that do not fit are sent as literals. */
 const maxTableBytes = 4096;

@@ -2,7 +2,7 @@ import { ErrorCode, Flag, frameHeaderBytes, FrameType, Http2Fault, max31, prefac
 import { readRequestHeaders, readTrailers, type RequestHeaders } from "./headers.ts";
 import { Http2Session, type Http2SessionOptions, protocolError } from "./http2-session.ts";
 import type { Http2Stream, StreamHandler } from "./http2-stream.ts";
-import { LastBlockCache } from "./usual-block.ts";
+import { LastBlockCache } from "./last-block-cache.ts";
 import { Setting } from "./settings.ts";
 
 /** Resets per second that are always allowed, as part of the rapid reset protection (CVE-2023-44487). */

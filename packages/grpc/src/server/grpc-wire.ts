@@ -1,6 +1,6 @@
 import type { ByteStream, CallAcceptor, ServeOptions, Wire, WireConnection } from "@pipit/core";
 import { beginsAsHttp2, FrameType } from "../http2/frames.ts";
-import { TransportContext } from "../calls/grpc-share.ts";
+import { TransportContext } from "../calls/transport-context.ts";
 import { JoinedFormats } from "../formats/joined-formats.ts";
 import { GrpcServerConnection } from "./server-connection.ts";
 

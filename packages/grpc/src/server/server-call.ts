@@ -25,7 +25,7 @@ import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
 import type { MessageIntake, MessageReceiver } from "../calls/message-intake.ts";
 import type { GrpcServerConnection } from "./server-connection.ts";
 import { acceptedFrame } from "../calls/extension-frames.ts";
-import type { ConnectionContext } from "../calls/message-share.ts";
+import type { ConnectionContext } from "../calls/connection-context.ts";
 import { CompressedMessages } from "../calls/compressed-messages.ts";
 import { encodeForLater, writeEncoded, writeMessage, writeOnlyMessage } from "../calls/write-message.ts";
 

@@ -12,11 +12,11 @@ import { parseTimeout } from "../rules/timeout.ts";
 import { acceptedEncodings, sentEncoding, acceptsGzip } from "../rules/compression.ts";
 import { failureFields, noFields, noMethodText, readCallFields, userAgent } from "../calls/call-fields.ts";
 import type { Formats, Lookup } from "../formats/formats.ts";
-import type { TransportContext } from "../calls/grpc-share.ts";
+import type { TransportContext } from "../calls/transport-context.ts";
 import { findHealth, type HealthSource } from "../services/health.ts";
 import { encodeIdentity, identityFrame } from "../calls/extension-frames.ts";
 import { http2Limits } from "../calls/http2-limits.ts";
-import type { ConnectionContext } from "../calls/message-share.ts";
+import type { ConnectionContext } from "../calls/connection-context.ts";
 import { GrpcServerCall, type Route } from "./server-call.ts";
 
 // Shared by all connections, to keep the memory of idle connections low.

@@ -10,7 +10,7 @@ import {
   virtualClock,
 } from "@pipit/simulation";
 import { createGrpcTransport } from "@pipit/grpc/wire";
-import { TransportContext, type GrpcTransportOptions } from "../../src/calls/grpc-share.ts";
+import { TransportContext, type GrpcTransportOptions } from "../../src/calls/transport-context.ts";
 import type { Decompress } from "../../src/rules/compression.ts";
 import type { RequestHeaders } from "../../src/http2/headers.ts";
 import type { Http2Stream } from "../../src/http2/http2-stream.ts";

@@ -6,7 +6,7 @@ import { defaultHttp2Limits } from "../http2/limits.ts";
 import type { Compress, Decompress } from "../rules/compression.ts";
 import { zlibCompress, zlibDecompress } from "../rules/system-compression.ts";
 import type { Formats } from "../formats/formats.ts";
-import type { ConnectionContext } from "./message-share.ts";
+import type { ConnectionContext } from "./connection-context.ts";
 
 /** Options of a gRPC transport over any byte streams. */
 export interface GrpcTransportOptions {
