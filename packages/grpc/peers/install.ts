@@ -17,7 +17,8 @@ const here = (path: string): string => fileURLToPath(new URL(path, import.meta.u
 type Programs = Record<"PYTHON" | "GRPC_JS" | "CONNECT" | "GRPC_GO" | "GRPC_JAVA" | "H2SPEC" | "GRPCURL", string>;
 
 /**
- * `PYTHON` has grpcio; `GRPC_JS` and `CONNECT` are folders of packages; `GRPC_GO`, `H2SPEC` and `GRPCURL` are programs; `GRPC_JAVA` is the class
+ * `PYTHON` has grpcio; `GRPC_JS` and `CONNECT` are folders of packages; `GRPC_GO`, `H2SPEC` and `GRPCURL` are programs;
+ * `GRPC_JAVA` is the class
  * path of our own program for grpc-java.
  */
 export async function install(): Promise<Programs> {

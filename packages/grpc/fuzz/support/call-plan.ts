@@ -51,7 +51,8 @@ export function planCalls(random: Random): CallPlan {
   const isRare = (): boolean => between(random, 0, 5) === 0;
   const longestText = one([40, 40, 3000, 70_000]);
   const ageMs = one([undefined, undefined, 7.7, 31.7]);
-  // Long messages take time that depends on the pieces, and a call that waits for a connection is sent together with its cancel.
+  // Long messages take time that depends on the pieces, and a call that waits for a connection is sent together with
+  // its cancel.
   const isTimed = longestText === 40 && ageMs === undefined;
   const calls = Array.from({ length: 40 }, (): PlannedCall => {
     const isPlain = between(random, 0, 2) > 0;

@@ -47,7 +47,10 @@ export interface GrpcWorld {
   /** Makes a server that listens, and returns its address. */
   serve(handle: (server: Server) => void, options?: ServerOptions, wire?: WireOptions): Promise<string>;
   client(target: string, options?: Omit<ClientOptions, "target">): PipitClient;
-  /** Lets time pass until all packed messages are unpacked, which happens in the thread pool, and until the answers have come. */
+  /**
+   * Lets time pass until all packed messages are unpacked, which happens in the thread pool, and until the answers have
+   * come.
+   */
   settle(): Promise<void>;
   /** Connects as a client that can break all rules. */
   stranger(address: string): Promise<RawHttp2>;
