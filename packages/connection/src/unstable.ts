@@ -3,7 +3,7 @@ export { CallTable } from "./calls/call-table.ts";
 export type { Splitter } from "./calls/frame-input.ts";
 export { UnaryClientCall, UnaryClientConnection } from "./calls/unary-client.ts";
 export { UnaryServerCall, UnaryServerConnection } from "./calls/unary-server.ts";
-export { BaseClientConnection } from "./client-connection.ts";
+export { BaseClientConnection } from "./lifecycle/client-connection.ts";
 export { FloodGuard } from "./limits/flood-guard.ts";
 export { BytePool, HeldBytes } from "./limits/held-bytes.ts";
 export { ProtocolFault } from "./limits/protocol-fault.ts";
@@ -26,7 +26,7 @@ export {
 export { isTraceparent, traceparentAt, traceparentBytes } from "./messages/traceparent.ts";
 export { SlabPool, slabBytes } from "./output/slab-pool.ts";
 export { detectForeignProtocol, httpAnswer, probeStatus, tlsAlert } from "./port/foreign-protocols.ts";
-export { BaseServerConnection, serverClosing } from "./server-connection.ts";
+export { BaseServerConnection, serverClosing } from "./lifecycle/server-connection.ts";
 export {
   assertMetadataSize,
   type CallHeaders,

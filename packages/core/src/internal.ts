@@ -59,7 +59,7 @@ export {
 export { assertStep, isThenable } from "./support/iteration.ts";
 export { toHex } from "./support/to-hex.ts";
 export { untraced } from "./support/untraced.ts";
-export { callListener, emitWarning, ignoreRejection, isPrintableError, syncResult } from "./support/user-function.ts";
+export { callListener, emitWarning, ignoreRejection, isPrintableError, syncResult } from "./errors/user-function.ts";
 export { backoffMs, type BackoffOptions, defaultBackoff, retryDelayMs } from "./system/backoff.ts";
 export { DeadlineWheel, type DeadlineWheelOptions, type WheelEntry, type WheelSlot } from "./system/deadline-wheel.ts";
 export { uniform } from "./system/random.ts";

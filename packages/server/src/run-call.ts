@@ -6,7 +6,7 @@ import { ReplyPump } from "./call/reply-pump.ts";
 import { beginHandler } from "./call/claimed-call.ts";
 import { asUnhandled } from "./call/handler-error.ts";
 import { type OnceEnd, type OnceHost, runOnce } from "./once/run-once.ts";
-import { ValidatedRequests, validateRequest, type ValidRequest } from "./validation/validate-request.ts";
+import { ValidatedRequests, validateRequest, type ValidRequest } from "./call/validate-request.ts";
 import type { Call } from "./call/call.ts";
 
 /**

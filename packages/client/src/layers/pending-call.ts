@@ -8,7 +8,7 @@ import {
   RpcError,
 } from "@pipit/core";
 import { runInContext, runsForOther } from "@pipit/core/internal";
-import { unsentError } from "../call/call-error.ts";
+import { unsentError } from "../call/state/call-error.ts";
 import { reportUnsent } from "../call/report/observed-call.ts";
 import { CallLog } from "../call/state/call-log.ts";
 import { type CallPlan, isBounded } from "../call/state/call-plan.ts";

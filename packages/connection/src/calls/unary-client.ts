@@ -9,7 +9,7 @@ import {
   type OutgoingStream,
   RpcError,
 } from "@pipit/core";
-import { BaseClientConnection } from "../client-connection.ts";
+import { BaseClientConnection } from "../lifecycle/client-connection.ts";
 import { WriteBuffer } from "../output/write-buffer.ts";
 import { CallTable } from "./call-table.ts";
 import { FrameInput, type FramingOptions, type Splitter } from "./frame-input.ts";

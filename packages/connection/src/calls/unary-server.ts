@@ -10,7 +10,7 @@ import {
   type StreamPeer,
 } from "@pipit/core";
 import { WriteBuffer } from "../output/write-buffer.ts";
-import { BaseServerConnection, serverClosing } from "../server-connection.ts";
+import { BaseServerConnection, serverClosing } from "../lifecycle/server-connection.ts";
 import { type CallId, CallTable } from "./call-table.ts";
 import { FrameInput, type FramingOptions, type Splitter } from "./frame-input.ts";
 

@@ -10,7 +10,7 @@ import {
 import { AsyncSchemaError, requireSync, runSchema } from "@pipit/codec/internal";
 import type { MessageSource, Method } from "./contract.ts";
 import { RpcError } from "../errors/rpc-error.ts";
-import { isPrintableError } from "../support/user-function.ts";
+import { isPrintableError } from "../errors/user-function.ts";
 import { describeIssues, isCodec } from "./validator.ts";
 
 /**

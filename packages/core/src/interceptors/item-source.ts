@@ -1,5 +1,5 @@
 import type { Items } from "../contract/contract.ts";
-import { syncResult } from "../support/user-function.ts";
+import { syncResult } from "../errors/user-function.ts";
 
 type AnyIterator = AsyncIterator<unknown> | Iterator<unknown>;
 

@@ -1,5 +1,5 @@
 import { isThenable } from "../support/iteration.ts";
-import { emitWarning } from "../support/user-function.ts";
+import { emitWarning } from "../errors/user-function.ts";
 import { messageOf } from "../errors/rpc-error.ts";
 import type { ClientCallWatch, ObservedCall, Observer, ServerCallWatch } from "./observer.ts";
 import type { Context } from "../contract/context.ts";

@@ -10,7 +10,7 @@ import type { ConfirmedMethods } from "./bindings/confirmed-methods.ts";
 import { StreamAtClient, type StreamAtClientOwner, unwritten } from "./stream-at-client.ts";
 import { errorOf } from "./bindings/declared-error.ts";
 import { readFailure } from "./frames/failure-frame.ts";
-import { foreignAnswer } from "./connection/foreign-answer.ts";
+import { foreignAnswer } from "./frames/foreign-answer.ts";
 import { readFlags } from "./frames/frame-flags.ts";
 import { bulkOf } from "./messages/outgoing-messages.ts";
 import type { Preface } from "./frames/preface.ts";

@@ -1,5 +1,5 @@
 import { RpcError } from "@pipit/core";
-import { InvalidReplyError, replyToSend } from "../validation/validate-reply.ts";
+import { InvalidReplyError, replyToSend } from "./validate-reply.ts";
 import type { Call } from "./call.ts";
 
 /* The `end…` functions end a call for its caller, and then free its concurrency slot. */

@@ -1,5 +1,5 @@
 import { assertStep, isThenable } from "@pipit/core/internal";
-import { replyToSend } from "../validation/validate-reply.ts";
+import { replyToSend } from "./validate-reply.ts";
 import { failUnsent } from "./end-call.ts";
 import { iteratorOf } from "./items.ts";
 import type { Call } from "./call.ts";

@@ -22,7 +22,7 @@ import {
   type WheelEntry,
   type WheelSlot,
 } from "@pipit/core/internal";
-import { errorToSend } from "../validation/validate-reply.ts";
+import { errorToSend } from "./validate-reply.ts";
 import type { Call } from "./call.ts";
 import type { CallHost } from "./call-host.ts";
 import { unsendable } from "./handler-error.ts";

@@ -6,7 +6,7 @@ import { sha256Hex } from "./digest.ts";
 import { valueDigest } from "./value-digest.ts";
 import { endWith, endWithReply, endWithThrown, reportUnsent } from "../call/end-call.ts";
 import { unsendable } from "../call/handler-error.ts";
-import { encodedMethod, errorToSend, replyToSend } from "../validation/validate-reply.ts";
+import { encodedMethod, errorToSend, replyToSend } from "../call/validate-reply.ts";
 import type { ReplyClaim, ReplyStore, StoredReply } from "./reply-store.ts";
 import type { ClaimedCall } from "../call/claimed-call.ts";
 import type { Call } from "../call/call.ts";

@@ -2,7 +2,7 @@ import type { CallEnd, CallOptions, CallRecord, Metadata, RpcError } from "@pipi
 import { callListener } from "@pipit/core/internal";
 import { recordAt, recordOf } from "./call-report.ts";
 import type { Call } from "../state/call.ts";
-import { internalOf } from "../../options/internal-options.ts";
+import { internalOf } from "../state/internal-options.ts";
 import { replyMetadata } from "./reply-metadata.ts";
 import type { Turn } from "../../time/turn-clock.ts";
 import { runForCall } from "../state/call-scope.ts";

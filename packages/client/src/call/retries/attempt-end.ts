@@ -1,7 +1,7 @@
 import type { Result } from "@pipit/balancer";
 import { type CallFailure, type Metadata, RpcError } from "@pipit/core";
 import { untraced } from "@pipit/core/internal";
-import { reportOutcome } from "./call-pick.ts";
+import { reportOutcome } from "../waiting/call-pick.ts";
 import { noteAttempt, wantsRecord } from "../report/call-report.ts";
 import { lose } from "./call-hedge.ts";
 import { mayLackMethod } from "./retry-policy.ts";

@@ -1,6 +1,6 @@
 import type { CallFailure, ClientConnection, NoRetryReason, RpcError, ServerIdentity } from "@pipit/core";
 import { sendWithCredentials } from "../waiting/call-credentials.ts";
-import { reportOutcome, setPick } from "./call-pick.ts";
+import { reportOutcome, setPick } from "../waiting/call-pick.ts";
 import { noteDecision, sinceStartMs } from "../report/call-report.ts";
 import type { Attempt } from "../state/attempt.ts";
 import { waitAt, waitsForReady } from "../waiting/call-wait.ts";

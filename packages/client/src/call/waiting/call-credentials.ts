@@ -1,5 +1,5 @@
 import { type ClientConnection, type Metadata, RpcError } from "@pipit/core";
-import { reportOutcome } from "../retries/call-pick.ts";
+import { reportOutcome } from "./call-pick.ts";
 import { keepCallScope, runForCall } from "../state/call-scope.ts";
 import { keepRequest, waitAt } from "./call-wait.ts";
 import type { Call } from "../state/call.ts";

@@ -1,5 +1,5 @@
 import { RpcError } from "@pipit/core";
-import { reportOutcome } from "../retries/call-pick.ts";
+import { reportOutcome } from "./call-pick.ts";
 import { noteAttempt, noteWait } from "../report/call-report.ts";
 import { keepCallScope } from "../state/call-scope.ts";
 import type { Call, Wait } from "../state/call.ts";

@@ -1,7 +1,7 @@
 import { isRpcError, RpcError } from "@pipit/core";
 import { describeIssues, type ItemStream, type Validator } from "@pipit/core/internal";
 import type { Validation } from "@pipit/codec/internal";
-import type { Call } from "../call/call.ts";
+import type { Call } from "./call.ts";
 
 /** A validated request. Boxed, since the output of a schema may itself have a `then`. */
 export interface ValidRequest {

@@ -7,8 +7,8 @@ import {
   type StreamPeer,
 } from "@pipit/core";
 import { Connection } from "./connection.ts";
-import { lingerMs } from "./liveness/close-timer.ts";
-import { keepaliveTimeout } from "./liveness/keepalive.ts";
+import { lingerMs } from "../liveness/close-timer.ts";
+import { keepaliveTimeout } from "../liveness/keepalive.ts";
 import { lostConnection } from "./lost-connection.ts";
 import { openStream } from "./open-stream.ts";
 

@@ -1,7 +1,7 @@
 import { type ByteStream, RpcError, type ServeOptions, type StreamPeer, type WireConnection } from "@pipit/core";
 import { Connection } from "./connection.ts";
-import { CloseTimer } from "./liveness/close-timer.ts";
-import { keepaliveTimeout } from "./liveness/keepalive.ts";
+import { CloseTimer } from "../liveness/close-timer.ts";
+import { keepaliveTimeout } from "../liveness/keepalive.ts";
 import { lostConnection } from "./lost-connection.ts";
 
 /** The error of calls that are open when the server closes their connection. */

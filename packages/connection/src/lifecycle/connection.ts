@@ -1,6 +1,6 @@
 import type { ByteStreamHandler, EndOptions, RpcError } from "@pipit/core";
-import type { Keepalive } from "./liveness/keepalive.ts";
-import { StallDetector, type StallTarget } from "./liveness/stall-detector.ts";
+import type { Keepalive } from "../liveness/keepalive.ts";
+import { StallDetector, type StallTarget } from "../liveness/stall-detector.ts";
 
 /**
  * The part of a connection that clients and servers share: reading, stall detection, keepalive and closing once.

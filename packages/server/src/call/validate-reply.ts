@@ -1,8 +1,8 @@
 import { decodeMessageBytes, encodeMessage, type Method, RpcError } from "@pipit/core";
 import { describeIssues, messageOf, type Validator } from "@pipit/core/internal";
 import { requireSync } from "@pipit/codec/internal";
-import type { Call } from "../call/call.ts";
-import { stripFields } from "./strip-fields.ts";
+import type { Call } from "./call.ts";
+import { stripFields } from "../validation/strip-fields.ts";
 
 /** An outgoing message failed validation. Its text is for the log only, since issues may quote the message. */
 export class InvalidReplyError extends Error {

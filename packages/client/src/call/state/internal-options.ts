@@ -1,6 +1,6 @@
 import type { CallEnd, CallOptions, Method } from "@pipit/core";
-import type { CallHost } from "../call/state/call-host.ts";
-import { changed } from "../support/changed.ts";
+import type { CallHost } from "./call-host.ts";
+import { changed } from "../../support/changed.ts";
 
 /** Private key under which layers pass internal options to their inner calls. */
 export const internal: unique symbol = Symbol("pipit.internal");

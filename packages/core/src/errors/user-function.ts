@@ -1,6 +1,6 @@
-import { messageOf } from "../errors/rpc-error.ts";
+import { messageOf } from "./rpc-error.ts";
 import { printWarning } from "../runtime/system-runtime.ts";
-import { isThenable } from "./iteration.ts";
+import { isThenable } from "../support/iteration.ts";
 
 /*
  * Helpers for calling user-supplied functions. Such a function may throw any value, and may return a promise where
