@@ -4,8 +4,8 @@ export type { ServerStats } from "./server-stats.ts";
 export { Health, type HealthReply, type MethodDescription, Reflection, type ServiceDescription } from "./built-in.ts";
 export { memoryReplyStore, type MemoryReplyStoreOptions } from "./once/memory-reply-store.ts";
 export { shutdownOnSignals, type ShutdownOptions } from "./shutdown-on-signals.ts";
-export type { Authorize, ServerListenOptions, ServerOptions } from "./options.ts";
-export type { IdentifyRequest } from "./access/user.ts";
+export type { ServerListenOptions, ServerOptions } from "./options.ts";
+export type { Authorize, IdentifyRequest } from "./access/user.ts";
 export type { HandlerFailure } from "./call/handler-error.ts";
 
 // For authors of reply stores and observers.

@@ -1,7 +1,5 @@
 import {
   type Clock,
-  type Metadata,
-  type Method,
   type Observer,
   type Peer,
   type Random,
@@ -14,7 +12,7 @@ import {
   type Transport,
 } from "@pipit/core";
 import { assertHas, checkedInteger, checkOptions, describeValue, type OptionNames, toHex } from "@pipit/core/internal";
-import type { Identify } from "./access/user.ts";
+import type { Authorize, Identify } from "./access/user.ts";
 import type { HandlerFailure } from "./call/handler-error.ts";
 import type { ReplyStore } from "./once/reply-store.ts";
 
@@ -99,13 +97,6 @@ export interface ServerOptions<U = unknown> {
   /** Random number generator. Default: the system's. Tests can pass a seeded generator. */
   readonly random?: Random | undefined;
 }
-
-/** See {@link ServerOptions.authorize}. */
-export type Authorize = (
-  method: Method,
-  identity: unknown,
-  metadata: Metadata,
-) => boolean | void | PromiseLike<boolean | void>;
 
 /** Options of `server.listen`. */
 export interface ServerListenOptions {

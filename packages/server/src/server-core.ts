@@ -91,9 +91,9 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     this.options = options;
     this.resolved = resolved;
     this.replyStore = options.replyStore ?? memoryReplyStore({ clock: resolved.clock });
-    this.callerOf = callerScope(options);
+    this.callerOf = callerScope(options.callerKey);
     if (options.identify !== undefined || options.authorize !== undefined) {
-      this.#access = new AccessControl(options, (call) => runCall(call, this));
+      this.#access = new AccessControl(options.identify, options.authorize, (call) => runCall(call, this));
     }
     this.#observers = new Observers(options.observer);
     this.clock = resolved.clock;

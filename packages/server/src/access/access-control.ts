@@ -4,8 +4,7 @@ import { awaitHook } from "../call/await-hook.ts";
 import type { Call } from "../call/call.ts";
 import { endWith } from "../call/end-call.ts";
 import { asUnhandled } from "../call/handler-error.ts";
-import type { ServerOptions } from "../options.ts";
-import { type IdentifyRequest, userId } from "./user.ts";
+import { type Authorize, type Identify, type IdentifyRequest, userId } from "./user.ts";
 
 /** One access check: calls a hook, and interprets its result. */
 interface Check {
@@ -24,7 +23,7 @@ export class AccessControl {
   readonly #run: (call: Call) => void;
 
   /** @param run runs an accepted call, or releases the slot of a call that has ended */
-  constructor({ identify, authorize }: ServerOptions, run: (call: Call) => void) {
+  constructor(identify: Identify<unknown> | undefined, authorize: Authorize | undefined, run: (call: Call) => void) {
     this.#publicChecks = identify === undefined ? [] : [identifyCheck(identify)];
     this.#checks = authorize === undefined ? this.#publicChecks : [...this.#publicChecks, authorizeCheck(authorize)];
     this.#run = run;
@@ -56,7 +55,7 @@ export class AccessControl {
   }
 }
 
-function identifyCheck(identify: NonNullable<ServerOptions["identify"]>): Check {
+function identifyCheck(identify: Identify<unknown>): Check {
   return {
     ask: (call, method) => identify(new CallToIdentify(call, method)),
     accept(call, user, method) {
@@ -74,7 +73,7 @@ function identifyCheck(identify: NonNullable<ServerOptions["identify"]>): Check 
   };
 }
 
-function authorizeCheck(authorize: NonNullable<ServerOptions["authorize"]>): Check {
+function authorizeCheck(authorize: Authorize): Check {
   let hasWarned = false;
   return {
     ask: (call, method) => authorize(method, call.incoming.identity, call.metadata),

@@ -1,13 +1,12 @@
-import { RpcError } from "@pipit/core";
+import { type Peer, RpcError } from "@pipit/core";
 import { describeValue, ignoreRejection, methodPath, printWarning } from "@pipit/core/internal";
 import type { Call } from "../call/call.ts";
-import type { ServerOptions } from "../options.ts";
 
 /**
  * Returns the function that names the caller of a `once` call. Idempotency keys are scoped by this name, so callers
  * with different names never get each other's replies. Reply stores persist it: it must not change between releases.
  */
-export function callerScope({ callerKey }: ServerOptions): (call: Call) => string {
+export function callerScope(callerKey: ((peer: Peer) => string) | undefined): (call: Call) => string {
   let hasWarned = false;
   return (call) => {
     const key = callerKey === undefined ? undefined : checked(callerKey(call.peer));
