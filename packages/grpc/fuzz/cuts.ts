@@ -1,6 +1,5 @@
 // The same calls over a network that passes bytes on in whole reads, cut at random places, and one by one. Frames that
-// come together are read
-// in one step, others one by one: client and server must see the same.
+// come together are read in one step, others one by one: client and server must see the same.
 import assert from "node:assert/strict";
 import type { Random } from "@pipit/protocol";
 import { planCalls } from "./support/call-plan.ts";

@@ -1,6 +1,6 @@
 // Header blocks that nobody would write: bytes at random, and good blocks with a few changes, to a decoder that goes
-// on. Whatever comes: a
-// list within the limit or a fault, and after a good block the same result as that of a decoder that remembers nothing.
+// on. Whatever comes: a list within the limit or a fault, and after a good block the same result as that of a decoder
+// that remembers nothing.
 import assert from "node:assert/strict";
 import type { Random } from "@pipit/protocol";
 import { between } from "@pipit/simulation";

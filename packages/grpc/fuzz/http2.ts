@@ -1,6 +1,5 @@
 // Recordings of a healthy connection, changed, played to a server and to a client. Whatever comes: no throw, every
-// stream ends once its
-// connection has, and a well-behaved client beside the bad one is served.
+// stream ends once its connection has, and a well-behaved client beside the bad one is served.
 import assert from "node:assert/strict";
 import type { Random } from "@pipit/protocol";
 import { HeaderBlock } from "../src/http2/hpack-encoder.ts";

@@ -1,7 +1,6 @@
 // Streams on which nothing is said for more than a minute, with the defaults of both ends: gRPC's servers close
-// connections that ping often, and
-// each end must still notice when the other has vanished. The file's name puts it first, so that other tests run while
-// it waits.
+// connections that ping often, and each end must still notice when the other has vanished. The file's name puts it
+// first, so that other tests run while it waits.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { describe, test } from "node:test";

@@ -18,8 +18,7 @@ type Programs = Record<"PYTHON" | "GRPC_JS" | "CONNECT" | "GRPC_GO" | "GRPC_JAVA
 
 /**
  * `PYTHON` has grpcio; `GRPC_JS` and `CONNECT` are folders of packages; `GRPC_GO`, `H2SPEC` and `GRPCURL` are programs;
- * `GRPC_JAVA` is the class
- * path of our own program for grpc-java.
+ * `GRPC_JAVA` is the class path of our own program for grpc-java.
  */
 export async function install(): Promise<Programs> {
   const go = await goProgram();

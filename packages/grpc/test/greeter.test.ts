@@ -231,8 +231,14 @@ test("with reflection, tools learn the services and messages of a server", async
     value: { baseTypeName: "shop.Order", extensionNumber: [150] },
   });
   assert.ok(textOf(extension).includes("gift"));
-  assert.deepEqual(unknown, { type: "errorResponse", value: { errorCode: 5, errorMessage: "Type not found: shop.None" } });
-  assert.deepEqual(error, { type: "errorResponse", value: { errorCode: 5, errorMessage: "File or symbol not found: none.proto" } });
+  assert.deepEqual(unknown, {
+    type: "errorResponse",
+    value: { errorCode: 5, errorMessage: "Type not found: shop.None" },
+  });
+  assert.deepEqual(error, {
+    type: "errorResponse",
+    value: { errorCode: 5, errorMessage: "File or symbol not found: none.proto" },
+  });
   await client.close();
   await server.close();
 });

@@ -1,5 +1,5 @@
-// What a gRPC peer sees of Pipit's calls, byte by byte. That the calls themselves keep Pipit's laws is tested in
-// `packages/pipit`.
+// What a gRPC peer sees of Pipit's calls, byte by byte. That the calls themselves keep the call guarantees is tested in
+// `packages/conformance`.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
