@@ -17,7 +17,7 @@ import type { Random } from "@pipit/core";
 import { Reader } from "./wire/bytes.ts";
 import { MembershipUpdates } from "./claims/membership-updates.ts";
 import type { GossipConfig } from "./interface/config.ts";
-import { Deadline } from "./node/deadline-heap.ts";
+import { Deadline } from "./node/deadline.ts";
 import type { Opened, Peer } from "./wire/envelope.ts";
 import { Suspicions } from "./claims/suspicions.ts";
 import type { Member } from "./node/members.ts";

@@ -4,7 +4,7 @@
  */
 import type { Reader } from "../wire/bytes.ts";
 import { maxGeneration } from "../interface/config.ts";
-import { Deadline } from "../node/deadline-heap.ts";
+import { Deadline } from "../node/deadline.ts";
 import type { Suspicions } from "./suspicions.ts";
 import { type Member, isNewer } from "../node/members.ts";
 import {

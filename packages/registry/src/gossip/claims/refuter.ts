@@ -8,7 +8,7 @@
  *   If both advertise the same address, the process that answers pings there wins.
  */
 import { maxGeneration } from "../interface/config.ts";
-import { Deadline } from "../node/deadline-heap.ts";
+import { Deadline } from "../node/deadline.ts";
 import { Member } from "../node/members.ts";
 import { Rank, type Update } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";

@@ -14,7 +14,7 @@
  * - If the member's host refuses connections from two members, the process has exited and is declared dead at once.
  */
 import type { Reader } from "../wire/bytes.ts";
-import { Deadline } from "../node/deadline-heap.ts";
+import { Deadline } from "../node/deadline.ts";
 import type { Member } from "../node/members.ts";
 import { Rank, MessageType, beginMessage, endMessage, writeTag } from "../wire/messages.ts";
 import { suspicionMinMs, suspicionTimeoutMs } from "../interface/config.ts";

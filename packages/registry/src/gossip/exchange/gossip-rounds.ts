@@ -2,7 +2,7 @@
  * Sends queued broadcasts to a few random members per gossip round. Rounds run only while the queue is non-empty. The
  * first round starts immediately, so updates spread at network speed rather than one hop per interval.
  */
-import { Deadline } from "../node/deadline-heap.ts";
+import { Deadline } from "../node/deadline.ts";
 import type { Member } from "../node/members.ts";
 import type { Node } from "../node/node.ts";
 

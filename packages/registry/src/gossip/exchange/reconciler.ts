@@ -11,7 +11,7 @@
  * merge the two clusters. Only seeds are assumed to belong to this cluster.
  */
 import type { Writer } from "../wire/bytes.ts";
-import { Deadline } from "../node/deadline-heap.ts";
+import { Deadline } from "../node/deadline.ts";
 import type { Member } from "../node/members.ts";
 import { MessageType, Rank } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";

@@ -3,7 +3,7 @@
  * the decisions.
  */
 import { noBytes } from "../wire/bytes.ts";
-import type { Deadline } from "./deadline-heap.ts";
+import type { Deadline } from "./deadline.ts";
 import { fold } from "../wire/hash.ts";
 import { Rank, type RecordEntry, memberStates, type Update, idHash, tagHighOf, tagLowOf } from "../wire/messages.ts";
 import type { MemberView } from "../interface/types.ts";

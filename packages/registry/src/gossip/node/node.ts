@@ -5,7 +5,7 @@
 import type { Random } from "@pipit/core";
 import { Writer } from "../wire/bytes.ts";
 import { type GossipConfig, type GossipTiming, resolveTiming, retransmitLimit } from "../interface/config.ts";
-import { DeadlineHeap } from "./deadline-heap.ts";
+import { DeadlineHeap } from "./deadline.ts";
 import { Envelope } from "../wire/envelope.ts";
 import { Member, MemberTable, updateOf } from "./members.ts";
 import {

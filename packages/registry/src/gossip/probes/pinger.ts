@@ -3,7 +3,7 @@
  * `Suspicions`, `Refuter` and `RingMonitor` decide when to ping.
  */
 import type { Reader, Writer } from "../wire/bytes.ts";
-import { Deadline } from "../node/deadline-heap.ts";
+import { Deadline } from "../node/deadline.ts";
 import type { Member } from "../node/members.ts";
 import { Rank, MessageType, beginMessage, endMessage, writeTag } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";

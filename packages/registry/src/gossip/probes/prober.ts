@@ -3,7 +3,7 @@
  * out, it sends indirect pings (with Lifeguard's nacks) and a TCP fallback ping. A failed probe makes the member
  * suspect (`suspicions.ts`).
  */
-import { Deadline } from "../node/deadline-heap.ts";
+import { Deadline } from "../node/deadline.ts";
 import type { Reader, Writer } from "../wire/bytes.ts";
 import type { Member } from "../node/members.ts";
 import { Rank, MessageType, beginMessage, endMessage, writeTag } from "../wire/messages.ts";

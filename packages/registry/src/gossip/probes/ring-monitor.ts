@@ -5,7 +5,7 @@
  * Periodic probing alone is slower: with 20 members probing twice a second, one member in seven goes unprobed for a
  * whole second. The cost is two streams per member at any cluster size.
  */
-import { Deadline } from "../node/deadline-heap.ts";
+import { Deadline } from "../node/deadline.ts";
 import { Rank } from "../wire/messages.ts";
 import type { Member } from "../node/members.ts";
 import type { Node } from "../node/node.ts";

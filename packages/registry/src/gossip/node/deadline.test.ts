@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as fc from "fast-check";
-import { Deadline, DeadlineHeap } from "./deadline-heap.ts";
+import { Deadline, DeadlineHeap } from "./deadline.ts";
 
 test("deadlines come in the order of their times, then in that of setting, whatever was moved or cancelled", () => {
   const step = fc.tuple(fc.nat(15), fc.option(fc.nat(20), { nil: undefined }));
