@@ -61,6 +61,7 @@ export { toHex } from "./support/to-hex.ts";
 export { untraced } from "./support/untraced.ts";
 export { callListener, emitWarning, ignoreRejection, isPrintableError, syncResult } from "./errors/user-function.ts";
 export { backoffMs, type BackoffOptions, defaultBackoff, retryDelayMs } from "./system/backoff.ts";
+export { DeadlineHeap, type HeapEntry } from "./system/deadline-heap.ts";
 export { DeadlineWheel, type DeadlineWheelOptions, type WheelEntry, type WheelSlot } from "./system/deadline-wheel.ts";
 export { uniform } from "./system/random.ts";
 export type { BuiltInMethod } from "./transport/transport.ts";

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as fc from "fast-check";
-import { Deadline, DeadlineHeap } from "./deadline.ts";
+import { DeadlineHeap } from "@pipit/core/internal";
+import { Deadline } from "./deadline.ts";
 
 test("deadlines come in the order of their times, then in that of setting, whatever was moved or cancelled", () => {
   const step = fc.tuple(fc.nat(15), fc.option(fc.nat(20), { nil: undefined }));
   fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
-      const heap = new DeadlineHeap();
+      const heap = new DeadlineHeap<Deadline>();
       const all = Array.from({ length: 16 }, () => new Deadline(() => {}, false));
       const model = new Map<Deadline, { at: number; order: number }>();
       steps.forEach(([index, at], order) => {

@@ -3,9 +3,10 @@
  * buffers and counters.
  */
 import type { Random } from "@pipit/core";
+import { DeadlineHeap } from "@pipit/core/internal";
 import { Writer } from "../wire/bytes.ts";
 import { type GossipConfig, type GossipTiming, resolveTiming, retransmitLimit } from "../interface/config.ts";
-import { DeadlineHeap } from "./deadline.ts";
+import type { Deadline } from "./deadline.ts";
 import { Envelope } from "../wire/envelope.ts";
 import { Member, MemberTable, updateOf } from "./members.ts";
 import {
@@ -35,7 +36,7 @@ export class Node {
   readonly effects: GossipEffects;
   readonly envelope: Envelope;
   readonly table: MemberTable = new MemberTable();
-  readonly heap: DeadlineHeap = new DeadlineHeap();
+  readonly heap: DeadlineHeap<Deadline> = new DeadlineHeap();
   readonly broadcasts: BroadcastQueue = new BroadcastQueue();
   readonly self: Member;
   readonly observer: boolean;

@@ -1,0 +1,85 @@
+/** An entry of a {@link DeadlineHeap}. Only the heap writes these fields. */
+export interface HeapEntry {
+  atMs: number;
+  /** Tie-breaker for deadlines with the same time. */
+  order: number;
+  /** Index in the heap; −1 when not set. */
+  slot: number;
+}
+
+/**
+ * An indexed binary heap of deadlines, so setting, moving and cancelling cost O(log n). Deadlines with the same time
+ * come first in the order in which they were set, so that simulated runs are deterministic.
+ */
+export class DeadlineHeap<T extends HeapEntry> {
+  readonly #heap: T[] = [];
+  #order = 0;
+
+  /** The earliest deadline. */
+  get first(): T | undefined {
+    return this.#heap[0];
+  }
+
+  get size(): number {
+    return this.#heap.length;
+  }
+
+  /** Sets a deadline, or moves it if it is set. */
+  set(deadline: T, atMs: number): void {
+    deadline.atMs = atMs;
+    deadline.order = this.#order++;
+    if (deadline.slot < 0) {
+      deadline.slot = this.#heap.length;
+      this.#heap.push(deadline);
+    }
+    this.#settle(deadline);
+  }
+
+  /** Does nothing if the deadline is not set. */
+  cancel(deadline: T): void {
+    const slot = deadline.slot;
+    if (slot < 0) return;
+    deadline.slot = -1;
+    const last = this.#heap.pop() as T;
+    if (last === deadline) return;
+    last.slot = slot;
+    this.#heap[slot] = last;
+    this.#settle(last);
+  }
+
+  clear(): void {
+    for (const deadline of this.#heap) deadline.slot = -1;
+    this.#heap.length = 0;
+  }
+
+  /** Sifts the deadline up or down to restore the heap order. */
+  #settle(deadline: T): void {
+    const heap = this.#heap;
+    let slot = deadline.slot;
+    while (slot > 0) {
+      const up = (slot - 1) >> 1;
+      const parent = heap[up] as T;
+      if (!before(deadline, parent)) break;
+      parent.slot = slot;
+      heap[slot] = parent;
+      slot = up;
+    }
+    const length = heap.length;
+    for (;;) {
+      let down = 2 * slot + 1;
+      if (down >= length) break;
+      if (down + 1 < length && before(heap[down + 1] as T, heap[down] as T)) down++;
+      const child = heap[down] as T;
+      if (!before(child, deadline)) break;
+      child.slot = slot;
+      heap[slot] = child;
+      slot = down;
+    }
+    deadline.slot = slot;
+    heap[slot] = deadline;
+  }
+}
+
+function before(a: HeapEntry, b: HeapEntry): boolean {
+  return a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order);
+}
