@@ -1,8 +1,7 @@
 import type { InstanceState, InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
-import { messageOf } from "@pipit/core/internal";
+import { checkOptions, messageOf, type OptionNames } from "@pipit/core/internal";
 import { bindContext } from "../support/bind-context.ts";
 import { guardListener } from "../support/user-function.ts";
-import { checkOptions, type OptionNames } from "../support/check-options.ts";
 import type { Clock } from "../system/clock.ts";
 import { type DnsEndpoint, DnsLookup, type DnsResolver, type DnsRound, parseDnsQuery } from "./dns-lookup.ts";
 import { createInstance } from "../instances/instance.ts";
@@ -94,7 +93,7 @@ class DnsRegistry implements Registry {
   readonly #settings: Settings;
 
   constructor(options: DnsRegistryOptions) {
-    checkOptions("dnsRegistry", options, dnsOptionNames);
+    checkOptions("dnsRegistry", { ...options }, dnsOptionNames);
     const names = bindContext(options.names);
     this.#settings = {
       nameOf: (service) => nameIn(names, service),

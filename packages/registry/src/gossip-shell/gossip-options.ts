@@ -1,5 +1,5 @@
 import type { Evidence, Random, Registry } from "@pipit/core";
-import type { OptionNames } from "../support/check-options.ts";
+import type { OptionNames } from "@pipit/core/internal";
 import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
 import type { GossipTiming } from "../gossip/interface/config.ts";

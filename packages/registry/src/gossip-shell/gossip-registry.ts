@@ -7,12 +7,11 @@ import {
   systemRandom,
   type WatchOptions,
 } from "@pipit/core";
-import { toHex } from "@pipit/core/internal";
+import { checkOptions, toHex } from "@pipit/core/internal";
 import { bindContext } from "../support/bind-context.ts";
 import { guardListener } from "../support/user-function.ts";
 import { isLoopback, joinHostPort, parseIpPort } from "../support/address.ts";
 import { builtin } from "../system/builtin.ts";
-import { checkOptions } from "../support/check-options.ts";
 import type { Clock } from "../system/clock.ts";
 import { checkKeys } from "../gossip/interface/config.ts";
 import type { GossipEvent, MemberView } from "../gossip/interface/types.ts";
@@ -86,7 +85,7 @@ class SocketGossipRegistry implements GossipRegistry {
   #onLeft: (() => void) | undefined;
 
   constructor(options: GossipRegistryOptions) {
-    checkOptions("gossipRegistry", options, gossipOptionNames);
+    checkOptions("gossipRegistry", { ...options }, gossipOptionNames);
     const { lookup } = options;
     const seeds = Array.isArray(options.seeds) ? namedSeeds(options.seeds) : options.seeds;
     const keys = options.keys && copyKeys(options.keys);

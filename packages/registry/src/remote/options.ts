@@ -1,5 +1,5 @@
 import type { Random } from "@pipit/core";
-import { checkOptions, type OptionNames } from "../support/check-options.ts";
+import { checkOptions, type OptionNames } from "@pipit/core/internal";
 import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
 
@@ -47,5 +47,5 @@ const remoteOptionNames: OptionNames<RemoteRegistryOptions> = {
 
 /** @throws TypeError if an option is neither in `own` nor one of the {@link RemoteRegistryOptions} */
 export function checkRemoteOptions(where: string, options: object, own: object): void {
-  checkOptions(where, options, { ...own, ...remoteOptionNames });
+  checkOptions(where, { ...options }, { ...own, ...remoteOptionNames });
 }

@@ -1,18 +1,3 @@
-/** An object with the names of all options in `T`. The compiler reports a missing one. */
-export type OptionNames<T> = Readonly<Record<keyof T, 1>>;
-
-/**
- * Rejects unknown options, so that a misspelled option is not silently ignored.
- *
- * @throws TypeError that names the unknown option and lists the valid options.
- */
-export function checkOptions(where: string, options: object, names: object): void {
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || Object.hasOwn(names, name)) continue;
-    throw new TypeError(`${where} has no option "${name}"; it has ${Object.keys(names).join(", ")}`);
-  }
-}
-
 /**
  * Validates durations. 0 and Infinity are allowed.
  *
