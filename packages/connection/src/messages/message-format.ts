@@ -16,7 +16,7 @@ const noBytes = new Uint8Array(0);
 
 /** Sets a reader to `bytes[start … end)`. */
 export function setReader(reader: Reader, bytes: Uint8Array, start: number, end: number): Reader {
-  // Resetting the reader to another array costs as much as decoding a small message.
+  // `reset` fetches the array's buffer, which in V8 costs as much as decoding a small message.
   if (reader.bytes === bytes) {
     reader.pos = start;
     reader.end = end;

@@ -1,6 +1,6 @@
-import { copyBytes } from "@pipit/codec/internal";
+import { appendBytes, copyBytes } from "@pipit/codec/internal";
 import type { OutgoingCall } from "@pipit/core";
-import { writeRaw, writeVarint } from "./frames/bytes.ts";
+import { writeVarint } from "./frames/bytes.ts";
 import { type StreamAtClient, unwritten } from "./stream-at-client.ts";
 import { BulkSend } from "./output/bulk-send.ts";
 import type { Output } from "./output/output.ts";
@@ -49,7 +49,7 @@ export class RequestWriter {
       if (call.requestBytes === undefined) {
         size = this.#outgoing.write(stream, start, this.#flagsAt, types.request, call.request, again);
       } else {
-        writeRaw(writer, call.requestBytes);
+        appendBytes(writer, call.requestBytes);
         size = this.#outgoing.finish(stream, start, this.#flagsAt, bodyStart, again);
       }
       if (isSending(stream)) return this.#rememberSending(stream);

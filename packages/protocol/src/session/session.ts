@@ -1,7 +1,7 @@
 import { Reader } from "@pipit/codec";
 import { type ByteStream, RpcError, type SessionLimits } from "@pipit/core";
 import type { MessageType } from "@pipit/core/internal";
-import { type BytePool, FloodGuard, ProtocolFault, type SlabPool } from "@pipit/connection/unstable";
+import { type BytePool, FloodGuard, ProtocolFault, setReader, type SlabPool } from "@pipit/connection/unstable";
 import type { Compression } from "../system/compression.ts";
 import { concat, readVarint, writeVarint } from "./frames/bytes.ts";
 import { writeGoAway } from "./frames/failure-frame.ts";
@@ -160,13 +160,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   /** The session's only reader, set to `bytes[start … end)`. It is reused for the next frame. */
   readerAt(bytes: Uint8Array, start: number, end: number): Reader {
-    const { reader } = this;
-    if (reader.bytes === bytes) {
-      // Another frame of the same read. `reset` would fetch the array's buffer, which in V8 costs as much as a frame.
-      reader.pos = start;
-      reader.end = end;
-    } else reader.reset(bytes, start, end);
-    return reader;
+    return setReader(this.reader, bytes, start, end);
   }
 
   /** Sends a ping for the keepalive. */

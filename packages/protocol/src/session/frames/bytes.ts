@@ -1,5 +1,5 @@
 import { type Reader, Writer } from "@pipit/codec";
-import { copyBytes } from "@pipit/codec/internal";
+import { appendBytes, copyBytes } from "@pipit/codec/internal";
 import { maxMetadataBytes, Metadata, RpcError } from "@pipit/core";
 import { ProtocolFault } from "@pipit/connection/unstable";
 
@@ -94,14 +94,7 @@ export function readU32(reader: Reader): number {
 /** Writes the length as a varint, then the bytes. */
 export function writeBlock(writer: Writer, block: Uint8Array): void {
   writeVarint(writer, block.length);
-  writeRaw(writer, block);
-}
-
-/** Writes bytes without a length prefix. */
-export function writeRaw(writer: Writer, bytes: Uint8Array): void {
-  writer.reserve(bytes.length);
-  writer.bytes.set(bytes, writer.pos);
-  writer.pos += bytes.length;
+  appendBytes(writer, block);
 }
 
 /** Reads a block. Returns a view: copy it if it must outlive the frame. */

@@ -3,8 +3,9 @@ import { test } from "node:test";
 import { Reader, Writer } from "@pipit/codec";
 import { defaultLimits, type RpcError, type SessionLimits } from "@pipit/core";
 import { BytePool, ProtocolFault } from "@pipit/connection/unstable";
+import { appendBytes } from "@pipit/codec/internal";
 import type { Compression } from "../../system/compression.ts";
-import { writeByte, writeRaw, writeU32 } from "../frames/bytes.ts";
+import { writeByte, writeU32 } from "../frames/bytes.ts";
 import { IncomingMessages, type MessageSink, wholeBytes } from "./incoming-messages.ts";
 import { type SessionStream, StreamState } from "./stream-state.ts";
 import { Flag } from "../frames/constants.ts";
@@ -95,7 +96,7 @@ function head(parts: { packedBytes?: number; chunkedBytes?: number; body?: reado
     writeU32(writer, parts.packedBytes);
   }
   if (parts.chunkedBytes !== undefined) writeU32(writer, parts.chunkedBytes);
-  writeRaw(writer, Uint8Array.from(parts.body ?? []));
+  appendBytes(writer, Uint8Array.from(parts.body ?? []));
   return new Reader(writer.take());
 }
 

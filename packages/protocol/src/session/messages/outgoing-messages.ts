@@ -1,10 +1,10 @@
 import { CodecError, type Writer } from "@pipit/codec";
-import { copyBytes } from "@pipit/codec/internal";
+import { appendBytes, copyBytes } from "@pipit/codec/internal";
 import { RpcError } from "@pipit/core";
 import type { MessageType } from "@pipit/core/internal";
 import type { Compression, CompressionAlgorithm } from "../../system/compression.ts";
 import { BulkSend } from "../output/bulk-send.ts";
-import { writeByte, writeRaw, writeU32 } from "../frames/bytes.ts";
+import { writeByte, writeU32 } from "../frames/bytes.ts";
 import type { Output } from "../output/output.ts";
 import { minCompressedBytes, numberOf, type PendingCompression, sharedAlgorithm } from "./compression.ts";
 import type { Preface } from "../frames/preface.ts";
@@ -155,7 +155,7 @@ export class OutgoingMessages<S extends SessionStream> {
     const packs = again !== undefined && this.#algorithm !== undefined && size >= minCompressedBytes;
     if (size <= chunkBytes && !packs) {
       if (apart !== undefined) {
-        writeRaw(output.writer, apart.bytes.subarray(0, size));
+        appendBytes(output.writer, apart.bytes.subarray(0, size));
         output.dropApart(apart);
       }
       output.end(start);
@@ -220,7 +220,7 @@ export class OutgoingMessages<S extends SessionStream> {
         writeU32(writer, body.length);
       }
       if (message.length > chunkBytes) return this.#startBulk(stream, start, flagsAt, message, undefined);
-      writeRaw(writer, message);
+      appendBytes(writer, message);
       this.#output.end(start);
       this.#done(stream);
     });
