@@ -1,6 +1,6 @@
 /** Loads contracts through server reflection, or from a module. */
 import type { PipitClient } from "@pipit/client";
-import { codecFromSchema } from "@pipit/codec";
+import { codecFromSchema, type Schema } from "@pipit/codec";
 import {
   bidi,
   clientStream,
@@ -15,7 +15,6 @@ import {
   unary,
 } from "@pipit/core";
 import { Reflection, type ServiceDescription } from "@pipit/server";
-import type { Schema } from "@pipit/codec";
 import { findByName } from "@pipit/idl/internal";
 import { type CommandOptions, UsageError } from "./command-line.ts";
 import type { ContractModule } from "./idl/export.ts";

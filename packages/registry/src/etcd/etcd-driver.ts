@@ -22,7 +22,6 @@ interface KeyValue {
 interface WatchResult {
   readonly canceled?: boolean;
   readonly cancel_reason?: string;
-  readonly compact_revision?: string;
   readonly events?: readonly { readonly type?: "DELETE"; readonly kv: KeyValue }[];
 }
 
