@@ -7,7 +7,7 @@ import { tcpStreams, type TlsOptions } from "@pipit/transport-tcp";
 import { TransportContext } from "./calls/transport-context.ts";
 import { createClientTransport } from "./client/client-transport.ts";
 import { createGrpcTransport } from "./create-grpc-transport.ts";
-import { ProtoFormats } from "./formats/proto-formats.ts";
+import { ProtoFormats } from "./proto-formats.ts";
 import { Reflection } from "./services/reflection.ts";
 
 /** A `.proto` file: its path, its URL, or the result of `parseProto`. */

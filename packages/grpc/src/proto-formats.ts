@@ -4,10 +4,10 @@ import { propertyName } from "@pipit/idl/internal";
 import { matchService, type Proto } from "@pipit/protobuf";
 import { messageCodec } from "@pipit/protobuf/internal";
 import type { MessageFormat } from "@pipit/connection/unstable";
-import type { Reflection } from "../services/reflection.ts";
-import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats.ts";
-import { messagePrefixBytes } from "../rules/envelope.ts";
-import { checkFormat } from "../services/health.ts";
+import type { Reflection } from "./services/reflection.ts";
+import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats/formats.ts";
+import { messagePrefixBytes } from "./rules/envelope.ts";
+import { checkFormat } from "./services/health.ts";
 
 /** Also tries the contract's spelling of a method name: `sayHello` for `SayHello`. */
 function toContract(lookup: Lookup): Lookup {
