@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { createClient } from "@pipit/client";
 import { string } from "@pipit/codec";
 import { createClassicTransport } from "../src/classic/create-classic-transport.ts";
-import { DubboShare } from "../src/calls/dubbo-share.ts";
+import { DubboShare } from "../src/calls/dubbo-context.ts";
 import { Signatures } from "../src/calls/signatures.ts";
 import { type ByteTransport, type Context, oneway, service, type Transport, unary } from "@pipit/protocol";
 import { createServer, type Server } from "@pipit/server";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { StandardSchemaV1 } from "@pipit/codec";
 import { createClassicTransport } from "../../../dubbo/src/classic/create-classic-transport.ts";
 import { createTripleTransport } from "../../../dubbo/src/triple/create-triple-transport.ts";
-import { DubboShare } from "../../../dubbo/src/calls/dubbo-share.ts";
+import { DubboShare } from "../../../dubbo/src/calls/dubbo-context.ts";
 import { Signatures } from "../../../dubbo/src/calls/signatures.ts";
 import { createGrpcTransport, ProtoFormats } from "@pipit/grpc/wire";
 import { parseProto } from "@pipit/protobuf";

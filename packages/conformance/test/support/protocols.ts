@@ -1,7 +1,7 @@
 /* oxlint-disable no-restricted-imports -- the packages do not export their transports over simulated streams */
 import { createClassicTransport } from "../../../dubbo/src/classic/create-classic-transport.ts";
 import { createTripleTransport } from "../../../dubbo/src/triple/create-triple-transport.ts";
-import { DubboShare } from "../../../dubbo/src/calls/dubbo-share.ts";
+import { DubboShare } from "../../../dubbo/src/calls/dubbo-context.ts";
 import { Signatures } from "../../../dubbo/src/calls/signatures.ts";
 import { createGrpcTransport } from "@pipit/grpc/wire";
 import { createTransport } from "@pipit/protocol";

@@ -1,6 +1,6 @@
 import { type CallAcceptor, type Method, RpcError } from "@pipit/core";
 import { JavaList } from "../hessian/java-values.ts";
-import type { DubboShare } from "./dubbo-share.ts";
+import type { DubboShare } from "./dubbo-context.ts";
 import { echoMethod, echoName } from "./echo.ts";
 import { genericMethod, typesOfDescriptor } from "./signatures.ts";
 

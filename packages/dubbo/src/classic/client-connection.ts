@@ -9,7 +9,7 @@ import {
   streamsInput,
   streamsOutput,
 } from "@pipit/core";
-import type { DubboShare } from "../calls/dubbo-share.ts";
+import type { DubboShare } from "../calls/dubbo-context.ts";
 import { ClassicClientCall } from "./client-call.ts";
 import { cancelEvent, drainedEvent, readOnlyEvent, receiveEvent, sendEvent, sendHeartbeat } from "./events.ts";
 import { type Frame, Flag, hessian2 } from "./frames.ts";

@@ -2,7 +2,7 @@ import { Writer } from "@pipit/codec";
 import type { ByteTransport, Transport, Wire } from "@pipit/core";
 import { openPort } from "@pipit/connection";
 import { isReservedName } from "../calls/attachments.ts";
-import type { DubboShare } from "../calls/dubbo-share.ts";
+import type { DubboShare } from "../calls/dubbo-context.ts";
 import { ClassicClientConnection } from "./client-connection.ts";
 import { beginsAsDubbo } from "./frames.ts";
 import { ClassicServerConnection } from "./server-connection.ts";

@@ -2,7 +2,7 @@ import type { Writer } from "@pipit/codec";
 import { Keepalive, type KeepaliveTarget, UnaryServerConnection } from "@pipit/connection/unstable";
 import { type ByteStream, type Code, RpcError, type ServeOptions } from "@pipit/core";
 import { readRequestAttachments } from "../calls/attachments.ts";
-import type { DubboShare } from "../calls/dubbo-share.ts";
+import type { DubboShare } from "../calls/dubbo-context.ts";
 import { echoName } from "../calls/echo.ts";
 import { findMethod } from "../calls/find-method.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";

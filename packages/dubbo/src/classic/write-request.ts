@@ -1,7 +1,7 @@
 import type { Writer } from "@pipit/codec";
 import type { Method, OutgoingCall } from "@pipit/core";
 import { requestAttachments, writeAttachments } from "../calls/attachments.ts";
-import type { DubboShare } from "../calls/dubbo-share.ts";
+import type { DubboShare } from "../calls/dubbo-context.ts";
 import { descriptorOf, genericDescriptor, genericMethod } from "../calls/signatures.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
 

@@ -3,7 +3,7 @@ import type { Transport } from "@pipit/core";
 import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
 import { tcpStreams, type TlsOptions } from "@pipit/transport-tcp";
 import { AttachmentNames } from "../calls/attachment-names.ts";
-import { DubboShare } from "../calls/dubbo-share.ts";
+import { DubboShare } from "../calls/dubbo-context.ts";
 import { type Overload, Signatures } from "../calls/signatures.ts";
 import { createClassicTransport } from "../classic/create-classic-transport.ts";
 import { createTripleTransport } from "../triple/create-triple-transport.ts";

@@ -1,6 +1,6 @@
 import { createGrpcTransport, type ProtoFormats } from "@pipit/grpc/wire";
 import type { ByteTransport, Transport } from "@pipit/core";
-import type { DubboShare } from "../calls/dubbo-share.ts";
+import type { DubboShare } from "../calls/dubbo-context.ts";
 import { TripleFormats } from "./triple-formats.ts";
 
 /** Options of {@link createTripleTransport}. */

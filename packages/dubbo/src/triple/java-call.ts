@@ -9,7 +9,7 @@ import {
 } from "@pipit/core";
 import type { BuiltInMethod } from "@pipit/core/internal";
 import { type AttachmentNames, spellingsField } from "../calls/attachment-names.ts";
-import type { DubboShare } from "../calls/dubbo-share.ts";
+import type { DubboShare } from "../calls/dubbo-context.ts";
 import { builtInOf } from "../calls/echo.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
 import { type FoundRequest, Thrown, TypedReply } from "./messages.ts";

@@ -1,7 +1,7 @@
 import { copyBytes } from "@pipit/codec/internal";
 import type { ServeCall } from "@pipit/grpc/wire";
 import { type IncomingCall, RpcError, streamsInput, streamsOutput } from "@pipit/core";
-import type { DubboShare } from "../calls/dubbo-share.ts";
+import type { DubboShare } from "../calls/dubbo-context.ts";
 import { type VersionAndGroup, assertVersionAndGroup, findMethod, unwrapGeneric } from "../calls/find-method.ts";
 import { JavaCall } from "./java-call.ts";
 import type { JavaRequest } from "./messages.ts";

@@ -1,7 +1,7 @@
 import type { Formats, FoundMethod, Lookup, MethodFormat, ProtoFormats, ServeCall } from "@pipit/grpc/wire";
 import { type Method, type Service, streamsInput, streamsOutput } from "@pipit/core";
 import { spellingsField } from "../calls/attachment-names.ts";
-import type { DubboShare } from "../calls/dubbo-share.ts";
+import type { DubboShare } from "../calls/dubbo-context.ts";
 import { echoName } from "../calls/echo.ts";
 import { genericNames } from "../calls/find-method.ts";
 import { genericMethod } from "../calls/signatures.ts";

@@ -5,7 +5,7 @@ import type { Protocol } from "../protocol/protocol.ts";
 import { readApplicationError, readDetails } from "./application-error.ts";
 import type { MethodFormat } from "./formats.ts";
 import type { MessageOwner } from "./write-message.ts";
-import type { ThriftShare } from "./thrift-share.ts";
+import type { ThriftShare } from "./thrift-context.ts";
 
 /** A Thrift call on the client. Thrift has no cancellation: the handler keeps running, and its reply is dropped. */
 export class ThriftClientCall extends UnaryClientCall implements MessageOwner {

@@ -18,7 +18,7 @@ import { HeadReader, MessageType } from "../protocol/message-head.ts";
 import { ThriftClientCall } from "./client-call.ts";
 import type { MethodFormat } from "./formats.ts";
 import { writeMessage } from "./write-message.ts";
-import type { ThriftShare } from "./thrift-share.ts";
+import type { ThriftShare } from "./thrift-context.ts";
 
 /**
  * Many servers close idle connections, which is not a failure. A close sooner than this after the last call probably

@@ -5,7 +5,7 @@ import { recogniseStyle, styleOf } from "../protocol/recognise.ts";
 import { ThriftClientConnection } from "./client-connection.ts";
 import type { Formats } from "./formats.ts";
 import { ThriftServerConnection } from "./server-connection.ts";
-import { ThriftShare } from "./thrift-share.ts";
+import { ThriftShare } from "./thrift-context.ts";
 
 /** Client pools connect long before their first call, and Thrift has no ping. */
 const silenceMs = 600_000;

@@ -13,7 +13,7 @@ import { applicationErrorFormat, toApplicationError } from "./application-error.
 import type { MethodFormat } from "./formats.ts";
 import { type MessageOwner, writeMessage } from "./write-message.ts";
 import { ThriftServerCall } from "./server-call.ts";
-import type { ThriftShare } from "./thrift-share.ts";
+import type { ThriftShare } from "./thrift-context.ts";
 
 const utf8 = /* @__PURE__ */ new TextEncoder();
 
