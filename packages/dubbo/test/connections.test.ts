@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { createClient } from "@pipit/client";
 import { string } from "@pipit/codec";
 import { createClassicTransport } from "../src/classic/create-classic-transport.ts";
-import { DubboShare } from "../src/calls/dubbo-context.ts";
+import { DubboContext } from "../src/calls/dubbo-context.ts";
 import { Signatures } from "../src/calls/signatures.ts";
 import { type ByteTransport, type Context, oneway, service, type Transport, unary } from "@pipit/protocol";
 import { createServer, type Server } from "@pipit/server";
@@ -16,7 +16,7 @@ const readOnly = frame("a200", 0, ascii("R")).toString("hex");
 const reply = frame("0214", 1, `94${ascii("Hello")}485a`).toString("hex");
 
 const classic = (streams: ByteTransport): Transport =>
-  createClassicTransport(streams, new DubboShare(new Signatures(), undefined, undefined));
+  createClassicTransport(streams, new DubboContext(new Signatures(), undefined, undefined));
 
 interface Consumer {
   readonly clock: VirtualClock;

@@ -13,7 +13,7 @@ import { ConfirmedMethods } from "./session/bindings/confirmed-methods.ts";
 import { SchemaPool } from "./session/bindings/foreign-schemas.ts";
 import { SessionClientConnection } from "./session/connection/client-connection.ts";
 import { SessionServerConnection } from "./session/connection/server-connection.ts";
-import type { SessionShare } from "./session/session.ts";
+import type { TransportContext } from "./session/session.ts";
 import { beginsWithMagic } from "./session/frames/preface.ts";
 import { openPort } from "@pipit/connection";
 
@@ -35,21 +35,21 @@ const schemas = new SchemaPool();
 
 /** Creates a transport for the native protocol over any byte streams: TCP, TLS, Unix sockets or memory. */
 export function createTransport(streams: ByteTransport, { compression, limits }: TransportOptions = {}): Transport {
-  const shared: SessionShare = { slabs, reassembly, unread, schemas, compression };
+  const context: TransportContext = { slabs, reassembly, unread, schemas, compression };
   const confirmed = new ConfirmedMethods();
   const bounded = boundedBy(limits);
   const wire: Wire = {
     protocol: "pipit",
     answersStrangers: true,
     recognises: beginsWithMagic,
-    serve: (stream, options) => new SessionServerConnection(stream, bounded(options), shared),
+    serve: (stream, options) => new SessionServerConnection(stream, bounded(options), context),
   };
   return {
     name: streams.name,
     streams,
     wire,
     encodeRequest: (method, request) => encodeMessage(method, "request", request),
-    connect: (address, options) => new SessionClientConnection(streams, address, bounded(options), shared, confirmed),
+    connect: (address, options) => new SessionClientConnection(streams, address, bounded(options), context, confirmed),
     listen: (where, options) => openPort(streams, [wire], where, bounded(options)),
   };
 }

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { StandardSchemaV1 } from "@pipit/codec";
 import { createClassicTransport } from "../../../dubbo/src/classic/create-classic-transport.ts";
 import { createTripleTransport } from "../../../dubbo/src/triple/create-triple-transport.ts";
-import { DubboShare } from "../../../dubbo/src/calls/dubbo-context.ts";
+import { DubboContext } from "../../../dubbo/src/calls/dubbo-context.ts";
 import { Signatures } from "../../../dubbo/src/calls/signatures.ts";
 import { createGrpcTransport, ProtoFormats } from "@pipit/grpc/wire";
 import { parseProto } from "@pipit/protobuf";
@@ -46,14 +46,14 @@ const idl = parseThrift(`
   struct User { 1: optional string name, 2: optional string hash, 3: optional list<User> friends, 4: optional i32 age }
   exception Taken { 1: optional string name, 2: optional string hash }
   service Users { User get(1: string text) throws (1: Taken taken) }`);
-const share = new DubboShare(new Signatures(), undefined, undefined);
+const context = new DubboContext(new Signatures(), undefined, undefined);
 
 const protocols: Readonly<Record<string, readonly [MakeTransport, readonly Promised[]]>> = {
   native: [createTransport, []],
   grpc: [(streams) => createGrpcTransport(streams, new ProtoFormats([proto])), []],
   thrift: [(streams) => createThriftTransport(streams, new IdlFormats([idl], false)), ["streams", "once", "deadlines"]],
-  dubbo: [(streams) => createClassicTransport(streams, share), ["streams", "once"]],
-  triple: [(streams) => createTripleTransport(streams, share), []],
+  dubbo: [(streams) => createClassicTransport(streams, context), ["streams", "once"]],
+  triple: [(streams) => createTripleTransport(streams, context), []],
 };
 
 interface Declaring {

@@ -5,7 +5,7 @@ import { MethodTypes } from "./method-types.ts";
 import type { Signatures } from "./signatures.ts";
 
 /** The options and state that all connections of a Dubbo transport share. */
-export class DubboShare {
+export class DubboContext {
   readonly signatures: Signatures;
   readonly group: string | undefined;
   readonly version: string | undefined;

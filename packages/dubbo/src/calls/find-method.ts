@@ -1,6 +1,6 @@
 import { type CallAcceptor, type Method, RpcError } from "@pipit/core";
 import { JavaList } from "../hessian/java-values.ts";
-import type { DubboShare } from "./dubbo-context.ts";
+import type { DubboContext } from "./dubbo-context.ts";
 import { echoMethod, echoName } from "./echo.ts";
 import { genericMethod, typesOfDescriptor } from "./signatures.ts";
 
@@ -30,14 +30,14 @@ export function unwrapGeneric(invocation: Invocation): Invocation {
 
 /** Finds the server's method for an invocation. @throws RpcError `unimplemented` if there is none */
 export function findMethod(
-  share: DubboShare,
+  context: DubboContext,
   acceptor: CallAcceptor,
   { service, name, types }: Invocation,
   asked: VersionAndGroup,
 ): Method {
-  assertVersionAndGroup(share, service, asked);
+  assertVersionAndGroup(context, service, asked);
   if (name === echoName) return echoMethod(acceptor, service);
-  for (const one of share.signatures.find(service, name, types?.map(typeOfName))) {
+  for (const one of context.signatures.find(service, name, types?.map(typeOfName))) {
     const method = acceptor.lookup(service, one);
     if (method !== undefined) return method;
   }
@@ -56,7 +56,7 @@ export interface VersionAndGroup {
 }
 
 /** @throws RpcError `unimplemented` when this server has another version or group */
-export function assertVersionAndGroup({ version, group }: DubboShare, service: string, asked: VersionAndGroup): void {
+export function assertVersionAndGroup({ version, group }: DubboContext, service: string, asked: VersionAndGroup): void {
   assertSame("version", service, version, asked.version);
   assertSame("group", service, group, asked.group);
 }

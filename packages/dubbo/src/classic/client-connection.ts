@@ -9,7 +9,7 @@ import {
   streamsInput,
   streamsOutput,
 } from "@pipit/core";
-import type { DubboShare } from "../calls/dubbo-context.ts";
+import type { DubboContext } from "../calls/dubbo-context.ts";
 import { ClassicClientCall } from "./client-call.ts";
 import { cancelEvent, drainedEvent, readOnlyEvent, receiveEvent, sendEvent, sendHeartbeat } from "./events.ts";
 import { type Frame, Flag, hessian2 } from "./frames.ts";
@@ -31,7 +31,7 @@ export class ClassicClientConnection
   receivedAtMs: number = this.options.clock.now();
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this.options.limits, this);
   protected readonly splitter: FrameSplitter = new FrameSplitter(this);
-  readonly #share: DubboShare;
+  readonly #context: DubboContext;
   #lastId = 0;
   /** True once the server has confirmed that it accepted none of the unanswered calls. */
   #isDrained = false;
@@ -39,9 +39,9 @@ export class ClassicClientConnection
   #stopTimer: (() => void) | undefined;
   #stopLeaving: (() => void) | undefined;
 
-  constructor(streams: ByteTransport, address: string, options: ConnectOptions, share: DubboShare) {
-    super(streams, address, options, { pool: share.held, timesWholeFrame: true });
-    this.#share = share;
+  constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: DubboContext) {
+    super(streams, address, options, { pool: context.held, timesWholeFrame: true });
+    this.#context = context;
   }
 
   get busy(): boolean {
@@ -60,9 +60,9 @@ export class ClassicClientConnection
     const id = ++this.#lastId;
     const isOneway = method.kind === "oneway";
     const flags = Flag.request | (isOneway ? 0 : Flag.twoWay) | hessian2;
-    sendFrame(this, flags, 0, BigInt(id), (out) => writeRequest(out, this.#share, call));
+    sendFrame(this, flags, 0, BigInt(id), (out) => writeRequest(out, this.#context, call));
     if (!isOneway) this.keepalive.start();
-    return this.track(new ClassicClientCall(this, id, call, this.#share.typesOf(method)), isOneway);
+    return this.track(new ClassicClientCall(this, id, call, this.#context.typesOf(method)), isOneway);
   }
 
   /** Pipit servers cancel the handler. Java servers ignore the event, and their reply is dropped. */

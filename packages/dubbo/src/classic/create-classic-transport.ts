@@ -2,7 +2,7 @@ import { Writer } from "@pipit/codec";
 import type { ByteTransport, Transport, Wire } from "@pipit/core";
 import { openPort } from "@pipit/connection";
 import { isReservedName } from "../calls/attachments.ts";
-import type { DubboShare } from "../calls/dubbo-context.ts";
+import type { DubboContext } from "../calls/dubbo-context.ts";
 import { ClassicClientConnection } from "./client-connection.ts";
 import { beginsAsDubbo } from "./frames.ts";
 import { ClassicServerConnection } from "./server-connection.ts";
@@ -12,21 +12,21 @@ import { writeArguments } from "./write-request.ts";
 const silenceMs = 180_000;
 
 /** Creates a `dubbo://` transport over any byte streams. */
-export function createClassicTransport(streams: ByteTransport, share: DubboShare): Transport {
+export function createClassicTransport(streams: ByteTransport, context: DubboContext): Transport {
   const wire: Wire = {
     protocol: "dubbo",
     recognises: beginsAsDubbo,
     silenceMs,
-    serve: (stream, options) => new ClassicServerConnection(stream, options, share),
+    serve: (stream, options) => new ClassicServerConnection(stream, options, context),
   };
   return {
     name: "dubbo",
     streams,
     wire,
-    connect: (address, options) => new ClassicClientConnection(streams, address, options, share),
+    connect: (address, options) => new ClassicClientConnection(streams, address, options, context),
     encodeRequest(method, request) {
       const out = new Writer(256);
-      writeArguments(out, share, method, request);
+      writeArguments(out, context, method, request);
       return out.take();
     },
     canSendMetadata: (name) => !isReservedName(name),

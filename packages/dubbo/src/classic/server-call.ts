@@ -115,7 +115,7 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
       to.int(result + (this.#readsAttachments ? withAttachments : 0));
       writeValue(to);
       if (!this.#readsAttachments) return;
-      writeAttachments(new HessianWriter(out), attachments, this.connection.share.attachments);
+      writeAttachments(new HessianWriter(out), attachments, this.connection.context.attachments);
     });
   }
 }

@@ -2,7 +2,7 @@ import type { Writer } from "@pipit/codec";
 import { Keepalive, type KeepaliveTarget, UnaryServerConnection } from "@pipit/connection/unstable";
 import { type ByteStream, type Code, RpcError, type ServeOptions } from "@pipit/core";
 import { readRequestAttachments } from "../calls/attachments.ts";
-import type { DubboShare } from "../calls/dubbo-context.ts";
+import type { DubboContext } from "../calls/dubbo-context.ts";
 import { echoName } from "../calls/echo.ts";
 import { findMethod } from "../calls/find-method.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
@@ -35,7 +35,7 @@ export class ClassicServerConnection
   extends UnaryServerConnection<ClassicServerCall>
   implements FrameSink, KeepaliveTarget
 {
-  readonly share: DubboShare;
+  readonly context: DubboContext;
   receivedAtMs: number = this.options.clock.now();
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this.options.limits, this);
   protected readonly splitter: FrameSplitter = new FrameSplitter(this);
@@ -46,9 +46,9 @@ export class ClassicServerConnection
   #stopQuietWait: (() => void) | undefined;
   #isStreamClosed = false;
 
-  constructor(stream: ByteStream, options: ServeOptions, share: DubboShare) {
-    super(stream, options, { pool: share.held, timesWholeFrame: true, firstBatchBytes: 32 * 1024 });
-    this.share = share;
+  constructor(stream: ByteStream, options: ServeOptions, context: DubboContext) {
+    super(stream, options, { pool: context.held, timesWholeFrame: true, firstBatchBytes: 32 * 1024 });
+    this.context = context;
   }
 
   /** Keepalive continues while reading is paused. */
@@ -152,10 +152,10 @@ export class ClassicServerConnection
     const { attachments, version } = request;
     const group = attachments.get("group");
     const asked = { version, group: typeof group === "string" ? group : undefined };
-    const method = findMethod(this.share, acceptor, request.invocation, asked);
+    const method = findMethod(this.context, acceptor, request.invocation, asked);
     const route = {
       method,
-      types: method.name === echoName && !request.isGeneric ? new EchoTypes(request) : this.share.typesOf(method),
+      types: method.name === echoName && !request.isGeneric ? new EchoTypes(request) : this.context.typesOf(method),
       facts: readRequestAttachments(attachments),
       hasReply,
     };

@@ -1,7 +1,7 @@
 import type { Writer } from "@pipit/codec";
 import type { Method, OutgoingCall } from "@pipit/core";
 import { requestAttachments, writeAttachments } from "../calls/attachments.ts";
-import type { DubboShare } from "../calls/dubbo-context.ts";
+import type { DubboContext } from "../calls/dubbo-context.ts";
 import { descriptorOf, genericDescriptor, genericMethod } from "../calls/signatures.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
 
@@ -13,10 +13,10 @@ const protocolVersion = "2.0.2";
  *
  * @throws RpcError `invalid_argument` if the request does not match the contract
  */
-export function writeArguments(out: Writer, share: DubboShare, method: Method, request: unknown): void {
+export function writeArguments(out: Writer, context: DubboContext, method: Method, request: unknown): void {
   const to = new HessianWriter(out);
-  const types = share.typesOf(method);
-  const signature = share.signatures.of(method);
+  const types = context.typesOf(method);
+  const signature = context.signatures.of(method);
   if (signature.types === undefined) {
     to.text(signature.name);
     to.null();
@@ -31,10 +31,10 @@ export function writeArguments(out: Writer, share: DubboShare, method: Method, r
  *
  * @throws RpcError `invalid_argument` if the message or the metadata cannot be sent
  */
-export function writeRequest(out: Writer, share: DubboShare, call: OutgoingCall): void {
+export function writeRequest(out: Writer, context: DubboContext, call: OutgoingCall): void {
   const { method, request, requestBytes } = call;
-  const { version, group } = share;
-  const { name, types } = share.signatures.of(method);
+  const { version, group } = context;
+  const { name, types } = context.signatures.of(method);
   const attachments = requestAttachments(call);
   attachments.set("interface", method.service);
   if (types === undefined) attachments.set("generic", "true");
@@ -46,11 +46,11 @@ export function writeRequest(out: Writer, share: DubboShare, call: OutgoingCall)
   to.text(version ?? "0.0.0");
   to.text(types === undefined ? genericMethod : name);
   to.text(types === undefined ? genericDescriptor : descriptorOf(types));
-  if (requestBytes === undefined) writeArguments(out, share, method, request);
+  if (requestBytes === undefined) writeArguments(out, context, method, request);
   else {
     out.reserve(requestBytes.length);
     out.bytes.set(requestBytes, out.pos);
     out.pos += requestBytes.length;
   }
-  writeAttachments(to, attachments, share.attachments);
+  writeAttachments(to, attachments, context.attachments);
 }

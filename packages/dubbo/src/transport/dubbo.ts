@@ -3,7 +3,7 @@ import type { Transport } from "@pipit/core";
 import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
 import { tcpStreams, type TlsOptions } from "@pipit/transport-tcp";
 import { AttachmentNames } from "../calls/attachment-names.ts";
-import { DubboShare } from "../calls/dubbo-context.ts";
+import { DubboContext } from "../calls/dubbo-context.ts";
 import { type Overload, Signatures } from "../calls/signatures.ts";
 import { createClassicTransport } from "../classic/create-classic-transport.ts";
 import { createTripleTransport } from "../triple/create-triple-transport.ts";
@@ -62,10 +62,10 @@ export function dubbo(options: DubboOptions = {}): Transport {
   if (protocol !== "dubbo" && protocol !== "triple") {
     throw new TypeError(`dubbo({ protocol }): expected "triple" or "dubbo", got ${describeValue(protocol)}`);
   }
-  const share = new DubboShare(new Signatures(overloads), group, version, new AttachmentNames(attachments));
+  const context = new DubboContext(new Signatures(overloads), group, version, new AttachmentNames(attachments));
   const tlsOptions = tls === true ? {} : tls;
-  if (protocol === "dubbo") return createClassicTransport(tcpStreams({ tls: tlsOptions }), share);
+  if (protocol === "dubbo") return createClassicTransport(tcpStreams({ tls: tlsOptions }), context);
   const streams = tcpStreams(tlsOptions === undefined ? {} : { tls: { ...tlsOptions, alpn: ["h2"] } });
   const plain = proto === undefined ? undefined : new ProtoFormats(loadProtos("dubbo", proto));
-  return createTripleTransport(streams, share, { isSecure: tls !== undefined, plain });
+  return createTripleTransport(streams, context, { isSecure: tls !== undefined, plain });
 }

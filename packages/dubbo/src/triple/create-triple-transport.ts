@@ -1,6 +1,6 @@
 import { createGrpcTransport, type ProtoFormats } from "@pipit/grpc/wire";
 import type { ByteTransport, Transport } from "@pipit/core";
-import type { DubboShare } from "../calls/dubbo-context.ts";
+import type { DubboContext } from "../calls/dubbo-context.ts";
 import { TripleFormats } from "./triple-formats.ts";
 
 /** Options of {@link createTripleTransport}. */
@@ -14,8 +14,8 @@ export interface TripleTransportOptions {
 /** Creates a Triple transport over any byte streams: gRPC with Hessian2-encoded Java values as messages. */
 export function createTripleTransport(
   streams: ByteTransport,
-  share: DubboShare,
+  context: DubboContext,
   { isSecure, plain }: TripleTransportOptions = {},
 ): Transport {
-  return createGrpcTransport(streams, new TripleFormats(share, plain), { protocol: "tri", isSecure });
+  return createGrpcTransport(streams, new TripleFormats(context, plain), { protocol: "tri", isSecure });
 }

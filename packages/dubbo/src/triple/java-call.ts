@@ -9,7 +9,7 @@ import {
 } from "@pipit/core";
 import type { BuiltInMethod } from "@pipit/core/internal";
 import { type AttachmentNames, spellingsField } from "../calls/attachment-names.ts";
-import type { DubboShare } from "../calls/dubbo-context.ts";
+import type { DubboContext } from "../calls/dubbo-context.ts";
 import { builtInOf } from "../calls/echo.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
 import { type FoundRequest, Thrown, TypedReply } from "./messages.ts";
@@ -19,7 +19,7 @@ const exceptionMark = /* @__PURE__ */ new Metadata({ "tri-exception-code": "3" }
 
 /** Options of a {@link JavaCall}. */
 export interface JavaCallOptions {
-  readonly share: DubboShare;
+  readonly context: DubboContext;
   /** The decoded request, if the method was resolved from the message. */
   readonly request: FoundRequest | undefined;
   readonly isFromJava: boolean;
@@ -37,14 +37,14 @@ export class JavaCall implements IncomingCall {
   readonly #attachments: AttachmentNames;
   #metadata: Metadata | undefined;
 
-  constructor(call: IncomingCall, method: Method, { share, request, isFromJava }: JavaCallOptions) {
+  constructor(call: IncomingCall, method: Method, { context, request, isFromJava }: JavaCallOptions) {
     this.#call = call;
     this.method = method;
-    this.#types = share.typesOf(method);
+    this.#types = context.typesOf(method);
     this.#request = request;
     this.#isFound = request !== undefined;
     this.#isFromJava = isFromJava;
-    this.#attachments = share.attachments;
+    this.#attachments = context.attachments;
   }
 
   decodeRequest(): unknown {

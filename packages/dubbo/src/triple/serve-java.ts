@@ -1,7 +1,7 @@
 import { copyBytes } from "@pipit/codec/internal";
 import type { ServeCall } from "@pipit/grpc/wire";
 import { type IncomingCall, RpcError, streamsInput, streamsOutput } from "@pipit/core";
-import type { DubboShare } from "../calls/dubbo-context.ts";
+import type { DubboContext } from "../calls/dubbo-context.ts";
 import { type VersionAndGroup, assertVersionAndGroup, findMethod, unwrapGeneric } from "../calls/find-method.ts";
 import { JavaCall } from "./java-call.ts";
 import type { JavaRequest } from "./messages.ts";
@@ -9,26 +9,26 @@ import type { JavaRequest } from "./messages.ts";
 const noBytes = new Uint8Array(0);
 
 /** Dispatches calls whose path identifies the method, adapting unary calls from Java. */
-export function serveNamed(share: DubboShare): ServeCall {
+export function serveNamed(context: DubboContext): ServeCall {
   return orRefuse((call, acceptor) => {
     const { method } = call;
-    assertVersionAndGroup(share, method.service, requestedBy(call));
+    assertVersionAndGroup(context, method.service, requestedBy(call));
     const isStream = streamsInput(method) || streamsOutput(method);
     if (!isFromJava(call) || isStream) return acceptor.onCall(call);
-    acceptor.onCall(new JavaCall(call, method, { share, request: undefined, isFromJava: true }));
+    acceptor.onCall(new JavaCall(call, method, { context, request: undefined, isFromJava: true }));
   });
 }
 
 /** Dispatches calls whose method must be resolved from the message: generic, overloaded and `$echo` calls. */
-export function serveDispatched(share: DubboShare): ServeCall {
+export function serveDispatched(context: DubboContext): ServeCall {
   return orRefuse((call, acceptor) => {
     const { method } = call;
     const bytes = call.idempotencyKey === undefined ? noBytes : copyBytes(call.requestBytes);
     const request = call.decodeRequest() as JavaRequest;
     const invocation = unwrapGeneric({ service: method.service, name: method.name, ...request });
-    const found = findMethod(share, acceptor, invocation, requestedBy(call));
+    const found = findMethod(context, acceptor, invocation, requestedBy(call));
     const own = { ...request, given: invocation.given, bytes };
-    acceptor.onCall(new JavaCall(call, found, { share, request: own, isFromJava: isFromJava(call) }));
+    acceptor.onCall(new JavaCall(call, found, { context, request: own, isFromJava: isFromJava(call) }));
   });
 }
 

@@ -1,7 +1,7 @@
 import type { Formats, FoundMethod, Lookup, MethodFormat, ProtoFormats, ServeCall } from "@pipit/grpc/wire";
 import { type Method, type Service, streamsInput, streamsOutput } from "@pipit/core";
 import { spellingsField } from "../calls/attachment-names.ts";
-import type { DubboShare } from "../calls/dubbo-context.ts";
+import type { DubboContext } from "../calls/dubbo-context.ts";
 import { echoName } from "../calls/echo.ts";
 import { genericNames } from "../calls/find-method.ts";
 import { genericMethod } from "../calls/signatures.ts";
@@ -14,18 +14,18 @@ export class TripleFormats implements Formats {
   /** The specification's content type for wrapper messages. Java itself sends `application/grpc+proto`. */
   readonly contentType = "application/triple+wrapper";
   readonly timeoutField = "tri-service-timeout";
-  readonly #share: DubboShare;
+  readonly #context: DubboContext;
   readonly #known = new WeakMap<Method, MethodFormat>();
   readonly #serveNamed: ServeCall;
   readonly #serveDispatched: ServeCall;
   readonly #plain: ProtoFormats | undefined;
 
   /** @param plain the formats of services that are defined in `.proto` files */
-  constructor(share: DubboShare, plain: ProtoFormats | undefined) {
-    this.#share = share;
+  constructor(context: DubboContext, plain: ProtoFormats | undefined) {
+    this.#context = context;
     this.#plain = plain;
-    this.#serveNamed = serveNamed(share);
-    this.#serveDispatched = serveDispatched(share);
+    this.#serveNamed = serveNamed(context);
+    this.#serveDispatched = serveDispatched(context);
   }
 
   /** Validates only services with a `.proto` file, since Java interfaces have no schema to check in advance. */
@@ -51,7 +51,7 @@ export class TripleFormats implements Formats {
     const [name = "", service = ""] = path.split("/").reverse();
     if (this.#plain !== undefined && this.#isPlain(service)) return this.#plain.find(`/${service}/${name}`, lookup);
     if (genericNames.has(name) || name === echoName) return this.#dispatch(service, name);
-    const found = this.#share.signatures.find(service, name, undefined).flatMap((one) => lookup(service, one) ?? []);
+    const found = this.#context.signatures.find(service, name, undefined).flatMap((one) => lookup(service, one) ?? []);
     const [method] = found;
     if (method === undefined) return undefined;
     if (new Set(found).size > 1) return this.#dispatch(service, name);
@@ -59,14 +59,14 @@ export class TripleFormats implements Formats {
   }
 
   #formatOf(method: Method): MethodFormat {
-    const types = this.#share.typesOf(method);
-    const signature = this.#share.signatures.of(method);
+    const types = this.#context.typesOf(method);
+    const signature = this.#context.signatures.of(method);
     const isStream = streamsInput(method) || streamsOutput(method);
     const isGeneric = signature.types === undefined && !isStream;
     const errors = Array.from(types.errors, ([name, { type }]) => {
       return [name, { type: name, format: type.format }] as const;
     });
-    const { version, group, attachments } = this.#share;
+    const { version, group, attachments } = this.#context;
     return {
       fields: {
         ...(version === undefined ? {} : { "tri-service-version": version }),

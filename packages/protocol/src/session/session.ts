@@ -53,7 +53,7 @@ export interface SessionHost {
 }
 
 /** State that all sessions of one transport share. */
-export interface SessionShare {
+export interface TransportContext {
   readonly slabs: SlabPool;
   readonly reassembly: BytePool;
   /** Bytes of items that were delivered and not yet consumed. */
@@ -64,7 +64,7 @@ export interface SessionShare {
 }
 
 /** Constructor options of a {@link Session}. */
-export interface SessionOptions extends SessionShare {
+export interface SessionOptions extends TransportContext {
   readonly host: SessionHost;
   readonly limits: SessionLimits;
   readonly preface: Preface;

@@ -5,7 +5,7 @@ import type { Protocol } from "../protocol/protocol.ts";
 import { readApplicationError, readDetails } from "./application-error.ts";
 import type { MethodFormat } from "./formats.ts";
 import type { MessageOwner } from "./write-message.ts";
-import type { ThriftShare } from "./thrift-context.ts";
+import type { ThriftContext } from "./thrift-context.ts";
 
 /** A Thrift call on the client. Thrift has no cancellation: the handler keeps running, and its reply is dropped. */
 export class ThriftClientCall extends UnaryClientCall implements MessageOwner {
@@ -25,10 +25,10 @@ export class ThriftClientCall extends UnaryClientCall implements MessageOwner {
   }
 
   /** The reply is `bytes[start … end)`. */
-  onMessage(type: number, share: ThriftShare, bytes: Uint8Array, start: number, end: number): void {
-    const { protocol } = share.style;
+  onMessage(type: number, context: ThriftContext, bytes: Uint8Array, start: number, end: number): void {
+    const { protocol } = context.style;
     if (type === MessageType.exception) {
-      const body = setReader(share.reader, bytes, start, end);
+      const body = setReader(context.reader, bytes, start, end);
       const { error, handled, isRefused } = readApplicationError(protocol, body, this.#format.calledAs);
       return this.fail(error, handled, isRefused);
     }
@@ -38,15 +38,15 @@ export class ThriftClientCall extends UnaryClientCall implements MessageOwner {
     let reply: unknown;
     try {
       const id = resultField(protocol, bytes, start);
-      if (id !== undefined && id !== 0) return this.#failDeclared(id, share, bytes, start, end);
-      reply = decodeReply(this.call, share.reader, this.#format.response, bytes, start, end);
+      if (id !== undefined && id !== 0) return this.#failDeclared(id, context, bytes, start, end);
+      reply = decodeReply(this.call, context.reader, this.#format.response, bytes, start, end);
     } catch (error) {
       return this.fail(RpcError.from(error), "yes");
     }
     this.succeed(reply);
   }
 
-  #failDeclared(id: number, { reader, style }: ThriftShare, bytes: Uint8Array, start: number, end: number): void {
+  #failDeclared(id: number, { reader, style }: ThriftContext, bytes: Uint8Array, start: number, end: number): void {
     const [name, declared] = Array.from(this.#format.errors).find(([, one]) => one.id === id) ?? [];
     if (declared === undefined) {
       const text = `The server threw an exception that the contract does not declare (result field ${id})`;

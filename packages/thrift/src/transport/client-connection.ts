@@ -18,7 +18,7 @@ import { HeadReader, MessageType } from "../protocol/message-head.ts";
 import { ThriftClientCall } from "./client-call.ts";
 import type { MethodFormat } from "./formats.ts";
 import { writeMessage } from "./write-message.ts";
-import type { ThriftShare } from "./thrift-context.ts";
+import type { ThriftContext } from "./thrift-context.ts";
 
 /**
  * Many servers close idle connections, which is not a failure. A close sooner than this after the last call probably
@@ -29,15 +29,15 @@ const idleMs = 3000;
 /** The client side of a Thrift connection. Replies are matched to calls by sequence id, so many calls can be open. */
 export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCall> implements MessageSink {
   protected readonly splitter: Splitter;
-  readonly #share: ThriftShare;
+  readonly #context: ThriftContext;
   readonly #formats = new Map<Method, MethodFormat>();
   readonly #head = new HeadReader();
   #idleSinceMs = 0;
 
-  constructor(streams: ByteTransport, address: string, options: ConnectOptions, share: ThriftShare) {
+  constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: ThriftContext) {
     super(streams, address, options);
-    this.#share = share;
-    const { isFramed, protocol } = share.style;
+    this.#context = context;
+    const { isFramed, protocol } = context.style;
     this.splitter = isFramed ? new LengthPrefixedSplitter(this) : new BufferedSplitter(protocol, this);
   }
 
@@ -55,7 +55,7 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
     const started = new ThriftClientCall(this, this.nextId(), call, format);
     const type = format.isOneway ? MessageType.oneway : MessageType.call;
     const body = requestBytes === undefined ? format.request : rawMessages;
-    writeMessage(this, this.#share.style, type, started, body, requestBytes ?? request);
+    writeMessage(this, this.#context.style, type, started, body, requestBytes ?? request);
     return this.track(started, format.isOneway || method.kind === "oneway");
   }
 
@@ -65,15 +65,15 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
 
   onMessage(bytes: Uint8Array, start: number, end: number): void {
     const head = this.#head;
-    const { protocol } = this.#share.style;
+    const { protocol } = this.#context.style;
     if (head.read(protocol, bytes, start, end) !== "ok") return this.onFault("malformed message header");
     // The call may have been cancelled while its reply was in flight.
-    this.calls.take(head.seqid)?.onMessage(head.type, this.#share, bytes, head.bodyStart, end);
+    this.calls.take(head.seqid)?.onMessage(head.type, this.#context, bytes, head.bodyStart, end);
   }
 
   onTooLong(bytes: Uint8Array, start: number, end: number, size: number): void {
     const head = this.#head;
-    if (head.read(this.#share.style.protocol, bytes, start, end) === "ok") this.failTooLong(head.seqid, size);
+    if (head.read(this.#context.style.protocol, bytes, start, end) === "ok") this.failTooLong(head.seqid, size);
   }
 
   protected override markIdle(): void {
@@ -82,7 +82,7 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
   }
 
   #formatOf(method: Method): MethodFormat {
-    const format = this.#share.formats.of(method, this.#share.style.protocol);
+    const format = this.#context.formats.of(method, this.#context.style.protocol);
     this.#formats.set(method, format);
     return format;
   }

@@ -5,7 +5,7 @@ import { recogniseStyle, styleOf } from "../protocol/recognise.ts";
 import { ThriftClientConnection } from "./client-connection.ts";
 import type { Formats } from "./formats.ts";
 import { ThriftServerConnection } from "./server-connection.ts";
-import { ThriftShare } from "./thrift-context.ts";
+import { ThriftContext } from "./thrift-context.ts";
 
 /** Client pools connect long before their first call, and Thrift has no ping. */
 const silenceMs = 600_000;
@@ -24,7 +24,7 @@ export function createThriftTransport(
   formats: Formats,
   { protocol = "binary", framed = true }: ThriftTransportOptions = {},
 ): Transport {
-  const share = new ThriftShare(formats, styleOf(protocol, framed));
+  const context = new ThriftContext(formats, styleOf(protocol, framed));
   const wire: Wire = {
     protocol: "thrift",
     silenceMs,
@@ -33,14 +33,14 @@ export function createThriftTransport(
       const style = recogniseStyle(first);
       return style === "more" ? undefined : style !== undefined;
     },
-    serve: (stream, options) => new ThriftServerConnection(stream, options, share),
+    serve: (stream, options) => new ThriftServerConnection(stream, options, context),
   };
   return {
     name: "thrift",
     streams,
     wire,
-    connect: (address, options) => new ThriftClientConnection(streams, address, options, share),
-    encodeRequest: (method, request) => encodeWhole(formats.of(method, share.style.protocol).request, request),
+    connect: (address, options) => new ThriftClientConnection(streams, address, options, context),
+    encodeRequest: (method, request) => encodeWhole(formats.of(method, context.style.protocol).request, request),
     canSendMetadata: () => false,
     listen: (where, options) => openPort(streams, [wire], where, options),
   };

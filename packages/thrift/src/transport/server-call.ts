@@ -68,7 +68,7 @@ export class ThriftServerCall extends UnaryServerCall<ThriftServerConnection> im
   decodeRequest(): unknown {
     const bytes = this.#request;
     this.#request = noBytes;
-    const { reader } = this.connection.share;
+    const { reader } = this.connection.context;
     return decodeWhole(reader, this.#format.request, bytes, this.#start, this.#end, "invalid_argument");
   }
 

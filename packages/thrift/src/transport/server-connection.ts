@@ -13,7 +13,7 @@ import { applicationErrorFormat, toApplicationError } from "./application-error.
 import type { MethodFormat } from "./formats.ts";
 import { type MessageOwner, writeMessage } from "./write-message.ts";
 import { ThriftServerCall } from "./server-call.ts";
-import type { ThriftShare } from "./thrift-context.ts";
+import type { ThriftContext } from "./thrift-context.ts";
 
 const utf8 = /* @__PURE__ */ new TextEncoder();
 
@@ -33,7 +33,7 @@ interface Route {
 
 /** The server side of a Thrift connection. */
 export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCall> implements MessageSink {
-  readonly share: ThriftShare;
+  readonly context: ThriftContext;
   /** The client's protocol and framing, detected from its first bytes. */
   style: Style;
   protected splitter: Splitter = new LengthPrefixedSplitter(this);
@@ -44,10 +44,10 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
   /** The newest call that expects a reply, until the reply is written. */
   #last: ThriftServerCall | undefined;
 
-  constructor(stream: ByteStream, options: ServeOptions, share: ThriftShare) {
+  constructor(stream: ByteStream, options: ServeOptions, context: ThriftContext) {
     super(stream, options);
-    this.share = share;
-    this.style = share.style;
+    this.context = context;
+    this.style = context.style;
   }
 
   onBorrowed(chunk: Uint8Array): void {
@@ -102,9 +102,9 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     for (const route of this.#routes) if (this.#head.hasName(bytes, route.name)) return route;
     try {
       const name = this.#head.name(bytes);
-      const method = this.share.formats.find(name, this.options.acceptor);
+      const method = this.context.formats.find(name, this.options.acceptor);
       if (method === undefined) return new RpcError("unimplemented", `No function ${name} here`);
-      const route = { name: utf8.encode(name), method, format: this.share.formats.of(method, this.style.protocol) };
+      const route = { name: utf8.encode(name), method, format: this.context.formats.of(method, this.style.protocol) };
       this.#routes.unshift(route);
       if (this.#routes.length > maxRoutes) this.#routes.pop();
       return route;

@@ -3,7 +3,7 @@ import type { Style } from "../protocol/recognise.ts";
 import type { Formats } from "./formats.ts";
 
 /** State that all connections of one Thrift transport share. */
-export class ThriftShare {
+export class ThriftContext {
   readonly formats: Formats;
   /** The protocol and framing of this transport's clients. Servers accept every combination. */
   readonly style: Style;

@@ -14,7 +14,7 @@ import type { ConfirmedMethods } from "../bindings/confirmed-methods.ts";
 import { ClientSession, type ClientSessionEvents } from "../client-session.ts";
 import { ownPreface, type Preface } from "../frames/preface.ts";
 import { featuresOf } from "../messages/compression.ts";
-import type { SessionHost, SessionShare } from "../session.ts";
+import type { SessionHost, TransportContext } from "../session.ts";
 
 const anonymous: ServerIdentity = { id: "", generation: "" };
 
@@ -31,13 +31,13 @@ export class SessionClientConnection
     streams: ByteTransport,
     address: string,
     options: ConnectOptions,
-    shared: SessionShare,
+    context: TransportContext,
     confirmed: ConfirmedMethods,
   ) {
     super(streams, address, options);
     const { limits } = options;
-    const preface = ownPreface(limits, anonymous, featuresOf(shared.compression));
-    this.session = new ClientSession({ host: this, limits, ...shared, preface }, this, confirmed);
+    const preface = ownPreface(limits, anonymous, featuresOf(context.compression));
+    this.session = new ClientSession({ host: this, limits, ...context, preface }, this, confirmed);
   }
 
   get openCalls(): number {

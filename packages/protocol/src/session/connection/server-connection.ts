@@ -13,7 +13,7 @@ import { concat } from "../frames/bytes.ts";
 import { ownPreface } from "../frames/preface.ts";
 import { featuresOf } from "../messages/compression.ts";
 import { ServerSession, type ServerSessionEvents } from "../server-session.ts";
-import type { SessionHost, SessionShare } from "../session.ts";
+import type { SessionHost, TransportContext } from "../session.ts";
 
 /** A stream calls `onDrain` only if more bytes than this were unsent. */
 const highWaterMark = 64 * 1024;
@@ -31,11 +31,11 @@ export class SessionServerConnection
   /** Whether a call was accepted before draining began, so that the client may have replies to read. */
   #hasServed = false;
 
-  constructor(stream: ByteStream, options: ServeOptions, shared: SessionShare) {
+  constructor(stream: ByteStream, options: ServeOptions, context: TransportContext) {
     super(stream, options);
     const { limits, acceptor } = options;
-    const preface = ownPreface(limits, options.identity, featuresOf(shared.compression));
-    this.session = new ServerSession({ host: this, limits, ...shared, preface }, acceptor, stream.peer, this);
+    const preface = ownPreface(limits, options.identity, featuresOf(context.compression));
+    this.session = new ServerSession({ host: this, limits, ...context, preface }, acceptor, stream.peer, this);
     this.session.identity = options.caller;
     this.checkStall();
   }
