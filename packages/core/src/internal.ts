@@ -39,6 +39,7 @@ export {
 export { processWide, showClient, type StatsSource } from "./interceptors/process-wide.ts";
 export { runInterceptors } from "./interceptors/run-interceptors.ts";
 export { ScopedItems } from "./interceptors/scoped-items.ts";
+export { readIfThere } from "./runtime/read-file.ts";
 export {
   diagnosticsChannel,
   type DiagnosticsChannel,

@@ -1,7 +1,6 @@
-import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import type { ByteTransport, Transport } from "@pipit/core";
-import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
+import { checkOptions, describeValue, type OptionNames, readIfThere } from "@pipit/core/internal";
 import { type Proto, readProto } from "@pipit/protobuf";
 import { tcpStreams, type TlsOptions } from "@pipit/transport-tcp";
 import { TransportContext } from "./calls/transport-context.ts";
@@ -90,13 +89,4 @@ function load(where: string, source: ProtoSource): Proto {
   if (source instanceof URL) return readProto(fileURLToPath(source), readIfThere);
   if (typeof source === "object" && source !== null && "services" in source) return source;
   throw new TypeError(`${where}({ proto }): expected a path, a URL or a parsed .proto, got ${describeValue(source)}`);
-}
-
-function readIfThere(path: string): Uint8Array | undefined {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw error;
-  }
 }

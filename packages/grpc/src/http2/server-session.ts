@@ -26,8 +26,6 @@ export interface RequestAcceptor {
 
 /** The server side of an HTTP/2 connection, without I/O. */
 export class Http2ServerSession extends Http2Session {
-  /** Number of streams accepted so far. */
-  takenCount = 0;
   /** Whether the final GOAWAY has been sent, so that new streams are refused. */
   isFinal = false;
   readonly #acceptor: RequestAcceptor;
@@ -120,7 +118,6 @@ export class Http2ServerSession extends Http2Session {
 
   #take(id: number): Http2Stream {
     this.flood.countWork(1);
-    this.takenCount++;
     this.#busyCount++;
     return this.openStream(id);
   }

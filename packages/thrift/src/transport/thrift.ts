@@ -1,7 +1,6 @@
-import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import type { Transport } from "@pipit/core";
-import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
+import { checkOptions, describeValue, type OptionNames, readIfThere } from "@pipit/core/internal";
 import { tcpStreams, type TlsOptions } from "@pipit/transport-tcp";
 import type { Thrift } from "../idl/model.ts";
 import { readThrift } from "../idl/read-thrift.ts";
@@ -56,13 +55,4 @@ function load(source: ThriftSource): Thrift {
   if (source instanceof URL) return readThrift(fileURLToPath(source), readIfThere);
   if (typeof source === "object" && source !== null && "files" in source) return source;
   throw new TypeError(`thrift({ idl }): expected a path, a URL or a parsed .thrift, got ${describeValue(source)}`);
-}
-
-function readIfThere(path: string): Uint8Array | undefined {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw error;
-  }
 }
