@@ -1,0 +1,133 @@
+// Runs test files with node:test, and reports progress, skipped tests and a true count. On Node 20, `node --test` runs
+// nothing and succeeds when it is given a folder or a pattern, counts an empty file as a passed test, and cannot let files
+// share a process.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { availableParallelism, tmpdir } from "node:os";
+import { join, relative, resolve } from "node:path";
+import { run } from "node:test";
+import { pathToFileURL } from "node:url";
+import { inspect } from "node:util";
+import { inParallel } from "./in-parallel.ts";
+import { root } from "./repository.ts";
+
+/** A process that runs this long counts as hung. Generous, because the machine may be busy. */
+const processTimeoutMs = 900_000;
+/**
+ * Folders whose tests run in memory and leave their process unchanged, so that several files can share one. Starting a
+ * process and loading the packages costs up to a second of CPU time, more than most of these files need.
+ */
+const sharing = /^(?:\w+\/[^/]+\/src|packages\/(?:client|codec|protobuf)\/test|packages\/conformance\/test\/guarantees)\//;
+const maxFilesPerProcess = 15;
+
+interface FileReport {
+  readonly path: string;
+  /** Tests that ran, without suites and skipped tests. */
+  tests: number;
+  failed: boolean;
+  durationMs: number;
+  /** The number of skipped tests, by reason. */
+  readonly skipped: Map<string, number>;
+}
+
+/** Options of {@link runTests}. */
+export interface RunTestsOptions {
+  /** Runs only the tests whose name matches this pattern. */
+  readonly name: string | undefined;
+  readonly repeat: number;
+}
+
+/** Returns whether all tests passed and every file had at least one. Paths are relative to the root. */
+export async function runTests(files: readonly string[], { name, repeat }: RunTestsOptions): Promise<boolean> {
+  process.chdir(root);
+  const counts = new Map<string, number>();
+  const batches = name === undefined ? batchesOf(files) : files.map((file) => [file]);
+  let done = 0;
+  const runAndPrint = async (paths: readonly string[]): Promise<FileReport[]> => {
+    const reports = await runBatch(paths, name, counts);
+    for (const { path, tests, failed, durationMs } of reports) {
+      const progress = `${++done}/${files.length * repeat}`;
+      console.log(`${failed ? "not ok" : "ok    "} ${progress} ${path}: ${tests} tests, ${Math.round(durationMs)} ms`);
+    }
+    return reports;
+  };
+  const queue = Array.from({ length: repeat }, () => batches).flat();
+  const reports = (await inParallel(queue, availableParallelism(), runAndPrint)).flat();
+  const empty = files.filter((path) => !reports.some((report) => report.path === path && report.tests > 0));
+  // With a name pattern, files without a matching test are expected. But at least one test must have run.
+  const missing = name === undefined || empty.length === files.length ? empty : [];
+  for (const path of missing) console.log(`not ok ${path}: no test ran`);
+  for (const { path, skipped } of reports) {
+    for (const [reason, count] of skipped) console.log(`SKIPPED ${count} of ${path}: ${reason}`);
+  }
+  console.log(`# files ${files.length - empty.length}`);
+  for (const [what, count] of counts) console.log(`# ${what} ${count}`);
+  return missing.length === 0 && !reports.some(({ failed }) => failed);
+}
+
+function batchesOf(files: readonly string[]): string[][] {
+  const batches: string[][] = [];
+  const folderOf = (file = ""): string | undefined => sharing.exec(file)?.[0];
+  for (const file of files) {
+    const last = batches.at(-1) ?? [];
+    const shares = folderOf(file) !== undefined && folderOf(file) === folderOf(last[0]);
+    if (shares && last.length < maxFilesPerProcess) last.push(file);
+    else batches.push([file]);
+  }
+  return batches;
+}
+
+/** Runs files in one process, and prints each failure when it happens. Adds node:test's totals to `counts`. */
+async function runBatch(
+  paths: readonly string[],
+  name: string | undefined,
+  counts: Map<string, number>,
+): Promise<FileReport[]> {
+  const reports = paths.map((path): FileReport => ({ path, tests: 0, failed: false, durationMs: 0, skipped: new Map() }));
+  let report = reports[0] as FileReport;
+  const markers = paths.length > 1 ? paths : [];
+  using entry = entryOf(paths);
+  const patterns = name === undefined ? {} : { testNamePatterns: [name] };
+  for await (const { type, data } of run({ files: [entry.path], timeout: processTimeoutMs, ...patterns })) {
+    if (type === "test:stdout" || type === "test:stderr") process.stderr.write(data.message);
+    if (type === "test:diagnostic" && data.nesting === 0) {
+      const [, what, count] = /^([a-z]+) (\d+)$/.exec(data.message) ?? [];
+      const extra = what === "tests" || what === "pass" ? markers.length : 0;
+      if (what !== undefined) counts.set(what, (counts.get(what) ?? 0) + Number(count) - extra);
+    }
+    if (type !== "test:pass" && type !== "test:fail") continue;
+    if (data.nesting === 0 && markers.includes(data.name)) {
+      report = reports[markers.indexOf(data.name)] as FileReport;
+      continue;
+    }
+    // node:test reports a file that has no test, or that crashed, as a test with the file's name.
+    const isFile = data.nesting === 0 && relative(entry.path, data.name) === "";
+    // One of the files has ended the shared process: running each alone shows which.
+    if (isFile && paths.length > 1) return (await inParallel(paths, 1, (path) => runBatch([path], name, counts))).flat();
+    const isSuite = data.details.type === "suite";
+    if (!isFile && !isSuite && data.skip === undefined) report.tests += 1;
+    if (typeof data.skip === "string") report.skipped.set(data.skip, (report.skipped.get(data.skip) ?? 0) + 1);
+    if (data.nesting === 0) report.durationMs += data.details.duration_ms;
+    if (type === "test:pass" || data.todo !== undefined) continue;
+    report.failed = true;
+    if (isSuite) continue;
+    const { error } = data.details;
+    const details = inspect(error.cause ?? error, { depth: 6 }).replaceAll(/^/gm, "  ");
+    console.log(`\nfailed: ${isFile ? report.path : `${data.name} (${report.path})`}\n${details}\n`);
+  }
+  return reports;
+}
+
+/**
+ * The file to run. For several files it is a temporary module that imports each after an empty test with its path as
+ * the name: node:test only reports the file that defines a test, which for a shared suite is another one.
+ */
+function entryOf(files: readonly string[]): Disposable & { readonly path: string } {
+  if (files.length === 1) return { path: resolve(files[0] as string), [Symbol.dispose]: () => undefined };
+  const folder = mkdtempSync(join(tmpdir(), "pipit-tests-"));
+  const path = join(folder, "batch.test.mjs");
+  const imports = files.map(
+    (file) => `test(${JSON.stringify(file)}, () => {});\nawait import(${JSON.stringify(pathToFileURL(file).href)});\n`,
+  );
+  writeFileSync(path, `import { test } from "node:test";\n${imports.join("")}`);
+  return { path, [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }) };
+}
