@@ -479,6 +479,20 @@ export const settlementGuarantee: Guarantee = (it) => {
     }
   });
 
+  it("a call fails at once if a getter of its request closes the client", async (world) => {
+    const server = world.server().handle(Probe, { plain: (request: object) => request } as never);
+    const client = world.client(await world.listen(server));
+    await world.run(client.call(Probe.methods.plain, { text: "opens the connection" }));
+    const request = {
+      get text() {
+        void client.close({ graceMs: 0 });
+        return "a";
+      },
+    };
+    const { code } = await world.run(failure(client.call(Probe.methods.plain, request, { timeoutMs: 5000 })));
+    assert.ok(code === "unavailable" || code === "cancelled", code);
+  });
+
   it("metadata of an observer that the protocol cannot carry is left out, also in nested calls", async (world) => {
     const metadata = { tracestate: "dd=s:1", baggage: "a=b", "grpc-trace-bin": "x", user: "Łukasz", version: "7" };
     const observer = { clientCall: () => ({ metadata }) };

@@ -106,6 +106,8 @@ class LineClient implements ClientConnection {
     const { method } = call;
     if (method.kind !== "unary") throw new RpcError("unimplemented", "Lines carry no streams", { handled: "no" });
     const body = toText(call.requestBytes ?? encodeMessage(method, "request", call.request));
+    // A getter of the request may have closed the connection.
+    if (this.state === "closed") throw new RpcError("unavailable", "The connection was closed", { handled: "no" });
     const id = ++this.#lastId;
     this.#calls.set(id, call);
     this.#send({ id, call: `${method.service}/${method.name}`, body });

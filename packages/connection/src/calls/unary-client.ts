@@ -133,8 +133,15 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
     this.abort(new RpcError("unavailable", `The connection to ${this.address} was closed: ${message}`));
   }
 
-  /** Registers a call whose request was written. A one-way call succeeds at the end of this event loop turn. */
+  /**
+   * Registers a call whose request was written. A one-way call succeeds at the end of this event loop turn.
+   *
+   * @throws RpcError `unavailable` if a getter of the request has closed the connection during encoding
+   */
   protected track(call: C, isOneway = false): C {
+    if (this.closed) {
+      throw new RpcError("unavailable", `The connection to ${this.address} was closed`, { handled: "no" });
+    }
     if (this.calls.count === 0) this.stream?.ref?.();
     this.calls.add(call.id, call);
     if (isOneway) this.#succeedWhenWritten(call.id);
