@@ -1,8 +1,7 @@
 // text-protocol.ts: unary calls in length-prefixed frames. A frame is a line "#ID KIND ARGUMENT", then a body.
-import { openPort } from "@pipit/connection";
-import * as layer from "@pipit/connection/unstable";
-import type { ByteTransport, Method, OutgoingCall, OutgoingStream, Transport, Wire } from "@pipit/core";
-import { decodeMessageBytes, encodeMessage, isCode, RpcError } from "@pipit/core";
+import * as layer from "pipit/connection/unstable";
+import type { ByteTransport, Method, OutgoingCall, OutgoingStream, Transport, Wire } from "pipit/protocol";
+import { decodeMessageBytes, encodeMessage, isCode, openPort, RpcError } from "pipit/protocol";
 
 /** Creates a transport for this protocol over byte streams, such as `tcpStreams()`. */
 export function textProtocol(streams: ByteTransport): Transport {
@@ -58,7 +57,8 @@ class ClientConnection extends layer.UnaryClientConnection {
       if (kind !== "ok") throw new RpcError(isCode(argument) ? argument : "unknown", body.toString());
       open?.succeed(decodeMessageBytes(open.call.method, "response", body));
     } catch (error) {
-      open?.fail(RpcError.from(error), kind === "refused" ? "no" : "yes", kind === "refused");
+      const isRefused = kind === "refused";
+      open?.fail(RpcError.from(error), isRefused ? "no" : (layer.parseHandled(kind) ?? "yes"), isRefused);
     }
   }
 
@@ -83,8 +83,9 @@ class ServerConnection extends layer.UnaryServerConnection {
     this.sendError(parse(bytes, start, end).id, this.tooLong(size), false);
   }
 
-  sendError(id: number, { code, message }: RpcError, isRefused: boolean): void {
-    send(this, `${id} ${isRefused ? "refused" : "error"} ${code}`, Buffer.from(message).subarray(0, 1000));
+  /** The frame's kind tells the client whether a handler ran, and so whether a retry is safe. */
+  sendError(id: number, { code, message, handled = "yes" }: RpcError, isRefused: boolean): void {
+    send(this, `${id} ${isRefused ? "refused" : handled} ${code}`, Buffer.from(message).subarray(0, 1000));
   }
 }
 
