@@ -9,10 +9,10 @@ import { Shelf } from "./shelf.ts";
  * Why a read that begins after a write was acknowledged never returns an older value:
  *
  * 1. Writes are numbered by the database. A node knows write n when it has dropped the keys of all writes up to n.
- * 2. A node answers from memory only during its lease. The lease is a row in the database, and each renewal tells the node what was written
+ * 2. A node answers from memory only during its lease. The lease is a row in the database, and each renewal returns the keys written
  *    since. It counts from before the request for it was sent, by the node's own clock, so no clocks are compared.
  * 3. A write is acknowledged when every node that had a lease at the commit has dropped the key, or its lease is over: one lease time after
- *    the commit, because whoever renewed later was told of the write. Being dead, frozen or cut off changes nothing of that.
+ *    the commit, because any later renewal reported the write. Being dead, frozen or cut off changes nothing of that.
  * 4. So a node with a lease knows every acknowledged write. It asks the owner for a value "since" the last write that it knows, and the owner
  *    first catches up to that. So what an owner has in memory needs no lease of its own, and two owners do no harm: they only load twice.
  * 5. A load that is under way when its key is dropped belongs to those who asked before. See `Shelf`.
@@ -35,7 +35,7 @@ const attempts = 3;
 export interface Peers {
   /** Asks the owner of the key. */
   load(key: string, since: number): Promise<Entry>;
-  /** Tells all nodes to drop a key, and calls `onDropped` for each holder of a lease that has. Never rejects. */
+  /** Asks all nodes to drop a key, and calls `onDropped` for each lease holder that confirms. Never rejects. */
   drop(change: Change, onDropped: (holder: string) => void, signal: AbortSignal): Promise<void>;
 }
 
@@ -66,7 +66,7 @@ export class CacheNode {
   readonly #commits = new Map<string, Promise<Commit>>();
   #known = 0;
   #leaseEnds = { atMs: Number.NEGATIVE_INFINITY, wallMs: Number.NEGATIVE_INFINITY };
-  /** The last renewal told of writes that no other node had. Somebody may wait for this one to say that it knows them. */
+  /** The last renewal reported writes that this node had not seen. A writer may be waiting for this node's acknowledgement. */
   #isLate = false;
   #renewal: Promise<void> | undefined;
   #cancelTimer = (): void => {};
@@ -148,18 +148,18 @@ export class CacheNode {
     const deadlineMs = this.#clock.now() + leaseMs * drift;
     const ending = new AbortController();
     try {
-      const told = new Promise<void>((resolve) => {
+      const notified = new Promise<void>((resolve) => {
         const onDropped = (holder: string): void => {
           holders.delete(holder);
           if (holders.size === 0) resolve();
         };
         void this.#peers.drop(change, onDropped, ending.signal);
       });
-      await Promise.race([told, sleep(this.#clock, pollMs)]);
+      await Promise.race([notified, sleep(this.#clock, pollMs)]);
       while (holders.size > 0 && this.#clock.now() < deadlineMs) {
         const behind = await this.#database.behind(change.version);
         for (const holder of holders) if (!behind.includes(holder)) holders.delete(holder);
-        if (holders.size > 0) await Promise.race([told, sleep(this.#clock, pollMs)]);
+        if (holders.size > 0) await Promise.race([notified, sleep(this.#clock, pollMs)]);
       }
       // Later writes need not wait for these.
       if (holders.size > 0) await this.#database.expire(change.version);

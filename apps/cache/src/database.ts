@@ -2,7 +2,7 @@ import { type Database as Sqlite, openDatabase, transaction } from "nodes/sqlite
 import { RpcError } from "pipit";
 import type { Entry } from "./contracts.ts";
 
-/** Most changes that a node is told by their keys. One that missed more forgets all that it has. */
+/** The maximum number of changed keys reported to a node. A node that missed more clears its cache. */
 export const maxChanges = 1000;
 
 /** What a node learns when it renews its lease. */

@@ -57,7 +57,7 @@ export async function openPostgres(url: string): Promise<Database> {
   // A connection that breaks while it is idle is replaced. One that is in use fails its query.
   pool.on("error", () => {});
 
-  /** The first row of an answer. A bigint comes as text. @throws RpcError, so that users can tell a bad key from a database that is gone */
+  /** The first row of an answer. A bigint comes as text. @throws RpcError, to distinguish a bad key from an unreachable database */
   async function first<T extends object>(text: string, values: readonly unknown[]): Promise<T | undefined> {
     try {
       const { rows } = await pool.query<T>(text, [...values]);

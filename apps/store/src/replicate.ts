@@ -38,7 +38,7 @@ export function serveSync(server: Server, table: Table): void {
   });
 }
 
-/** Keeps a table equal to those of the other nodes: by their changes, and by comparing what stands in the files. */
+/** Keeps a table equal to those of the other nodes: by their changes, and by comparing the files' contents. */
 export class Replicator {
   /** What was found damaged, and what became of it. */
   readonly repairs: string[] = [];
@@ -106,7 +106,7 @@ export class Replicator {
     }
   }
 
-  /** Changes do not tell what somebody did to a file. So its rows are read again and compared, all of a small table each second. */
+  /** Changes do not reveal external edits to a file. So its rows are read again and compared, all of a small table each second. */
   async #compareForever(): Promise<void> {
     for (;;) {
       await sleep(compareMs);

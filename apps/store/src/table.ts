@@ -135,7 +135,7 @@ export class Table {
     return firstRows(after === undefined ? all.iterate(bucket) : rest.iterate(bucket, after)).map(plain);
   }
 
-  /** Digest of a bucket, from what stands in the file now. Damaged rows are missing in it, so that it differs where others have them. */
+  /** Digest of a bucket, from the file's current contents. Damaged rows are missing in it, so that it differs where others have them. */
   digest(bucket: number): string {
     const hash = createHash("sha256");
     const rows: Iterable<Row> = this.#statements.bucket.iterate(bucket);

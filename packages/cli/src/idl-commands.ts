@@ -37,7 +37,7 @@ export async function exportFile(contract: string, path: string, terminal: Termi
   const isSame = old !== undefined && Buffer.from(text).equals(old);
   if (!isSame) writeFileSync(path, text);
   for (const note of notes) await terminal.print(note);
-  await terminal.print(`${path} ${isSame ? "has everything already" : "is written"}`);
+  await terminal.print(`${path} ${isSame ? "is up to date" : "was written"}`);
   return true;
 }
 
@@ -57,10 +57,10 @@ export async function checkFile(
   const found = [...format.mismatches(module, path, readIfThere)];
   if (against !== undefined) {
     const readOld = readFromGit(against, path);
-    if (readOld(path) === undefined) await terminal.print(`${path} is new since ${against}`);
+    if (readOld(path) === undefined) await terminal.print(`${path} does not exist in ${against}`);
     else found.push(...format.breaks(module, path, readIfThere, readOld));
   }
   for (const line of found) await terminal.print(line);
-  if (found.length === 0) await terminal.print(`${basename(contract)} fits ${path}`);
+  if (found.length === 0) await terminal.print(`${basename(contract)} matches ${path}`);
   return found.length === 0;
 }

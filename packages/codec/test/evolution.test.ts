@@ -317,7 +317,7 @@ describe("diff", () => {
       "an optional one",
       struct({ a: optional(u8) }),
       struct({ a: u8 }),
-      ["a: writer may leave it out, reader requires it"],
+      ["a: writer may omit the field, reader requires it"],
     ],
     ["a longer tuple", tuple([u8, u8]), tuple([u8]), ["value: writer has a tuple of 2, reader wants one of 1"]],
     [

@@ -223,7 +223,7 @@ test("a checked codec goes into no other, as its validator would not run there",
     () => interpreted(mail),
     () => precompiled(mail, { fingerprint: "", create: () => undefined }),
   ];
-  for (const use of uses) assert.throws(use, { name: "TypeError", message: /got a checked one/ }, String(use));
+  for (const use of uses) assert.throws(use, { name: "TypeError", message: /got a checked\(\) codec/ }, String(use));
 });
 
 test("a checked codec says of no value whether it is one when its validator is asynchronous", () => {

@@ -180,7 +180,7 @@ test("without a contract, a value may lack what the .proto does not require, or 
   for (let i = 0; i < 30; i++) {
     for (const [value, hex] of rows) assert.equal(Buffer.from(codec.encode(value)).toString("hex"), hex);
     assert.throws(() => codec.encode({ is: { type: "old", value: {} } }), {
-      message: "$.is.value.n: the .proto requires it",
+      message: "$.is.value.n: missing required field (.proto)",
     });
     assert.throws(() => codec.encode({ tags: [null] }), { message: "$.tags[0]: expected string, got null" });
     assert.throws(() => codec.encode([]), { message: "$: expected object, got array of 0" });

@@ -134,7 +134,7 @@ test("a TLS client gets a TLS alert from a port without TLS", async () => {
 test("a client without a common version is told which versions the server speaks", async () => {
   const world = await scene();
   world.stranger.send(magicBytes, frame(0, 0, [7, 9, 0], text(""), text(""), [0, 0, 0, 0]));
-  await assertPunished(world, /speaks wire versions 7 to 9, this side 1 to 1/);
+  await assertPunished(world, /supports protocol versions 7 to 9, this side 1 to 1/);
 });
 
 const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], words: RegExp])[] = [
@@ -160,12 +160,12 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "a request with an unknown flag",
     [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 0x21, 0x60])],
-    /Flags 0x21 of a frame \(request\): expected none but 0x1f/,
+    /Invalid flags 0x21 in request frame: the allowed mask is 0x1f/,
   ],
   [
     "an item with a deadline",
     [bindAny(0, "any.Any", "chat", 3), frame(0x01, 0, [0, 0]), frame(0x02, 0, [8, 5, 0x60])],
-    /Flags 0x8 of a frame \(item\)/,
+    /Invalid flags 0x8 in item frame/,
   ],
   [
     "an item to a call of one request",
@@ -228,7 +228,7 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "an unknown criticality",
     [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 5, 4, 1, 9, 0, 0x60])],
-    /Field value 9: expected 0 to 2/,
+    /Request header field is 9, expected 0 to 2/,
   ],
   [
     "metadata with an invalid name",

@@ -16,7 +16,7 @@ import type { Authorize, Identify } from "./access/user.ts";
 import type { HandlerFailure } from "./call/handler-error.ts";
 import type { ReplyStore } from "./once/reply-store.ts";
 
-/** As many running calls as a process with asynchronous handlers can have before memory becomes the limit. */
+/** Default concurrency limit: about as many calls as asynchronous handlers can run before memory runs short. */
 const defaultMaxConcurrentCalls = 8192;
 /** A short queue: under overload a long queue would only turn rejections into timeouts. */
 const defaultMaxQueuedCalls = 1024;

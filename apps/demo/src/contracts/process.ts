@@ -4,7 +4,7 @@ import { bool, enumeration, f64, type Infer, service, string, struct, uint, unar
 export const ProcessKind = enumeration(["stations", "inspection", "charts", "non-conformance", "operators"]);
 export type ProcessKind = Infer<typeof ProcessKind>;
 
-/** A fault that a process simulates until it is told to stop. Crashes and freezes are caused from outside, by the supervisor. */
+/** A fault that a process simulates until it is cleared. Crashes and freezes are caused from outside, by the supervisor. */
 export const Fault = union({
   none: struct({}),
   /** Delays every call by this much. */

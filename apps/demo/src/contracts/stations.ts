@@ -16,7 +16,7 @@ export const StationProgress = struct({
 });
 export type StationProgress = Infer<typeof StationProgress>;
 
-/** The measuring stations of a process. They mostly make calls; this service only tells their progress. */
+/** The measuring stations of a process. They mostly make calls; this service only reports their progress. */
 export const Stations = service("demo.Stations", {
   progress: unary(struct({}), struct({ stations: array(StationProgress) }), { idempotency: "safe" }),
 });

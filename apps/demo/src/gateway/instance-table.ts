@@ -105,7 +105,7 @@ export class InstanceTable {
 
   called(nowMs: number): CalledTotals {
     const rows = [...this.#rows.values()];
-    // Latencies are those of the operators' calls, because operators stand for people who wait.
+    // Latencies are those of the operators' calls, because operators represent people who wait.
     const user = rows.find((row) => kindOf(row) === "operators" && !isGone(row.info?.state))?.stats?.called;
     return {
       calls: rows.reduce((sum, { called }) => sum + called.total, 0),

@@ -14,7 +14,7 @@ export interface Audit {
 }
 
 /**
- * Compares what was recorded with what the stations measured. Characteristics alternate, so the sequence numbers tell how many there were.
+ * Compares what was recorded with what the stations measured. Characteristics alternate, so the sequence numbers give their count.
  */
 export function audit(sources: readonly Source[]): Audit {
   let [recorded, lost, doubled, repeated] = [0, 0, 0, 0];

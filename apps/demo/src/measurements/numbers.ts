@@ -8,7 +8,7 @@ export interface NumberFormat {
   readonly decimal: DecimalMark;
   /** Whether the other mark is known to separate thousands, as in 1,234.5. */
   readonly hasThousands: boolean;
-  /** Set if no number of the file tells which mark it is: a text that may mean something else, and what to do then. */
+  /** Set if the file's decimal mark is ambiguous: a number that could be misread, and advice for that case. */
   readonly assumption?: { readonly index: number; readonly why: string };
 }
 
@@ -33,7 +33,7 @@ const shape = /^([+-]?[\d.,]*)(e[+-]?\d+)?\s*([^\d\s.,+-].*)?$/i;
 const units =
   /^(?:[nµμumcdk]?m|in(?:ch)?|mil|thou|["″%°]|°?[CF]|K|deg|[µμum]?rad|[µμumk]?g|t|lbs?|oz|[µμumcd]?l|[mkM]?N|[mckM]?Nm|[hkM]?Pa|m?bar|psi|HRC|HV|HB|[nµμum]?s|min|h|[kM]?Hz|rpm|[µμumk]?[VAW]|[mkM]?Ω|Ra|pcs)[²³23]?$/iu;
 
-/** Finds out from all numbers of a file how they are written. A lone 1.234 does not tell: the point may separate thousands. */
+/** Detects the number format from all numbers of a file. A lone 1.234 is ambiguous: the point may separate thousands. */
 export function numberFormatOf(texts: readonly string[], separator: string, refuse: Refuse): NumberFormat {
   const seen = { ".": 0, ",": 0 };
   let [hasThousands, unclear] = [false, -1];

@@ -43,7 +43,7 @@ export function findTable(text: string, path: string): Table {
 }
 
 /**
- * Calls `visit` with the cells of each row below the header, and its line, from 1. `isBroken` says that a quote stands where none may, so
+ * Calls `visit` with the cells of each row below the header, and its line, from 1. `isBroken` means that a quote is misplaced, so
  * that the cells may be wrong.
  *
  * @throws UnusableFile for a quoted field that never ends

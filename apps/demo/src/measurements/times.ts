@@ -20,7 +20,7 @@ const parts =
   /^(.+?)(?:[T\s,]+(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?\s*(?:([ap])\.?\s?m\.?)?\s*(Z|UTC|GMT|[+-]\d\d:?(?:\d\d)?)?)?$/i;
 const yearFirst = /^(\d{4})([-/.])(\d\d?)\2(\d\d?)$/;
 const numeric = /^(\d\d?)([-/.])(\d\d?)\2(\d{4}|\d\d)$/;
-/** A date of numbers whose order only others can tell. With points, the day is always first. */
+/** A numeric date whose day and month order must be inferred from other dates. With points, the day is always first. */
 const unorderedDate = /^\d\d?([-/])\d\d?\1(?:\d{4}|\d\d)(?!\d)/;
 /** 02-Mar-26, 2 March 2026 */
 const dayAndName = /^(\d\d?)[-.\s]*([a-z]{3})[a-z]*[-.\s]*(\d{4}|\d\d)$/i;
@@ -51,7 +51,7 @@ export function dateOrderOf(texts: readonly string[], refuse: Refuse): DateOrder
 }
 
 /**
- * Reads a time as ISO 8601, Excel or a gauge writes it. One without a zone is taken as UTC, so that reports show it as it stands in the file.
+ * Reads a time as ISO 8601, Excel or a gauge writes it. One without a zone is taken as UTC, so that reports show it as written in the file.
  *
  * @returns milliseconds since 1970, or NaN
  */

@@ -19,7 +19,7 @@ export class FaultInjector {
       case "failing":
         // Evenly spread and not random: with a share of 0.25, every fourth call fails.
         if (Math.floor(++this.#calls * fault.value.share) > Math.floor((this.#calls - 1) * fault.value.share)) {
-          throw new RpcError("unavailable", "This instance was told to fail");
+          throw new RpcError("unavailable", "Injected fault: this instance fails calls");
         }
         return next(request);
       default:

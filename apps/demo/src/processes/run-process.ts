@@ -32,7 +32,7 @@ export interface ProcessDefinition {
 }
 
 /**
- * The common part of all processes: joins the cluster, serves, tells the parent that it is ready, and stops in order. The process ends on
+ * The common part of all processes: joins the cluster, serves, reports readiness to the parent, and stops in order. The process ends on
  * SIGTERM, and at once when its parent has ended, so that no process is left behind.
  */
 export async function runProcess(

@@ -41,7 +41,7 @@ function caseless(name: string): string {
   return name.normalize("NFC").toLowerCase();
 }
 
-/** The same text for both characters that look like µ, and for the u that stands for them. */
+/** The same text for both characters that look like µ, and for the u that replaces them. */
 function plainUnit(unit: string): string {
   return unit.normalize("NFKC").replace(/^u(?=.)/, "μ");
 }

@@ -42,9 +42,9 @@ export function when(condition: boolean, finding: string): string[] {
 
 /** The texts of findings, given the path of the field or enum value. */
 export const findings = {
-  unreserved: (path: string, remedy: string): string => `${path} is gone, and its number can be taken again. ${remedy}`,
+  unreserved: (path: string, remedy: string): string => `${path} was removed but not reserved. ${remedy}`,
   renamed: (path: string, name: string): string =>
-    `${path}: is now called ${name}, which breaks clients that are generated again`,
+    `${path}: was renamed to ${name}, which breaks regenerated client code`,
   madeRequired: (path: string): string => `${path}: is now required, and old clients may not send it`,
   addedRequired: (path: string): string => `${path}: is new and required, and old clients do not send it`,
   unsent: (path: string): string =>

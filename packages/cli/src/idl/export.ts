@@ -111,6 +111,6 @@ export function noteExtraMethods(
   contract: Service,
 ): void {
   for (const { name } of extraMethods(methods, [contract])) {
-    notes.push(`${prefix}${name} is not in the contract, and stays until you remove it`);
+    notes.push(`${prefix}${name} is not in the contract; it is kept until you remove it from the file`);
   }
 }

@@ -42,7 +42,7 @@ const read = (name: string): string => readFileSync(join(folder, name), "utf8");
 
 test("import prints a contract, export writes it back without a change", async () => {
   const { code, out } = await pipit("export", contract("struct({ id: u32 })"), "a.proto");
-  assert.deepEqual([code, out], [0, "a.proto is written"]);
+  assert.deepEqual([code, out], [0, "a.proto was written"]);
   const before = read("a.proto");
   const imported = await pipit("import", "a.proto");
   assert.equal(imported.code, 0);
@@ -52,21 +52,21 @@ test("import prints a contract, export writes it back without a change", async (
   );
   assert.deepEqual(await pipit("check", "imported.ts", "a.proto"), {
     code: 0,
-    out: "imported.ts fits a.proto",
+    out: "imported.ts matches a.proto",
     errors: "",
   });
-  assert.equal((await pipit("export", "imported.ts", "a.proto")).out, "a.proto has everything already");
+  assert.equal((await pipit("export", "imported.ts", "a.proto")).out, "a.proto is up to date");
   assert.equal(read("a.proto"), before);
 });
 
 test("a .thrift is imported, exported and checked like a .proto", async () => {
   const name = contract("struct({ id: string })");
-  assert.equal((await pipit("export", name, "a.thrift")).out, "a.thrift is written");
+  assert.equal((await pipit("export", name, "a.thrift")).out, "a.thrift was written");
   const before = read("a.thrift");
   const { out } = await pipit("import", "a.thrift");
   writeFileSync(join(folder, "thrift.ts"), out.replace('"pipit"', JSON.stringify(import.meta.resolve("pipit"))));
-  assert.equal((await pipit("check", "thrift.ts", "a.thrift")).out, "thrift.ts fits a.thrift");
-  assert.equal((await pipit("export", "thrift.ts", "a.thrift")).out, "a.thrift has everything already");
+  assert.equal((await pipit("check", "thrift.ts", "a.thrift")).out, "thrift.ts matches a.thrift");
+  assert.equal((await pipit("export", "thrift.ts", "a.thrift")).out, "a.thrift is up to date");
   assert.equal(read("a.thrift"), before);
   assert.deepEqual(await pipit("check", contract("struct({ id: string, age: u32 })"), "a.thrift"), {
     code: 1,
@@ -111,7 +111,7 @@ shop.FindResponse.id = 1: its number is now 2. Old clients read and write 1`,
     errors: "",
   });
   await pipit("export", name, "e.proto");
-  assert.match((await pipit("check", name, "e.proto", "--against", "HEAD")).out, /^e\.proto is new since HEAD\n/);
+  assert.match((await pipit("check", name, "e.proto", "--against", "HEAD")).out, /^e\.proto does not exist in HEAD\n/);
   const unknown = await pipit("check", name, "d.proto", "--against", "nothing");
   assert.deepEqual([unknown.code, unknown.errors.split("\n")[0]], [2, 'Unknown git revision "nothing" for d.proto']);
 });

@@ -7,7 +7,7 @@ const ordinaryMs = 5;
 
 /**
  * Measures event loop stalls of this process, to subtract them from endpoint latencies. Otherwise every reply that sat
- * in a socket would look slow, peak EWMA would remember that for seconds, and a slow endpoint would not stand out.
+ * in a socket would look slow, peak EWMA would remember that for seconds, and a slow endpoint would go unnoticed.
  *
  * A stall is measured by how late a timer fires. Timers run before socket reads, so the total is current when delayed
  * replies are read. For a stall during the reads, the timer's overdue time is added. The timer runs only while an

@@ -209,7 +209,7 @@ function readMap(info: number, at: number, place: Place, asMap: boolean): unknow
   return value;
 }
 
-/** Finds a shape whose key `i` is next in the input: `shape`, or another shape here with the same earlier keys. */
+/** Finds a cached key list whose key `i` is next in the input: `shape`, or another with the same earlier keys. */
 function findShape(shape: Shape, length: number, i: number, place: Place): Shape | undefined {
   if (shape.keys.length === length && isKeyNext(shape.rawKeys[i]!)) return shape;
   return place.shapes.find(
@@ -232,7 +232,7 @@ function isKeyNext({ bytes: key, words, mask }: RawKey): boolean {
 }
 
 /**
- * Reads an object that is expected to match a shape. On a mismatch, continues with another shape or entry by entry.
+ * Reads a CBOR map using a cached key list (shape). If a key differs, tries another shape, then reads entry by entry.
  *
  * @param from the position to continue at
  * @param values the values read so far, which belong to the leading keys of `first`

@@ -28,7 +28,7 @@ export interface Place {
   readonly shapes: Shape[];
   /** The number of maps here that matched no shape. */
   misses: number;
-  /** The shared place for values whose keys belong to no shape. */
+  /** The shared cache node for map values whose keys are in no cached key list (shape). */
   unexpected: Place | undefined;
 }
 
@@ -45,7 +45,7 @@ export interface RawKey {
 export interface Shape {
   readonly keys: readonly string[];
   readonly rawKeys: readonly RawKey[];
-  /** The place of each key's value. */
+  /** The cache node for each key's value, which holds the shapes of nested maps. */
   readonly places: readonly Place[];
   /** How many maps were read with this shape. */
   uses: number;
@@ -61,7 +61,7 @@ export interface Decoding {
   readonly itemAt: (pos: number, place: Place) => unknown;
   readonly getPos: () => number;
   readonly setPos: (pos: number) => void;
-  /** Continues an object whose next key does not match the shape. */
+  /** Continues reading a map whose next key does not match the cached key list. */
   readonly shaped: (pos: number, shape: Shape, place: Place, values: unknown[]) => unknown;
 }
 
@@ -87,13 +87,13 @@ export function rootPlace(): Place {
   return root;
 }
 
-/** The shared place for values whose keys belong to no shape. */
+/** The shared cache node for map values whose keys are in no cached key list (shape). */
 export function unexpectedPlace(place: Place): Place {
   if (place.unexpected === undefined && placeCount < maxPlaces) place.unexpected = newPlace();
   return place.unexpected ?? place;
 }
 
-/** Whether to learn the shape of a map whose keys were not expected at this place. Counts the miss. */
+/** Records a cache miss at this position, and returns whether to cache the map's key list (shape). */
 export function isWorthLearning(place: Place): boolean {
   const misses = ++place.misses;
   return placeCount < maxPlaces && (misses <= missesLearned || misses % missesLearned === 0);

@@ -26,7 +26,7 @@ export function declarationOf(codec: unknown, what: string): OptionalDef {
 /** The declaration of a struct field: a codec or an optional field. Rejects checked codecs. */
 export function fieldDef(codec: unknown, what: string): OptionalDef {
   const def = declarationOf(codec, what);
-  if (def.checked) throw new TypeError(`${what} takes a codec, got a checked one: check the whole value instead`);
+  if (def.checked) throw new TypeError(`${what} takes a codec, got a checked() codec: check the outer value instead`);
   return def;
 }
 

@@ -23,10 +23,10 @@ export interface Program {
   readonly externals: readonly unknown[];
 }
 
-/** The function whose body is the source of a program. */
+/** A function built from generated source. `externals` are the runtime values that the source refers to. */
 export type Factory = (externals: readonly unknown[]) => Compiled;
 
-/** Generates a schema's program: a function body that takes the externals as `x` and returns a {@link Compiled}. */
+/** Generates the source of a schema's encoder and decoder, as a function body that returns a {@link Compiled}. */
 export function generate({ node, hasText }: Plan): Program {
   const externals = new Map<unknown, string>();
   const encoder = new Generator(true, externals);

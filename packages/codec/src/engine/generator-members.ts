@@ -5,7 +5,7 @@ import { defineOwn, getOwn } from "./own-properties.ts";
 
 /** Emits the code that writes members: all heads, then all bodies. `values` names the variable of each member. */
 export function genEncodeMembers(g: Generator, fields: readonly Field[], values: readonly string[]): void {
-  /** For each byte of heads, the expressions that are ORed into it. */
+  /** For each header byte, the expressions that are ORed into it. */
   const bytes: string[][] = [];
   const heads: string[] = [];
   let offset = 0;
@@ -60,7 +60,7 @@ export function genStructEncode(
 }
 
 /**
- * Whether all fields may be absent. An empty object is then valid, and only a class check tells it from an array or a
+ * Whether all fields may be absent. An empty object is then valid, and only its class separates it from an array or a
  * `Map`. In other structs, a missing required field rejects those values.
  */
 export function mayBeEmpty(fields: readonly Field[]): boolean {

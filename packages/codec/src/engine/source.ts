@@ -3,7 +3,7 @@
  * they are *externals*, which are passed in as the list `x`.
  */
 export class Source {
-  /** The variable name of each external. */
+  /** The variable name of each runtime value that the generated source refers to. */
   externals: Map<unknown, string> = new Map();
   /** The finished helper functions. */
   readonly functions: string[] = [];

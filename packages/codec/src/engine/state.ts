@@ -39,7 +39,7 @@ export class EncodeState {
   /** How many elements took no bytes. */
   freeValues = 0;
   depth = 0;
-  /** The enclosing recursive values, used to tell a cycle from excessive depth. */
+  /** The enclosing recursive values, used to distinguish a cycle from excessive depth. */
   readonly ancestors: unknown[] = [];
 
   constructor(writer: Writer, requiresDefaults: boolean, checksEachString: boolean) {

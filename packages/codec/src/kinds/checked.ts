@@ -49,7 +49,7 @@ interface Inner extends Codec<unknown, unknown> {
  */
 export function checked<X extends Types, S extends StandardSchemaV1>(codec: CodecOf<X>, schema: S): CheckedCodec<X, S> {
   const inner = codec as unknown as Inner;
-  if (typeof schema["~standard"].validate !== "function") throw new TypeError("checked takes a Standard Schema");
+  if (typeof schema["~standard"].validate !== "function") throw new TypeError("checked() needs a Standard Schema");
   const run = (value: unknown): StandardResult<unknown> => requireSync(runSchema(schema, value));
   const checks = inner["~checks"] ?? { codec: inner, schemas: [] };
   const check = (value: unknown): unknown => {

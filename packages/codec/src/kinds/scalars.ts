@@ -7,7 +7,7 @@ import { readUuid, writeUuid } from "./uuid.ts";
 import { copyBytes, isBytes } from "../engine/values.ts";
 import { appendBytes } from "../bytes/writer.ts";
 
-/** For types whose values are in the head bits alone. */
+/** Writes nothing. Used for types that are encoded entirely in the header bits. */
 const writeNoBody = (): void => {};
 
 const boolSpec: LeafSpec = {

@@ -57,7 +57,7 @@ export function structDef(
 ): Def {
   const names = new Set(members.map(([member]) => member));
   for (const name of aliases.keys()) {
-    if (!names.has(name)) throw new TypeError(`struct has aliases for "${name}", which is no field of it`);
+    if (!names.has(name)) throw new TypeError(`struct has aliases for "${name}", which is not one of its fields`);
   }
   const def: Def = {
     kind: "struct",

@@ -30,7 +30,7 @@ export function resolveStruct(writer: StructNode, reader: StructNode, resolution
     if (field === undefined) resolution.note(fieldPath, "reader does not have it, and skips it");
     else {
       if (field.name !== name) resolution.note(fieldPath, `reader calls it ${field.name}`);
-      if (optional && !field.optional) resolution.problem(fieldPath, "writer may leave it out, reader requires it");
+      if (optional && !field.optional) resolution.problem(fieldPath, "writer may omit the field, reader requires it");
       resolved = resolution.resolve(child, field.node, fieldPath);
     }
     written.push(fieldOf(String(index ?? fields.length), segment, resolved, optional));

@@ -99,6 +99,6 @@ holdsEverywhere((it) => {
       unsubscribe(refused, listen);
     }
     const reasons = [...new Set(told.map(([hasAddress, reason]) => `${hasAddress} ${reason}`))];
-    assert.deepEqual(reasons, ["true who?", "true no one", "true authenticate() has not answered in time"]);
+    assert.deepEqual(reasons, ["true who?", "true no one", "true authenticate() timed out"]);
   });
 });

@@ -164,7 +164,7 @@ const mistakes: readonly (readonly [what: string, make: () => unknown, told: Reg
     () => client().call(undefined, {}),
     /such as Greeter\.methods\.sayHello, got undefined$/,
   ],
-  ["a method by name", () => client().call("plain", {}), /^Cannot call: .* got string "plain"$/],
+  ["a method by name", () => client().call("plain", {}), /^client\.call\(\): .* got string "plain"$/],
   [
     "a call's option misspelled",
     () => client().call(Probe.methods.plain, {}, { timeout: 1 }),

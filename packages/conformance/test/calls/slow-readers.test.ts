@@ -109,7 +109,7 @@ test("newest is a whole number, and for streams of replies", () => {
     () => serverStream(u32, u32, { newest: 0 }),
     /Option newest: expected a whole number of items from 1, got 0/,
   );
-  assert.throws(() => unary(u32, u32, { newest: 1 }), /Option newest: expected on a method with a stream of replies/);
+  assert.throws(() => unary(u32, u32, { newest: 1 }), /Option newest: expected a method that streams replies/);
 });
 
 test("a channel of the newest values holds no others, and its sender never waits", async () => {

@@ -322,7 +322,7 @@ const validation: Guarantee = (it) => {
     const { call, log } = await serve(world, "get", unary(Query, Short), () => ({ name: secret }));
     const error = await world.run(failure(call({ text: "a" })));
     assert.equal(error.code, "internal");
-    assert.ok(error.message.includes(`Reply failed validation, id ${log[0]?.id}`));
+    assert.ok(error.message.includes(`Reply failed validation, error id ${log[0]?.id}`));
     assert.match(log[0]?.error.message ?? "", /\$\.name: Invalid email/);
     assert.ok(!received.includes(secret));
   });

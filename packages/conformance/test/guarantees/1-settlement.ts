@@ -172,7 +172,7 @@ export const settlementGuarantee: Guarantee = (it) => {
     for (const options of [{ signal: AbortSignal.abort() }, { timeoutMs: 0 }]) {
       const requests = channel<{ text: string }>({ capacity: 0 });
       assert.equal((await world.run(failure(client.call(Probe.methods.sum, requests, options)))).handled, "no");
-      await world.run(assert.rejects(requests.send({ text: "" }), /whose reader has gone/));
+      await world.run(assert.rejects(requests.send({ text: "" }), /whose reader has stopped/));
     }
   });
 
@@ -198,7 +198,7 @@ export const settlementGuarantee: Guarantee = (it) => {
       const sent = requests.send({ text: "" });
       const result = (await world.run(end(requests))) as { readonly code?: string };
       if (result.code !== undefined) assert.ok(how.startsWith(result.code), how);
-      await world.run(assert.rejects(sent, /whose reader has gone/, how));
+      await world.run(assert.rejects(sent, /whose reader has stopped/, how));
     }
     void held;
   });

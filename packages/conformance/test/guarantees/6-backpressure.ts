@@ -136,7 +136,7 @@ export const backpressureGuarantee: Guarantee = (it) => {
     await world.pass(20);
     assert.ok(sent * chunkBytes <= aheadBytes, `${sent} sent`);
     await world.run(Promise.resolve(reader.return?.()));
-    assert.match(await world.run(left), /reader has gone/);
+    assert.match(await world.run(left), /reader has stopped/);
   });
 
   it("calls above the server's limit wait in a short queue, and further ones are refused with a time for the next try", async (world) => {

@@ -163,7 +163,7 @@ class Port implements Listener {
     let stopTimer: (() => void) | undefined;
     try {
       const late = new Promise((_resolve, reject) => {
-        const giveUp = (): void => reject(new RpcError("deadline_exceeded", "authenticate() has not answered in time"));
+        const giveUp = (): void => reject(new RpcError("deadline_exceeded", "authenticate() timed out"));
         stopTimer = clock.after(limits.handshakeTimeoutMs, giveUp, { background: true });
       });
       return await Promise.race([ask(), late]);

@@ -12,7 +12,7 @@ test("a failed send() rejects, but is no unhandled rejection if it is not awaite
   void numbers.send(2);
   for await (const _ of numbers) break;
   void numbers.send(3);
-  await assert.rejects(numbers.send(4), { message: "Cannot send on a channel whose reader has gone" });
+  await assert.rejects(numbers.send(4), { message: "Cannot send on a channel whose reader has stopped" });
   await waiting;
   await setImmediate();
   process.off("unhandledRejection", hear);

@@ -132,6 +132,6 @@ function markHandled(sent: Promise<void>): Promise<void> {
 }
 
 function sendRefusal(end: End): Error {
-  if (end.type === "left") return new Error("Cannot send on a channel whose reader has gone");
+  if (end.type === "left") return new Error("Cannot send on a channel whose reader has stopped");
   return new Error("Cannot send on a closed channel");
 }

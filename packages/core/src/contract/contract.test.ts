@@ -11,7 +11,7 @@ test("only unary methods may be once, since replies of streams are not stored", 
     bidi,
     oneway,
   })) {
-    const message = `Option idempotency: expected "once" on a unary method, got ${kind}`;
+    const message = `Option idempotency: "once" requires a unary method, got ${kind}`;
     assert.throws(() => (make as (given: object) => unknown)(options), { name: "TypeError", message });
   }
   assert.equal(unary(options).idempotency, "once");

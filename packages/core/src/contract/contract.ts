@@ -234,13 +234,13 @@ function methodOf(kind: MethodKind, request: unknown, response: unknown, options
     );
   }
   if (idempotency === "once" && kind !== "unary") {
-    throw new TypeError(`Option idempotency: expected "once" on a unary method, got ${kind}`);
+    throw new TypeError(`Option idempotency: "once" requires a unary method, got ${kind}`);
   }
   if (timeoutMs !== undefined && !(timeoutMs > 0)) {
     throw new RangeError(`Option timeoutMs: expected more than 0, got ${describeValue(timeoutMs)}`);
   }
   if (newest !== undefined && kind !== "server_stream" && kind !== "bidi") {
-    throw new TypeError(`Option newest: expected on a method with a stream of replies, got ${kind}`);
+    throw new TypeError(`Option newest: expected a method that streams replies, got ${kind}`);
   }
   // Exceeding the peer's limits would close the connection, failing the calls of other methods too.
   const declared = Object.entries(errors);

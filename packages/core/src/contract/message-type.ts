@@ -65,7 +65,7 @@ class CodecType implements MessageType {
     this.codec = codec;
   }
 
-  /** Read on first use: struct's getters and `lazy` may refer to what is declared later. */
+  /** The schema, read on first use: struct getters and `lazy` may refer to codecs that are declared later. */
   get schema(): Schema | undefined {
     return this.codec.schema;
   }

@@ -76,7 +76,7 @@ export type InstanceState = "up" | "suspect" | "draining" | "stale";
 
 /** An {@link Instance} in a {@link Snapshot}, with its state. */
 export interface InstanceView extends Instance {
-  /** Its state, as this registry knows it. */
+  /** The instance's state, as last known to this registry. */
   readonly state: InstanceState;
 }
 

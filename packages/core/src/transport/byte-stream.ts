@@ -114,7 +114,7 @@ export interface ByteListenOptions {
 
 /** A listening socket that accepts byte streams. */
 export interface ByteListener {
-  /** Where it listens, with the port that the system chose: `host:port`, `[v6]:port` or `unix:/path`. */
+  /** The bound address, with the port that the system chose: `host:port`, `[v6]:port` or `unix:/path`. */
   readonly address: string;
   readonly host: string;
   readonly port: number;

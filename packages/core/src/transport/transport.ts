@@ -19,7 +19,7 @@ import type { Wire } from "./wire.ts";
 /** Connects to servers, and listens for clients. */
 export interface Transport {
   readonly name: string;
-  /** For port sharing: the byte transport that it listens with. `wire` is the server side of its protocol. */
+  /** For port sharing: the underlying byte transport, such as TCP. `wire` is the server side of the protocol. */
   readonly streams?: ByteTransport | undefined;
   readonly wire?: Wire | undefined;
   /**

@@ -65,7 +65,7 @@ export class MethodTypes {
       }
       if (isEmpty(this.#request)) return {};
       if (given.length === 1) return this.#request.convert(given[0], messageBytes);
-      throw new CodecError("type", `expected 1 argument, got ${given.length}; a tuple takes several`);
+      throw new CodecError("type", `expected 1 argument, got ${given.length}; use a tuple for several`);
     });
   }
 

@@ -37,7 +37,7 @@ function readFrames(bytes: Uint8Array, start: number, end: number, sink: FrameSi
   let pos = start;
   while (pos < end && sink.isReading) {
     if (bytes[pos] !== 0xda || (pos + 1 < end && bytes[pos + 1] !== 0xbb)) {
-      sink.onFault("a frame does not begin with da bb");
+      sink.onFault("a frame does not begin with the Dubbo magic number 0xdabb");
       return end;
     }
     if (end - pos < headBytes) break;

@@ -94,7 +94,7 @@ export class ValueDecoder {
       case "map":
         return this.#map(schema.key, schema.of, sent);
       case "ref":
-        return fail("schema", "unexpected ref");
+        return fail("schema", "unexpected schema reference");
     }
   }
 

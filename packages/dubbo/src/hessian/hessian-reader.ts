@@ -210,7 +210,7 @@ export class HessianReader {
   #natural(): number {
     const value = this.#plain();
     const isNatural = typeof value === "number" && Number.isInteger(value) && value >= 0;
-    return isNatural ? value : fail("malformed", "expected a count");
+    return isNatural ? value : fail("malformed", "expected a non-negative count");
   }
 
   /** Reads a count of elements of at least one byte each, and rejects an impossible count before allocating. */

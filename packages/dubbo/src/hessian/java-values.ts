@@ -24,7 +24,7 @@ export class JavaClass {
 
 /** An object, list or map: a value that back-references can point to. */
 export abstract class JavaContainer {
-  /** Set if the message refers to this container more than once. */
+  /** The cached conversion result. Set if the message refers to this container more than once. */
   converted: Converted | undefined = undefined;
 }
 

@@ -261,7 +261,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
 
   onUnreadable(error: RpcError): void {
     if (this.#isOver) return;
-    // To a caller, `unimplemented` means an unknown method, so it must not stand for an unsupported encoding.
+    // To a caller, `unimplemented` means an unknown method, so it must not signal an unsupported encoding.
     const isUnsupportedEncoding = error.code === "unimplemented";
     this.#fail(isUnsupportedEncoding ? new RpcError("internal", error.message) : error, "yes", false);
     this.context.session.reset(this.stream, ErrorCode.cancel);

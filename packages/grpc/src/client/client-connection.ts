@@ -40,7 +40,7 @@ interface MethodBlocks {
 
 /** The client side of a gRPC connection. */
 export class GrpcClientConnection extends Http2ClientConnection implements ClientConnection, CallOwner {
-  /** Only Pipit servers send their identity. */
+  /** The server's identity. Only Pipit servers send it. */
   server: ServerIdentity | undefined = undefined;
   readonly #context: TransportContext;
   readonly #messages: ConnectionContext;

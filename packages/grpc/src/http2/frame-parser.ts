@@ -148,5 +148,5 @@ const http1Length = 0x485454;
 function tooLong(length: number, maxBytes: number, code: number): Http2Fault {
   if (length === http1Length)
     return new Http2Fault(code, "The server responded with HTTP/1: the port does not serve gRPC, or expects TLS");
-  return new Http2Fault(code, `Frame of ${length} bytes: at maxBytes ${maxBytes} are accepted`);
+  return new Http2Fault(code, `Frame of ${length} bytes: at most ${maxBytes} are accepted`);
 }

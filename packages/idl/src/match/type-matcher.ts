@@ -22,7 +22,7 @@ export abstract class TypeMatcher<Type, Plan> {
   protected readonly mismatches: Mismatches;
   /** Whether the schema was inferred from the IDL file, because the contract has no codec. */
   protected readonly isInferred: boolean;
-  /** Stands in for a type that does not match, so that matching continues and finds all mismatches. */
+  /** Placeholder for a type that does not match, so that matching continues and finds all mismatches. */
   protected abstract readonly placeholder: Plan;
   /** The factories of the contract's default values, by field. */
   readonly #defaults: ReadonlyMap<FieldSchema, () => unknown>;

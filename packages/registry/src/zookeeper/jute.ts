@@ -59,7 +59,7 @@ export class JuteReader {
     return this.#bytes.readBigInt64BE(this.#at - 8);
   }
 
-  /** A length of −1 stands for no bytes at all. */
+  /** Reads a length-prefixed buffer. A length of −1 (null) gives an empty buffer. */
   bytes(): Buffer {
     const length = Math.max(0, this.int());
     if (this.#at + length > this.#bytes.length) throw new RangeError("Truncated ZooKeeper message");

@@ -49,7 +49,7 @@ const serviceMargin = 2;
 /** The concurrency limit and its queue. Has no timers and no I/O. */
 export class Admission<W extends Waiting> {
   readonly #options: AdmissionOptions<W>;
-  /** By criticality. */
+  /** The queues of waiting calls, indexed by criticality. */
   readonly #lanes: readonly [WaitingLane<W>, WaitingLane<W>, WaitingLane<W>];
   readonly #mayRun = (source: CallSource): boolean => mayTake(source.running, this.#slots - this.#running, this.#slots);
   readonly #slots: number;

@@ -46,6 +46,6 @@ export function failUnsent(call: Call, error: unknown): void {
 export function reportUnsent(call: Call, error: unknown): RpcError {
   const id = call.core.createId();
   call.core.reportError(call, error, id);
-  if (error instanceof InvalidReplyError) return new RpcError("internal", `Reply failed validation, id ${id}`);
+  if (error instanceof InvalidReplyError) return new RpcError("internal", `Reply failed validation, error id ${id}`);
   return RpcError.from(error, "internal");
 }

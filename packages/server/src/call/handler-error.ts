@@ -33,10 +33,10 @@ export function judgeHandlerError(
   }
   const id = createId();
   if (isRpcError(thrown)) {
-    const text = `A nested call failed: ${thrown.service}/${thrown.method} with ${thrown.code}, id ${id}`;
+    const text = `A nested call failed: ${thrown.service}/${thrown.method} with ${thrown.code}, error id ${id}`;
     return { reply: new RpcError(thrown.code, text), unexpected: true, id };
   }
-  return { reply: new RpcError("internal", `The handler failed, id ${id}`), unexpected: true, id };
+  return { reply: new RpcError("internal", `The handler failed, error id ${id}`), unexpected: true, id };
 }
 
 /** Copies an error with `handled: "no"`, for a call that fails before any interceptor or handler ran. */

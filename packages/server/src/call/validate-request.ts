@@ -57,7 +57,7 @@ function validatorFailure(call: Call, thrown: unknown): RpcError {
   if (isRpcError(thrown)) return call.core.judge(call, thrown);
   const id = call.core.createId();
   if (call.cancelled === undefined) call.core.reportError(call, thrown, id);
-  return new RpcError("internal", `Request could not be validated: the schema threw, id ${id}`);
+  return new RpcError("internal", `Request could not be validated: the validator threw, error id ${id}`);
 }
 
 /**

@@ -83,7 +83,7 @@ const droppedReply: StoredReply = {
   message: "The call has run, but its reply was evicted from the reply store",
 };
 
-/** A later attempt of a running call, which waits for its reply. */
+/** A retry that waits for the reply of the original attempt, which is still running. */
 interface Waiting {
   readonly resolve: (reply: StoredReply) => void;
   readonly reject: (error: RpcError) => void;
@@ -110,7 +110,7 @@ class MemoryReplyStore implements ReplyStore {
   /** The replies by the deadline of their call, after which they may be dropped. */
   readonly #replies = new ExpiryQueue<Unread>();
   readonly #forecast: FillForecast;
-  /** By owner. Only owners with entries are in it. */
+  /** Each caller's usage of the store. Callers without entries are removed. */
   readonly #shares = new Map<string, Share>();
   #bytes = 0;
 

@@ -109,7 +109,7 @@ function followClaim(call: Call, claim: ReplyClaim, run: (end: OnceEnd) => void)
       const end = committing(call, claim, call.claimed);
       // The call may have ended during the claim. Release it then, so that a retry can claim it.
       if (call.open || claim.release === undefined) run(end);
-      else end.fail(new RpcError("unavailable", "The call had ended before it was claimed"));
+      else end.fail(new RpcError("unavailable", "The call ended before its idempotency key was claimed"));
       return;
     }
     case "replied":

@@ -24,7 +24,7 @@ export interface ServicePlan {
 
 /** How a method of a contract maps to a Thrift function. */
 export interface MethodPlan {
-  /** Its `name` is sent in the message header, and `oneway` says whether a reply follows. */
+  /** The Thrift function. `name` is sent in the message header, and `oneway` says whether a reply follows. */
   readonly function: ThriftFunction;
   /** The arguments struct. */
   readonly request: StructPlan;

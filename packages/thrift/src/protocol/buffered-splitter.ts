@@ -4,16 +4,16 @@ import { HeadReader } from "./message-head.ts";
 import type { Protocol } from "./protocol.ts";
 import { StructScanner } from "./struct-scanner.ts";
 
-/** Cuts messages that have no length before them: each ends with its struct. */
+/** Splits Thrift's buffered transport into messages. There is no length prefix: a message ends with its struct. */
 export class BufferedSplitter implements Splitter {
   readonly #protocol: Protocol;
   readonly #sink: MessageSink;
   readonly #head = new HeadReader();
-  /** What has come of a message, up to where the scanner is. */
+  /** The bytes received so far of an incomplete message. */
   readonly #part = new ReassemblyBuffer();
-  /** Set when the head of the current message is complete. */
+  /** Finds the end of the message body. Set once the message header is complete. */
   #scanner: StructScanner | undefined;
-  /** Where the scanner goes on, from the beginning of the message. */
+  /** The offset within the message at which scanning resumes. */
   #scanned = 0;
 
   constructor(protocol: Protocol, sink: MessageSink) {
@@ -38,7 +38,7 @@ export class BufferedSplitter implements Splitter {
     this.#read(bytes, size);
   }
 
-  /** Passes on the whole messages in `bytes[0 … end)`, and keeps the rest. */
+  /** Delivers the complete messages in `bytes[0 … end)`, and buffers the remaining bytes. */
   #read(bytes: Uint8Array, end: number): void {
     const sink = this.#sink;
     let start = 0;
@@ -66,11 +66,11 @@ export class BufferedSplitter implements Splitter {
     }
   }
 
-  /** The end of the message at `start`; undefined if it has not all come. */
+  /** The end of the message at `start`; undefined if the message is incomplete. */
   #endOf(bytes: Uint8Array, start: number, end: number): number | undefined {
     if (this.#scanner === undefined) {
       const found = this.#head.read(this.#protocol, bytes, start, end);
-      if (found === "malformed") fail("malformed", "the head of a message is malformed");
+      if (found === "malformed") fail("malformed", "malformed message header");
       if (found === "cut") return undefined;
       this.#scanner = new StructScanner();
       this.#scanned = this.#head.bodyStart - start;

@@ -41,7 +41,7 @@ export function mostHeadBytes(name: Uint8Array): number {
   return 2 * maxVarintBytes + name.length;
 }
 
-/** For a few bytes, a loop is faster than `set`. */
+/** Copies `from` into `bytes`. For a few bytes, a loop is faster than `set`. */
 function putBytes(bytes: Uint8Array, start: number, from: Uint8Array): void {
   for (let i = 0; i < from.length; i++) bytes[start + i] = from[i] as number;
 }

@@ -29,7 +29,7 @@ export class ThriftServerCall extends UnaryServerCall<ThriftServerConnection> im
   #end: number;
   /** Whether an earlier call with the same sequence id must be answered first. */
   #mustWait = false;
-  /** The encoded response, while it waits for the response to the earlier call. */
+  /** The encoded response, held until an earlier call with the same sequence id has been answered. */
   #queued: { readonly type: MessageType; readonly bytes: Uint8Array } | undefined;
   /** The call whose response must follow this call's. */
   #next: ThriftServerCall | undefined;

@@ -89,8 +89,8 @@ function presenceOf({ file }: ExportTarget, field: NeededField): { readonly labe
 function noteNewField({ file, notes }: ExportTarget, field: NeededField, { name }: NeededMessage): void {
   if (field.absent !== "error" || !field.isSingular) return;
   const isZero = field.isScalar && file.syntax !== "proto2";
-  const arrives = isZero ? "it arrives as its zero value" : "it is missing, and their calls fail";
-  notes.push(`${name}.${field.name} is new and required: from old clients ${arrives}. Make it optional to tell`);
+  const effect = isZero ? "it defaults to zero or empty" : "their calls fail";
+  notes.push(`${name}.${field.name} is new and required: old clients omit it, so ${effect}. Make it optional`);
 }
 
 /** Marks a nullable proto3 field as `optional`. With implicit presence, null would be decoded as the zero value. */

@@ -35,6 +35,6 @@ export function* freeNumbers(used: readonly Numbered[], reserved: readonly Proto
 
 /** Warns that a member of the type `owner` is removed, and returns the statements that reserve its number and name. */
 export function reserve({ file, notes }: ExportTarget, owner: string, { name, number }: Numbered): string {
-  notes.push(`${owner}.${name} is gone: its number ${number} is reserved`);
+  notes.push(`${owner}.${name} was removed: its number ${number} is reserved`);
   return `reserved ${number}; reserved ${file.syntax.startsWith("proto") ? JSON.stringify(name) : name};`;
 }

@@ -19,7 +19,7 @@ export function protoBreaks(old: Proto, now: Proto): readonly string[] {
   const found: string[] = [];
   for (const service of old.services.values()) {
     const next = now.services.get(service.name);
-    if (next === undefined) found.push(`${service.name} is gone: its calls fail with unimplemented`);
+    if (next === undefined) found.push(`${service.name} was removed: calls to it fail with unimplemented`);
     else found.push(...service.methods.flatMap((method) => methodBreaks(service.name, method, next.methods)));
   }
   for (const type of old.types.values()) {
@@ -63,9 +63,9 @@ export function unsentFields(contracts: readonly Service[], old: Proto, now: Pro
 function methodBreaks(service: string, method: ProtoMethod, methods: readonly ProtoMethod[]): string[] {
   const path = `${service}/${method.name}`;
   const next = methods.find(({ name }) => name === method.name);
-  if (next === undefined) return [`${path} is gone: its calls fail with unimplemented`];
+  if (next === undefined) return [`${path} was removed: calls to it fail with unimplemented`];
   const changed = (side: string, was: boolean, is: boolean) =>
-    when(was !== is, `${path}: its ${side} ${is ? "are now a stream" : "are a stream no more"}`);
+    when(was !== is, `${path}: its ${side} are ${is ? "now" : "no longer"} streamed`);
   const retyped = (side: string, was: ProtoMessage, is: ProtoMessage) =>
     when(was.name !== is.name && was.fields.length > 0, `${path}: its ${side} was ${was.name}, now ${is.name}`);
   return [
@@ -87,11 +87,11 @@ function messageBreaks(old: ProtoMessage, now: ProtoMessage): string[] {
       const siblings = now.fields.filter((other) => other.oneof === next.oneof && other !== next);
       const isMoved = field.oneof === undefined && next.oneof !== undefined;
       return [
-        ...when(next.jsonName !== field.jsonName, `${findings.renamed(path, next.name)}, and JSON`),
+        ...when(next.jsonName !== field.jsonName, `${findings.renamed(path, next.name)} and JSON clients`),
         ...when(next.presence === "required" && field.presence !== "required", findings.madeRequired(path)),
         ...when(
           isMoved && siblings.some((other) => hasNumber(old, other)),
-          `${path}: is now in the oneof ${next.oneof}, so it is lost when another of its fields is sent`,
+          `${path}: is now in the oneof ${next.oneof}, so setting another field of the oneof clears it`,
         ),
       ];
     },
@@ -104,7 +104,7 @@ function enumBreaks(old: ProtoEnum, now: ProtoEnum): string[] {
   return memberBreaks(old.name, old.values, now.values, {
     namesake: ({ name }) => now.values.find((value) => value.name === name),
     removed: (path, { number }) => unreserved(path, number, now),
-    kept: (path, _, next, isRenamed) => when(isRenamed, `${findings.renamed(path, next.name)}, and JSON`),
+    kept: (path, _, next, isRenamed) => when(isRenamed, `${findings.renamed(path, next.name)} and JSON clients`),
   });
 }
 

@@ -66,11 +66,11 @@ function updateFunction(target: ExportTarget, signature: Signature, found: Thrif
   };
   add(args, found.arguments, argumentsSpan.end);
   for (const { name, isOptional } of args) {
-    const effect = "old clients do not send it, and their calls fail. Make it optional to tell";
+    const effect = "old clients omit it, so their calls fail. Make it optional";
     if (!isOptional) target.notes.push(`${path}: ${name} is new and required: ${effect}`);
   }
   for (const { name } of found.returns === "void" ? thrown : []) {
-    target.notes.push(`${path} now throws ${name}, which old clients take for success`);
+    target.notes.push(`${path} now throws ${name}, which old clients treat as success`);
   }
   if (throwsSpan !== undefined) add(thrown, found.throws, throwsSpan.end);
   else if (thrown.length > 0) target.edits.insert(argumentsSpan.end, ` throws (${listed(thrown)})`);

@@ -26,7 +26,7 @@ function updateStruct(target: ExportTarget, { name, existing, members }: NeededS
   const used = [...existing.fields.map(({ id }) => id), ...existing.removedNumbers];
   addMembers(target, existing, existing.fields, fieldLines(added, used, existing.kind !== "union"));
   for (const field of added) {
-    const effect = "from old clients it is missing, and their calls fail. Make it optional to tell";
+    const effect = "old clients omit it, so their calls fail. Make it optional";
     if (existing.kind === "union") noteNewCase(target, `${name}.${field.name}`);
     else if (!field.isOptional) target.notes.push(`${name}.${field.name} is new and required: ${effect}`);
   }
@@ -59,12 +59,12 @@ function commentOut(target: ExportTarget, path: string, number: number, span: Th
   restOfLine.lastIndex = span.end;
   const endsLine = /^\s*(?:(?:\/\/|#).*)?$/.test(restOfLine.exec(target.text)?.[0] ?? "");
   target.edits.replace(span, endsLine ? `// ${member}` : `/* ${member} */`);
-  target.notes.push(`${path} is gone: its number ${number} stays in a comment, so that nobody takes it again`);
+  target.notes.push(`${path} was removed: its number ${number} is kept in a comment to prevent reuse`);
 }
 
 /** Warns about the effect of a new enum value or union case on existing clients. */
 function noteNewCase({ notes }: ExportTarget, path: string): void {
-  notes.push(`${path} is new: old clients do not know it, and read nothing in its place, or fail. Update them first`);
+  notes.push(`${path} is new: old clients read it as unset, or fail to decode it. Update them first`);
 }
 
 /** Formats an enum value: `PAID = 1`. A name that starts with a digit gets a leading underscore. */

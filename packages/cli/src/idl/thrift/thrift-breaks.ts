@@ -24,7 +24,7 @@ export function thriftBreaks(old: Thrift, now: Thrift): readonly string[] {
     const next = now.files.flatMap(({ services }) => services).find((service) => service.name === name);
     const methods = next && functionsOf(next);
     if (methods !== undefined) found.push(...functions.flatMap((method) => functionBreaks(name, method, methods)));
-    else if (file === old.files[0]?.path) found.push(`${name} is gone: its calls fail`);
+    else if (file === old.files[0]?.path) found.push(`${name} was removed: calls to it fail`);
   }
   const types = now.files.flatMap((file) => file.types);
   for (const type of old.files.flatMap((file) => file.types)) {
@@ -76,18 +76,18 @@ function functionBreaks(service: string, old: ThriftFunction, functions: readonl
   const path = `${service}.${old.name}`;
   // Requests carry the function's exact name.
   const next = functions.find(({ name }) => name === old.name);
-  if (next === undefined) return [`${path} is gone: its calls fail`];
+  if (next === undefined) return [`${path} was removed: calls to it fail`];
   const [was, is] = [old, next].map(({ returns }) => (returns === "void" ? returns : describeType(returns)));
   // Old clients skip an unknown exception, and the empty result of a void function means success.
   const thrown = next.returns === "void" && !next.oneway ? next.throws : [];
   return [
     ...when(!old.oneway && next.oneway, `${path} is now oneway: old clients wait for a reply`),
-    ...when(old.oneway && !next.oneway, `${path} is no more oneway: old clients do not read the reply`),
+    ...when(old.oneway && !next.oneway, `${path} is no longer oneway: old clients do not read the reply`),
     ...when(was !== is && !isWireCompatible(old.returns, next.returns), `${path}: its reply was ${was}, now ${is}`),
     ...fieldBreaks(path, old.arguments, next.arguments, []),
     ...thrown
       .filter(({ id }) => !old.throws.some((field) => field.id === id))
-      .map(({ id, name }) => `${path} now throws ${name} = ${id}, which old clients take for success`),
+      .map(({ id, name }) => `${path} now throws ${name} = ${id}, which old clients treat as success`),
   ];
 }
 
@@ -102,7 +102,7 @@ function fieldBreaks(owner: string, oldFields: Fields, newFields: Fields, retire
   const changed = memberBreaks(owner, old, now, {
     namesake: ({ name }) => byName.get(nameKey(name)),
     removed(path, field) {
-      if (field.isRequired) return [`${path} is gone, and old clients refuse what comes without it`];
+      if (field.isRequired) return [`${path} was removed, but old clients reject messages without it`];
       return when(!retired.includes(field.id), unreserved(path, describeField(field)));
     },
     kept(path, field, next, isRenamed) {
@@ -111,7 +111,7 @@ function fieldBreaks(owner: string, oldFields: Fields, newFields: Fields, retire
       const isRelaxed = field.isRequired && !next.isRequired;
       return [
         ...when(isRenamed, findings.renamed(path, next.name)),
-        ...when(isRelaxed, `${path}: is no more required, and old clients refuse what comes without it`),
+        ...when(isRelaxed, `${path}: is no longer required, but old clients reject messages without it`),
         ...when(!field.isRequired && next.isRequired, findings.madeRequired(path)),
       ];
     },

@@ -235,9 +235,9 @@ message ItemLine {
 `,
   );
   assert.deepEqual(notes, [
-    "Item.old_flag is gone: its number 2 is reserved",
-    "Item.gross is gone: its number 4 is reserved",
-    "Item.Kind.KIND_SMALL is gone: its number 2 is reserved",
+    "Item.old_flag was removed: its number 2 is reserved",
+    "Item.gross was removed: its number 4 is reserved",
+    "Item.Kind.KIND_SMALL was removed: its number 2 is reserved",
   ]);
   assert.equal(fileWith(Item, text).text, text);
 });
@@ -286,8 +286,8 @@ test("what new fields mean for old clients is said", () => {
     /double total = 2;\n {2}PutRequestLine line = 3;\n {2}optional uint32 more = 4;\n {2}repeated uint32 all = 5;\n/,
   );
   assert.deepEqual(notes, [
-    "PutRequest.total is new and required: from old clients it arrives as its zero value. Make it optional to tell",
-    "PutRequest.line is new and required: from old clients it is missing, and their calls fail. Make it optional to tell",
+    "PutRequest.total is new and required: old clients omit it, so it defaults to zero or empty. Make it optional",
+    "PutRequest.line is new and required: old clients omit it, so their calls fail. Make it optional",
   ]);
 });
 
@@ -309,8 +309,8 @@ test("a method that the contract lacks stays", () => {
   const { text, notes } = write({ Orders: service("shop.v1.Orders", { log: oneway(string) }) }, written);
   assert.equal(text, written);
   assert.deepEqual(notes, [
-    "Orders/Find is not in the contract, and stays until you remove it",
-    "Orders/Watch is not in the contract, and stays until you remove it",
+    "Orders/Find is not in the contract; it is kept until you remove it from the file",
+    "Orders/Watch is not in the contract; it is kept until you remove it from the file",
   ]);
 });
 

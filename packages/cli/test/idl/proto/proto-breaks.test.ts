@@ -24,7 +24,7 @@ test("what is safe is not reported", () => {
 test("what breaks old clients is named", () => {
   const rows: readonly [old: string, now: string, message: string][] = [
     ["string a = 1;", "string a = 2;", "M.a = 1: its number is now 2. Old clients read and write 1"],
-    ["string a = 1;", "", "M.a = 1 is gone, and its number can be taken again. Add: reserved 1;"],
+    ["string a = 1;", "", "M.a = 1 was removed but not reserved. Add: reserved 1;"],
     ["int32 a = 1;", "string a = 1;", "M.a = 1: was int32, now string"],
     ["int32 a = 1;", "int64 a = 1;", "M.a = 1: was int32, now int64"],
     ["string a = 1;", "repeated string a = 1;", "M.a = 1: was string, now repeated string"],
@@ -33,12 +33,12 @@ test("what breaks old clients is named", () => {
     [
       "string a = 1;",
       "string b = 1;",
-      "M.a = 1: is now called b, which breaks clients that are generated again, and JSON",
+      "M.a = 1: was renamed to b, which breaks regenerated client code and JSON clients",
     ],
     [
       "string a = 1; string b = 2;",
       "oneof c { string a = 1; string b = 2; }",
-      "M.a = 1: is now in the oneof c, so it is lost when another of its fields is sent",
+      "M.a = 1: is now in the oneof c, so setting another field of the oneof clears it",
     ],
   ];
   for (const [old, now, message] of rows) assert.equal(breaks(old, now)[0], message);
@@ -58,11 +58,11 @@ test("services, methods and enums count, too", () => {
   const now = parseProto(`syntax = "proto3"; message M { int32 x = 1; } enum E { A = 0; X = 1; C = 3; reserved 2; }
     service S { rpc A(M) returns (stream M); rpc C(M) returns (M); }`);
   assert.deepEqual(protoBreaks(old, now), [
-    "S/A: its replies are now a stream",
-    "S/B is gone: its calls fail with unimplemented",
-    "T is gone: its calls fail with unimplemented",
-    "E.B = 1: is now called X, which breaks clients that are generated again, and JSON",
+    "S/A: its replies are now streamed",
+    "S/B was removed: calls to it fail with unimplemented",
+    "T was removed: calls to it fail with unimplemented",
+    "E.B = 1: was renamed to X, which breaks regenerated client code and JSON clients",
     "E.C = 2: its number is now 3. Old clients read and write 2",
-    "E.D = 3: is now called C, which breaks clients that are generated again, and JSON",
+    "E.D = 3: was renamed to C, which breaks regenerated client code and JSON clients",
   ]);
 });

@@ -144,10 +144,10 @@ test("what people wrote stays, and numbers never move", () => {
       ),
   );
   assert.deepEqual(notes, [
-    "Orders.ping is not in the contract, and stays until you remove it",
-    "Orders.other is not in the contract, and stays until you remove it",
-    "Order.comment is new and required: from old clients it is missing, and their calls fail. Make it optional to tell",
-    "Order.count is gone: its number 5 stays in a comment, so that nobody takes it again",
+    "Orders.ping is not in the contract; it is kept until you remove it from the file",
+    "Orders.other is not in the contract; it is kept until you remove it from the file",
+    "Order.comment is new and required: old clients omit it, so their calls fail. Make it optional",
+    "Order.count was removed: its number 5 is kept in a comment to prevent reuse",
   ]);
   assert.equal(write({ contract }, text, includes).text, text);
 });
@@ -172,9 +172,9 @@ test("what old clients misread is said before it ships", () => {
     b: unary(struct({}), struct({}), { errors }),
   });
   const { notes } = write({ contract }, "union X { 1: string b } enum E { P } service S { E a(1: X x) void b() }");
-  const unknown = "is new: old clients do not know it, and read nothing in its place, or fail. Update them first";
+  const unknown = "is new: old clients read it as unset, or fail to decode it. Update them first";
   assert.deepEqual(notes, [
-    "S.b now throws busy, which old clients take for success",
+    "S.b now throws busy, which old clients treat as success",
     `E.q ${unknown}`,
     `X.c ${unknown}`,
   ]);

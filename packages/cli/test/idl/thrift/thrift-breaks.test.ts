@@ -15,13 +15,13 @@ test("changes to fields that break old clients are named", () => {
     ["1: E a", "1: i32 a"],
     ["1: string a 2: i32 b", "2: i32 b 1: optional string a"],
     ["1: string a", "2: string a", "M.a = 1: its number is now 2. Old clients read and write 1"],
-    ["1: string a", "", "M.a = 1 is gone, and its number can be taken again. Leave it in a comment: // 1: string a"],
-    ["1: required string a", "// 1: string a\n", "M.a = 1 is gone, and old clients refuse what comes without it"],
+    ["1: string a", "", "M.a = 1 was removed but not reserved. Leave it in a comment: // 1: string a"],
+    ["1: required string a", "// 1: string a\n", "M.a = 1 was removed, but old clients reject messages without it"],
     ["1: i32 a", "1: i64 a", "M.a = 1: was i32, now i64"],
     ["1: list<i32> a", "1: set<i32> a", "M.a = 1: was list<i32>, now set<i32>"],
-    ["1: i32 a", "1: i32 b", "M.a = 1: is now called b, which breaks clients that are generated again"],
+    ["1: i32 a", "1: i32 b", "M.a = 1: was renamed to b, which breaks regenerated client code"],
     ["1: i32 a", "1: required i32 a", "M.a = 1: is now required, and old clients may not send it"],
-    ["1: required i32 a", "1: i32 a", "M.a = 1: is no more required, and old clients refuse what comes without it"],
+    ["1: required i32 a", "1: i32 a", "M.a = 1: is no longer required, but old clients reject messages without it"],
     ["1: i32 a", "1: i32 a 2: required i32 b", "M.b = 2: is new and required, and old clients do not send it"],
   ];
   const file = (fields: string) => `enum E { A } struct M { ${fields} }`;
@@ -34,13 +34,13 @@ test("services and enums count, too", () => {
   const now = `${types} enum E { A = 0 Y = 1 C = 4 // D = 3
     } service S { void a() throws (1: X x) N b(1: i64 x) void c() }`;
   assert.deepEqual(breaks(old, now), [
-    "S.a now throws x = 1, which old clients take for success",
+    "S.a now throws x = 1, which old clients treat as success",
     "S.b: its reply was M, now N",
     "S.b.x = 1: was i32, now i64",
-    "S.c is no more oneway: old clients do not read the reply",
-    "S.d is gone: its calls fail",
-    "T is gone: its calls fail",
-    "E.B = 1: is now called Y, which breaks clients that are generated again",
+    "S.c is no longer oneway: old clients do not read the reply",
+    "S.d was removed: calls to it fail",
+    "T was removed: calls to it fail",
+    "E.B = 1: was renamed to Y, which breaks regenerated client code",
     "E.C = 2: its number is now 4. Old clients read and write 2",
   ]);
 });

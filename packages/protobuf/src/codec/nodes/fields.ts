@@ -64,7 +64,7 @@ export function fieldNode(plan: FieldPlan, nodeOf: NodeOf): MemberNode {
     write(out, given) {
       let value = given;
       if (isAbsent(plan, value)) {
-        if (presence === "required") fail("missing", "the .proto requires it");
+        if (presence === "required") fail("missing", "missing required field (.proto)");
         if (!isImplicit || makeDefault === undefined) return;
         value = makeDefault();
       }

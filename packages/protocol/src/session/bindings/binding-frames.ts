@@ -61,7 +61,7 @@ export function readBind(reader: Reader): BindFrame {
   const service = readText(reader, 1024);
   const method = readText(reader, 1024);
   const kind = kinds[readByte(reader)];
-  if (kind === undefined) throw new ProtocolFault(`Method ${service}/${method} of an unknown kind`);
+  if (kind === undefined) throw new ProtocolFault(`Unknown method kind for ${service}/${method}`);
   return { number, service, method, kind, request: readType(reader), ...readReplyDescriptions(reader) };
 }
 
@@ -111,7 +111,7 @@ function readType(reader: Reader): TypeDescription {
     case TypeForm.schema:
       return { form: "schema", schema: knownSchema(readBlock(reader, maxSchemaBytes)) };
     default:
-      throw new ProtocolFault(`Unknown type description ${form} in a bind frame`);
+      throw new ProtocolFault(`Unknown schema encoding ${form} in a method's bind frame`);
   }
 }
 

@@ -14,7 +14,7 @@ import { type WireMethod, wireMethodOf } from "./wire-method.ts";
 export interface ServerBindingTypes {
   readonly requestDecoder: Decoder<unknown>;
   /** The server's reply types, to be sent because some of the client's differ; undefined if all are equal. */
-  readonly tell: ReplyDescriptions | undefined;
+  readonly toSend: ReplyDescriptions | undefined;
 }
 
 /** The client sent a fingerprint that does not match the server's schema. */
@@ -62,7 +62,7 @@ export function resolveAtServer(method: Method, frame: BindFrame): ServerBinding
   }
   return {
     requestDecoder: decoderOf(typesOf(method).request, foreignRequest, "request"),
-    tell: differs ? { response: describeType(own.response, foreignResponse === undefined), errors } : undefined,
+    toSend: differs ? { response: describeType(own.response, foreignResponse === undefined), errors } : undefined,
   };
 }
 

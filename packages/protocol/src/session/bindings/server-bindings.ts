@@ -79,9 +79,9 @@ export class ServerBindings {
     writeVarint(writer, number);
     const answerAt = writer.pos;
     try {
-      const { binding, tell } = this.#resolve(frame);
-      writeByte(writer, tell === undefined ? BindResult.same : BindResult.schemas);
-      if (tell !== undefined) writeReplyDescriptions(writer, tell);
+      const { binding, toSend } = this.#resolve(frame);
+      writeByte(writer, toSend === undefined ? BindResult.same : BindResult.schemas);
+      if (toSend !== undefined) writeReplyDescriptions(writer, toSend);
       const sizeBytes = writer.pos - start;
       if (sizeBytes > maxFrameBytes) {
         const text = `The schemas of the replies take ${sizeBytes} bytes: at most ${maxFrameBytes} can be sent`;
@@ -106,7 +106,7 @@ export class ServerBindings {
   }
 
   /** @throws RpcError when the method is refused @throws UnknownFingerprint */
-  #resolve(frame: BindFrame): { readonly binding: ServerBinding; readonly tell: ReplyDescriptions | undefined } {
+  #resolve(frame: BindFrame): { readonly binding: ServerBinding; readonly toSend: ReplyDescriptions | undefined } {
     const method = this.#acceptor.lookup(frame.service, frame.method);
     // A client that was not authenticated must not learn any schema.
     const refusal = this.refusalOf(method);
@@ -115,11 +115,11 @@ export class ServerBindings {
       throw new RpcError("unimplemented", `No method ${frame.service}/${frame.method} here`, { handled: "no" });
     const own = wireMethodOf(method);
     this.#foreignSchemas.take(foreignSchemas(own, frame));
-    const { requestDecoder, tell } = resolveAtServer(method, frame);
-    if (tell !== undefined) this.#sentSchemas.take(sentSchemas(tell));
+    const { requestDecoder, toSend } = resolveAtServer(method, frame);
+    if (toSend !== undefined) this.#sentSchemas.take(sentSchemas(toSend));
     const types = typesOf(method);
     const binding = { refusal: undefined, method, types, requestDecoder, streamsInput: streamsInput(method) };
-    return { binding, tell };
+    return { binding, toSend };
   }
 }
 

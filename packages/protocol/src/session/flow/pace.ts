@@ -134,7 +134,7 @@ export class Pace {
     this.#measures = this.#isOld(this.#arrivedAtMs);
   }
 
-  /** Makes a mark after what was sent so far. Returns its number, below 2³². */
+  /** Marks the current position in the sent data. Returns the mark's number, below 2³². */
   mark(nowMs: number): number {
     const number = this.#nextNumber;
     this.#nextNumber = (number + 1) >>> 0;

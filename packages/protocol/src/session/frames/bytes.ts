@@ -29,7 +29,7 @@ function writeLongVarint(writer: Writer, value: number): void {
   let { pos } = writer;
   let long = Math.min(value, Number.MAX_SAFE_INTEGER);
   for (; long > 0x7fffffff; long = Math.floor(long / 128)) bytes[pos++] = (long % 128) | 0x80;
-  // `| 0` tells V8 that this is an integer now, though `value` may have come from a time, which is a double.
+  // `| 0` shows V8 that this is an integer now, though `value` may have come from a time, which is a double.
   let rest = long | 0;
   while (rest > 0x7f) {
     bytes[pos++] = (rest & 0x7f) | 0x80;
@@ -81,7 +81,7 @@ export function writeU32(writer: Writer, value: number): void {
 }
 
 function cutShort(): ProtocolFault {
-  return new ProtocolFault("Frame ends inside its head");
+  return new ProtocolFault("Frame ends inside its header");
 }
 
 export function readU32(reader: Reader): number {
@@ -165,7 +165,7 @@ export function readMetadata(reader: Reader): Metadata {
     try {
       metadata.set(name, kind === 0 ? decodeText(block) : copyBytes(block));
     } catch (error) {
-      throw new ProtocolFault(error instanceof Error ? error.message : "Bad metadata");
+      throw new ProtocolFault(error instanceof Error ? error.message : "Invalid metadata name or value");
     }
   }
   return metadata;

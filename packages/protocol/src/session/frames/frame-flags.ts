@@ -12,7 +12,7 @@ export function readFlags(reader: Reader, frame: keyof typeof knownFlags): numbe
 
 function unknownFlags(flags: number, frame: keyof typeof knownFlags): ProtocolFault {
   const known = knownFlags[frame].toString(16);
-  return new ProtocolFault(`Flags 0x${flags.toString(16)} of a frame (${frame}): expected none but 0x${known}`);
+  return new ProtocolFault(`Invalid flags 0x${flags.toString(16)} in ${frame} frame: the allowed mask is 0x${known}`);
 }
 
 /** Whether a frame with these flags contains its complete, uncompressed message. */

@@ -81,7 +81,7 @@ export function decodePreface(bytes: Uint8Array, start: number, end: number): Pr
 export function assertCommonVersion({ lowest, highest }: Preface): void {
   if (lowest <= highestVersion && highest >= lowestVersion) return;
   throw new ProtocolFault(
-    `The peer speaks wire versions ${lowest} to ${highest}, this side ${lowestVersion} to ${highestVersion}`,
+    `The peer supports protocol versions ${lowest} to ${highest}, this side ${lowestVersion} to ${highestVersion}`,
   );
 }
 

@@ -125,13 +125,13 @@ function shortText(value: string, what: string): Uint8Array {
 }
 
 function text(value: Uint8Array, what: string): string {
-  if (value.length > maxTextBytes) throw new ProtocolFault(`${what} of ${value.length} bytes`);
+  if (value.length > maxTextBytes) throw new ProtocolFault(`${what} of ${value.length} bytes is too long`);
   return decodeText(value);
 }
 
 function bounded(value: Uint8Array, least: number, most: number): number {
   const number = fieldNumber(value);
   if (!(number >= least && number <= most))
-    throw new ProtocolFault(`Field value ${number}: expected ${least} to ${most}`);
+    throw new ProtocolFault(`Request header field is ${number}, expected ${least} to ${most}`);
   return number;
 }

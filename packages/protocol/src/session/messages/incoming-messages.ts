@@ -196,7 +196,7 @@ export class IncomingMessages<S extends SessionStream> {
       if (error instanceof ProtocolFault) return this.#sink.fault(error.message);
       // This runs in zlib's callback, outside the error boundary of the byte stream.
       warn(error);
-      this.#sink.fault("A compressed message could not be handled");
+      this.#sink.fault("Failed to process a decompressed message");
     }
   }
 }

@@ -52,7 +52,7 @@ function writeCase(out: Output, plan: StructPlan, value: unknown): void {
 function writeMember(out: Output, member: MemberPlan, given: unknown): void {
   if (!isAbsent(member, given)) return writeField(out, member, given);
   if (given === undefined && member.makeDefault !== undefined) return writeField(out, member, member.makeDefault());
-  if (member.isRequired) fail("missing", "the .thrift requires it");
+  if (member.isRequired) fail("missing", "missing required field (.thrift)");
 }
 
 function writeField(out: Output, { id, value: plan }: MemberPlan, value: unknown): void {
