@@ -155,7 +155,7 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
     [bindAny(0, "any.Any", "echo"), bindAny(0, "any.Any", "echo")],
     /Duplicate binding number 0/,
   ],
-  ["a method of unknown kind", [bindAny(0, "any.Any", "echo", 9)], /unknown kind/],
+  ["a method of unknown kind", [bindAny(0, "any.Any", "echo", 9)], /Unknown method kind/],
   ["a unary call without its message", [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 0])], /without its message/],
   [
     "a request with an unknown flag",
@@ -177,7 +177,7 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
     [bindAny(0, "any.Any", "items", 1), frame(0x01, 0, [0, 1, 0x60]), frame(0x03, 0)],
     /End of the request stream on a server_stream call/,
   ],
-  ["an item with an unknown flag for a stream that is gone", [frame(0x02, 9, [0x80, 0x60])], /Flags 0x80/],
+  ["an item with an unknown flag for a stream that is gone", [frame(0x02, 9, [0x80, 0x60])], /Invalid flags 0x80/],
   [
     "a message in the head of a stream of requests",
     [bindAny(0, "any.Any", "chat", 3), frame(0x01, 0, [0, 1, 0x60])],

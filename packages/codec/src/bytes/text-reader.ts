@@ -34,7 +34,7 @@ export class TextReader {
   #wideStart = 0;
   #wideEnd = 0;
   #utf16 = false;
-  /** The current page of a long wide text, and its range in that text. */
+  /** The current slice of a long non-Latin-1 text section, and its range in that section. */
   #widePage = "";
   #widePageStart = 0;
   #widePageEnd = 0;

@@ -13,7 +13,7 @@ export interface Plan {
   readonly hasText: boolean;
   /** Whether any part of the schema is untrusted (received at run time). */
   readonly foreign?: boolean;
-  /** Whether the last interpreted message had a wide string, so the next probably has too. Affects only speed. */
+  /** Speed hint for the interpreter: whether the last message had non-Latin-1 text, as the next then may too. */
   wide?: boolean;
 }
 

@@ -94,7 +94,7 @@ function writeRest(
 }
 
 /**
- * Reads groups while whole-word loads stay in bounds, and returns the index of the next value. `signed` is a shift
+ * Decodes group varints while whole-word loads stay in bounds, and returns the next value's index. `signed` is a shift
  * count, because a branch per value would be 10 % slower.
  */
 function readGroups(from: ListInput, values: number[], start: number, stop: number, signed: 0 | 1): number {

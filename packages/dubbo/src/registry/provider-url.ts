@@ -83,7 +83,7 @@ export function filterReason(name: string, reading: ConsumerSettings): Error {
   const { scheme, parameters } = decodeUrl(name);
   if (!schemes.has(scheme)) return new Error(`The provider uses the unsupported protocol ${scheme}`);
   const its = { version: parameters.get("version"), group: parameters.get("group") };
-  return new Error(`Provider ignored: it has ${describe(its)}; dubboRegistry() expects ${describe(reading)}`);
+  return new Error(`Ignored provider has ${describe(its)}; dubboRegistry() expects ${describe(reading)}`);
 }
 
 function describe({ version = "", group = "" }: ServiceSelector): string {

@@ -76,7 +76,7 @@ function buildTable(): HuffmanTable {
   return { steps, mayEnd };
 }
 
-/** No code is shorter than 5 bits, so 4 bits complete at most one symbol. */
+/** The Huffman decoder's transition for 4 input bits. Codes have at least 5 bits, so at most one symbol ends. */
 function takeFourBits(nodes: readonly Node[], from: number, bits: number): number {
   let node = from;
   let found = 0;

@@ -15,9 +15,9 @@ export interface Http2Limits {
    * s without progress]. Default 16 MiB.
    */
   readonly maxUnsentBytes: number;
-  /** Control frames per stream and per second, beyond an initial 10,000 [connection closed]. Default 100. */
+  /** Control frames allowed per stream and per second, after 10,000. More close the connection. Default 100. */
   readonly maxControlFramesPerCall: number;
-  /** Resets by the peer, beyond one per completed stream and 100 per second [connection closed]. Default 10,000. */
+  /** Resets allowed beyond one per completed stream and 100 per second. More close the connection. Default 10,000. */
   readonly maxResets: number;
   /** Timeout for the peer's preface and for a partly received frame or header block, in ms. Default 10 s. */
   readonly handshakeTimeoutMs: number;

@@ -7,7 +7,7 @@ export interface FromSource {
 
 /** Queued calls of one criticality: round-robin across connections, FIFO within each. */
 export class WaitingLane<W extends FromSource> {
-  /** In the order of their turns. No set is empty. */
+  /** The queued calls of each connection, in round-robin order. No set is empty. */
   readonly #bySource = new Map<CallSource, Set<W>>();
   #size = 0;
 

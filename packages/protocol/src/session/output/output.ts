@@ -42,7 +42,7 @@ export class Output {
   readonly #host: OutputHost;
   /** Long messages with unsent chunks. */
   readonly #bulk: BulkSend[] = [];
-  /** Index in `#bulk` of the message that sends next. */
+  /** Round-robin index of the long message whose chunk is sent next. */
   #nextBulk = 0;
   /** Created with the first stream item or long message: most connections have none. */
   #pace: Pace | undefined;
