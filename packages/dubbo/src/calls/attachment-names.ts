@@ -1,6 +1,6 @@
 import { describeValue } from "@pipit/core/internal";
 
-/** Name of the Triple header that carries {@link AttachmentNames.header}. */
+/** Name of the Triple header that tells Java how lowercase attachment names are capitalized. */
 export const spellingsField = "tri-header-convert";
 
 /** Restores the capitalization of Java attachment names, since metadata and HTTP/2 header names are lowercase. */
@@ -9,7 +9,7 @@ export class AttachmentNames {
   /** The value of `tri-header-convert`: JSON that maps lowercase names to Java's. Undefined if there are no names. */
   readonly header: string | undefined;
 
-  /** @throws TypeError for an invalid metadata name */
+  /** Stores the attachment names as Java spells them. @throws TypeError for an invalid metadata name */
   constructor(names: readonly string[] = []) {
     for (const name of names) {
       if (typeof name === "string" && /^[\w.-]{1,128}$/.test(name)) continue;

@@ -37,7 +37,7 @@ const reservedNames: ReadonlySet<string> = new Set([
 ]);
 
 const Attachment = {
-  /** Set by Pipit clients, which understand the other `pipit-*` attachments. */
+  /** The attachment that marks a request as from a Pipit client, which understands the other `pipit-*` attachments. */
   isPipitClient: "pipit",
   attempt: "pipit-attempt",
   code: "pipit-code",
@@ -52,7 +52,7 @@ export function isReservedName(name: string): boolean {
   return reservedNames.has(name) || name.startsWith("pipit");
 }
 
-/** @throws RpcError `invalid_argument` for metadata that cannot be sent */
+/** Copies metadata into Dubbo attachments. @throws RpcError `invalid_argument` for metadata that cannot be sent */
 function addMetadata(to: Attachments, metadata: Metadata | undefined): void {
   if (metadata === undefined) return;
   assertMetadataSize(metadata);
@@ -120,7 +120,7 @@ export function replyAttachments(
   return to;
 }
 
-/** The attachments of a failed call. See {@link formatHandled} for `isPipitClient`. */
+/** Builds the reply attachments of a failed call: its metadata, trailers, error code and retry information. */
 export function failureAttachments(
   failure: RpcError,
   metadata: Metadata | undefined,

@@ -14,7 +14,7 @@ export function echoMethod(acceptor: CallAcceptor, service: string): Method {
   return { ...unary({ idempotency: "safe" }), service, name: echoName };
 }
 
-/** The implementation of a method if it is `$echo`. */
+/** Returns the built-in handler if the method is Dubbo's `$echo`, and undefined for any other method. */
 export function builtInOf({ name }: Method): BuiltInMethod | undefined {
   return name === echoName ? echo : undefined;
 }

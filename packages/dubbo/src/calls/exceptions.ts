@@ -11,7 +11,7 @@ const rpcException = "org.apache.dubbo.rpc.RpcException";
 /** The name of `RpcException` in Dubbo 2.6 and earlier. */
 const oldRpcException = "com.alibaba.dubbo.rpc.RpcException";
 
-/** The cause of the `RpcException` that a Java provider throws for a generic call of an unknown method. */
+/** The Java class of the cause in the `RpcException` that a provider throws when `$invoke` names an unknown method. */
 const noSuchMethod = "java.lang.NoSuchMethodException";
 
 /** The numeric `RpcException` code for each Pipit code. */
@@ -114,7 +114,7 @@ export function toRpcError(sent: unknown, facts: ReplyAttachments, types: Method
   return new RpcError("unknown", `${exception.className}: ${exception.message}${advice}`, options);
 }
 
-/** A hint for a declared error that arrived without its fields, in the reply to a generic call. */
+/** Error message suffix for a declared Java exception that lost its fields in a generic (`$invoke`) call. */
 const withoutFields = "; to receive its fields, list the method's parameter types in dubbo({ overloads })";
 
 function findDeclared(
@@ -133,16 +133,16 @@ interface Exception {
   readonly className: string;
   readonly message: string;
   readonly number: number;
-  /** Name of a declared error without a class. */
+  /** The error's name in the contract. Sent only for a declared error that has no Java exception class. */
   readonly error: string | undefined;
-  /** The Pipit code of a declared error without a class. */
+  /** The status code, such as `not_found`. Sent only for a declared error that has no Java exception class. */
   readonly status: unknown;
   readonly causeClass: string | undefined;
-  /** Whether only the class name and message arrived, as in a `GenericException`. */
+  /** Whether only the exception's class name and message arrived, without fields, as in Dubbo's `GenericException`. */
   readonly isDescribed: boolean;
 }
 
-/** Longest chain of causes that is converted. */
+/** Maximum number of nested causes of a Java exception that are converted to `Error.cause`. */
 const maxCauses = 8;
 
 /** Converts an exception's chain of causes to errors, each with the class name and message. */
@@ -173,7 +173,7 @@ function withoutStack(message: string): string {
   return text.endsWith(`\n${first}`) ? first : text;
 }
 
-/** Extracts the fields of an exception. Unwraps the `GenericException` that generic calls return. */
+/** Extracts the class, message and codes of a Java exception. Unwraps the `GenericException` of `$invoke` calls. */
 function describe(sent: unknown): Exception {
   const object = sent instanceof JavaObject ? sent : noException;
   const cause = object.get("cause");

@@ -16,7 +16,7 @@ export interface Invocation {
 /** Names of Dubbo's generic methods, for callers that lack the service's classes. */
 export const genericNames: ReadonlySet<string> = new Set([genericMethod, "$invokeAsync"]);
 
-/** Unwraps the invocation inside a generic call. Returns any other invocation unchanged. */
+/** Extracts the real method and arguments from a Dubbo generic call (`$invoke`). Returns other calls unchanged. */
 export function unwrapGeneric(invocation: Invocation): Invocation {
   if (!genericNames.has(invocation.name) || invocation.given.length !== 3) return invocation;
   const [name, types, given] = invocation.given;
@@ -55,13 +55,13 @@ export interface VersionAndGroup {
   readonly group: string | undefined;
 }
 
-/** @throws RpcError `unimplemented` when this server has another version or group */
+/** Checks the requested service version and group. @throws RpcError `unimplemented` if the server's differ */
 export function assertVersionAndGroup({ version, group }: DubboContext, service: string, asked: VersionAndGroup): void {
   assertSame("version", service, version, asked.version);
   assertSame("group", service, group, asked.group);
 }
 
-/** A request without a version or group matches any. */
+/** Throws `unimplemented` if the requested version or group differs from the server's. An unset value matches any. */
 function assertSame(what: string, service: string, here: string | undefined, asked: string | undefined): void {
   if (here === undefined || asked === undefined || asked === "" || asked === "0.0.0" || asked === here) return;
   throw new RpcError("unimplemented", `${service} has the ${what} ${here} here, not ${asked.slice(0, 100)}`, {

@@ -7,7 +7,7 @@ import { classOf } from "../hessian/java-classes.ts";
 import { JavaList } from "../hessian/java-values.ts";
 import { MessageType } from "../hessian/message-type.ts";
 
-/** A declared error, which is an exception in Java. */
+/** The data type and Java exception class of an error that a contract declares. */
 export interface ErrorType {
   readonly type: MessageType;
   /** The exception's class. Undefined if the contract names none; only Pipit peers can then identify the error. */
@@ -33,7 +33,7 @@ export class MethodTypes {
     );
   }
 
-  /** The number of Java arguments. A request without fields has none. */
+  /** The number of arguments of the Java method. A request type without fields means no arguments. */
   get argumentCount(): number {
     const { schema } = this.#request;
     if (typeof schema === "object" && schema.type === "tuple") return schema.of.length;

@@ -18,7 +18,7 @@ export interface Signature {
 export class Signatures {
   readonly #overloads: ReadonlyMap<string, Signature>;
 
-  /** @param overloads keyed by the contract's `method` or `service/method`. @throws TypeError if one is malformed */
+  /** Parses Java signatures, keyed by the contract's `method` or `service/method`. @throws TypeError if malformed */
   constructor(overloads: Readonly<Record<string, Overload>> = {}) {
     this.#overloads = new Map(Object.entries(overloads).map(([key, overload]) => [key, parse(key, overload)]));
   }
@@ -27,7 +27,7 @@ export class Signatures {
     return this.#overloads.get(`${service}/${name}`) ?? this.#overloads.get(name) ?? { name, types: undefined };
   }
 
-  /** The contract method names that may match a Java method, best match first. `types` may be unknown. */
+  /** Lists the contract method names that may match a Java method, best first. `types` is undefined if not known. */
   find(service: string, name: string, types: readonly string[] | undefined): readonly string[] {
     const found: string[] = [];
     for (const [key, signature] of this.#overloads) {
@@ -81,7 +81,7 @@ const primitives: Readonly<Record<string, string>> = {
 /** Dubbo's generic method: `$invoke(String name, String[] types, Object[] arguments)`. */
 export const genericMethod = "$invoke";
 export const genericTypes: readonly string[] = ["java.lang.String", "java.lang.String[]", "java.lang.Object[]"];
-/** The JVM descriptor of {@link genericTypes}, which most calls from Pipit use. */
+/** The JVM descriptor of the parameters of Dubbo's generic `$invoke` method, which most calls from Pipit use. */
 export const genericDescriptor = "Ljava/lang/String;[Ljava/lang/String;[Ljava/lang/Object;";
 
 /** Formats type names as a JVM descriptor; the inverse of {@link typesOfDescriptor}. */

@@ -20,7 +20,7 @@ import { writeRequest } from "./write-request.ts";
 /** The heartbeat interval, in milliseconds. Java servers close connections that are silent for three minutes. */
 const heartbeatMs = 60_000;
 
-/** When to close a draining connection, in milliseconds. Pipit servers close sooner; Java servers wait for us. */
+/** Delay in ms before the client closes a draining connection. Pipit servers close sooner; Java servers wait. */
 const leaveMs = 1_000;
 
 /** The client side of a `dubbo://` connection. Replies are matched to calls by id, so many calls can be open. */
@@ -35,7 +35,7 @@ export class ClassicClientConnection
   #lastId = 0;
   /** True once the server has confirmed that it accepted none of the unanswered calls. */
   #isDrained = false;
-  /** Cancels the handshake timeout, and later the next heartbeat. */
+  /** Cancels the pending timer: the handshake timeout while connecting, and afterwards the next heartbeat. */
   #stopTimer: (() => void) | undefined;
   #stopLeaving: (() => void) | undefined;
 
@@ -65,7 +65,7 @@ export class ClassicClientConnection
     return this.track(new ClassicClientCall(this, id, call, this.#context.typesOf(method)), isOneway);
   }
 
-  /** Pipit servers cancel the handler. Java servers ignore the event, and their reply is dropped. */
+  /** Sends a cancel event for a call. Pipit servers cancel the handler; Java ignores it, and its reply is dropped. */
   protected override onCancel(id: number): void {
     sendEvent(this, cancelEvent, BigInt(id));
   }
@@ -98,7 +98,10 @@ export class ClassicClientConnection
     this.failTooLong(Number(id), size);
   }
 
-  /** A Java server that is shutting down accepts connections and closes them at once, so calls wait for its answer. */
+  /**
+   * Sends a heartbeat as a handshake; calls wait for the answer. A Java server that is shutting down accepts
+   * connections and closes them at once.
+   */
   protected override onConnect(stream: ByteStream): void {
     const { clock, limits } = this.options;
     this.output.attach(stream);

@@ -8,7 +8,7 @@ import { beginsAsDubbo } from "./frames.ts";
 import { ClassicServerConnection } from "./server-connection.ts";
 import { writeArguments } from "./write-request.ts";
 
-/** The idle timeout of Java servers. Java consumers connect at startup, and may then be silent for a minute. */
+/** How long a new connection may stay silent, in ms: Java's idle timeout. Java consumers connect before they call. */
 const silenceMs = 180_000;
 
 /** Creates a `dubbo://` transport over any byte streams. */

@@ -4,11 +4,11 @@ import { MethodTypes } from "../calls/method-types.ts";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";
 import type { ReadRequest } from "./read-request.ts";
 
-/** The messages of one `$echo` call: the encoded argument, so that Java gets back the very classes that it sent. */
+/** Message codec for one call of Dubbo's `$echo`. Replies with the argument's bytes, so Java classes are preserved. */
 export class EchoTypes extends MethodTypes {
   readonly #argument: Uint8Array;
 
-  /** @throws RpcError `invalid_argument` unless the call has one argument */
+  /** Copies the encoded `$echo` argument. @throws RpcError `invalid_argument` unless the call has one argument */
   constructor({ invocation: { given }, argumentBytes }: ReadRequest) {
     super({ request: undefined, response: undefined, errors: {} });
     if (given.length !== 1) {

@@ -6,11 +6,11 @@ import { type FrameSender, sendFrame } from "./send-frame.ts";
 
 // Events are control frames. Java ignores an unknown event if its text is short. A heartbeat has null instead of text.
 
-/** The server is draining: Dubbo's "read only" event. */
+/** Text of Dubbo's "read only" event frame, by which a server announces that it is draining. */
 export const readOnlyEvent = "R";
-/** The server has answered every call that it accepted, and accepts no more. A Pipit extension. */
+/** Text of the event frame by which a server says it has answered all accepted calls and takes no more. Pipit only. */
 export const drainedEvent = "D";
-/** The caller has cancelled the call with this frame's id. A Pipit extension. */
+/** Text of the event frame by which a client cancels the call with the frame's id. A Pipit extension to Dubbo. */
 export const cancelEvent = "C";
 
 const eventFlags = Flag.event | hessian2;
@@ -24,7 +24,7 @@ export function sendHeartbeat(sender: FrameSender): void {
   sendFrame(sender, Flag.request | Flag.twoWay | eventFlags, 0, 0n, writeNull);
 }
 
-/** Responds if the event requires it, and returns its text. Undefined for heartbeats, responses and other values. */
+/** Handles a Dubbo event frame: replies if required, and returns its text. Undefined for heartbeats and responses. */
 export function receiveEvent(sender: FrameSender, frame: Frame): string | undefined {
   const { flags, id, bytes, start, end } = frame;
   if ((flags & Flag.request) === 0) return undefined;

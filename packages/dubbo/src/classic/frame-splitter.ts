@@ -2,16 +2,16 @@ import { viewOf } from "@pipit/codec/internal";
 import { FrameDecoder, type FrameLayout } from "@pipit/connection/unstable";
 import { type Frame, headBytes } from "./frames.ts";
 
-/** Receives whole frames. */
+/** Receives the complete `dubbo://` frames that are split from a connection's byte stream. */
 export interface FrameSink {
-  /** Longest body, in bytes. */
+  /** Maximum size of a frame's body, in bytes. */
   readonly maxMessageBytes: number;
-  /** Whether to go on: a frame may have ended the connection. */
+  /** Whether frame parsing should continue. False once handling a frame has closed the connection. */
   readonly isReading: boolean;
   onFrame(frame: Frame): void;
-  /** A frame has a body of `size` bytes, which is too long. The body is skipped, and `frame` has none. */
+  /** Called for a frame whose body of `size` bytes exceeds the limit. The body is skipped; `frame` has the header. */
   onTooLong(frame: Frame, size: number): void;
-  /** The peer speaks something else. */
+  /** Called when the received bytes violate the Dubbo protocol, for example if the peer uses another protocol. */
   onFault(message: string): void;
 }
 

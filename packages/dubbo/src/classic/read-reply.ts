@@ -6,7 +6,7 @@ import type { MethodTypes } from "../calls/method-types.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
 import { type Frame, Status } from "./frames.ts";
 
-/** The first value of a response body. It is 3 higher if attachments follow. */
+/** Result kinds, sent as the first value of a Dubbo response body. The sent value is 3 higher if attachments follow. */
 export const Result = { exception: 0, value: 1, null: 2 } as const;
 export const withAttachments = 3;
 
@@ -39,7 +39,7 @@ function readResult(from: HessianReader, types: MethodTypes, messageBytes: numbe
   return { ...facts, error: undefined, reply: types.toReply(value, messageBytes) };
 }
 
-/** By error status: the error code, and whether the call ran. Only the Dubbo framework sets these statuses. */
+/** Maps a Dubbo error status to an error code and whether the handler ran. Only the framework sets these statuses. */
 const codes: Readonly<Record<number, readonly [code: Code, handled: Handled]>> = {
   [Status.serializationError]: ["resource_exhausted", "yes"], // only sent for a reply that is too long
   [Status.clientTimeout]: ["deadline_exceeded", "maybe"],

@@ -9,17 +9,17 @@ import type { Frame } from "./frames.ts";
 /** A parsed request, whose arguments are not yet converted to the contract's types. */
 export interface ReadRequest {
   readonly invocation: Invocation;
-  /** Whether the invocation came wrapped in `$invoke`. */
+  /** Whether the request is a Dubbo generic call, which wraps the real method name and arguments in `$invoke`. */
   readonly isGeneric: boolean;
   readonly attachments: Attachments;
   readonly version: string | undefined;
   /** Whether the client reads attachments of replies. */
   readonly readsAttachments: boolean;
-  /** The arguments, encoded. */
+  /** The call's arguments as received, still encoded in Hessian2. */
   readonly argumentBytes: Uint8Array;
 }
 
-/** Protocol versions that read reply attachments. Older clients do not; some report release numbers from 2.5 on. */
+/** Matches Dubbo protocol versions whose clients read reply attachments. Some old clients send 2.5+ release numbers. */
 const withReplyAttachments = /^2\.0\.(?:[2-9]|\d\d)$/;
 
 /** Parses a request frame. @throws RpcError `invalid_argument` if the frame is malformed */

@@ -25,7 +25,7 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
   readonly #isPipit: boolean;
   readonly #readsAttachments: boolean;
   #request: ReadRequest | undefined;
-  /** Response metadata. Dubbo cannot send them before the reply, so they wait for it. */
+  /** The handler's response metadata, kept until the reply is written, since Dubbo cannot send metadata earlier. */
   #metadata: Metadata | undefined;
 
   constructor(
@@ -80,7 +80,7 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
     this.reply(null, trailers, retriesReturned);
   }
 
-  /** The server is closing now. Without a response, Java clients would wait until their timeout. */
+  /** Ends the call when the server is force-closed. Java clients get an error, or they would wait for their timeout. */
   abandon(error: RpcError): void {
     if (!this.hasReply) this.cancel(error);
     else if (!this.#isPipit) this.connection.refuse(this.id, error);
@@ -108,7 +108,7 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
     super.onFinish();
   }
 
-  /** @throws RpcError `internal` if the value cannot be encoded */
+  /** Sends the response: result kind, value and attachments. @throws RpcError `internal` if encoding fails */
   #write(result: number, attachments: Attachments, writeValue: (to: HessianWriter) => void): void {
     this.connection.respond(this.id, Status.ok, (out) => {
       const to = new HessianWriter(out);

@@ -15,8 +15,8 @@ import { readRequest } from "./read-request.ts";
 import { ClassicServerCall } from "./server-call.ts";
 
 /**
- * A Java consumer takes a moment to switch providers, and a call that crosses the close waits for its full timeout. So
- * a draining connection accepts calls from third-party clients until they are quiet for `quietMs`, at most `graceMs`.
+ * How long a third-party client must be silent, in ms, before a draining connection stops accepting its calls (at most
+ * `graceMs` in all). A Java consumer is slow to switch providers, and a call that races the close times out.
  */
 const quietMs = 500;
 const graceMs = 2_000;
@@ -39,9 +39,9 @@ export class ClassicServerConnection
   receivedAtMs: number = this.options.clock.now();
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this.options.limits, this);
   protected readonly splitter: FrameSplitter = new FrameSplitter(this);
-  /** When the grace period of a draining connection ends. */
+  /** The clock time, in milliseconds, until which a draining connection still accepts late calls. */
   #graceEndMs = 0;
-  /** Whether the client is Pipit, which learns from {@link drainedEvent} which calls to retry. */
+  /** Whether the peer is a Pipit client, which retries unanswered calls after a drain and so needs no grace period. */
   #isPipit = false;
   #stopQuietWait: (() => void) | undefined;
   #isStreamClosed = false;
@@ -51,7 +51,7 @@ export class ClassicServerConnection
     this.context = context;
   }
 
-  /** Keepalive continues while reading is paused. */
+  /** Whether the connection has open calls, so that keepalive runs. Stays true while reading is paused. */
   override get busy(): boolean {
     return this.openCalls > 0;
   }
@@ -110,7 +110,7 @@ export class ClassicServerConnection
     if (this.#isStreamClosed) this.onGone();
   }
 
-  /** One-way calls outlive their connection, and a closing server waits for them. */
+  /** Handles the socket's close. Reports it only after one-way calls finish, so that a closing server awaits them. */
   protected override onGone(): void {
     this.#isStreamClosed = true;
     if (this.openCalls === 0) super.onGone();
@@ -141,7 +141,7 @@ export class ClassicServerConnection
     super.endCalls(reason, awaited);
   }
 
-  /** @throws RpcError if the request is malformed, or names an unknown method */
+  /** Parses a request frame and dispatches its call. @throws RpcError if it is malformed or the method is unknown */
   #onRequest(frame: Frame, hasReply: boolean): void {
     const serialization = frame.flags & serializationMask;
     if (serialization !== hessian2) {

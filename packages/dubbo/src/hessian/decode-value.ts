@@ -9,19 +9,19 @@ import type { SchemaOf } from "./schema-of.ts";
 import { findFields } from "./struct-fields.ts";
 
 /**
- * The maximum number of values in a message once all references are expanded, plus 16 per message byte. Forwarding or
- * printing the value would expand them.
+ * Base limit on the values in a message once its back-references are expanded; each message byte allows 16 more.
+ * Without a limit, a small message could become huge when it is forwarded or printed.
  */
 const minValues = 65_536;
 const valuesPerByte = 16;
 
-/** The default factory of each optional field. */
+/** Maps optional struct fields to the functions that create their default values. */
 export type Defaults = ReadonlyMap<FieldSchema, () => unknown>;
 
-/** Marks a conversion in progress, to detect cycles. */
+/** Cache placeholder for a Java object, list or map that is still being converted. Meeting it again means a cycle. */
 const unfinished = { value: undefined, size: 0 };
 
-/** Marks a field that is omitted from the decoded object. */
+/** Sentinel value for an optional field that was not sent and has no default, so the decoded object omits it. */
 const absent = Symbol("absent");
 
 const makers = new WeakMap<readonly FieldSchema[], ObjectMaker>();
@@ -32,13 +32,13 @@ export class ValueDecoder {
   readonly #maxValues: number;
   #count = 0;
 
-  /** @param messageBytes the size of the message that contains the values */
+  /** Creates a decoder for one message. `messageBytes`, its size, limits how far back-references may expand. */
   constructor(defaults: Defaults, messageBytes: number) {
     this.#defaults = defaults;
     this.#maxValues = minValues + valuesPerByte * messageBytes;
   }
 
-  /** @throws Fault when the value does not match the schema */
+  /** Converts a parsed Hessian value to the type that `schema` describes. @throws Fault on a mismatch */
   read(schema: Schema, given: unknown): unknown {
     this.#add(1);
     if (!(given instanceof JavaContainer)) return this.#convert(schema, given);
@@ -200,7 +200,7 @@ export class ValueDecoder {
     return typeof field.of === "object" && field.of.type === "nullable" ? null : this.read(field.of, undefined);
   }
 
-  /** The object's Java class selects the union case. */
+  /** Converts a Java object to a tagged union value. The object's class name selects the union case. */
   #union({ of: cases, fallback }: SchemaOf<"union">, sent: unknown): unknown {
     const name = sent instanceof JavaObject ? sent.type.name : sent instanceof JavaMap ? sent.get("class") : undefined;
     if (name === undefined) reject("object", sent);
@@ -233,7 +233,8 @@ export class ValueDecoder {
   }
 
   /**
-   * Converts without a schema: lists to arrays, objects and string-keyed maps to plain objects, other maps to `Map`.
+   * Converts a Hessian value without a schema: lists to arrays, objects and string-keyed maps to plain objects, and
+   * other maps to `Map`.
    */
   #any(sent: unknown): unknown {
     if (!(sent instanceof JavaContainer)) return sent;
@@ -247,7 +248,7 @@ export class ValueDecoder {
   }
 }
 
-/** Unwraps an instance of a built-in Java class, such as `BigDecimal` or `Instant`, for a leaf type. */
+/** Converts an object of a built-in Java class, such as `BigDecimal` or `Instant`, to a scalar such as a string. */
 function plain(type: LeafType, sent: JavaContainer): unknown {
   const value = sent instanceof JavaObject ? plainValue(sent) : sent instanceof JavaMap ? plainMapValue(sent) : sent;
   if (type === "date" && typeof value === "string") return parseInstantDate(value) ?? value;

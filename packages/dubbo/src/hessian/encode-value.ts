@@ -22,7 +22,7 @@ import type { SchemaOf } from "./schema-of.ts";
 import { throwableFields, writeThrowable } from "./throwable.ts";
 
 const uuidClass = /* @__PURE__ */ new ClassDefinition("java.util.UUID", ["value"]);
-/** Without a class name, Java would decode a nested set as a list. */
+/** The Java class name that is sent with sets. Without a class name, Java would decode a nested set as a list. */
 const setClass = "java.util.HashSet";
 
 /**
@@ -37,7 +37,7 @@ export class ValueEncoder {
     this.#to = to;
   }
 
-  /** @throws Fault when the value does not match the schema */
+  /** Writes a value in Hessian2, as the type that `schema` describes. @throws Fault on a mismatch */
   write(schema: Schema, value: unknown): void {
     if (typeof schema === "string") return this.#leaf(schema, value);
     if (schema.type === "nullable") return value === null ? this.#to.null() : this.write(schema.of, value);
@@ -194,7 +194,7 @@ export class ValueEncoder {
     this.#fields(own, false, value as Record<string, unknown>);
   }
 
-  /** An object has all fields in class order. A map has only the present fields, each preceded by its name. */
+  /** Writes a struct's fields: all values in order for a Java object, or the present name-value pairs for a map. */
   #fields(fields: readonly FieldSchema[], isMap: boolean, object: Readonly<Record<string, unknown>>): void {
     let i = 0;
     try {
@@ -212,7 +212,7 @@ export class ValueEncoder {
     }
   }
 
-  /** A union is a polymorphic Java type: only the object's class identifies the case. */
+  /** Writes a tagged union's payload as a Java object. No tag is sent: the object's class identifies the case. */
   #union(schema: SchemaOf<"union">, value: unknown): void {
     const { type: tag, value: payload } = Object(value) as { type?: unknown; value?: unknown };
     const found = schema.of.find((one) => one.tag === tag) ?? expected("a tag of the union", tag, "variant");

@@ -17,13 +17,13 @@ import { findCachedClass, cacheClass } from "./known-classes.ts";
  */
 export const maxContainers = 500_000;
 
-/** Ends a map, and a list whose length was not known. */
+/** The Hessian2 byte ("Z") that terminates a map or a variable-length list. */
 const endByte = 0x5a;
 
-/** The tags I (int), N (null), R and S (string chunks). */
+/** The Hessian2 tag bytes that start an integer, null or string in non-compact form: I, N, and R and S (chunks). */
 const plainTags: ReadonlySet<number> = new Set([0x49, 0x4e, 0x52, 0x53]);
 
-/** Starts a class definition, which precedes the first object of that class. */
+/** The Hessian2 tag byte ("C") that starts a class definition, which precedes the first object of that class. */
 const classTag = 0x43;
 
 /**
@@ -38,7 +38,7 @@ export class HessianReader {
   readonly #types: string[] = [];
   readonly #containers: JavaContainer[] = [];
   #depth = 0;
-  /** Where the next value begins. */
+  /** The byte offset in the input at which the next value begins. */
   pos: number;
 
   constructor(bytes: Uint8Array, start = 0, end: number = bytes.length) {
@@ -52,7 +52,7 @@ export class HessianReader {
     return this.pos >= this.#end;
   }
 
-  /** Reads any value. */
+  /** Reads the next Hessian2 value, of any type, and advances the read position. */
   read(): unknown {
     let tag = this.#byte();
     for (; tag === classTag; tag = this.#byte()) this.#defineClass();
@@ -80,7 +80,8 @@ export class HessianReader {
   }
 
   /**
-   * Reads a string, integer or null in a container's header. Allowing containers there would permit endless recursion.
+   * Reads a string, integer or null, as used for the type or length of an object, list or map. Rejects other values,
+   * since nested objects, lists or maps there would permit endless recursion.
    */
   #plain(): unknown {
     const tag = this.#bytes[this.pos] as number;
@@ -219,7 +220,7 @@ export class HessianReader {
     return count > this.#end - this.pos ? fail("limit", `count ${count} exceeds the remaining bytes`) : count;
   }
 
-  /** Reads a type name, or the index of an earlier type name. */
+  /** Reads the Java type name of a list or map, which is sent as a string or as the index of an earlier type name. */
   #type(): string {
     const type = this.#plain();
     if (typeof type === "string") {
@@ -323,7 +324,7 @@ export function readWhole(from: HessianReader): unknown {
   }
 }
 
-/** The error path segment for a field or a key. */
+/** Formats a field name or map key as one segment of the path in a decoding error, such as `.name` or `[3]`. */
 function segmentOf(key: unknown): string {
   return typeof key === "string" ? fieldSegment(key) : `[${typeof key === "number" ? key : "…"}]`;
 }

@@ -3,7 +3,7 @@ import { fail, failTruncated, readLatin1, writeUtf8 } from "@pipit/codec/interna
 // Hessian2 strings. The length counts UTF-16 code units of 1 to 3 bytes each: a character above U+FFFF is two 3-byte
 // surrogates, as in Java's modified UTF-8. The reader also accepts the 4-byte form that some writers send.
 
-/** Text is converted in chunks of this many code units, because a call's argument count is limited. */
+/** Maximum UTF-16 code units passed to one `String.fromCharCode` call, since engines limit the argument count. */
 const pieceUnits = 4096;
 const units: number[] = [];
 
@@ -13,7 +13,7 @@ export interface ReadText {
   readonly end: number;
 }
 
-/** The fast path for ASCII strings. Returns undefined for other text, or if the string extends past `end`. */
+/** Decodes a string of `length` bytes if it is all ASCII (fast path). Undefined otherwise, or if it passes `end`. */
 export function readAscii(bytes: Uint8Array, start: number, end: number, length: number): string | undefined {
   if (length > end - start) return undefined;
   let allBits = 0;
@@ -21,7 +21,7 @@ export function readAscii(bytes: Uint8Array, start: number, end: number, length:
   return allBits < 0x80 ? readLatin1(bytes, start, start + length) : undefined;
 }
 
-/** Reads `length` UTF-16 code units at `start`. */
+/** Decodes a Hessian2 string of `length` UTF-16 code units at `start`. Returns the text and its end position. */
 export function readUnits(bytes: Uint8Array, start: number, end: number, length: number): ReadText {
   // Each code unit takes at least one byte, so this rejects a huge length.
   if (length > end - start) failTruncated();
@@ -38,7 +38,7 @@ export function readUnits(bytes: Uint8Array, start: number, end: number, length:
   return { text, end: pos };
 }
 
-/** Appends one code unit to `units`, or two for a 4-byte character. Returns the end position. */
+/** Decodes one UTF-8 sequence and appends its UTF-16 code units to the shared buffer. Returns the end position. */
 function readUnit(bytes: Uint8Array, start: number, end: number): number {
   const first = bytes[start] as number;
   if (first < 0x80 && start < end) {
@@ -59,7 +59,7 @@ function readUnit(bytes: Uint8Array, start: number, end: number): number {
   return start + size;
 }
 
-/** Shorter text is written faster by a loop than by a native call. */
+/** String length up to which a JavaScript loop encodes UTF-8 faster than a call to the native encoder. */
 const loopUnits = 24;
 const surrogates = /[\ud800-\udfff]/;
 

@@ -1,7 +1,7 @@
 import { Writer } from "@pipit/codec";
 import { writeUnits } from "./hessian-text.ts";
 
-/** The maximum chunk size: in UTF-16 code units for strings, and in bytes for binary data. */
+/** Maximum size of one Hessian2 chunk of a long value: in UTF-16 code units for strings, in bytes for binary data. */
 const pieceSize = 0x8000;
 
 /** Writes Hessian2 values in their shortest form, as Java does. The values share class definitions and type names. */
@@ -16,7 +16,7 @@ export class HessianWriter {
     this.out = out;
   }
 
-  /** Forgets all definitions, so that the values that follow can be read independently. */
+  /** Forgets the class definitions and type names written so far, so that later values can be read independently. */
   startAnew(): void {
     this.#classes.length = 0;
     this.#types.length = 0;
@@ -28,7 +28,7 @@ export class HessianWriter {
     out.bytes[out.pos++] = value;
   }
 
-  /** Writes a 2-byte compact form: `first` plus the high byte of `value`, then the low byte. */
+  /** Writes a number in two bytes: the Hessian2 tag `first` plus the high byte of `value`, then the low byte. */
   #two(first: number, value: number): void {
     const { out } = this;
     out.reserve(2);
@@ -37,7 +37,7 @@ export class HessianWriter {
     out.pos += 2;
   }
 
-  /** Writes a 3-byte compact form: `first` plus the high byte of `value`, then the two low bytes. */
+  /** Writes a number in three bytes: the Hessian2 tag `first` plus the high byte of `value`, then two low bytes. */
   #three(first: number, value: number): void {
     const { out } = this;
     out.reserve(3);
@@ -212,7 +212,7 @@ export class HessianWriter {
   }
 }
 
-/** A class definition for writing objects. Each instance is sent separately, even if several share a name. */
+/** A Java class's name and field names, for writing Hessian2 objects. Definitions are deduplicated by identity only. */
 export class ClassDefinition {
   /** The encoded class name and field names, sent before the first object of the class. */
   readonly bytes: Uint8Array;

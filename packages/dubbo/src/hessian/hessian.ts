@@ -13,9 +13,9 @@ import { MessageType } from "./message-type.ts";
 
 /** Encodes and decodes values in Hessian2. */
 export interface HessianCodec<T, I = T> {
-  /** @throws CodecError with the path of the part that does not match the contract, or that Java cannot represent */
+  /** Encodes a value. @throws CodecError with the path of a part that violates the contract or has no Java form */
   encode(value: I): Uint8Array;
-  /** @throws CodecError for invalid bytes, such as `$.friends[2].name: expected string, got undefined` */
+  /** Decodes a value. @throws CodecError for invalid bytes, such as `$.name: expected string, got undefined` */
   decode(bytes: Uint8Array): T;
 }
 

@@ -39,7 +39,7 @@ export function plainValue(object: JavaObject): unknown {
   return timeText(object) ?? object;
 }
 
-/** The elements of a list or a set, or undefined for anything else. */
+/** Returns the elements of a decoded Java list, array or set (including `EnumSet`); undefined for other values. */
 export function elementsOf(sent: unknown): JavaList | undefined {
   const list = isEnumSet(sent) ? sent.get("objects") : sent;
   return list instanceof JavaList ? list : undefined;
@@ -48,7 +48,7 @@ export function elementsOf(sent: unknown): JavaList | undefined {
 /** Matches set classes such as `java.util.HashSet` and `java.util.concurrent.ConcurrentHashMap$KeySetView`. */
 const setNames = /Set(?:View|FromMap)?$/;
 
-/** Whether `sent` is a set in Java. */
+/** Whether a decoded Hessian value is a Java set, judged by its class name. */
 export function isSet(sent: unknown): boolean {
   return isEnumSet(sent) || (sent instanceof JavaList && setNames.test(sent.type?.slice(-20) ?? ""));
 }
@@ -69,20 +69,20 @@ export function isTextClass({ name = "", fields }: SchemaOf<"struct">): boolean 
   );
 }
 
-/** Whether a struct is a text class or another single-field wrapper, for which Java may send the bare value. */
+/** Whether a struct represents a single-value Java class, such as `BigDecimal`. Java may send the bare value. */
 export function isValueClass(schema: SchemaOf<"struct">): boolean {
   return (
     isTextClass(schema) || (schema.fields.length === 1 && onlyField.get(schema.name ?? "") === schema.fields[0]?.name)
   );
 }
 
-/** The definitions of classes that store their string form in the field `value`. */
+/** Hessian class definitions, by Java class name, for classes that are sent as one string field named `value`. */
 const valueClasses: ReadonlyMap<string, ClassDefinition> = /* @__PURE__ */ new Map([
   ["java.math.BigDecimal", new ClassDefinition("java.math.BigDecimal", ["value"])],
   ["java.util.Locale", new ClassDefinition(`${lite}LocaleHandle`, ["value"])],
 ]);
 
-/** Writes an instance of a text class from its string form. @throws Fault when the text is malformed */
+/** Writes a Java object such as a `BigDecimal` or `LocalDate` from its string form. @throws Fault if malformed */
 export function writeTextClass(to: HessianWriter, name: string, text: string): void {
   const definition = valueClasses.get(name);
   if (definition === undefined) return isTimeClass(name) ? writeTime(to, name, text) : writeBigInteger(to, text);

@@ -5,19 +5,19 @@ import { JavaMap, JavaObject } from "./java-values.ts";
 // `java.time` values. Java sends them as objects of proxy classes, called handles. In JavaScript they are ISO 8601
 // strings, as returned by Java's `toString`: `2024-02-29T01:02:03.004`.
 
-/** The type of a field: `int`, `long`, `text`, or a `java.time` class. */
+/** The type of a field of a serialized `java.time` object: `int`, `long`, `text`, or another `java.time` class. */
 type PartType = string;
 type Part = string | number;
 
 interface TimeClass {
-  /** The fields of the handle, in the order of `parse` and `format`. */
+  /** Names and types of the fields that Java serializes for this `java.time` class, in `parse` and `format` order. */
   readonly fields: Readonly<Record<string, PartType>>;
   /** Parses the ISO 8601 form into field values. Returns undefined if it is malformed. */
   parse(text: string): readonly Part[] | undefined;
   format(...parts: readonly never[]): string;
 }
 
-/** No valid value is longer, and matching longer text would be slow. */
+/** Maximum length of a date or time string to parse. No valid value is longer, and matching would be slow. */
 const maxChars = 128;
 
 const handle = (name: string): string => `com.alibaba.com.caucho.hessian.io.java8.${name}Handle`;
@@ -194,7 +194,7 @@ function format(name: string, partOf: (field: string, type: PartType) => unknown
   return formatParts(...(parts as never[]));
 }
 
-/** The getter names of fields whose getter is named differently. */
+/** Maps `java.time` fields to their getter names where those differ. Replies to `$invoke` use the getter names. */
 const getters: Readonly<Record<string, string>> = {
   "Instant.seconds": "epochSecond",
   "Instant.nanos": "nano",
@@ -206,7 +206,7 @@ const getters: Readonly<Record<string, string>> = {
   day: "dayOfMonth",
 };
 
-/** Like {@link timeText}, for responses to generic calls, where an object is a map of its getter results. */
+/** Formats a `java.time` value as ISO 8601, given as the map of getter results that a `$invoke` reply contains. */
 export function timeTextOfMap(map: JavaMap): string | undefined {
   const name = namesByClass.get(map.get("class") as string);
   return name === undefined ? undefined : formatMap(name, map);
@@ -222,7 +222,7 @@ function formatMap(name: string, map: JavaMap): string {
   });
 }
 
-/** Parses the output of {@link timeText} as a `Date`. Undefined for local times and for dates out of range. */
+/** Parses an ISO 8601 date-time with a UTC offset as a `Date`. Undefined for local times and dates out of range. */
 export function parseInstantDate(text: string): Date | undefined {
   if (text.length > maxChars) return undefined;
   const [, start, seconds = ":00", digits = "", offset] =

@@ -3,7 +3,7 @@ import type { StructFields } from "./struct-fields.ts";
 // The Hessian2 values without a JavaScript equivalent: objects, typed lists and typed maps. Class names are untrusted
 // input, and are never used to load or instantiate anything.
 
-/** The converted value of a container per schema, cached if the message refers to the container more than once. */
+/** The JavaScript values that one Java object, list or map was converted to, by schema. Reused for back-references. */
 export type Converted = Map<unknown, { readonly value: unknown; readonly size: number }>;
 
 /** The definition of a class: its name and fields, sent before its first object. */
@@ -12,7 +12,7 @@ export class JavaClass {
   readonly fields: readonly string[];
   /** The index of the field `cause`, or -1. An exception without a cause refers to itself there. */
   readonly causeAt: number;
-  /** Caches the field positions for the struct that was last decoded from this class. */
+  /** Cached mapping from struct fields to this class's field indexes, for the struct type last decoded from it. */
   lastRead: StructFields | undefined = undefined;
 
   constructor(name: string, fields: readonly string[]) {
@@ -22,13 +22,13 @@ export class JavaClass {
   }
 }
 
-/** An object, list or map: a value that back-references can point to. */
+/** A decoded Java object, list or map: the kinds of value that Hessian2 back-references can point to. */
 export abstract class JavaContainer {
   /** The cached conversion result. Set if the message refers to this container more than once. */
   converted: Converted | undefined = undefined;
 }
 
-/** An object of a class, with the values of its fields in the order of the definition. */
+/** A decoded Java object: its class, and its field values in the order of the class definition. */
 export class JavaObject extends JavaContainer {
   readonly type: JavaClass;
   readonly values: unknown[];
@@ -49,7 +49,7 @@ export class JavaObject extends JavaContainer {
   }
 }
 
-/** A list or an array. */
+/** A Java list, set or array, as decoded from Hessian2. */
 export class JavaList extends JavaContainer {
   /** The Java class, or an array type such as `[int`. Undefined for an `ArrayList`. */
   readonly type: string | undefined;
@@ -61,7 +61,7 @@ export class JavaList extends JavaContainer {
   }
 }
 
-/** A map, with its keys and their values in the same order. */
+/** A Java map as decoded from Hessian2, with its keys and values in parallel arrays. */
 export class JavaMap extends JavaContainer {
   /** The Java class of the map. Undefined for a `HashMap`. */
   readonly type: string | undefined;

@@ -7,9 +7,9 @@ interface Known {
   readonly type: JavaClass;
 }
 
-/** The size of the process-wide cache. */
+/** Number of slots in the process-wide cache of parsed Hessian class definitions. */
 const slotCount = 256;
-/** Longer definitions are not cached. */
+/** Maximum encoded size, in bytes, of a Hessian class definition that is cached. */
 const maxBytes = 4096;
 
 /**

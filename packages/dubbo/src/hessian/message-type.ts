@@ -18,12 +18,12 @@ export class MessageType {
   #known: TypeGraph | undefined;
   #decoder: Decoder<unknown> | undefined;
 
-  /** @param source a codec, a Standard Schema, or undefined for any value */
+  /** Creates the converter for `source`: a codec, a Standard Schema, or undefined to allow any value. */
   constructor(source: unknown) {
     this.#source = source as MaybeChecked | undefined;
   }
 
-  /** Computed on first use, because it calls the contract's getters. */
+  /** The type's schema and field defaults. Computed on first use, because that calls the contract's getters. */
   get #graph(): TypeGraph {
     this.#known ??= typeGraphOf(this.#source) ?? { schema: "any", defaults: new Map(), declarations: new Map() };
     return this.#known;
@@ -33,7 +33,7 @@ export class MessageType {
     return this.#graph.schema;
   }
 
-  /** A codec for standalone messages of this type. */
+  /** An encoder and decoder for messages that consist of exactly one Hessian2 value of this type. */
   get format(): { encodeTo(out: Writer, value: unknown): void; decodeFrom(reader: Reader): unknown } {
     return {
       encodeTo: (out, value) => this.write(new HessianWriter(out), value),
@@ -45,7 +45,7 @@ export class MessageType {
     };
   }
 
-  /** @throws CodecError with the path of the invalid part */
+  /** Writes a value of this type in Hessian2. @throws CodecError with the path of the invalid part */
   write(to: HessianWriter, value: unknown): void {
     try {
       new ValueEncoder(to).write(this.schema, value);
@@ -63,7 +63,7 @@ export class MessageType {
     }
   }
 
-  /** Writes a struct that names a Java class as an exception. @throws CodecError */
+  /** Writes error data as an exception of the Java class that its struct type names. @throws CodecError */
   writeException(to: HessianWriter, value: unknown, message: string): void {
     try {
       new ValueEncoder(to).writeException(this.schema as SchemaOf<"struct">, value, message);
@@ -72,14 +72,15 @@ export class MessageType {
     }
   }
 
-  /** Converts a value from {@link HessianReader}. @throws CodecError with the path of the invalid part */
+  /** Converts a parsed Hessian value to the contract's type. @throws CodecError with the path of the invalid part */
   convert(value: unknown, messageBytes: number): unknown {
     this.#decoder ??= this.#validated();
     return this.#decoder.decode({ value, messageBytes } satisfies Sent as never);
   }
 
   /**
-   * Builds the validating decoder. Validators wrap byte decoders, so this one takes the parsed value as its "bytes".
+   * Builds a decoder that converts a parsed Hessian value and then runs the contract's validators. Validators can only
+   * wrap byte decoders, so the parsed value is passed in place of the bytes.
    */
   #validated(): Decoder<unknown> {
     const decode = (sent: unknown): unknown => {

@@ -1,6 +1,6 @@
 import { mayCompile, setOwn } from "@pipit/codec/internal";
 
-/** The number of objects created before compiling a factory, which costs as much as a few hundred objects. */
+/** Objects built by assignment before a factory function is compiled, which costs as much as a few hundred objects. */
 const objectsBeforeCompiling = 200;
 
 /** Creates plain objects with fixed keys. A compiled object literal is several times as fast as assignments. */
@@ -15,7 +15,7 @@ export class ObjectMaker {
     this.#left = names.includes("__proto__") || !mayCompile() ? Number.POSITIVE_INFINITY : objectsBeforeCompiling;
   }
 
-  /** @param values one value per key, in order */
+  /** Creates a plain object from `values`, which has one value per key, in the order given to the constructor. */
   make(values: readonly unknown[]): object {
     if (this.#compiled !== undefined) return this.#compiled(values);
     if (--this.#left === 0) this.#compiled = compile(this.#names);
@@ -25,7 +25,7 @@ export class ObjectMaker {
   }
 }
 
-/** The names come from a contract, never from a message, so they are safe to compile. */
+/** Compiles a function that builds an object with these keys. Safe: keys come from a contract, never a message. */
 function compile(names: readonly string[]): (values: readonly unknown[]) => object {
   const members = names.map((name, i) => `${JSON.stringify(name)}:v[${i}]`);
   return new Function("v", `return {${members.join()}}`) as (values: readonly unknown[]) => object;

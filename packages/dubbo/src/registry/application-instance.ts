@@ -16,11 +16,11 @@ export interface ApplicationInstance {
   readonly revision: string;
   /** The instance's `MetadataService` endpoint, if it has one. */
   readonly metadataService: { readonly scheme: string; readonly port: number } | undefined;
-  /** Pipit-specific parameters, those that start with {@link ownPrefix}. */
+  /** The instance's Pipit-specific registry parameters, whose names start with `pipit.`. */
   readonly own: ReadonlyMap<string, string>;
 }
 
-/** Prefix of Pipit-specific parameters. They differ per process, so they are excluded from the revision's metadata. */
+/** Prefix of Pipit's own registry parameters. They differ per process, so instances' shared metadata omits them. */
 const ownPrefix = "pipit.";
 
 /** A service that an application exports over one protocol. */
@@ -94,10 +94,10 @@ export function urlsOf(
 
 /** The ZooKeeper data for an instance that exports one service. */
 export interface DescribedInstance {
-  /** Name of the instance znode, which contains `data`. */
+  /** Name of the ZooKeeper node that registers the instance. The node's content is `data`. */
   readonly id: string;
   readonly data: string;
-  /** Name of the metadata znode, which contains `metadata`. */
+  /** Hash of the `metadata` JSON, and the name of the ZooKeeper node that stores that JSON. */
   readonly revision: string;
   readonly metadata: string;
 }

@@ -48,7 +48,7 @@ export function matchesSelector({ parameters }: DubboUrl, { version, group }: Se
   return sameName(parameters.get("version"), version) && sameName(parameters.get("group"), group);
 }
 
-/** Dubbo treats an absent version as 0.0.0. */
+/** Whether two Dubbo service versions, or two groups, are equal. An absent value equals `0.0.0`, as in Dubbo. */
 function sameName(found = "", wanted = ""): boolean {
   const normal = (name: string): string => (name === "0.0.0" ? "" : name);
   return normal(found) === normal(wanted);

@@ -2,18 +2,18 @@ import type { ZooKeeperClient } from "@pipit/registry/internal";
 import { type ApplicationInstance, type ApplicationService, readMetadata } from "./application-instance.ts";
 import { fetchMetadata } from "./fetch-metadata.ts";
 
-/** Maximum number of cached revisions. */
+/** Maximum number of Dubbo metadata revisions (versions of an application's service list) that are cached. */
 const maxRevisions = 1_000;
 
-/** Maximum instances queried per attempt. A crashed instance stays in ZooKeeper for a minute. */
+/** Maximum instances asked for their metadata per attempt. A crashed instance stays in ZooKeeper for a minute. */
 const maxQueried = 3;
 
-/** Loads and caches the services of a metadata revision. Revisions are immutable. */
+/** Loads the list of services that a Dubbo application exports, and caches it by its immutable metadata revision. */
 export class MetadataReader {
   readonly #client: ZooKeeperClient;
   readonly #root: string;
   readonly #known = new Map<string, Promise<readonly ApplicationService[]>>();
-  /** Rotates the instances, so that a retry starts with different ones. */
+  /** Count of failed metadata requests. Used as an offset into the instances, so that a retry asks different ones. */
   #failures = 0;
 
   constructor(client: ZooKeeperClient, root: string) {
@@ -21,7 +21,7 @@ export class MetadataReader {
     this.#root = root;
   }
 
-  /** @throws Error if the metadata is neither in ZooKeeper nor available from any queried instance */
+  /** Loads the services that the instances export. @throws Error if neither ZooKeeper nor an instance reports them */
   read(instances: readonly [ApplicationInstance, ...ApplicationInstance[]]): Promise<readonly ApplicationService[]> {
     const [{ application, revision }] = instances;
     const key = `${application}/${revision}`;

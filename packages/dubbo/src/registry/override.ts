@@ -10,7 +10,7 @@ export type Override = DubboUrl;
 
 const anyHost = "0.0.0.0";
 
-/** The override parameters that Pipit clients apply. */
+/** The provider URL parameters that Pipit clients let a Dubbo override rule change. */
 const names = ["disabled", "weight"] as const;
 
 /**

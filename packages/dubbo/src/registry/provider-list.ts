@@ -2,14 +2,14 @@ import type { WatchListener, RemoteEntry } from "@pipit/registry/internal";
 import type { Override } from "./override.ts";
 import { decodeProvider, type ConsumerSettings, filterReason } from "./provider-url.ts";
 
-/** The providers of a watched service. Each URL is parsed once. */
+/** Converts a watched service's Dubbo provider URLs to registry entries for a listener. Parses each URL once. */
 export class ProviderList {
   readonly #service: string;
   readonly #listener: WatchListener;
   #reading: ConsumerSettings;
-  /** Parsed URLs: null for a filtered provider, undefined for a malformed URL. */
+  /** Registry entries by provider URL: null if the provider is filtered out, undefined if the URL is malformed. */
   #known = new Map<string, RemoteEntry | null | undefined>();
-  /** Cache of merged providers, keyed by their URLs. */
+  /** Cached registry entries of providers that have several URLs (one per protocol, say), keyed by the joined URLs. */
   #merged = new Map<string, RemoteEntry>();
   /** Whether the listener was already notified that all providers are filtered out. */
   #hasExplained = false;

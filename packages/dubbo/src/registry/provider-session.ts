@@ -28,7 +28,7 @@ const maxMappingTries = 10;
 export async function openProviderSession(options: ProviderSessionOptions): Promise<EntrySession> {
   const { client, root, application, registerMode } = options;
   const { ended } = await client.session();
-  /** The znodes of each instance. Updating an instance changes their names. */
+  /** The ZooKeeper nodes (path to data) written for each registered instance. An update changes their paths. */
   const written = new Map<string, ReadonlyMap<string, string>>();
   const keyOf = ({ instance: { service, id, generation } }: RemoteEntry): string =>
     JSON.stringify([service, id, generation]);

@@ -5,7 +5,7 @@ import { applyOverrides, type Override } from "./override.ts";
 /** The supported URL schemes, which are also Pipit's protocol names. */
 const schemes: ReadonlySet<string> = new Set(["dubbo", "tri"]);
 
-/** A weight of 1 in Pipit equals 100 in Dubbo. */
+/** Factor from Pipit's load-balancing weights to Dubbo's: a weight of 1 in Pipit equals 100 in Dubbo. */
 const weightScale = 100;
 
 /** Names of the Pipit-specific URL parameters. */
@@ -45,7 +45,7 @@ export function providerParameters(
 export interface ConsumerSettings extends ServiceSelector {
   /** Name of the client's own application. */
   readonly application: string;
-  /** The current override rules. */
+  /** The current Dubbo override rules, which disable providers or change their weights. */
   readonly overrides: readonly Override[];
 }
 

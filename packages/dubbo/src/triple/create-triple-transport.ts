@@ -7,7 +7,7 @@ import { TripleFormats } from "./triple-formats.ts";
 export interface TripleTransportOptions {
   /** Whether the byte streams use TLS. Default false. */
   readonly isSecure?: boolean | undefined;
-  /** The formats of services that are defined in `.proto` files, and are plain gRPC. */
+  /** Message formats for the services that are defined in `.proto` files and use plain gRPC, without Java values. */
   readonly plain?: ProtoFormats | undefined;
 }
 

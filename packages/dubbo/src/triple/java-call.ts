@@ -14,13 +14,13 @@ import { builtInOf } from "../calls/echo.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
 import { type FoundRequest, Thrown, TypedReply } from "./messages.ts";
 
-/** Marks a response message as an exception for Java. The value is `RpcException.BIZ_EXCEPTION`. */
+/** Response header that tells Java the reply message is an exception. The value is `RpcException.BIZ_EXCEPTION`. */
 const exceptionMark = /* @__PURE__ */ new Metadata({ "tri-exception-code": "3" });
 
 /** Options of a {@link JavaCall}. */
 export interface JavaCallOptions {
   readonly context: DubboContext;
-  /** The decoded request, if the method was resolved from the message. */
+  /** The parsed request, if it had to be parsed to find the method, as for `$invoke` and overloaded methods. */
   readonly request: FoundRequest | undefined;
   readonly isFromJava: boolean;
 }

@@ -17,7 +17,7 @@ export interface JavaRequest {
   readonly messageBytes: number;
 }
 
-/** A {@link JavaRequest} whose method has been resolved. */
+/** A parsed Triple request from which the server has determined the contract method to call. */
 export interface FoundRequest extends JavaRequest {
   /** The encoded message if the call has an idempotency key; otherwise empty. */
   readonly bytes: Uint8Array;
@@ -32,7 +32,7 @@ export class Thrown {
   }
 }
 
-/** A reply with its types, for a call whose method was resolved from the message. */
+/** A reply paired with its method's types, for calls such as `$invoke` whose path does not identify the method. */
 export class TypedReply {
   readonly types: MethodTypes;
   readonly reply: unknown;
@@ -43,7 +43,7 @@ export class TypedReply {
   }
 }
 
-/** Reads the values of a wrapper message, each a separate Hessian stream. @throws CodecError */
+/** Decodes the Java values in Triple's Protobuf wrapper message. Each is separate Hessian2. @throws CodecError */
 function readValues(reader: Reader): JavaRequest {
   const { bytes, pos, end } = reader;
   try {
@@ -61,7 +61,7 @@ function onlyDecodes(): never {
   throw new TypeError("This message format can only decode");
 }
 
-/** The format of requests whose method is resolved from the message. */
+/** Decode-only format for Triple requests whose path does not identify the method, such as `$invoke` calls. */
 export const javaRequests: MessageFormat = { encodeTo: onlyDecodes, decodeFrom: readValues };
 
 /** The request format of a method. With `isGeneric`, requests are calls of Java's `$invoke`. */

@@ -11,7 +11,7 @@ import { serveDispatched, serveNamed } from "./serve-java.ts";
 /** The gRPC formats of Triple: Java values in Protobuf wrapper messages. */
 export class TripleFormats implements Formats {
   readonly takesAny = true;
-  /** The specification's content type for wrapper messages. Java itself sends `application/grpc+proto`. */
+  /** The content type that the Triple specification gives wrapped Java values. Java sends `application/grpc+proto`. */
   readonly contentType = "application/triple+wrapper";
   readonly timeoutField = "tri-service-timeout";
   readonly #context: DubboContext;
@@ -20,7 +20,7 @@ export class TripleFormats implements Formats {
   readonly #serveDispatched: ServeCall;
   readonly #plain: ProtoFormats | undefined;
 
-  /** @param plain the formats of services that are defined in `.proto` files */
+  /** Creates Triple's message formats. `plain` has the formats of services that are defined in `.proto` files. */
   constructor(context: DubboContext, plain: ProtoFormats | undefined) {
     this.#context = context;
     this.#plain = plain;
@@ -81,7 +81,7 @@ export class TripleFormats implements Formats {
     };
   }
 
-  /** A placeholder method for requests whose method is resolved from the message. */
+  /** Returns a placeholder method for a path such as `$invoke`, where only the request body names the real method. */
   #dispatch(service: string, name: string): FoundMethod {
     const method: Method = {
       kind: "unary",

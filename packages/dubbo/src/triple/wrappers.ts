@@ -11,10 +11,10 @@ import { fail, failTruncated, readLatin1 } from "@pipit/codec/internal";
 /** Encodes a string as UTF-8, so that it can be written repeatedly. */
 export const encodeText = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** The wrappers' `serializeType` for Hessian2. Java also sends `hessian2`. */
+/** The `serializeType` value that names Hessian2 in Triple's Protobuf wrapper messages. Java also sends `hessian2`. */
 const serializeType = /* @__PURE__ */ encodeText("hessian4");
 
-/** Writes `serializeType`, the first field of both wrappers. */
+/** Writes `serializeType` (Hessian2), the first Protobuf field of Triple's request and response wrapper messages. */
 export function writeSerialization(out: Writer): void {
   writeText(out, 1, serializeType);
 }
@@ -55,11 +55,11 @@ export interface Span {
   readonly end: number;
 }
 
-/** A parsed wrapper message. */
+/** The parsed content of the Protobuf message in which Triple wraps the Java values of a request or response. */
 export interface ReadWrapper {
-  /** The arguments of a request, or the one value of a response. */
+  /** Byte ranges of the encoded Java values: the arguments of a request, or the single value of a response. */
   readonly values: readonly Span[];
-  /** The types of the arguments, or of the value. */
+  /** The Java type names of a request's arguments, or of a response's value. */
   readonly types: readonly string[];
 }
 
