@@ -9,12 +9,12 @@ import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats/forma
 import { messagePrefixBytes } from "./rules/envelope.ts";
 import { checkFormat } from "./services/health.ts";
 
-/** Also tries the contract's spelling of a method name: `sayHello` for `SayHello`. */
+/** Wraps a method lookup so that it also tries the contract's spelling of a name: `sayHello` for `SayHello`. */
 function toContract(lookup: Lookup): Lookup {
   return (service, name) => lookup(service, name) ?? lookup(service, propertyName(name));
 }
 
-/** Protobuf formats, from matching contracts with `.proto` files by name. */
+/** Provides each method's gRPC path and Protobuf codecs, by matching contracts with `.proto` files by name. */
 export class ProtoFormats implements Formats {
   readonly #protos: readonly Proto[];
   readonly #reflection: Reflection | undefined;
@@ -38,7 +38,7 @@ export class ProtoFormats implements Formats {
     if (mismatches.length > 0) throw incompatible(mismatches.join("; "));
   }
 
-  /** Whether a service is defined in one of the files. */
+  /** Whether one of the loaded `.proto` files defines the service. */
   has(service: string): boolean {
     return this.#protoOf(service) !== undefined;
   }
@@ -86,7 +86,7 @@ export class ProtoFormats implements Formats {
 }
 
 /**
- * Avoids copying a message of type `bytes` that has its buffer to itself ({@link ownsBuffer}).
+ * Wraps the codec of a `bytes` message to decode it as a view, without a copy, if nothing else shares its buffer.
  *
  * @param type the message type in the contract
  */

@@ -32,7 +32,7 @@ export const userAgent = "pipit";
 export const noFields: readonly string[] = [];
 
 /**
- * The per-call request headers, which follow the {@link commonFields}.
+ * Builds the request headers that vary per call: metadata, attempt, trace context, idempotency key and criticality.
  *
  * @throws RpcError if gRPC cannot carry the metadata or the idempotency key
  */
@@ -58,7 +58,7 @@ function unusualFields(call: OutgoingCall): readonly string[] {
   return fields;
 }
 
-/** @throws RpcError `invalid_argument` if a header cannot carry the value unchanged */
+/** Validates a header value. @throws RpcError `invalid_argument` if a header cannot carry the value unchanged */
 export function assertFieldValue(what: string, value: string): void {
   if (isFieldValue(value)) return;
   const rule = "a header takes only Latin-1 characters, without line breaks or NUL";
@@ -121,7 +121,7 @@ export function noMethodText(path: string): string {
   return `No method ${path} here`;
 }
 
-/** The trailers of a failed call, other than its status. See {@link formatHandled} for `isPipitClient`. */
+/** Builds a failed call's trailers other than the status: metadata, retries used, pushback, and if the handler ran. */
 export function failureFields(
   error: RpcError,
   trailers: Metadata | undefined,
@@ -136,7 +136,7 @@ export function failureFields(
   return fields;
 }
 
-/** Drops trailers that cannot be sent, so that the error itself still reaches the caller. */
+/** Returns the trailers if gRPC can carry them, else undefined, so that the call's error still reaches the caller. */
 function sendable(trailers: Metadata | undefined): Metadata | undefined {
   try {
     metadataToFields(trailers);

@@ -2,16 +2,16 @@ import type { HeaderBlock } from "../http2/hpack-encoder.ts";
 import type { MessageReceiver } from "./message-intake.ts";
 import { writeEncoded } from "./write-message.ts";
 
-/** Shorter messages are not compressed: the gain is small, and compression takes a trip through the thread pool. */
+/** Minimum message size to compress, in bytes. Below it the gain does not justify a trip through the thread pool. */
 const minCompressedBytes = 1024;
 
 /** Sends the messages of a method with `compress`. Compresses long messages one at a time, and preserves order. */
 export class CompressedMessages {
   readonly #call: MessageReceiver;
-  /** Steps that wait for the current compression to finish. */
+  /** Queued sends, and the end of the stream, that wait for the current compression so that order is preserved. */
   readonly #later: (() => void)[] = [];
   #isCompressing = false;
-  /** Whether the sender waits for `onWritable`. */
+  /** Whether the sender was told to pause during a compression, and must be notified by `onWritable` afterwards. */
   #isWaiting = false;
 
   constructor(call: MessageReceiver) {
@@ -32,7 +32,7 @@ export class CompressedMessages {
     );
   }
 
-  /** Ends the body after all messages. */
+  /** Half-closes the stream, with optional trailers, once all earlier messages are compressed and written. */
   end(trailers?: HeaderBlock, literals?: readonly string[]): void {
     const { context, stream } = this.#call;
     this.#inOrder(() => context.session.sender.endBody(stream, trailers, literals));

@@ -7,13 +7,13 @@ import type { Compress, Decompress } from "../rules/compression.ts";
 export interface ConnectionContext {
   readonly session: Http2Session;
   readonly maxMessageBytes: number;
-  /** The largest message that always fits the stream window, since credit is returned in halves. */
+  /** Half the stream's flow-control window, in bytes. A message up to this size fits without early WINDOW_UPDATEs. */
   readonly halfWindowBytes: number;
   /** Counts the bytes of the connection's partly received messages. */
   readonly held: HeldBytes;
   readonly maxHeldBytes: number;
   readonly decompress: Decompress;
   readonly compress: Compress;
-  /** Is reset to each message, since messages are decoded one at a time. */
+  /** The reusable byte reader for decoding messages. One suffices, since messages are decoded one at a time. */
   readonly reader: Reader;
 }

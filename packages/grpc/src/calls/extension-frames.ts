@@ -11,7 +11,7 @@ export const acceptedFrame = 0x51;
  */
 export const identityFrame = 0x50;
 
-/** Longest identity payload that is accepted. */
+/** Maximum payload, in bytes, of the HTTP/2 extension frame that carries a Pipit server's id and generation. */
 const maxPayloadBytes = 512;
 
 export function encodeIdentity({ id, generation }: ServerIdentity): Uint8Array {

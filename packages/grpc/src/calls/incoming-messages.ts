@@ -8,7 +8,7 @@ import { MessageIntake, type MessageReceiver } from "./message-intake.ts";
  * own class. It stores the others out of line, one by one, which cost more than the rest of starting a call.
  */
 
-/** Receives a part of a call's body. Creates a {@link MessageIntake} unless the body is one complete message. */
+/** Passes received DATA to a call. A body of exactly one message is delivered directly; others are reassembled. */
 export function receiveData(call: MessageReceiver, bytes: Uint8Array, start: number, end: number): void {
   const { context } = call;
   // A message that is alone in its buffer may be decoded as a view (`ownsBuffer`), but this buffer is borrowed. It

@@ -10,13 +10,13 @@ export interface MessageReceiver {
   readonly stream: Http2Stream;
   /** Whether the call receives a stream of messages, under backpressure from their consumer. */
   readonly isStream: boolean;
-  /** Reassembles and decompresses messages. If it is set, the end of the call must wait for it. */
+  /** The call's message reassembler and decompressor, created on demand. The call ends only after it has finished. */
   intake: MessageIntake | undefined;
   /** The peer's `grpc-encoding`. */
   readonly encoding: string | undefined;
   /** Whether the call still accepts messages. */
   readonly isReading: boolean;
-  /** Receives the message `bytes[start … end)`, valid only during the call. Release `charge` bytes once consumed. */
+  /** Receives the message `bytes[start … end)`, valid until return. `charge` is its flow-control cost, in bytes. */
   deliver(bytes: Uint8Array, start: number, end: number, charge: number): void;
   /** Fails the call because a message cannot be read. */
   onUnreadable(error: RpcError): void;
@@ -27,13 +27,13 @@ export class MessageIntake implements MessageSink {
   readonly #call: MessageReceiver;
   readonly #context: ConnectionContext;
   #partial: PartialMessage | undefined;
-  /** Bytes of the partial message that count towards `maxReassemblyBytes`. */
+  /** Buffered bytes of the partly received message, as counted towards the `maxReassemblyBytes` limit. */
   #heldBytes = 0;
   /** Bytes of the partial message that were already returned as flow-control credit. */
   #creditedBytes = 0;
   /** Bytes of messages that are delivered but not consumed. */
   #unreadBytes = 0;
-  /** Steps that wait for the current decompression to finish. */
+  /** Queued actions, such as delivering later messages, that wait for the current decompression to preserve order. */
   #later: (() => void)[] | undefined;
   #isDecompressing = false;
 
@@ -122,7 +122,7 @@ export class MessageIntake implements MessageSink {
     this.#creditPartial(this.#partial);
   }
 
-  /** Credits a large partial message once all earlier messages are consumed; it might never fit the window. */
+  /** Returns flow-control credit early for a partial message that may exceed the window, once earlier ones are read. */
   #creditPartial(partial: PartialMessage): void {
     if (!this.#call.isStream || this.#unreadBytes > 0 || partial.expectedBytes <= this.#context.halfWindowBytes) return;
     this.#context.session.consume(this.#call.stream, partial.heldBytes - this.#creditedBytes);

@@ -22,9 +22,9 @@ export interface GrpcTransportOptions {
   readonly compress?: Compress | undefined;
 }
 
-/** Shared by all transports, since the limit applies to the whole process. */
+/** Counts the bytes of partly received messages across all gRPC transports, since their limit is per process. */
 const processBytes = new BytePool();
-/** Shared by all connections, since only one decodes at a time. */
+/** The byte reader for frames and messages. All connections share it, since only one decodes at a time. */
 const reader = new Reader();
 
 /** The state that all connections of one transport share. */

@@ -29,16 +29,16 @@ import { CompressedMessages } from "../calls/compressed-messages.ts";
 import { effectOf, tooLong } from "./response-headers.ts";
 import { encodeForLater, writeMessage, writeOnlyMessage } from "../calls/write-message.ts";
 
-/** The connection, as its calls see it. */
+/** The part of a gRPC client connection that its calls use. */
 export interface CallOwner {
   readonly state: ClientConnection["state"];
-  /** Calls that have not ended for their callers. */
+  /** Number of calls on the connection whose callers still wait for the outcome. */
   openCalls: number;
   /** Why the connection has ended, if it has. */
   readonly lostBy: RpcError | undefined;
   /** Called when the server has announced that it accepts gzip. */
   onAcceptsGzip(): void;
-  /** Settles a one-way call after the next flush. */
+  /** Reports a one-way call as successful once its request has been flushed to the socket. */
   settleWhenWritten(call: GrpcClientCall): void;
 }
 
@@ -58,7 +58,7 @@ function readEnd(trailers: readonly string[], isTruncated: boolean): CallEnd {
   return { status, fields, isPlain };
 }
 
-/** gRPC servers always send `grpc-status`, so its absence points to a proxy. */
+/** Error message for a response without `grpc-status`. gRPC servers always send it, so a proxy is the likely cause. */
 const withoutStatus = "The response ended without grpc-status. A proxy may be dropping the trailers";
 
 /** The gRPC code for each HTTP/2 error code of a reset stream. All others map to `internal`. */
@@ -81,15 +81,15 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
   readonly #call: OutgoingCall;
   readonly #format: MethodFormat;
   #headers: ResponseHeaders | undefined;
-  /** The reply of a call without a response stream. */
+  /** The decoded reply of a call with a single response, kept until the trailers arrive. */
   #reply: unknown = nothing;
   /** Whether the call has ended or was cancelled, so that it reports no more events. */
   #isOver = false;
   #isAccepted = false;
-  /** Set if the call uses compression. All requests then go through it. */
+  /** The compressing sender that all request messages go through. Undefined if the call does not use compression. */
   readonly #compressed: CompressedMessages | undefined;
 
-  /** @param compresses whether long requests are compressed, as the request headers announce */
+  /** Creates a client call. `compresses`: whether long requests are gzipped, as the request headers announce. */
   constructor(
     context: ConnectionContext,
     owner: CallOwner,
@@ -142,7 +142,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     }
   }
 
-  /** Cancels the call. Its headers are still sent, to keep HPACK in sync; no handler starts without a message. */
+  /** Cancels a call whose request failed to encode, and returns `error`. Sends its headers, to keep HPACK in sync. */
   #takeBack(error: unknown): unknown {
     this.cancel();
     return error;
@@ -153,7 +153,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     else this.#compressed.send(encodeForLater(this.context, format, message, "invalid_argument"), isLast);
   }
 
-  /** Notifies the caller that it may start sending. */
+  /** Marks the call as accepted by the server, and notifies the caller that it may start sending stream messages. */
   accept(): void {
     if (this.#isOver || this.#isAccepted) return;
     this.#isAccepted = true;
@@ -196,7 +196,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     this.context.session.reset(this.stream, ErrorCode.cancel);
   }
 
-  /** Returns nothing, since a retry encodes the request again. */
+  /** Always returns undefined: gRPC calls keep no encoded request for reuse, so a retry encodes the request again. */
   takeRequestBytes(): undefined {
     return undefined;
   }
@@ -224,7 +224,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     this.context.session.reset(this.stream, ErrorCode.cancel);
   }
 
-  /** Fast path for a response with one message, an OK status and no metadata. */
+  /** Completes the call in one step if the response is one message with OK status and no metadata; else false. */
   takeResponse(headers: ResponseHeaders, bytes: Uint8Array, start: number, end: number, trailers: Trailers): boolean {
     const last = trailers.note as CallEnd | undefined;
     if (this.isStream || headers.note !== "nothing" || last?.isPlain !== true) return false;
@@ -313,7 +313,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     this.#call.onReply(reply, ownCopy(fields.metadata), this.#call.retriesLent - fields.retriesUsed);
   }
 
-  /** Fails the call with an error that the format decoded in place of a reply. */
+  /** Fails the call with an error that arrived as the reply message, such as a Java exception over Dubbo's Triple. */
   #failAs(error: RpcError, { metadata, retriesUsed }: EndFields): void {
     const known = RpcError.with(error, error.message, { metadata: ownCopy(metadata) });
     this.#fail(known, error.handled ?? "yes", false, this.#call.retriesLent - retriesUsed);

@@ -29,9 +29,9 @@ interface MethodBlocks {
   readonly compresses: boolean;
   /** Whether calls are unary and uncompressed, which allows the fast path. */
   readonly isPlain: boolean;
-  /** Header blocks by the text of their {@link commonFields}. */
+  /** The method's cached request header blocks, keyed by their `grpc-timeout` and retry budget headers. */
   readonly byFields: Map<string, HeaderBlock>;
-  /** The last block used. It suits any call with the same `retriesLent` and a timeout in (`lowMs`, `highMs`]. */
+  /** The last header block used. Reused for calls with equal `retriesLent` and a timeout in (`lowMs`, `highMs`]. */
   last: HeaderBlock | undefined;
   retriesLent: number;
   lowMs: number;
@@ -46,11 +46,11 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   readonly #messages: ConnectionContext;
   readonly #blocks = new Map<Method, MethodBlocks>();
   #acceptsGzip = false;
-  /** One-way calls that wait for the connection. */
+  /** One-way calls started while still connecting. They are reported as successful once the connection is ready. */
   readonly #unwritten: GrpcClientCall[] = [];
-  /** Streaming calls that wait to be accepted before their caller may send. */
+  /** Streaming calls whose callers may not send yet, because the server may still refuse the stream. */
   readonly #unaccepted: GrpcClientCall[] = [];
-  /** Streaming calls that are accepted when the outstanding read confirmation arrives. */
+  /** Streaming calls that count as accepted once the server acks the SETTINGS frame sent after their headers. */
   #confirming: readonly GrpcClientCall[] = [];
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: TransportContext) {
@@ -125,8 +125,8 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   }
 
   /**
-   * Pipit servers report when they accept a call. With other servers, the caller may send once the server has read the
-   * request headers without refusing the stream. Items taken from the request stream before then could be lost.
+   * Delays a streaming call's sending until the server accepts it, since messages sent earlier could be lost. Pipit
+   * servers report acceptance; for others, it suffices that they read the headers without refusing the stream.
    */
   #accepted(call: GrpcClientCall): GrpcClientCall {
     if (this.server !== undefined) return call;
@@ -135,7 +135,10 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     return call;
   }
 
-  /** Deferred to cover all calls of this turn, and because a Pipit server sends its identity right after SETTINGS. */
+  /**
+   * Schedules a check that the server has read the headers of new streaming calls. Deferred to batch the calls of
+   * this event loop turn, and because a Pipit server, which needs no check, identifies itself right after SETTINGS.
+   */
   #confirmSoon(): void {
     this.options.clock.soon(() => this.#confirm());
   }

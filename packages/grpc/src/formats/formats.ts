@@ -4,7 +4,7 @@ import type { MessageFormat } from "@pipit/connection/unstable";
 
 /** The path, headers and message encodings of a method's calls. */
 export interface MethodFormat {
-  /** `/package.Service/Method`, as spelled in the `.proto` file. */
+  /** The method's HTTP/2 request path, `/package.Service/Method`, as spelled in the `.proto` file. */
   readonly path: string;
   /** Additional headers for every request, by name. */
   readonly fields?: Readonly<Record<string, string>> | undefined;
@@ -19,7 +19,7 @@ export interface MethodFormat {
 
 /** Maps methods to their formats, and request paths to methods. */
 export interface Formats {
-  /** Whether `find` may match any path. Other protocols on the same connection then take precedence. */
+  /** Whether these formats may match any request path. Other protocols on the same connection are then tried first. */
   readonly takesAny?: boolean | undefined;
   /** A `content-type` that requests may use instead of `application/grpc`. */
   readonly contentType?: string | undefined;
@@ -42,13 +42,13 @@ export interface FoundMethod {
   readonly format: MethodFormat;
   /** Name of the protocol that the method is served with. Default `grpc`. */
   readonly protocol?: string | undefined;
-  /** Whether third-party clients lose calls on GOAWAY. It is then delayed, so that their registry updates first. */
+  /** Whether to delay GOAWAY on shutdown until registries update, as third-party callers of this method lose calls. */
   readonly needsNotice?: boolean | undefined;
-  /** Set if the protocol implements the method itself. */
+  /** The method's built-in handler, if the protocol itself implements the method, as for gRPC reflection. */
   readonly builtIn?: BuiltInMethod | undefined;
   /** Dispatches the call to the server. Default: `acceptor.onCall`. */
   readonly serve?: ServeCall | undefined;
 }
 
-/** Dispatches a call to the server, possibly adapted, or refuses it. Replying would bypass the server's checks. */
+/** A hook that passes a call to the server, possibly adapted, or refuses it. It must not reply, which skips checks. */
 export type ServeCall = (call: IncomingCall, acceptor: CallAcceptor) => void;

@@ -16,16 +16,16 @@ const minPingIntervalMs = 310_000;
 /** Runs an {@link Http2ClientSession} over a byte stream. */
 export class Http2ClientConnection extends BaseClientConnection implements Http2Host, ClientEvents, KeepaliveTarget {
   readonly session: Http2ClientSession;
-  /** Calls that have not ended for their callers, counted by the subclass. A call can outlive its stream. */
+  /** Number of calls whose callers still wait for the outcome, kept by the subclass. A call can outlive its stream. */
   openCalls = 0;
   /** Why the connection closed. Set before its streams are reset. */
   lostBy: RpcError | undefined;
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this, this);
-  /** The session's `contentFrames` at the last keepalive ping. Until that count grows, the next ping must wait. */
+  /** Count of received HEADERS and DATA frames at the last keepalive ping. Until it grows, pings are throttled. */
   #contentAtKeepalive = -1;
-  /** The session's `contentFrames` at the last {@link ping}. Allows one excess ping; servers close after three. */
+  /** Count of received HEADERS and DATA frames at the last extra ping. Allows one excess ping; servers close at 3. */
   #contentAtPing = -1;
-  /** The error from the server's GOAWAY, as text for {@link closeHint}. */
+  /** The error from the server's GOAWAY frame, as text to append to the "connection closed" error message. */
   #goAwayHint = "";
 
   constructor(
@@ -79,7 +79,7 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
     return stream;
   }
 
-  /** Opens a stream whose headers the caller sends next. */
+  /** Allocates a new HTTP/2 stream without sending anything. The caller must send the request headers next. */
   begin(handler: StreamHandler): Http2Stream {
     if (this.session.openStreams === 0) {
       this.stream?.ref?.();

@@ -8,7 +8,7 @@ import { Setting, writeSettings } from "./settings.ts";
 /** Max concurrent streams until the server's SETTINGS arrive. */
 const firstMaxStreams = 100;
 
-/** Stream ids end at 2^31. The margin gives the client time to open another connection. */
+/** The stream id at which a connection stops opening streams. The margin below 2^31 leaves time to reconnect. */
 const lastUsedId = max31 - 2 ** 20;
 
 /** Flags of a HEADERS frame that carries trailers. */
@@ -18,12 +18,12 @@ const endFlags = Flag.endHeaders | Flag.endStream;
 export interface ClientEvents {
   /** The server's first SETTINGS have arrived. */
   onReady(): void;
-  /** More streams may be opened, after {@link Http2ClientSession.canOpen} was false. */
+  /** Called when the connection drops below its max concurrent streams, so that new streams may be opened again. */
   onRoom(): void;
-  /** No more streams may be opened. Streams that the server has not processed are reset with `refusedStream`. */
+  /** Called on GOAWAY or when stream ids run out: no new streams. Unprocessed streams are reset as refused. */
   onGoAway(code: number, reason: string): void;
   onIdle(): void;
-  /** The server has acknowledged the oldest outstanding {@link Http2ClientSession.confirmRead}. */
+  /** Called when the server acks the SETTINGS frame of a `confirmRead`, which proves it read all earlier frames. */
   onRead(): void;
   onPong(data: Uint8Array): void;
   /** An extension frame on stream 0 has arrived. */
@@ -68,7 +68,7 @@ export class Http2ClientSession extends Http2Session {
     return isLimited && this.streams.count >= Math.max(1, this.#maxStreams) && !this.isLeaving;
   }
 
-  /** Whether another stream may be opened now. If not, `onRoom` follows, unless {@link isLeaving}. */
+  /** Whether another stream may be opened now. If max concurrent streams prevents it, `onRoom` is called later. */
   get canOpen(): boolean {
     if (this.closed || this.isLeaving) return false;
     this.#isFull = this.streams.count >= this.#maxStreams;
@@ -144,7 +144,7 @@ export class Http2ClientSession extends Http2Session {
     if (isEnd && !stream.closed) this.endRemote(stream, undefined);
   }
 
-  /** Frames that were in flight when the client reset the stream are not a protocol error. */
+  /** Handles a frame for a stream that is not open: ignored if the stream has closed, an error if never opened. */
   protected override onLateFrame(type: number, id: number): void {
     if (id >= this.#nextId || id % 2 === 0) throw protocolError(`Frame on stream ${id}, which is not open`);
     if (type !== FrameType.data) this.flood.countControl(this.receivedAtMs);

@@ -22,18 +22,18 @@ export class DataQueue {
   maxFrameBytes: number = defaultMaxFrameBytes;
   /** Total bytes in the queue. */
   heldBytes = 0;
-  /** Number of frames taken from the queue so far. */
+  /** Total number of DATA frames dequeued for sending so far. */
   takenFrames = 0;
   /** Streams with queued data and an open stream window, in sending order. */
   readonly #ready = new Set<Http2Stream>();
   readonly #onSent: (stream: Http2Stream, end: BodyEnd | undefined) => void;
 
-  /** @param onSent called when all queued data of a stream has been taken; `end` must be written next */
+  /** Creates the queue. `onSent` is called when a stream's last queued byte is dequeued, and must write its `end`. */
   constructor(onSent: (stream: Http2Stream, end: BodyEnd | undefined) => void) {
     this.#onSent = onSent;
   }
 
-  /** Whether {@link take} has a frame to return. */
+  /** Whether a queued DATA frame can be sent now, within the connection's and its stream's flow-control windows. */
   get isReady(): boolean {
     return this.#ready.size > 0 && this.connectionWindow > 0;
   }
@@ -47,7 +47,7 @@ export class DataQueue {
     this.onWindow(stream);
   }
 
-  /** Call when the stream's send window has changed. */
+  /** Updates whether a stream's queued DATA is eligible for sending. Call when its send window has changed. */
   onWindow(stream: Http2Stream): void {
     if (stream.unsent !== undefined && stream.sendWindow > 0) this.#ready.add(stream);
     else this.#ready.delete(stream); // SETTINGS can shrink a window

@@ -30,7 +30,7 @@ export interface FrameSink {
   ): void;
 }
 
-/** Largest frame other than DATA. Such frames are buffered until they are complete. */
+/** Maximum payload of a received frame other than DATA, in bytes. Such frames are buffered until they are complete. */
 const maxHeldFrameBytes = 32 * 1024;
 
 /** Splits a byte stream into HTTP/2 frames. DATA, and any frame within one read, is passed on without a copy. */
@@ -39,14 +39,14 @@ export class FrameParser implements FrameLayout<FrameSink> {
   readonly #maxFrameBytes: number;
   readonly #reader: Reader;
   readonly #assembler: FrameAssembler<FrameSink> = new FrameAssembler(this);
-  /** The partly received DATA frame: its stream, flags and missing bytes. */
+  /** The stream id of the DATA frame that is only partly received. */
   #dataId = 0;
   #dataFlags = 0;
   #dataLeft = 0;
   #paddingLeft = 0;
   #padding = 0;
 
-  /** @param reader is reset to each read. Parsers may share one reader */
+  /** Creates a frame parser. `reader` is pointed at each received chunk in turn, so parsers may share one reader. */
   constructor(maxFrameBytes: number, reader: Reader) {
     this.#maxFrameBytes = maxFrameBytes;
     this.#reader = reader;

@@ -33,7 +33,7 @@ export const FrameType = {
 
 export const Flag = {
   endStream: 0x01,
-  /** For SETTINGS and PING frames. */
+  /** The ACK flag, which marks a SETTINGS or PING frame as an acknowledgement. */
   ack: 0x01,
   endHeaders: 0x04,
   padded: 0x08,

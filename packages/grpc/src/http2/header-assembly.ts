@@ -1,6 +1,6 @@
 import { ErrorCode, Http2Fault } from "./frames.ts";
 
-/** Largest encoded header block. After HPACK decoding, it is far above the header list limit. */
+/** Maximum encoded size of a received header block, in bytes. Decoded, it would far exceed the header list limit. */
 const maxBlockBytes = 32 * 1024;
 
 /** Most frames per header block, as protection against CONTINUATION floods. */

@@ -6,7 +6,7 @@ import { sensitiveNames, intern } from "./intern.ts";
 /** Header fields as alternating names and values, in wire order. Each character represents one byte. */
 export type HeaderFields = readonly string[];
 
-/** Converts a decoded header block. `isTruncated`: the last fields were dropped because of the size limit. */
+/** A callback that turns decoded header fields into a result. `isTruncated`: the size limit cut off the last fields. */
 export type Interpret<T> = (fields: HeaderFields, isTruncated: boolean) => T;
 
 /** Bytes that each table entry and each field of a header list counts on top of its text (RFC 7541, section 4.1). */
@@ -18,10 +18,10 @@ const maxTableBytes = 4096;
 /** A header list that exceeds the limit by this factor is a connection error, and is not decoded further. */
 const fatalSizeFactor = 4;
 
-/** Most cached header blocks. A connection calls few methods, and each method has few distinct blocks. */
+/** Maximum decoded header blocks cached per connection, which calls few methods, each with few distinct blocks. */
 const maxCachedBlocks = 64;
 
-/** Longer header blocks are not cached. */
+/** Maximum encoded size, in bytes, of a header block whose decoded result is cached. */
 const maxCachedBytes = 256;
 
 /** A cached header block. It stays valid until the dynamic table changes. */
@@ -39,17 +39,17 @@ export interface CachedBlock<T> {
  */
 export class HpackDecoder {
   readonly #maxListBytes: number;
-  /** The dynamic table, newest last. */
+  /** The header names in the HPACK dynamic table, newest last. */
   #names: readonly string[] = [];
   #values: readonly string[] = [];
   #tableBytes = 0;
   #maxTableBytes = maxTableBytes;
-  /** Incremented whenever the dynamic table changes. */
+  /** Version of the HPACK dynamic table. Incremented on each change, which invalidates cached header blocks. */
   #version = 0;
   #memory: readonly CachedBlock<unknown>[] = [];
   #pos = 0;
 
-  /** @param maxListBytes fields beyond this header list size are dropped; see {@link fieldOverheadBytes} */
+  /** Creates a decoder that drops header fields beyond `maxListBytes`, counting 32 bytes of overhead per field. */
   constructor(maxListBytes: number) {
     this.#maxListBytes = maxListBytes;
   }
@@ -64,7 +64,7 @@ export class HpackDecoder {
     return known === undefined ? this.#decode(bytes, start, end, interpret) : known.result;
   }
 
-  /** Looks up `bytes[start … end)` among the blocks that are cached for `interpret`. */
+  /** Returns the cached decoding of the header block `bytes[start … end)` by `interpret`; undefined if not cached. */
   recall<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): CachedBlock<T> | undefined {
     for (const known of this.#memory) {
       if (known.interpret === interpret && this.isSame(known, bytes, start, end)) return known as CachedBlock<T>;

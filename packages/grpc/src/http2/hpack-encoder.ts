@@ -3,7 +3,7 @@ import { fieldOverheadBytes, type HeaderFields } from "./hpack-decoder.ts";
 import { lastStaticIndex, staticNames, staticValues } from "./hpack-static-table.ts";
 import { sensitiveNames } from "./intern.ts";
 
-/** Most bytes used of the peer's dynamic table. Fields that do not fit are sent as literals. */
+/** Maximum bytes that the encoder uses of the peer's HPACK dynamic table. Further fields are sent as literals. */
 const maxTableBytes = 4096;
 
 const noBytes: readonly number[] = [];
@@ -13,9 +13,9 @@ const noFields: HeaderFields = [];
 export class HeaderBlock {
   /** Fields that are added to the peer's dynamic table, so that each takes one byte from its second use on. */
   readonly fields: HeaderFields;
-  /** Fields with many distinct values, which are sent last and never added to the table. */
+  /** Header fields with many distinct values, which are sent last and never added to the HPACK dynamic table. */
   readonly literals: HeaderFields;
-  /** The encoded block, for {@link version} of the encoder's table. */
+  /** The cached HPACK encoding of the fields. Valid only while the encoder's dynamic table is at {@link version}. */
   bytes: readonly number[] = noBytes;
   version = -1;
 
@@ -36,7 +36,7 @@ export class HpackEncoder {
   #added: readonly string[] = [];
   #tableBytes = 0;
   #maxTableBytes = maxTableBytes;
-  /** Incremented whenever the dynamic table changes. */
+  /** Version of the HPACK dynamic table. Incremented on each change, which invalidates cached header encodings. */
   #version = 0;
   /** Dynamic table size updates to send with the next block, after the peer has changed its limit. */
   #sizes: number[] = [];
@@ -53,7 +53,7 @@ export class HpackEncoder {
     this.#version++;
   }
 
-  /** Returns the encoded block, which must be sent next. */
+  /** Returns the HPACK encoding of a header block. It must be sent next, since it may change the dynamic table. */
   encode(block: HeaderBlock): readonly number[] {
     return block.version === this.#version ? block.bytes : this.#encode(block);
   }
@@ -99,7 +99,7 @@ export function writeLiterals(writer: Writer, fields: HeaderFields): void {
   writer.pos += output.length;
 }
 
-/** Static table indexes: by name and value, and by name alone (the first match). */
+/** Maps a header's name and value, joined by NUL, to its index in the HPACK static table. */
 const staticFields = new Map<string, number>();
 const staticNameIndex = new Map<string, number>();
 for (let index = lastStaticIndex; index > 0; index--) {

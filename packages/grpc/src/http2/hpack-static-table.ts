@@ -11,7 +11,7 @@ const entries =
 
 const pairs: readonly (readonly string[])[] = entries.split(";").map((entry) => entry.split("|"));
 
-/** The dynamic table begins after this index. */
+/** The last index of the HPACK static table. The dynamic table begins after this index. */
 export const lastStaticIndex: number = pairs.length;
 
 /** Names in the static table, by index. Index 0 is unused. */

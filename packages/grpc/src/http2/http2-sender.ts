@@ -7,12 +7,12 @@ import type { HeaderFields } from "./hpack-decoder.ts";
 import { type HeaderBlock, HpackEncoder, writeLiterals } from "./hpack-encoder.ts";
 import type { BodyEnd, Http2Stream } from "./http2-stream.ts";
 
-/** DATA up to this size goes straight to the write buffer; longer DATA goes through the {@link DataQueue}. */
+/** Largest DATA payload, in bytes, that goes straight to the write buffer. Longer DATA is queued and interleaved. */
 const maxDirectDataBytes = 32 * 1024;
 
 const firstBatchBytes = { client: 32 * 1024, server: 4 * 1024 } as const;
 
-/** Queued DATA is written only while the socket has fewer unsent bytes, so that small frames never wait long. */
+/** Unsent bytes in the socket at which writing of queued DATA pauses, so that small frames never wait long. */
 const maxSocketBytes = 128 * 1024;
 
 /** Bytes of queued DATA per write to the socket. */
@@ -22,11 +22,11 @@ const noFields: HeaderFields = [];
 
 /** The session's callbacks for its {@link Http2Sender}. */
 export interface SenderHost {
-  /** Must arrange a call of {@link Http2Sender.flush} at the end of this turn. */
+  /** Asks the connection to flush the buffered frames at the end of the current event loop turn. */
   scheduleFlush(): void;
   /** END_STREAM has been written for the stream. */
   onLocalEnd(stream: Http2Stream): void;
-  /** The handler has ended a stream that was already closed. */
+  /** Called when a stream's handler finishes after the stream has already closed, for example by a reset. */
   onEndedLate(stream: Http2Stream): void;
 }
 
@@ -38,7 +38,7 @@ export class Http2Sender {
   readonly #host: SenderHost;
   /** Streams under backpressure. Created on first use, so that an idle connection needs no set. */
   #blocked: Set<Http2Stream> | undefined = undefined;
-  /** DATA frames that bypassed the queue. */
+  /** Number of DATA frames written directly to the write buffer, without waiting in the flow-control queue. */
   #sentFrames = 0;
 
   constructor(end: "client" | "server", host: SenderHost) {
@@ -77,7 +77,7 @@ export class Http2Sender {
     if (this.#blocked !== undefined) this.#wakeAll(this.#blocked);
   }
 
-  /** Call when a send window has grown. */
+  /** Schedules a flush if queued DATA can now be sent. Call when a flow-control send window has grown. */
   onWindow(): void {
     if (this.queue.isReady) this.#output.schedule();
   }
@@ -103,7 +103,7 @@ export class Http2Sender {
     return this.#output.beginFrame(frameHeaderBytes + skippedBytes);
   }
 
-  /** Combines {@link sendHeaders} and {@link beginData}, for an open stream that has sent nothing yet. */
+  /** Writes a stream's first HEADERS frame, then begins a DATA frame and returns its position, like `beginData`. */
   beginWhole(stream: Http2Stream, headers: HeaderBlock, skippedBytes: number): number {
     this.#output.flushFullBatch();
     const encoded = this.encoder.encode(headers);
@@ -122,7 +122,7 @@ export class Http2Sender {
     return from + length;
   }
 
-  /** The target of the payload between `beginData` and `endData`. */
+  /** The byte writer to which a DATA frame's payload is appended, between `beginData` and `endData`. */
   get writer(): Writer {
     return this.#output.writer;
   }
@@ -183,7 +183,7 @@ export class Http2Sender {
     return false;
   }
 
-  /** Returns the writer for a frame, with capacity for `bytes` more bytes. */
+  /** Reserves `bytes` more bytes in the connection's write buffer, and returns the writer to append a frame with. */
   reserve(bytes: number): Writer {
     return this.#output.reserve(bytes);
   }

@@ -27,22 +27,22 @@ import { readSettings, Setting, writeSettings } from "./settings.ts";
  * the current time. Output goes through the sender, which the connection flushes at the end of the turn.
  */
 
-/** Flood protection weight of a frame that forces a scan of all streams, or tiny DATA frames. */
+/** How many control frames a costly frame counts as in flood protection: a tiny WINDOW_UPDATE, or a window resize. */
 const costlyFrameWeight = 10;
 
-/** A smaller window increment counts as a data dribble attack (CVE-2019-9511). */
+/** A WINDOW_UPDATE increment below this many bytes counts as a possible data dribble attack (CVE-2019-9511). */
 const smallWindowBytes = 256;
 
 const keepalivePing = new TextEncoder().encode("keepaliv");
 
-/** Most bytes that the fast path reads at once. Frames and windows of this size are allowed under any limits. */
+/** Maximum size of a request or response whose frames are parsed in one step. Any frame or window limit allows it. */
 const maxFastPathBytes = defaultMaxFrameBytes;
 
 /** The connection's callbacks for its session. */
 export interface Http2Host {
-  /** Must arrange a call of {@link Http2Sender.flush} at the end of this turn. */
+  /** Asks the connection to flush the buffered frames at the end of the current event loop turn. */
   scheduleFlush(): void;
-  /** Must flush and then close the connection. `fault` is the peer's protocol violation. */
+  /** Flushes pending frames and closes the connection, because of the peer's protocol violation `fault`. */
   terminate(fault: Http2Fault): void;
 }
 
@@ -50,7 +50,7 @@ export interface Http2Host {
 export interface Http2SessionOptions {
   readonly host: Http2Host;
   readonly limits: Http2Limits;
-  /** Is reset to each read. Sessions may share one reader. */
+  /** The reusable byte reader, which is pointed at each received chunk in turn. Sessions may share one reader. */
   readonly reader: Reader;
 }
 
@@ -76,7 +76,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   /** The partly received header block. */
   #headers: HeaderAssembly | undefined;
   #hasSettings = false;
-  /** Sent DATA frames that have already been credited to the peer's control frame allowance. */
+  /** Number of sent DATA frames for which flood protection has already allowed the peer more control frames. */
   #countedFrames = 0;
 
   constructor({ host, limits, reader }: Http2SessionOptions, end: "client" | "server") {
@@ -90,7 +90,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     this.decoder = new HpackDecoder(limits.maxHeaderListBytes);
   }
 
-  /** Streams that have not ended. */
+  /** Number of HTTP/2 streams that are open or half-closed. */
   get openStreams(): number {
     return this.streams.count;
   }
@@ -105,7 +105,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     return this.#parser.partial || this.#headers !== undefined || !this.#hasSettings;
   }
 
-  /** Whether the queued DATA exceeds `maxUnsentBytes`. */
+  /** Whether the DATA that waits to be sent exceeds `maxUnsentBytes`, for example as the peer is not reading. */
   get unfinished(): boolean {
     return this.sender.queue.heldBytes > this.limits.maxUnsentBytes;
   }
@@ -237,7 +237,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     if (endsStream) this.endRemote(stream, undefined);
   }
 
-  /** Implements {@link takeWhole} for valid messages with cached headers. All others are read frame by frame. */
+  /** Fast path: parses a whole request or response with cached headers. Returns its end, or `pos` to decline. */
   protected abstract readWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number;
   /** Receives a header block; `isEnd` is END_STREAM. Must always decode it, to keep the HPACK tables in sync. */
   protected abstract onHeaderBlock(
@@ -264,7 +264,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   protected abstract onHalfEnded(stream: Http2Stream): void;
   /** The stream has closed. Further actions of its handler have no effect. */
   protected abstract onForgotten(stream: Http2Stream): void;
-  /** The handler has ended a stream that was already closed. */
+  /** Called when a stream's handler finishes after the stream has already closed, for example by a reset. */
   abstract onEndedLate(stream: Http2Stream): void;
   /** The id of the last peer-initiated stream that was processed, for GOAWAY. */
   protected abstract get lastPeerStream(): number;
@@ -275,7 +275,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     this.window.open();
   }
 
-  /** Counts frames that the fast path has read. */
+  /** Adds HEADERS and DATA frames that were parsed in one step to the counters for keepalive and flood protection. */
   protected countContent(frames: number): void {
     this.frames += frames;
     this.contentFrames += frames;
@@ -440,9 +440,9 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   }
 
   /**
-   * Each sent DATA frame allows the peer more control frames. Some peers send a WINDOW_UPDATE every few KiB, grpc-go's
-   * BDP estimation sends a WINDOW_UPDATE and a PING for nearly every message, and Netty repeats RST_STREAM for each
-   * frame that was in flight.
+   * Raises the peer's flood protection allowance of control frames for each newly sent DATA frame. Some peers send a
+   * WINDOW_UPDATE every few KiB, grpc-go's BDP estimation sends a WINDOW_UPDATE and a PING for nearly every message,
+   * and Netty repeats RST_STREAM for each frame that was in flight.
    */
   #countSent(): void {
     const { sentFrames } = this.sender;

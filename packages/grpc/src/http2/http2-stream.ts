@@ -31,7 +31,7 @@ export interface StreamHandler {
   onWritable(): void;
 }
 
-/** How a body ends: with trailers, or without if `trailers` is undefined. */
+/** How to end a stream after its queued DATA: with trailers, or with a bare END_STREAM if `trailers` is undefined. */
 export interface BodyEnd {
   readonly trailers: HeaderBlock | undefined;
   readonly literals: HeaderFields;
@@ -40,13 +40,13 @@ export interface BodyEnd {
 /** A stream's queued DATA, which is blocked by flow control or too long for the write buffer. */
 export interface Unsent {
   readonly parts: Uint8Array[];
-  /** Bytes of the first part that have been sent. */
+  /** Number of bytes of the first queued buffer, `parts[0]`, that have already been sent. */
   offset: number;
   bytes: number;
   end: BodyEnd | undefined;
 }
 
-/** One request and its response. Only the session changes its fields. */
+/** The state of one HTTP/2 stream: a request and its response. Only the session changes its fields. */
 export class Http2Stream {
   readonly id: number;
   handler: StreamHandler | undefined = undefined;
@@ -59,7 +59,7 @@ export class Http2Stream {
   /** Bytes of DATA still expected according to `content-length`; undefined without that header. */
   expectedBytes: number | undefined = undefined;
   unsent: Unsent | undefined = undefined;
-  /** Whether END_STREAM has been sent, or is queued behind `unsent`. */
+  /** Whether this side has sent END_STREAM, or has queued it behind DATA that is still unsent. */
   localEnded = false;
   remoteEnded = false;
   /** Client: whether the response headers have arrived. */

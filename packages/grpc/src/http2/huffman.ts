@@ -17,21 +17,21 @@ const codeLengths =
 /** The EOS symbol. Its code inside a string is a decoding error. */
 const endOfString = 256;
 
-/** A whole byte of padding or more is an error. */
+/** Maximum padding bits at the end of a Huffman-coded HPACK string. A whole byte or more is a decoding error. */
 const maxPaddingBits = 7;
 
-/** Layout of a table entry: the next node in the low 8 bits, the symbol in 9 bits, then a has-symbol bit. */
+/** Bit offset of the decoded symbol (9 bits) in a Huffman table entry. The low 8 bits hold the next decoder state. */
 const symbolShift = 8;
 const hasSymbol = 1 << 17;
 
 interface HuffmanTable {
-  /** The transition for each node and each 4 bits of input. */
+  /** The Huffman decoder's transitions: for each state and 4 input bits, the next state and any decoded symbol. */
   readonly steps: Int32Array;
-  /** Nodes at which a string may end, because only 1 bits (padding) have followed the last symbol. */
+  /** For each Huffman decoder state, 1 if a string may end there, since only padding followed the last symbol. */
   readonly mayEnd: Uint8Array;
 }
 
-/** Built on first use. */
+/** The lookup table for decoding HPACK's Huffman code, built on first use. */
 let table: HuffmanTable | undefined;
 
 /**
@@ -60,7 +60,7 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number): st
   return text;
 }
 
-/** A tree node: its children for the bits 0 and 1. A negative value is a leaf with the symbol `-2 - value`. */
+/** A Huffman tree node: its child indexes for the bits 0 and 1. A negative value is a leaf with symbol `-2 - value`. */
 type Node = [zero: number, one: number];
 const unset = -1;
 

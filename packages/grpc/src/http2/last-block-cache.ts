@@ -1,6 +1,6 @@
 import type { HpackDecoder, Interpret, CachedBlock } from "./hpack-decoder.ts";
 
-/** Caches the last header block of one kind. The next block is usually identical, and then needs no search. */
+/** Remembers the last decoded header block, such as request headers. The next is usually identical: no cache search. */
 export class LastBlockCache<T> {
   readonly #decoder: HpackDecoder;
   readonly #interpret: Interpret<T>;
@@ -13,7 +13,7 @@ export class LastBlockCache<T> {
     this.#suitsFastPath = suitsFastPath;
   }
 
-  /** The cached result for `bytes[start … end)`; undefined if there is none, or it does not suit the fast path. */
+  /** Returns the cached decoding of the header block `bytes[start … end)`, if any and if the fast path may use it. */
   find(bytes: Uint8Array, start: number, end: number): T | undefined {
     const last = this.#last;
     return last !== undefined && this.#decoder.isSame(last, bytes, start, end)

@@ -1,21 +1,24 @@
-/** Limits of one HTTP/2 connection. The brackets say what happens when a limit is exceeded. */
+/** Resource limits of one HTTP/2 connection. */
 export interface Http2Limits {
-  /** Concurrent streams, including reset streams whose handler still runs [stream refused]. Default 4,096. */
+  /** Max concurrent streams, counting reset ones whose handler still runs. More are refused. Default 4,096. */
   readonly maxStreams: number;
-  /** Unread DATA of one stream, in bytes [flow control: the peer waits]. Default 4 MiB. */
+  /** Flow-control window of each stream: the most unread DATA, in bytes, before the peer must wait. Default 4 MiB. */
   readonly streamWindowBytes: number;
-  /** Unread DATA of all streams of the connection, in bytes [flow control]. Default 32 MiB. */
+  /** Flow-control window of the connection: the most unread DATA of all streams, in bytes. Default 32 MiB. */
   readonly connectionWindowBytes: number;
-  /** Frame size in bytes, at least 16 KiB [connection closed]. Large frames are cheaper. Default 1 MiB. */
+  /** Maximum received frame size, at least 16 KiB; more closes the connection. Large is cheaper. Default 1 MiB. */
   readonly maxFrameBytes: number;
-  /** Header list size, with 32 bytes per field [truncated; connection closed at four times]. Default 16 KiB. */
+  /**
+   * Maximum header list size, with 32 bytes per field. Longer lists are truncated, and four times the limit closes
+   * the connection. Default 16 KiB.
+   */
   readonly maxHeaderListBytes: number;
   /**
-   * Bytes of DATA blocked by flow control or a peer that does not read [new streams refused; connection closed after 30
-   * s without progress]. Default 16 MiB.
+   * Maximum bytes of DATA blocked by flow control or by a peer that does not read. Above the limit, new streams are
+   * refused, and the connection is closed after 30 s without progress. Default 16 MiB.
    */
   readonly maxUnsentBytes: number;
-  /** Control frames allowed per stream and per second, after 10,000. More close the connection. Default 100. */
+  /** Control frames allowed per stream and per second beyond a first 10,000. More close the connection. Default 100. */
   readonly maxControlFramesPerCall: number;
   /** Resets allowed beyond one per completed stream and 100 per second. More close the connection. Default 10,000. */
   readonly maxResets: number;

@@ -56,7 +56,7 @@ export class ReceiveWindow {
     this.#creditBytes = 0;
   }
 
-  /** Counts consumed DATA of a stream. Has no effect after the stream has closed, which returns all its credit. */
+  /** Returns flow-control credit for a stream's consumed DATA. Closing a stream has already returned all its credit. */
   giveFor(stream: Http2Stream, bytes: number): void {
     const consumed = Math.min(bytes, stream.unreadBytes);
     if (consumed === 0) return;

@@ -26,8 +26,8 @@ export abstract class Http2ServerConnection
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this.options.limits, this);
   #isDraining = false;
   /**
-   * Acks of {@link drainPing}. It takes two to know that no more requests are in flight: clients built on nghttp2,
-   * such as Node's, acknowledge a ping before they send their queued requests.
+   * Number of acks received for the pings sent after the first GOAWAY. Two prove that no requests are in flight:
+   * clients built on nghttp2, such as Node's, acknowledge a ping before they send their queued requests.
    */
   #drainAcks = 0;
 

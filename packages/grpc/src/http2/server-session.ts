@@ -8,7 +8,7 @@ import { Setting } from "./settings.ts";
 /** Resets per second that are always allowed, as part of the rapid reset protection (CVE-2023-44487). */
 const resetsPerSecond = 100;
 
-/** Most streams tracked that the server closed first, whose late frames are tolerated. So are those of older ids. */
+/** Maximum remembered ids of streams that the server closed first. Late frames on them, or older ids, are ignored. */
 const maxClosedEarly = 1024;
 
 /** Receives the requests of a connection. */
@@ -18,7 +18,7 @@ export interface RequestAcceptor {
    * stream, even after a reset: it counts towards `maxStreams` until then, so that resets cannot start unbounded work.
    */
   onRequest(stream: Http2Stream, headers: RequestHeaders, hasBody: boolean): void;
-  /** The last handler has ended its stream. */
+  /** Called when the handlers of all streams on the connection have finished, so that it is idle. */
   onIdle(): void;
   /** The client has acknowledged a ping. */
   onPong(data: Uint8Array): void;
@@ -31,7 +31,7 @@ export class Http2ServerSession extends Http2Session {
   readonly #acceptor: RequestAcceptor;
   #prefaceRead = 0;
   #lastId = 0;
-  /** Streams whose handler has not ended, though the client may have reset them. */
+  /** Number of streams whose handler is still running, including streams that the client has reset. */
   #busyCount = 0;
   /** Reset streams whose handler has not ended. Created on first use. */
   #abandoned: Set<Http2Stream> | undefined = undefined;

@@ -7,7 +7,7 @@ const reserved = new RegExp(
     "connection|proxy-connection|keep-alive|transfer-encoding|upgrade)$",
 );
 
-/** Triple's header for the capitalization of other names. `@pipit/dubbo` sends it as metadata; receivers hide it. */
+/** Name of the Dubbo Triple header that lists how other header names are capitalized. Hidden from received metadata. */
 const spellings = "tri-header-convert";
 
 /** The characters allowed in ASCII metadata values. */

@@ -8,11 +8,11 @@ export interface GrpcStatus {
   /** The error code; undefined for OK. */
   readonly code: Code | undefined;
   readonly message: string;
-  /** An encoded `google.rpc.Status`. */
+  /** The rich error details from `grpc-status-details-bin`: an encoded `google.rpc.Status`. */
   readonly details: Uint8Array | undefined;
 }
 
-/** gRPC's C core limits header lists to 8 KiB. These two limits leave space for metadata and other fields. */
+/** Maximum encoded size of `grpc-message`, in bytes. Leaves space for metadata in gRPC C core's 8 KiB header limit. */
 const maxTextBytes = 2048;
 const maxDetailsBytes = 3000;
 
@@ -38,7 +38,7 @@ export function statusToFields(code: Code, message: string, details: Uint8Array 
   return fields;
 }
 
-/** Truncates text at a character boundary, so that its percent-encoded form fits the limit. */
+/** Truncates a status message at a character boundary, so that it fits `grpc-message` once percent-encoded. */
 function cut(text: string): string {
   let end = Math.min(text.length, maxTextBytes);
   while (encodeStatusText(text.slice(0, end)).length > maxTextBytes) end = Math.floor(end * 0.8);

@@ -1,7 +1,7 @@
 /** Milliseconds per unit of `grpc-timeout`. */
 const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** The largest timeout: 8 digits of seconds, two of them significant. */
+/** The largest `grpc-timeout` sent, in seconds: 8 digits (the header's limit), rounded to two significant digits. */
 const maxSeconds = 99_000_000;
 
 /**
@@ -14,7 +14,7 @@ export function formatTimeout(ms: number): string | undefined {
   return `${Math.min(roundUp(ms / 1000), maxSeconds)}S`;
 }
 
-/** The largest timeout that {@link formatTimeout} formats like `ms`. */
+/** Rounds a timeout up to the value that `grpc-timeout` will carry (two significant digits), in milliseconds. */
 export function roundTimeout(ms: number): number {
   if (ms === Number.POSITIVE_INFINITY) return ms;
   return ms < 10_000 ? Math.max(roundUp(ms), 1) : roundUp(ms / 1000) * 1000;

@@ -29,7 +29,7 @@ import type { ConnectionContext } from "../calls/connection-context.ts";
 import { CompressedMessages } from "../calls/compressed-messages.ts";
 import { encodeForLater, writeEncoded, writeMessage, writeOnlyMessage } from "../calls/write-message.ts";
 
-/** Parsed request headers, cached for identical header blocks. */
+/** The method and call options parsed from a request's headers. Cached for identical header blocks. */
 export interface Route extends FoundMethod {
   /** The call's timeout in milliseconds; Infinity if there is none. */
   readonly timeoutMs: number;
@@ -56,9 +56,9 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   /** Whether the call is still in progress. */
   open = true;
   #hasSentHeaders = false;
-  /** Set if the call uses compression. Everything after the response headers then goes through it. */
+  /** The compressing sender for all that follows the response headers. Undefined if the call is not compressed. */
   #compressed: CompressedMessages | undefined = undefined;
-  /** The request of a call without a request stream, until it is decoded. */
+  /** The buffer that holds the encoded request of a call with a single request message, until it is decoded. */
   #request: Uint8Array = noBytes;
   #start = 0;
   #end = 0;
@@ -204,7 +204,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     if (!isLast) this.#keepRequest();
   }
 
-  /** Fast path for a body with exactly one uncompressed message. */
+  /** Dispatches the call in one step if its body is exactly one uncompressed message. Returns false otherwise. */
   takeBody(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.isStream || !isOneMessage(bytes, start, end, this.context.maxMessageBytes)) return false;
     this.#request = bytes;
@@ -238,7 +238,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     this.#keepRequest();
   }
 
-  /** Copies a request that is decoded later, since its bytes belong to the connection. */
+  /** Copies a request that is not decoded yet out of the connection's read buffer, which will be reused. */
   #keepRequest(): void {
     if (this.#request === noBytes) return;
     this.#request = copyBytes(this.requestBytes);

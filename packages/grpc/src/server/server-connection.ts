@@ -30,7 +30,7 @@ interface Resolution {
   readonly answer?: RpcError | HeaderBlock;
 }
 
-/** How long clients of methods with `needsNotice` may keep calling after draining starts, in milliseconds. */
+/** Delay of GOAWAY after draining starts, in ms, for third-party clients (Dubbo's) that would lose calls on it. */
 const noticeMs = 1_000;
 
 /** The server side of a gRPC connection. */
@@ -39,7 +39,7 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
   readonly identity: unknown;
   readonly source: CallSource = { running: 0 };
   readonly messages: ConnectionContext;
-  /** Header blocks that all calls share. */
+  /** The standard gRPC response headers (`:status` 200, content type), shared by all calls of the connection. */
   readonly okHeaders: HeaderBlock = new HeaderBlock(okFields);
   readonly okTrailers: HeaderBlock = new HeaderBlock(okTrailerFields);
   readonly errorTrailers: HeaderBlock = new HeaderBlock(noFields);
@@ -143,7 +143,7 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     }
   }
 
-  /** The route of a request; an error if the request is malformed, or the complete response if it is not gRPC. */
+  /** Finds a request's method and call options. Returns an error if that fails, or an HTTP response if not gRPC. */
   #route(headers: RequestHeaders): Route | RpcError | HeaderBlock {
     const { fields, path, isTruncated } = headers;
     const { formats } = this.#context;

@@ -3,11 +3,11 @@ import { encodeDescriptor } from "./encode-descriptor.ts";
 
 /** An index of `.proto` files by name, symbol and extension, for reflection. */
 export class DescribedFiles {
-  /** Files by import name. */
+  /** The parsed `.proto` files that reflection serves, by import name. */
   readonly #files = new Map<string, ProtoFile>();
-  /** File names by symbol: services, methods, messages, enums and extensions. */
+  /** Maps each full symbol name (service, method, message, enum or extension) to the `.proto` file that declares it. */
   readonly #symbols = new Map<string, string>();
-  /** File names by extended message and extension number. */
+  /** Maps a message name and an extension field number to the `.proto` file that declares the extension. */
   readonly #extensions = new Map<string, Map<number, string>>();
   readonly #encoded = new Map<string, Uint8Array>();
 
@@ -53,7 +53,7 @@ export class DescribedFiles {
     return encoded;
   }
 
-  /** The public name of a top-level file. Hides the local path, and names a file that was parsed from text. */
+  /** The name under which reflection serves a root `.proto` file: no local path, and generated if parsed from text. */
   #mainName({ path }: ProtoFile, index: number): string {
     const name = path.replace(/^.*[\\/]/, "");
     return name === "" ? `${index}.proto` : this.#files.has(name) ? `${index}/${name}` : name;

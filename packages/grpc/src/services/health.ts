@@ -41,7 +41,7 @@ interface Messages {
   readonly watch: Method;
 }
 
-/** Created on first use, like `messages`. */
+/** The parsed `.proto` file of `grpc.health.v1.Health`, created on first use. */
 let proto: Proto | undefined;
 let messages: Messages | undefined;
 

@@ -23,11 +23,11 @@ const RequestField = {
 } as const;
 const ResponseField = { host: 1, request: 2, files: 4, extensionNumbers: 5, services: 6, error: 7 } as const;
 
-/** The health service, which every port serves, and the import name of its file. */
+/** Full name of the standard gRPC health service, which every port serves. */
 const healthName = "grpc.health.v1.Health";
 const healthPath = "grpc/health/v1/health.proto";
 
-/** A request holds one file or symbol name. The response repeats the request, and is built byte by byte. */
+/** Maximum size of a reflection request, in bytes. It holds just one name, and the response must echo it. */
 const maxRequestBytes = 16 * 1024;
 
 const decoder = new TextDecoder();
@@ -38,11 +38,11 @@ export class Reflection {
   readonly #protos: readonly Proto[];
   readonly #files: DescribedFiles;
   readonly #isPublic: boolean;
-  /** Both versions of reflection appear as this method to `identify`, `authorize` and interceptors. */
+  /** The method that `identify`, `authorize` and interceptors see for reflection calls, both v1 and v1alpha. */
   readonly #method: Method = service("grpc.reflection.v1.ServerReflection", { serverReflectionInfo: bidi() }).methods
     .serverReflectionInfo;
 
-  /** @param isPublic whether calls skip `authorize` and interceptors */
+  /** Creates the reflection service for `protos`. With `isPublic`, its calls skip `authorize` and interceptors. */
   constructor(protos: readonly Proto[], isPublic: boolean) {
     this.#isPublic = isPublic;
     this.#protos = protos;
@@ -52,7 +52,7 @@ export class Reflection {
     }
   }
 
-  /** The reflection method, if `path` refers to it. */
+  /** Returns the server reflection method if `path` is its v1 or v1alpha request path, and otherwise undefined. */
   find(path: string, lookup: Lookup): FoundMethod | undefined {
     if (!paths.test(path)) return undefined;
     const format = { path, request: rawMessages, response: rawMessages, errors: new Map() };
