@@ -8,9 +8,9 @@ export type EndpointState = "up" | "suspect" | "draining" | "stale";
 
 /** A call destination. The balancer returns the objects it was given, so they may have additional fields. */
 export interface Endpoint {
-  /** Unique within one `update`. Statistics are kept across updates as long as the id stays. */
+  /** The endpoint's id, unique within one `update`. Statistics are kept across updates as long as the id stays. */
   readonly id: string;
-  /** For the caller's use: no policy reads it. */
+  /** The endpoint's network address. Only for the caller's use: no balancing policy reads it. */
   readonly address: string;
   /** Relative share of traffic: finite, at least 0. Default 1. An endpoint with weight 0 gets no calls. */
   readonly weight?: number | undefined;
@@ -18,13 +18,13 @@ export interface Endpoint {
   readonly zone?: string | undefined;
   /** The endpoint's state in the registry. Default `up`. */
   readonly state?: EndpointState | undefined;
-  /** Hashed instead of `id` by the hashing policies, so that keys stay on an endpoint whose id changes. */
+  /** Key that hashing policies use instead of `id`, so that calls stay on an endpoint whose id changes. */
   readonly hashKey?: string | undefined;
-  /** A new generation under the same id marks a restarted process, and resets the endpoint's statistics. */
+  /** Identifies one run of the server process. A new value under the same id resets the endpoint's statistics. */
   readonly generation?: number | bigint | string | undefined;
 }
 
-/** Per-pick options. */
+/** Options of one {@link Balancer.pick}, which chooses the endpoint for a call. */
 export interface PickRequest<E extends Endpoint = Endpoint> {
   /** With the hashing policies, calls with the same key go to the same endpoint. Default: a random key. */
   readonly hashKey?: string | undefined;
@@ -61,7 +61,7 @@ export interface LoadReport {
 /** The result of an attempt, as the caller reports it. */
 export interface Outcome {
   readonly result: Result;
-  /** Time from pick to end, in milliseconds. Clamped to 0–3,600,000. */
+  /** Duration of the attempt, from the endpoint's pick to its end, in milliseconds. Clamped to 0–3,600,000. */
   readonly elapsedMs: number;
   /** True if `elapsedMs` includes other work, such as connecting, and must not be used as a latency sample. */
   readonly untimed?: boolean | undefined;

@@ -8,7 +8,7 @@ export class AliasTable {
   readonly #thresholds: Float64Array;
   readonly #aliases: Uint32Array;
 
-  /** All `weights` must be positive. */
+  /** Builds the sampling table for `weights`, which must all be positive. */
   constructor(weights: readonly number[]) {
     const count = weights.length;
     this.#thresholds = new Float64Array(count).fill(1);

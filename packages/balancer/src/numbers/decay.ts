@@ -1,4 +1,4 @@
-/** Table steps for each halving of the result. */
+/** Resolution of the lookup table for e^−x: the number of entries over which the result halves. */
 const stepsPerHalving = 64;
 
 /** e^−x is treated as 0 from this x on, where it is below 10⁻¹⁷. */
@@ -37,7 +37,7 @@ export function decayAt(values: Float64Array, index: number): void {
   }
 }
 
-/** Fills in a table entry. Returns nothing, because V8 may heap-allocate a returned float. */
+/** Computes one entry of the lookup table for e^−x. Returns nothing, because V8 may heap-allocate a returned float. */
 function computeStep(step: number): void {
   const halvings = Math.floor(step / stepsPerHalving);
   table[step] = series((step % stepsPerHalving) * unitsPerStep) / 2 ** halvings;

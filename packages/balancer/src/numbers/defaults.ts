@@ -6,7 +6,7 @@ export function defaultNow(): number {
   return performance.now();
 }
 
-/** 32 random bits, as a signed integer. */
+/** Returns a seed for the built-in random number generator: 32 random bits, as a signed integer. */
 export function defaultSeed(): number {
   return (Math.random() * 0x1_0000_0000) | 0;
 }

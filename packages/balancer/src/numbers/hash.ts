@@ -9,9 +9,9 @@
  * - rendezvous scores by {@link mixed} of both hashes; subsetting by `high` of `hash64(endpoint, client seed)`.
  */
 export class Hasher {
-  /** Second word of the latest digest. Signed, because V8 may heap-allocate an unsigned 32-bit value. */
+  /** High 32 bits of the latest 64-bit hash. Signed, because V8 may heap-allocate an unsigned 32-bit value. */
   high = 0;
-  /** First word of the latest digest, signed. */
+  /** Low 32 bits of the latest 64-bit hash, as a signed integer. */
   low = 0;
   /** The bytes to hash, four to a word, little-endian; zeros up to the end of the last block of 16 bytes. */
   #words = new Int32Array(64);

@@ -3,10 +3,10 @@ import { defaultSeed } from "./defaults.ts";
 
 const twoTo32 = 0x1_0000_0000;
 
-/** 2³² ÷ φ: the step of the built-in generator's counter. */
+/** Increment of the built-in random number generator's counter: 2³² ÷ the golden ratio. */
 const stride = 0x9e37_79b9;
 
-/** Placeholder for the counter when the user supplies a generator. */
+/** Empty placeholder for the built-in generator's state, used when the user supplies a random number generator. */
 const noCounter = new Int32Array(0);
 
 /**
@@ -15,7 +15,7 @@ const noCounter = new Int32Array(0);
  */
 export class Rng {
   readonly #random: Random | undefined;
-  /** A typed array, because V8 may heap-allocate each new value of a 32-bit field. */
+  /** State of the built-in generator. A typed array, because V8 may heap-allocate each new value of a 32-bit field. */
   readonly #counter: Int32Array;
 
   constructor(random: Random | undefined) {

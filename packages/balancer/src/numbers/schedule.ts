@@ -8,25 +8,25 @@
  * the weight, take the largest", has no such proof and costs O(n) per turn.
  */
 
-/** Cycles of up to this many turns (256 KiB) are cached, so that later rounds cost one array read per turn. */
+/** Longest round-robin cycle that is cached, in picks (256 KiB). Later cycles then cost one array read per pick. */
 const maxCachedCycle = 65_536;
 
-/** Fractional weights are rounded to this many parts of the largest. */
+/** Resolution for converting fractional weights to integers: the largest weight becomes this number. */
 const fractionSteps = 1_000;
 
 /** An endless weighted round-robin sequence of indices into `weights`, which must be integers ≥ 1. */
 export class Schedule {
   readonly #weights: readonly number[];
   readonly #total: number;
-  /** The cached turns of one cycle. Empty if the cycle is too long to cache. */
+  /** Cache of the indices that one full round-robin cycle yields, in order. Empty if the cycle is too long to cache. */
   readonly #cycle: Uint32Array;
-  /** Turns taken in this round. */
+  /** Number of picks made so far in the current round-robin cycle. */
   #turn = 0;
-  /** Number of turns cached in `#cycle`. The cache is complete at `#total`. */
+  /** Number of picks stored in the `#cycle` cache. The cache is complete when this reaches the sum of the weights. */
   #cachedTurns = 0;
-  /** Entries that are not yet eligible, ordered by their earliest turn. */
+  /** Heap of the endpoint indices that are not yet due for a pick, ordered by the earliest step at which they are. */
   readonly #waiting: Heap;
-  /** Eligible entries, ordered by their latest turn. */
+  /** Heap of the endpoint indices that may be picked now, ordered by the latest step at which they must be picked. */
   readonly #ready: Heap;
   readonly #turnsTaken: Uint32Array;
   readonly #earliest: Float64Array;
@@ -45,12 +45,12 @@ export class Schedule {
     this.#beginRound();
   }
 
-  /** Turns in one cycle. */
+  /** Number of picks in one full round-robin cycle, which is the sum of the weights. */
   get length(): number {
     return this.#total;
   }
 
-  /** Returns the index of the next entry. */
+  /** Advances the weighted round-robin sequence, and returns the index of the chosen weight. */
   next(): number {
     if (this.#cachedTurns === this.#total) {
       if (this.#turn === this.#total) this.#turn = 0;
@@ -89,7 +89,7 @@ export class Schedule {
     }
   }
 
-  /** Sets the earliest and latest time of an entry's next turn. Operands are integers, to avoid rounding errors. */
+  /** Sets the earliest and latest step at which an endpoint is picked next. Uses integers to avoid rounding errors. */
   #setNextTurn(entry: number): void {
     const scale = Math.max(1, 2 * this.#weights.length - 2);
     const slack = Math.max(0, scale - 1);
@@ -115,7 +115,7 @@ function greatestCommonDivisor(a: number, b: number): number {
   return a;
 }
 
-/** A binary heap of entry numbers, ordered by two keys and then by number. */
+/** A binary min-heap of array indices, ordered by a primary key, then a tie-breaking key, then the index itself. */
 class Heap {
   size = 0;
   readonly #key: Float64Array;
@@ -128,7 +128,7 @@ class Heap {
     this.#entries = new Uint32Array(key.length);
   }
 
-  /** The first key of the entry that `pop` would return. */
+  /** The smallest primary key in the heap, which belongs to the entry that `pop` would return. */
   get lowest(): number {
     return this.#key[this.#entries[0] ?? 0] ?? 0;
   }

@@ -6,7 +6,7 @@ import type { PickCriteria, Selector } from "../selection/selector.ts";
 import type { InFlightSum, Backend } from "../pool/backend.ts";
 import { assertAbove } from "../pool/options.ts";
 
-/** 25 % above the mean load, the value that Google and HAProxy use. */
+/** Default limit on an endpoint's calls in flight: 25 % above the mean, the value that Google and HAProxy use. */
 const defaultFactor = 1.25;
 
 /** Options of {@link boundedLoad}. */
@@ -35,7 +35,7 @@ export function boundedLoad<E extends Endpoint = Endpoint>(options: BoundedLoadO
 class BoundedLoadSelector<E extends Endpoint> implements Selector<E> {
   readonly #ring: HashRing<E>;
   readonly #factor: number;
-  /** Total calls in flight at the backends of the best level. Replaced when that set changes. */
+  /** Total calls in flight at the backends of the best priority tier. Replaced when that set of backends changes. */
   #sum: InFlightSum = { inFlight: 0 };
   #backends: readonly Backend<E>[] = [];
   #bestLevel: readonly Backend<E>[] = [];

@@ -5,17 +5,17 @@ import { assertAbove } from "../pool/options.ts";
 
 const defaultPointsPerWeight = 160;
 
-/** Maximum ring size. Building a ring of this size blocks the event loop for about 20 ms. */
+/** Maximum number of points on a hash ring. Building a ring of this size blocks the event loop for about 20 ms. */
 const maxPoints = 65_536;
 
-/** If the mean weight is outside this range, all weights are scaled to bring the mean to the nearest bound. */
+/** Bounds of the mean endpoint weight. If the mean is outside, all weights are scaled to reach the nearest bound. */
 const minMeanWeight = 1 / 4;
 const maxMeanWeight = 4;
 
-/** For sorting, a point is encoded as position × `ownerRange` + owner index. 32 + 20 bits fit in a double. */
+/** A ring point is sorted as one double (32 + 20 bits): its hash position × `ownerRange` + its backend's index. */
 const ownerRange = 0x10_0000;
 
-/** Number of high bits of a position that select its bucket in the index, which narrows the binary search. */
+/** Number of high bits of a hash ring position that select its lookup bucket, which narrows the binary search. */
 const bucketBits = 16;
 
 /** Validates `pointsPerWeight` and applies its default. @throws RangeError if it is out of range. */
@@ -29,23 +29,23 @@ export class HashRing<E extends Endpoint> {
   readonly #pointsPerWeight: number;
   readonly #hasher = new Hasher();
   #backends: readonly Backend<E>[] = [];
-  /** The position and the owner of each point, in order of position. An owner is an index of `#backends`. */
+  /** Sorted hash positions of the ring's points. `#owners` holds each point's backend, as an index of `#backends`. */
   #positions = new Uint32Array(0);
   #owners = new Uint32Array(0);
-  /** The first point of each bucket of positions. */
+  /** Lookup table that narrows the binary search: for each range of hash positions, the index of its first point. */
   #index = new Uint32Array((1 << bucketBits) + 1);
 
-  /** `pointsPerWeight` must have been validated by {@link pointsPerWeightOf}. */
+  /** Creates an empty hash ring. `pointsPerWeight` must have been validated by {@link pointsPerWeightOf}. */
   constructor(pointsPerWeight: number) {
     this.#pointsPerWeight = pointsPerWeight;
   }
 
-  /** Number of points. */
+  /** Number of points (virtual nodes) on the hash ring. */
   get length(): number {
     return this.#positions.length;
   }
 
-  /** The backend that owns the point at this index. */
+  /** Returns the backend that owns the hash ring point at index `at`. */
   backendAt(at: number): Backend<E> | undefined {
     return this.#backends[this.#owners[at] ?? 0];
   }
@@ -80,7 +80,7 @@ export class HashRing<E extends Endpoint> {
     this.#buildIndex();
   }
 
-  /** The index of the first point at or after a position, given as a signed integer. */
+  /** Returns the index of the first ring point at or after a hash position, which is given as a signed integer. */
   firstFrom(signed: number): number {
     const position = signed >>> 0;
     const positions = this.#positions;

@@ -4,7 +4,7 @@ import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../se
 import { type PickCriteria, type Selector, firstAdmitted } from "../selection/selector.ts";
 import { type Backend, sortedByKey } from "../pool/backend.ts";
 
-/** The size of the paper's small table. A prime, so that every skip visits every entry. */
+/** Entries in the Maglev lookup table, as in the paper's small table. A prime, so any step size visits all entries. */
 const tableSize = 65_537;
 
 /** Table entries probed before falling back to a linear scan. Reached only if almost no endpoint is eligible. */

@@ -49,7 +49,7 @@ function shouldProbe<E extends Endpoint>(slower: Backend<E>, fasterMs: number, p
   return !areSimilar(costs[0] as number, fasterMs) && slower.countLostPick();
 }
 
-/** Whether a comparison lacks samples: an endpoint has only one, or `faster` still awaits its first response. */
+/** Whether latencies cannot be compared yet: a backend has just one sample, or `faster` awaits its first response. */
 function lacksSamples<E extends Endpoint>(faster: Backend<E>, slower: Backend<E>): boolean {
   if (faster.isPenalized || slower.isPenalized) return false;
   if (!faster.hasLatency) return faster.inFlight > 0;

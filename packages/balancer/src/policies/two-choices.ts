@@ -7,7 +7,7 @@ import type { Backend } from "../pool/backend.ts";
 /** Maximum redraws while the second sample equals the first. Only weighted sampling can produce such a pair. */
 const maxRedraws = 4;
 
-/** Number of pairs sampled before falling back to a linear scan. */
+/** Number of backend pairs that a pick samples before it falls back to a linear scan for an eligible backend. */
 const maxTries = 8;
 
 /** Whether `one` has a lower weighted cost than `other`. A boolean, since V8 may heap-allocate a returned cost. */

@@ -9,7 +9,7 @@ import type { Backend } from "../pool/backend.ts";
 /** Upper bound of the random start offset, which keeps clients that start together from calling in lockstep. */
 const maxStartOffset = 1_024;
 
-/** Reported weights are scaled to a mean of 100, rounded, and clamped to 0.1–10 times the mean, as in gRFC A58. */
+/** Mean to which server-reported weights are scaled, then rounded and clamped to 0.1–10 times the mean (gRFC A58). */
 const meanReportedWeight = 100;
 const minReportedWeight = 10;
 const maxReportedWeight = 1_000;

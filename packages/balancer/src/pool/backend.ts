@@ -4,7 +4,7 @@ import type { PoolCore } from "./pool.ts";
 /** Priority levels of backends; lower is preferred. In the same order as {@link tiers}. */
 export const levels = { up: 0, suspect: 1, ejected: 2, stale: 3, unusable: 4 } as const;
 
-/** The tier of each level. `levels.unusable` (draining, weight 0, removed) has no tier and is never picked. */
+/** The tier name of each priority level. `levels.unusable` (draining, weight 0, removed) has none: never picked. */
 export const tiers: readonly Tier[] = ["up", "suspect", "ejected", "stale"];
 
 /** A counter of the calls in flight at a group of backends, updated by each backend in the group. */
@@ -12,12 +12,12 @@ export interface InFlightSum {
   inFlight: number;
 }
 
-/** A slow endpoint is probed after losing this many picks. The interval grows with each probe, up to a limit. */
+/** Picks that a slow endpoint loses before it gets a probe call. The number grows with each probe, up to a limit. */
 export const firstProbeInterval = 8;
 const probeIntervalGrowth = 8;
 const maxProbeInterval = 4096;
 
-/** One empty list shared by all backends, to save memory reads in a pick. */
+/** The initial, empty `inFlightSums` list. All backends share it, to save memory reads in a pick. */
 const noSums: readonly InFlightSum[] = [];
 
 /**
@@ -31,10 +31,10 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   level: number = levels.up;
   /** Number of attempts picked and not yet reported to `done`. */
   inFlight = 0;
-  /** The sums that include this backend's calls. */
+  /** Counters of calls in flight that this backend shares with others, and updates when its calls begin and end. */
   inFlightSums: readonly InFlightSum[] = noSums;
   weight = 1;
-  /** Whether `latencyMs`, `penaltyMs` and the reported load, respectively, have been set. */
+  /** Whether `latencyMs` has been set. The next two flags say the same of `penaltyMs` and of the reported load. */
   hasLatency = false;
   isPenalized = false;
   hasReportedLoad = false;
@@ -51,17 +51,17 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   lastResponseMs: number = Number.POSITIVE_INFINITY;
   /** Whether `latencyMs` is based on a single response. */
   hasSingleSample = false;
-  /** Consecutive picks lost for being slow, and the number of lost picks after which the backend is probed. */
+  /** Consecutive picks that the backend lost for being slow. After `probeInterval` of them, it gets a probe call. */
   lostPicks = 0;
   probeInterval: number = firstProbeInterval;
-  /** How many times a lower bound has raised `latencyMs` since the last response. */
+  /** How many times an unanswered attempt's duration has raised the latency estimate since the last response. */
   boundStreak = 0;
   /** Consecutive failures since the last response. */
   failureStreak = 0;
   penaltyMs = 0;
   penaltyAtMs = 0;
 
-  /** Call counts since the last outlier detection sweep. */
+  /** Successful calls since the last outlier detection sweep. `failures` counts the failed calls. */
   successes = 0;
   failures = 0;
   isEjected = false;
@@ -78,7 +78,7 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   utilization = 0;
   callsPerSecond = 0;
   errorsPerSecond = 0;
-  /** Times of the first and latest load report that a weight can be computed from. */
+  /** Time of the first load report that a weight can be computed from. `weightReportedAtMs` is that of the latest. */
   weightReportsSinceMs = 0;
   weightReportedAtMs: number = Number.NEGATIVE_INFINITY;
 

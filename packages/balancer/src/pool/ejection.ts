@@ -9,9 +9,9 @@ import { assertAtLeast, type Filled, filled } from "./options.ts";
 export interface SuccessRateOptions {
   /** Ejects an endpoint whose success rate is this many standard deviations below the mean. Default 1.9. */
   readonly standardDeviations?: number | undefined;
-  /** The rule applies only if at least this many endpoints had `minCalls` calls. Default 5. */
+  /** Minimum number of endpoints with `minCalls` calls for success rate ejection to apply. Default 5. */
   readonly minEndpoints?: number | undefined;
-  /** Endpoints with fewer calls in the interval are not evaluated. Default 100. */
+  /** Minimum calls to an endpoint in one detection interval for its success rate to be evaluated. Default 100. */
   readonly minCalls?: number | undefined;
 }
 
@@ -19,9 +19,9 @@ export interface SuccessRateOptions {
 export interface FailurePercentageOptions {
   /** An endpoint is ejected if more than this percentage of its calls failed. Default 85. */
   readonly threshold?: number | undefined;
-  /** The rule applies only if at least this many endpoints had `minCalls` calls. Default 5. */
+  /** Minimum number of endpoints with `minCalls` calls for failure percentage ejection to apply. Default 5. */
   readonly minEndpoints?: number | undefined;
-  /** Endpoints with fewer calls in the interval are not evaluated. Default 50. */
+  /** Minimum calls to an endpoint in one detection interval for its failure percentage to be evaluated. Default 50. */
   readonly minCalls?: number | undefined;
 }
 
@@ -57,7 +57,7 @@ export interface CallCounts {
   readonly failures: number;
 }
 
-/** The options with defaults filled in. @throws RangeError for values out of range. */
+/** Validates the outlier ejection options and fills in their defaults. @throws RangeError for values out of range. */
 export function ejectionSettings(options: EjectionOptions = {}): EjectionSettings {
   const { intervalMs = 10_000, baseMs = 30_000, longestMs = 300_000, maxPercent = 10 } = options;
   for (const [name, value] of Object.entries({ intervalMs, baseMs, longestMs, maxPercent })) {

@@ -42,25 +42,25 @@ const similarMs = 1;
  */
 const firstPenaltyFactor = 8;
 
-/** Penalties decay this much faster than estimates, so that a recovered endpoint is retried within `decayMs`. */
+/** How many times faster failure penalties decay than latency estimates, so an endpoint is retried within `decayMs`. */
 const penaltyDecayFactor = 5;
 
 /** Typical latency assumed before the first response: Linkerd's initial value. */
 const unknownMs = 30;
 
-/** Weight of one sample in the moving average of the pool. */
+/** Weight of one latency sample in the moving average over all backends. */
 const sampleWeight = 1 / 16;
 
-/** Limit for doubling the lower bounds of consecutive cancelled attempts. */
+/** Cap on the latency inferred from cancelled attempts, which doubles with each consecutive cancellation. */
 const maxDoubledMs = 5_000;
 
-/** Elapsed times are clamped to one hour. */
+/** Upper limit on the reported duration of an attempt: one hour. Longer durations are clamped. */
 const maxElapsedMs = 3_600_000;
 
 /** Keeps the latency estimates and penalties of one pool's backends. */
 export class LatencyEstimator {
   readonly #decayMs: number;
-  /** 1 ÷ `decayMs`. */
+  /** Decay rate of latency estimates per millisecond: 1 ÷ `decayMs`. */
   readonly #decayRate: number;
   readonly penaltyMs: number;
   /** Moving average of the latency of all backends. */
@@ -106,7 +106,7 @@ export class LatencyEstimator {
     backend.boundStreak += 1;
   }
 
-  /** Sets the penalty for a failed attempt. */
+  /** Records a failed attempt by raising the backend's latency penalty, so that the backend gets fewer calls. */
   recordFailure<E extends Endpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
     const streak = backend.failureStreak + 1;
     if (this.penaltyMs === 0) {

@@ -17,7 +17,7 @@ const maxUtilization = 100;
 /** Cap on reported calls per second, above any realistic value. */
 const maxCallsPerSecond = 10_000_000;
 
-/** Weight of one report in the moving average of the pool. */
+/** Weight of one load report in the moving average of the calls in flight that all servers report. */
 const sampleWeight = 1 / 16;
 
 /** Cap on the cost multiplier for a server's reported calls in flight. */
@@ -63,21 +63,21 @@ export class LoadTracker {
   }
 }
 
-/** The server's last reported event-loop delay; 0 once that has expired. */
+/** Returns the event loop delay that the server last reported, or 0 if the report has expired. */
 export function loopDelayMs<E extends Endpoint>(backend: Backend<E>, nowMs: number): number {
   return nowMs - backend.loopDelayAtMs < loadExpiryMs ? backend.loopDelayMs : 0;
 }
 
-/** The server's last reported calls in flight; −1 once that has expired. */
+/** Returns the number of calls in flight that the server last reported, or −1 if the report has expired. */
 export function serverInFlight<E extends Endpoint>(backend: Backend<E>, nowMs: number): number {
   return nowMs - backend.serverInFlightAtMs < loadExpiryMs ? backend.serverInFlight : -1;
 }
 
 /** Options for computing weights from server load reports, as in gRFC A58. */
 export interface ReportedWeightOptions {
-  /** Reports are used only after the endpoint has reported for this long, in milliseconds. Default 10,000. */
+  /** How long an endpoint must have sent load reports before they set its weight, in milliseconds. Default 10,000. */
   readonly blackoutMs?: number | undefined;
-  /** A report older than this is not used, in milliseconds. Default 180,000. */
+  /** Age at which a load report no longer sets the endpoint's weight, in milliseconds. Default 180,000. */
   readonly expiryMs?: number | undefined;
   /** How often weights are computed, in milliseconds. Default 1,000, at least 100. */
   readonly periodMs?: number | undefined;

@@ -7,17 +7,17 @@ export function filled<T extends object>(given: T | undefined, defaults: Filled<
   return { ...defaults, ...Object.fromEntries(set) };
 }
 
-/** @throws RangeError that names the option and its expected range, unless `isValid` */
+/** Asserts that a balancer option is valid. @throws RangeError that names the option and its expected range */
 export function assertOption(name: string, value: unknown, isValid: boolean, expected: string): void {
   if (!isValid) throw new RangeError(`Cannot create a balancer: ${name} is ${String(value)}, expected ${expected}`);
 }
 
-/** @throws RangeError unless the option is a finite number of at least `min` */
+/** Validates a numeric balancer option. @throws RangeError unless it is a finite number of at least `min` */
 export function assertAtLeast(name: string, value: number, min: number): void {
   assertOption(name, value, Number.isFinite(value) && value >= min, `a finite number ≥ ${min}`);
 }
 
-/** @throws RangeError unless the option is a finite number above `bound` */
+/** Validates a numeric balancer option. @throws RangeError unless it is a finite number above `bound` */
 export function assertAbove(name: string, value: number, bound: number): void {
   assertOption(name, value, Number.isFinite(value) && value > bound, `a finite number above ${bound}`);
 }

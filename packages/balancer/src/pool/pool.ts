@@ -14,10 +14,10 @@ import { LoadTracker, loopDelayMs, serverInFlight } from "./load.ts";
 import { levels, Backend } from "./backend.ts";
 import { assertOption } from "./options.ts";
 
-/** If less than this fraction of endpoints remains, ejections are ignored: the client or network is suspect. */
+/** Default fraction of endpoints below which ejections are ignored, since the client or network is likely at fault. */
 const defaultPanicThreshold = 0.5;
 
-/** While calls are in flight, the clock is read once per this many picks, or less often. */
+/** Fewest endpoint picks between two clock reads while calls are in flight. The other picks use a cached time. */
 const minPicksPerReading = 64;
 /** The longest interval between clock reads, in picks. Reached only while reads are less than 1 ms apart. */
 const maxPicksPerReading = 8_192;
@@ -47,7 +47,7 @@ export interface EndpointStats {
   readonly inFlight: number;
   /** Estimated latency, or `undefined` before the first response. */
   readonly latencyMs: number | undefined;
-  /** Latency penalty for recent failures. Decays over time. */
+  /** Latency that the balancer assumes for the endpoint after recent failures, in milliseconds. Decays over time. */
   readonly penaltyMs: number;
   /** Number of consecutive failures. */
   readonly failureStreak: number;
@@ -87,11 +87,11 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   readonly load: LoadTracker = new LoadTracker();
   /** The backends, in the order of the latest update. */
   backends: readonly Backend<E>[] = [];
-  /** Incremented when the backend list or any level, weight or zone changes. Balancers then update selectors. */
+  /** Change counter of the backend list, priority levels, weights and zones. Balancers compare it to refresh caches. */
   version = 0;
   /** Calls in flight, over all backends, removed ones included. */
   inFlight = 0;
-  /** Incremented when the backend list or any weight, zone or key changes. Hashing policies then rebuild tables. */
+  /** Change counter of the backend list, weights, zones and hash keys. Hashing policies rebuild when it changes. */
   membership = 0;
   /** Time of the next outlier sweep or ejection expiry, or Infinity if there is none. */
   dueAtMs: number = Number.POSITIVE_INFINITY;
@@ -102,7 +102,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   readonly #now: () => number;
   /** The cached time. A typed array, because V8 may heap-allocate each new value of a float field. */
   readonly #clock = new Float64Array(1);
-  /** Picks since the last clock read, and the number of picks between reads. */
+  /** Endpoint picks since the last clock read. The clock is read again when this reaches `#picksPerReading`. */
   #picksSinceReading = 0;
   #picksPerReading = minPicksPerReading;
   readonly #ejectionSettings: EjectionSettings;

@@ -9,7 +9,7 @@ import { assertZone, type ZoneOptions, zoneShares } from "./zone.ts";
 
 const twoTo32 = 0x1_0000_0000;
 
-/** Options of a pool, which must not be given together with a shared `pool`. */
+/** Names of the options that configure an endpoint pool. They must not be given together with a shared `pool`. */
 const poolOptionNames = ["now", "random", "decayMs", "penaltyMs", "ejection", "panicThreshold"] as const;
 
 /**
@@ -17,7 +17,7 @@ const poolOptionNames = ["now", "random", "decayMs", "penaltyMs", "ejection", "p
  * this order. The policy then chooses among the remaining endpoints.
  */
 export interface BalancerOptions<E extends Endpoint = Endpoint> extends PoolOptions {
-  /** A shared pool from `createPool`, which then takes all pool options. Default: a private pool. */
+  /** Endpoint statistics shared with other balancers, from `createPool`. Pass pool options there. Default: private. */
   readonly pool?: Pool<E> | undefined;
   /** Prefers endpoints in the client's zone. Default: no preference. */
   readonly zone?: ZoneOptions | undefined;
@@ -33,7 +33,7 @@ export interface PolicyBalancer<E extends Endpoint = Endpoint> extends Balancer<
   readonly pool: Pool<E>;
 }
 
-/** A selector, with the value of `pool.membership` for which it was built. */
+/** A policy's cached backend selector, with the version of the endpoint list (`pool.membership`) it was built for. */
 interface CachedSelector<E extends Endpoint> {
   readonly selector: Selector<E>;
   readonly membership: number;
@@ -42,11 +42,11 @@ interface CachedSelector<E extends Endpoint> {
 /** The backends of one zone, or of all zones, with the selector that chooses among them. */
 interface ZoneGroup<E extends Endpoint> {
   readonly selector: Selector<E>;
-  /** Cumulative share × 2³². A pick uses the first group whose limit exceeds a random 32-bit number. */
+  /** Cumulative traffic share of the zones up to this one, × 2³². A pick uses the first zone above a random uint32. */
   readonly drawLimit: number;
 }
 
-/** The zone groups of one priority level. */
+/** The backends of one priority tier, grouped by availability zone. */
 interface LevelView<E extends Endpoint> {
   readonly level: number;
   readonly groups: readonly ZoneGroup<E>[];
@@ -67,16 +67,16 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
   readonly #subsetSize: number;
   readonly #subsetSeed: number;
   readonly #slowStart: SlowStartSettings | undefined;
-  /** Created lazily, for the first call with a hash key. */
+  /** Computes the hash of a call's `hashKey`. Created lazily, for the first call that has a key. */
   #hasher: Hasher | undefined = undefined;
   readonly #criteria: PickCriteria<E>;
   readonly #cachedSelectors = new Map<string, CachedSelector<E>>();
   #views: readonly LevelView<E>[] = [];
-  /** Fast path: set if exactly one backend is usable. */
+  /** The only usable backend, if there is exactly one. A pick then returns it without running the policy. */
   #onlyBackend: Backend<E> | undefined = undefined;
-  /** The value of `pool.version` for which the views were built. */
+  /** The pool's change counter (`pool.version`) when the backends were last grouped by priority tier and zone. */
   #version = 0;
-  /** All slow starts that began at this time or before are over. */
+  /** Start time of the latest slow start known to be over. Picks skip the slow start logic until a newer one begins. */
   #lastWarmedUpStartMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(policy: Policy<E>, pool: PoolCore<E>, { zone, subset, slowStart }: BalancerOptions<E>) {

@@ -5,7 +5,7 @@ import type { PoolCore } from "../pool/pool.ts";
 import { type SlowStartSettings, slowStartFactor } from "./slow-start.ts";
 import type { Backend } from "../pool/backend.ts";
 
-/** Slow start skips at most this many backends in one pick, so that a pick stays fast when all are new. */
+/** Most backends that one pick passes over because they are in slow start, so that it stays fast when all are new. */
 const maxSlowStartSkips = 4;
 
 const twoTo32 = 0x1_0000_0000;
@@ -14,16 +14,16 @@ const twoTo32 = 0x1_0000_0000;
 export class PickCriteria<E extends Endpoint> {
   readonly pool: PoolCore<E>;
   readonly rng: Rng;
-  /** Whether `admits` would be true for every backend, so that selectors need not call it. */
+  /** Whether every backend is eligible for this pick, so that policies can skip the `admits` check. */
   admitsAll = true;
   exclude: ((endpoint: E) => boolean) | undefined = undefined;
-  /** The worst priority level that may be picked. */
+  /** The least preferred priority tier that this pick may use, as a number: 0 is `up`, and higher is worse. */
   level = 0;
-  /** The hash of the call's key as two int32 values, or random values without a key. For sticky policies only. */
+  /** High half of the 64-bit hash of the call's key, or random without a key. Only hashing policies read it. */
   keyHigh = 0;
   keyLow = 0;
   isSticky = false;
-  /** Set while any endpoint may be in its slow start. */
+  /** The slow start (traffic ramp-up) settings for this pick. Undefined if no endpoint is ramping up. */
   slowStart: SlowStartSettings | undefined = undefined;
   slowStartSkips = 0;
 
@@ -52,9 +52,9 @@ export class PickCriteria<E extends Endpoint> {
 
 /** The part of a policy that chooses from a list of backends. */
 export interface Selector<E extends Endpoint> {
-  /** Replaces the backends. The list is not empty. */
+  /** Replaces the backends that the selector chooses from. The list is never empty. */
   rebuild(backends: readonly Backend<E>[]): void;
-  /** For sticky policies: called when levels changed but the list did not, and after each `rebuild`. */
+  /** Notifies a hashing policy that backends changed priority tier, such as by ejection. Also follows `rebuild`. */
   onLevelsChanged?(): void;
   /** Returns a backend that `criteria` admits, or `undefined` if there is none. Must not allocate. */
   select(criteria: PickCriteria<E>): Backend<E> | undefined;
@@ -68,7 +68,7 @@ export interface Policy<E extends Endpoint> {
    * level.
    */
   readonly isSticky?: boolean;
-  /** Whether the selector reads `pool.nowMs`. */
+  /** Whether the policy reads the current time (`pool.nowMs`), which the balancer must then keep up to date. */
   readonly needsTime?: boolean;
   readonly createSelector: () => Selector<E>;
 }

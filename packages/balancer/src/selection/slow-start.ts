@@ -4,14 +4,14 @@ import { assertAbove, assertOption, type Filled } from "../pool/options.ts";
 export interface SlowStartOptions {
   /** Time until the endpoint gets its full share of traffic, in milliseconds. Default 30,000. */
   readonly windowMs?: number | undefined;
-  /** The fraction of its share that the endpoint gets initially, 0 to 1. Default 0.1. */
+  /** The fraction of its full traffic that an endpoint gets at the beginning of slow start, 0 to 1. Default 0.1. */
   readonly least?: number | undefined;
 }
 
 /** {@link SlowStartOptions} with every default filled in. */
 export type SlowStartSettings = Filled<SlowStartOptions>;
 
-/** The options with defaults filled in. @throws RangeError for values out of range. */
+/** Validates the slow start options and fills in their defaults. @throws RangeError for values out of range. */
 export function slowStartSettings({ windowMs = 30_000, least = 0.1 }: SlowStartOptions): SlowStartSettings {
   assertAbove("slowStart.windowMs", windowMs, 0);
   assertOption("slowStart.least", least, least >= 0 && least <= 1, "0 to 1");

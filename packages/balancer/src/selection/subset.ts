@@ -10,11 +10,11 @@ export interface SubsetOptions {
    * busiest gets twice the mean and some get no client; with size 20, load stays within 25 % of the mean.
    */
   readonly size?: number | undefined;
-  /** Selects the subset: 0 to 2³² − 1. Should be stable per client and differ between clients. Default: random. */
+  /** Seed of the subset choice, 0 to 2³² − 1. Should be stable and differ between clients. Default: random. */
   readonly seed?: number | undefined;
 }
 
-/** Default size of a subset. */
+/** Default number of endpoints that a client uses when subsetting is enabled. */
 export const defaultSubsetSize = 20;
 
 /**
@@ -35,7 +35,7 @@ export function subsetOf<E extends Endpoint>(
   return ranked.slice(0, size).map(({ backend }) => backend);
 }
 
-/** @throws RangeError if the size is not a positive integer, or the seed is not an unsigned 32-bit integer. */
+/** Validates subsetting options. @throws RangeError unless `size` is a positive integer and `seed` is a uint32. */
 export function assertSubset({ size = defaultSubsetSize, seed = 0 }: SubsetOptions): void {
   assertOption("subset.size", size, Number.isSafeInteger(size) && size >= 1, "an integer ≥ 1");
   assertOption("subset.seed", seed, seed === seed >>> 0, "an unsigned 32-bit integer");

@@ -17,7 +17,7 @@ export interface ZoneOptions {
   readonly clientShare?: number | undefined;
 }
 
-/** @throws RangeError for a share out of range. */
+/** Validates the options of zone-aware routing. @throws RangeError if `clientShare` is out of range. */
 export function assertZone({ clientShare = 1 }: ZoneOptions): void {
   assertOption("zone.clientShare", clientShare, clientShare > 0 && clientShare <= 1, "above 0 and up to 1");
 }
