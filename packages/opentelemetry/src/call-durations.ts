@@ -2,7 +2,7 @@ import { type Attributes, type HrTime, ValueType } from "@opentelemetry/api";
 import { durationBounds, durationNames, type Side } from "./conventions.ts";
 import { epochMs } from "./system-time.ts";
 
-/** Cardinality limit per side. Further attribute sets share an overflow histogram, as in the SDK. */
+/** Most attribute sets per call duration metric. Further sets share an overflow histogram, as in the SDK. */
 const maxHistograms = 2000;
 const overflow: Attributes = { "otel.metric.overflow": true };
 
@@ -12,7 +12,7 @@ export interface CallDurationsOptions {
   readonly temporality?: "cumulative" | "delta" | undefined;
 }
 
-/** A `MetricProducer`, for the option `metricProducers` of the SDK's readers. */
+/** An OpenTelemetry `MetricProducer` of call duration histograms, for the `metricProducers` option of SDK readers. */
 export interface CallDurations {
   collect(): Promise<CollectedDurations>;
 }
@@ -20,7 +20,7 @@ export interface CallDurations {
 /** The SDK's `CollectionResult`, declared here so that `@opentelemetry/sdk-metrics` need not be installed. */
 export interface CollectedDurations {
   resourceMetrics: {
-    /** A placeholder. Readers use their meter provider's resource instead. */
+    /** A placeholder for the OpenTelemetry resource. Metric readers use their meter provider's resource instead. */
     resource: { attributes: Attributes; merge<T>(other: T | null): T; getRawAttributes(): [] };
     scopeMetrics: { scope: { name: string }; metrics: DurationMetric[] }[];
   };
@@ -74,7 +74,7 @@ export class Durations implements CallDurations {
     this.#isDelta = isDelta;
   }
 
-  /** @param attributes should be the same object for equal attributes, since lookup by identity is the fast path */
+  /** Records a call's duration. Pass the same object for equal `attributes`, since lookup by identity is fastest. */
   record(side: Side, seconds: number, attributes: Attributes): void {
     record(this.#sides[side].of(attributes), seconds);
   }
@@ -106,9 +106,9 @@ const noResource: CollectedDurations["resourceMetrics"]["resource"] = {
   getRawAttributes: () => [],
 };
 
-/** Histograms by their attributes. */
+/** A collection of call duration histograms, one for each distinct set of attributes. */
 class Histograms {
-  /** Cache by object identity, because computing a key would dominate the cost of recording. */
+  /** Histograms by the identity of their attributes object. Avoids computing a string key, which costs far more. */
   readonly #known = new WeakMap<Attributes, DurationHistogram>();
   readonly #byKey = new Map<string, readonly [Attributes, DurationHistogram]>();
 

@@ -6,7 +6,7 @@ import { spanContextOf } from "./traceparent.ts";
  * closures per call. The remote span is parsed lazily from `traceparent`, since few handlers read it.
  */
 export class CallScope implements Scope {
-  /** The caller's `traceparent`, if the context holds nothing else. */
+  /** The caller's W3C `traceparent` header. Set only if this context holds nothing but the remote span. */
   readonly traceparent: string | undefined;
   #span: Span | undefined;
 

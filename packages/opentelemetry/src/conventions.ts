@@ -6,7 +6,7 @@ import type { Code, Method } from "@pipit/core";
 /** The client or server side of a call. */
 export type Side = "client" | "server";
 
-/** Bucket bounds, in seconds. 11 keeps calls that hit the default 10 s timeout from being estimated as 20 s. */
+/** Duration histogram bounds, in seconds. The 11 keeps calls that hit the default 10 s timeout from reading as 20 s. */
 export const durationBounds: readonly number[] = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 11, 30, 60,
 ];
@@ -20,7 +20,7 @@ export const durationNames: Readonly<Record<Side, { readonly name: string; reado
 /** Values of `rpc.system.name` that differ from the protocol's name. */
 const systems: Readonly<Record<string, string>> = { tri: "dubbo" };
 
-/** Limit on cached targets per method, since an application may create a client for each of many servers. */
+/** Most targets per method whose span attributes are cached, since an application may have a client per server. */
 const maxCachedTargets = 1000;
 
 /** The fields of an `ObservedCall` or a `Context` that determine span names and attributes. */
@@ -87,7 +87,7 @@ function createNames(side: Side, { method, wireName }: NamedCall, protocol: stri
   return { protocol, target, name, span: { kind, attributes }, attributes, outcomes: new Map() };
 }
 
-/** `OK`, or the code as gRPC writes it: `DEADLINE_EXCEEDED`. */
+/** Returns the status name for telemetry: `OK` without a code, or else gRPC's spelling, such as `DEADLINE_EXCEEDED`. */
 export function statusOf(code: Code | undefined): string {
   return code === undefined ? "OK" : code.toUpperCase();
 }
@@ -102,12 +102,12 @@ const serverErrors: ReadonlySet<Code> = new Set<Code>([
   "data_loss",
 ]);
 
-/** Whether a code counts as an error on this side. */
+/** Whether telemetry marks a status code as an error. Clients count every failure; servers only their own faults. */
 export function isError(side: Side, code: Code | undefined): code is Code {
   return code !== undefined && (side === "client" || serverErrors.has(code));
 }
 
-/** The attributes of a call's duration. */
+/** Returns the attributes for the call duration histogram: those of the call's span, plus its status. Cached. */
 export function durationAttributes(side: Side, names: CallNames, code: Code | undefined): Attributes {
   let attributes = names.outcomes.get(code);
   if (attributes === undefined) {

@@ -102,7 +102,7 @@ export function observeGauges(meter: Meter): () => void {
   };
 }
 
-/** Reports the sums from `read` at each collection. Returns a function that removes the callback. */
+/** Reports the values from `read` on `gauge` at each metric collection. Returns a function that stops reporting. */
 function observe(gauge: Observable, read: (to: Sums) => void): () => void {
   let reported: Attributes[] = [];
   const callback: Parameters<Observable["addCallback"]>[0] = (result) => {

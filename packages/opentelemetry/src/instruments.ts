@@ -11,10 +11,10 @@ import type { Durations } from "./call-durations.ts";
 import { type CallNames, durationAttributes, durationBounds, durationNames, type Side } from "./conventions.ts";
 import { observeGauges } from "./gauges.ts";
 
-/** The instruments that record calls. */
+/** The OpenTelemetry metric instruments that record call durations and additional attempts. */
 interface Instruments {
   readonly furtherAttempts: Counter;
-  /** The SDK's duration histograms. Undefined if {@link Durations} replaces them. */
+  /** The SDK's call duration histograms. Undefined if the faster histograms of `callDurations()` are used instead. */
   readonly durations: Readonly<Record<Side, Histogram>> | undefined;
 }
 
@@ -28,12 +28,12 @@ export class LazyInstruments {
   #stopGauges: () => void = () => undefined;
   #isStopped = false;
 
-  /** @param durations records call durations instead of the SDK's histograms */
+  /** Creates no instruments yet. @param durations if given, records call durations instead of the SDK's histograms */
   constructor(durations: Durations | undefined) {
     this.#durations = durations;
   }
 
-  /** Whether there is a meter provider. */
+  /** Whether an OpenTelemetry meter provider is registered, so that metrics can be recorded. */
   get ready(): boolean {
     return this.#current() !== undefined;
   }

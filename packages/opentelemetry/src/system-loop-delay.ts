@@ -50,7 +50,7 @@ export function tailDelayMs(buckets: readonly Bucket[], share: number): number {
   return 0;
 }
 
-/** Converts Node's cumulative percentiles (50, 75, 87.5, …) of the time between samples into buckets. */
+/** Converts Node's cumulative percentiles (50, 75, 87.5, …) of event loop sampling intervals into histogram buckets. */
 function bucketsOf({ count, percentiles }: IntervalHistogram): Bucket[] {
   const buckets: Bucket[] = [];
   let below = 0;

@@ -30,7 +30,7 @@ interface Running {
   end(): void;
 }
 
-/** Options of {@link startTelemetry}. Both reduce its overhead. */
+/** Options of {@link startTelemetry}. Each reduces the overhead of telemetry per call. */
 export interface TelemetryOptions {
   /** The result of `callDurations()`. Records call durations instead of the SDK's slower histograms. */
   readonly durations?: CallDurations | undefined;
@@ -125,7 +125,7 @@ class ClientRecorder implements ClientCallWatch {
   readonly #caller: Scope;
   readonly #startedMs: number;
 
-  /** @param span undefined if the caller's trace is not sampled and `parentDecides` is set */
+  /** Records one client call. @param span undefined if the caller's trace is unsampled and `parentDecides` is set */
   constructor(
     instruments: LazyInstruments,
     names: CallNames,
@@ -159,7 +159,7 @@ class ServerRecorder implements ServerCallWatch {
   readonly #scope: Scope;
   readonly #startedMs: number = nowMs();
 
-  /** @param span undefined if the caller's trace is not sampled and `parentDecides` is set */
+  /** Records one server call. @param span undefined if the caller's trace is unsampled and `parentDecides` is set */
   constructor(instruments: LazyInstruments, names: CallNames, span: Span | undefined, caller: Scope) {
     this.#instruments = instruments;
     this.#names = names;
