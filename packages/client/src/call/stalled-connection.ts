@@ -54,7 +54,7 @@ function hasAlternative(call: ClientCall, stalled: ClientConnection): boolean {
   return (mayLeave && plan.route.hasOther(id, method)) || channel.hasBetter(stalled);
 }
 
-/** Whether only the process that received the call knows whether it ran. */
+/** Whether the call may be resent only to the same server process, since no other knows whether it already ran. */
 function isPinned({ method, plan }: ClientCall): boolean {
   return !isRepeatable(method.idempotency) && !plan.sharedReplyStore;
 }

@@ -1,6 +1,6 @@
 import type { Transport } from "@pipit/core";
 
-/** Used in browsers, which have no TCP, and under the condition `pipit-no-default-transport`. @throws TypeError */
+/** Always throws a TypeError: browsers and `pipit-no-default-transport` bundles have no default (TCP) transport. */
 export function defaultTransport(): Transport {
   throw new TypeError(
     "createClient needs the transport option in a browser, or if bundled with pipit-no-default-transport",

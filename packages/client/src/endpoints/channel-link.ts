@@ -5,7 +5,7 @@ import type { EndpointChannelOptions } from "./endpoint-channel.ts";
 /** Jitter of `maxAgeMs`, as a fraction either way, so that clients do not all reconnect at once. */
 const ageJitter = 0.1;
 
-/** Idle checks per `idleTimeoutMs`, so an idle connection is closed at most a quarter late. */
+/** How many times per `idleTimeoutMs` a connection is checked for idleness, so it closes at most a quarter late. */
 const idleChecks = 4;
 
 /** Receives the events of a {@link ChannelLink}. Implemented by the endpoint's channel. */
@@ -16,9 +16,9 @@ export interface LinkOwner {
   linkLoad(load: LoadReport): void;
   linkCapacity(connection: ClientConnection): void;
   linkDraining(connection: ClientConnection): void;
-  /** The connection has reached `maxAgeMs` or `idleTimeoutMs`. */
+  /** Called when a connection has reached `maxAgeMs` or `idleTimeoutMs`. */
   linkExpired(connection: ClientConnection): void;
-  /** `connection` is undefined if it closed before `transport.connect` returned. */
+  /** Called when a connection has closed. `connection` is undefined if `transport.connect` had not returned yet. */
   linkClosed(connection: ClientConnection | undefined, error: RpcError | undefined): void;
 }
 
@@ -26,7 +26,7 @@ export interface LinkOwner {
 export class ChannelLink implements ConnectionHandler {
   readonly #channel: LinkOwner;
   connection: ClientConnection | undefined;
-  /** The age and idle timers must be cancelled, or they would keep a closed connection in memory for minutes. */
+  /** Cancels the maximum age timer, which would otherwise keep a closed connection in memory for minutes. */
   #cancelAge: (() => void) | undefined;
   #cancelIdleness: (() => void) | undefined;
 
@@ -105,7 +105,7 @@ export function isRefusal(error: RpcError): boolean {
   return code === "ECONNREFUSED" || code === "ENOENT";
 }
 
-/** The system's code, such as `ECONNREFUSED`. */
+/** Returns the operating system's error code from the error's cause, such as `ECONNREFUSED`. */
 function codeOf({ cause }: RpcError): unknown {
   return (cause as { readonly code?: unknown } | undefined)?.code;
 }

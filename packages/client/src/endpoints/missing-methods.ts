@@ -1,22 +1,22 @@
 import type { Clock, Method } from "@pipit/core";
 import { methodPath } from "@pipit/core/internal";
 
-/** How long a rejected method counts as missing, in milliseconds. A server may add it without a restart. */
+/** How long to avoid a server for a method that it rejected as unimplemented, in ms. It may add the method later. */
 const ttlMs = 10_000;
-/** Most missing methods remembered per endpoint. Calls to others are sent and rejected each time. */
+/** Most unimplemented methods remembered per endpoint. Calls to further methods are sent and rejected each time. */
 const maxMethods = 1024;
 
 /** Methods that a server rejected as unimplemented. Their calls prefer other servers, as during a rolling deploy. */
 export class MissingMethods {
   readonly #clock: Clock;
-  /** Expiry times, earliest first. Keyed by full name, since a program may recreate its contract for each call. */
+  /** When each unimplemented method is forgotten, earliest first. Keyed by name, as contracts may be recreated. */
   #untilMs: Map<string, number> | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Whether any entry is unexpired. Removes expired entries. */
+  /** Whether the server recently rejected any method as unimplemented. Removes expired entries. */
   get any(): boolean {
     const nowMs = this.#clock.now();
     for (const [name, endMs] of this.#untilMs ?? []) {
@@ -26,7 +26,7 @@ export class MissingMethods {
     return false;
   }
 
-  /** Records a missing method. Returns false if the table is full. */
+  /** Records that the server does not implement a method. Returns false if too many methods are recorded already. */
   add(method: Method): boolean {
     const untilMs = (this.#untilMs ??= new Map());
     const name = methodPath(method);
@@ -42,7 +42,7 @@ export class MissingMethods {
     return untilMs !== undefined && this.#clock.now() < untilMs;
   }
 
-  /** Forgets all methods, since a reconnect may reach another process. */
+  /** Forgets which methods were unimplemented, since a reconnect may reach another server process. */
   clear(): void {
     this.#untilMs = undefined;
   }

@@ -20,9 +20,9 @@ export class Reconnects {
   #failures = 0;
   /** When the endpoint last went from no connection to a ready connection. */
   #readyAtMs = Number.NEGATIVE_INFINITY;
-  /** How many calls the server had answered at that time. */
+  /** How many calls the server had answered when the endpoint last went from no connection to a ready connection. */
   #answersBefore = 0;
-  /** When the connection to a server was lost that had answered calls or had been up for a while. */
+  /** When the client last lost a working server: one that had answered calls or stayed connected for a while. */
   #lostAtMs = Number.NEGATIVE_INFINITY;
   /** How many consecutive times all connections were lost right after becoming ready. */
   #shortLived = 0;
@@ -88,7 +88,7 @@ export class Reconnects {
     return this.#shortLived >= 2;
   }
 
-  /** Starts the backoff that {@link lost} asked for. */
+  /** Starts a reconnect backoff after repeated short-lived connections. Call it when {@link lost} returns true. */
   pauseAfterLoss(): void {
     this.#pause(this.#shortLived - 1);
   }

@@ -12,7 +12,7 @@ export interface RouteEndpoint extends Endpoint {
   readonly channel: EndpointChannel;
 }
 
-/** An endpoint before it has a channel. */
+/** An endpoint as name resolution returns it, before the client has attached a channel (its connections). */
 export interface ResolvedEndpoint {
   readonly id: string;
   readonly address: string;
@@ -32,7 +32,7 @@ export interface RouteOptions {
   readonly breaker?: Breaker | undefined;
   readonly clock: Clock;
   readonly waiting: WaitLimit;
-  /** Where the endpoints come from, if not from a list of addresses. */
+  /** The service registry that supplies the endpoints. Undefined if the target is a list of addresses. */
   readonly registry?: Registry | undefined;
   readonly openChannel: (endpoint: ResolvedEndpoint) => EndpointChannel;
   readonly closeChannel: (channel: EndpointChannel) => void;
@@ -43,7 +43,7 @@ export type RoutePick = EndpointPick<RouteEndpoint>;
 
 /** How often unreachable endpoints are retried while calls wait, in milliseconds. */
 const checkEveryMs = 200;
-/** Most unreachable endpoints that are retried at once. */
+/** Most unreachable endpoints whose reconnect backoff is cut short at one time, while calls wait for an endpoint. */
 const maxHurried = 10;
 
 /** The endpoints of a service, the balancer that picks among them, and the calls that wait for one. */
@@ -62,16 +62,16 @@ export class Route implements WaitQueue {
   readonly #breaker: Breaker | undefined;
   #endpoints: readonly RouteEndpoint[] = [];
   #resolved = false;
-  /** Added to the error of calls while there are no endpoints. */
+  /** Suffix of the "No endpoints" error message that explains why there are none. Empty if no reason is known. */
   #whyNone = "";
   /** The last error of the registry or the balancer, quoted in the errors of calls that time out waiting. */
   #lastThrown: unknown;
-  /** When the last previously connected endpoint was removed. */
+  /** When the endpoint list last became empty after a server had been connected. That server may be restarting. */
   #emptiedAtMs = Number.NEGATIVE_INFINITY;
   #cancelCheck: (() => void) | undefined;
   #checkCount = 0;
   #failingCount = 0;
-  /** Whether any endpoint may have a missing method. Can stay true for a while after the last entry expires. */
+  /** Whether any endpoint recently rejected a method as unimplemented. May stay true a while after that expires. */
   #hasMissingMethods = false;
 
   constructor(options: RouteOptions) {
@@ -92,7 +92,7 @@ export class Route implements WaitQueue {
     return this.#pool?.stats?.().flatMap(({ id, isEjected }) => (isEjected ? [id] : [])) ?? [];
   }
 
-  /** Whether the endpoints are known. There may be none. */
+  /** Whether name resolution has returned a list of endpoints, which may be empty. */
   get resolved(): boolean {
     return this.#resolved;
   }
@@ -146,7 +146,7 @@ export class Route implements WaitQueue {
     this.#lastThrown = error;
   }
 
-  /** Recounts the endpoints after a channel's `failing` or `hasMissingMethods` changed. */
+  /** Recounts the endpoints that are failing or lack methods, and resumes waiting calls if any endpoint is usable. */
   recount(): void {
     this.#failingCount = 0;
     this.#hasMissingMethods = this.#endpoints.some(hasMissingMethods);
@@ -197,7 +197,7 @@ export class Route implements WaitQueue {
     );
   }
 
-  /** The endpoint of this id, if the balancer still has it. */
+  /** Picks the endpoint with this id. Returns undefined if the balancer no longer offers it. */
   pickSame(id: string): RoutePick | undefined {
     return this.#pick(undefined, (endpoint) => endpoint.id !== id);
   }

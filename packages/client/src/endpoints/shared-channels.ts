@@ -9,7 +9,7 @@ interface SharedChannel {
   uses: number;
 }
 
-/** The channels of a client: one for each address, however many routes lead there. */
+/** A client's reference-counted channels: one per server address, shared by all services at that address. */
 export class SharedChannels {
   readonly #create: (endpoint: ResolvedEndpoint) => EndpointChannel;
   readonly #channels = new Map<string, SharedChannel>();

@@ -1,6 +1,6 @@
 import type { AsyncScope, ClientConnection, Clock } from "@pipit/core";
 
-/** Interval between checks of the connections with open calls, in milliseconds. */
+/** Interval between stall checks of the connections that have open calls, in milliseconds. */
 const checkEveryMs = 500;
 /** Delay before checking a connection that replaces a stalled one, in milliseconds: enough for the server's preface. */
 const recheckMs = 100;
@@ -8,16 +8,16 @@ const recheckMs = 100;
 const checksUntilPing = 2;
 /** Consecutive checks without incoming data before a pinged connection counts as stalled: 2 to 2.5 s. */
 const checksUntilStalled = 5;
-/** Consecutive quiet checks before a connection without ping support is suspect. Its handlers may just be slow. */
+/** Checks without data before a connection that cannot ping is presumed stalled. High, as handlers may be slow. */
 const checksUntilSuspect = 10;
-/** Checks without a new call before the detector stops and leaves the connection to keepalive. */
+/** Number of stall checks without a new call after which stall detection stops, and only keepalive remains. */
 const checksPerCall = 24;
 
 /** Stall detection state of one connection. */
 export interface StallState {
   /** Activity marker: changes whenever data arrives from the server. */
   activity: number;
-  /** Checks with open calls since the last activity. */
+  /** Number of stall checks since data last arrived at which the connection had open calls. */
   quietChecks: number;
   /** Whether the server was pinged since the last activity. */
   isPinged: boolean;
@@ -29,7 +29,7 @@ export interface StallState {
   isSuspect: boolean;
 }
 
-/** The state of a connection at one check. */
+/** What one periodic stall check observes about a connection. */
 export interface ConnectionSample {
   readonly activity: number;
   readonly isBusy: boolean;
@@ -37,7 +37,7 @@ export interface ConnectionSample {
   readonly ping: () => boolean;
 }
 
-/** Applies one check to a connection's state. Counts checks rather than time, so a local stall counts only once. */
+/** Updates a connection's stall state after a check. Counts checks, not time, so a client-side pause counts once. */
 export function applyCheck(known: StallState, { activity, isBusy, ping }: ConnectionSample): void {
   if (activity !== known.activity) {
     Object.assign(known, { activity, quietChecks: 0, isPinged: false, hasResponded: true, isSuspect: false });
@@ -70,11 +70,11 @@ export interface MonitoredEndpoint {
    * @returns whether there are calls that should be hedged
    */
   onStall(connection: ClientConnection, waitedMs: number | undefined): boolean;
-  /** @internal Called when a suspect connection receives data again. */
+  /** @internal Called when a connection that was suspected of having stalled receives data again. */
   onRecovered(connection: ClientConnection): void;
 }
 
-/** Shared by all stopped detectors, since most endpoints are idle. */
+/** An empty map of connection states, shared by all stopped stall detectors since most endpoints are idle. */
 const noConnections: Map<ClientConnection, StallState> = new Map();
 
 /**
@@ -93,7 +93,7 @@ export class StallDetector {
   #known = noConnections;
   #callCount = 0;
   #checksSinceCall = 0;
-  /** Multiplier of the threshold. Doubles when a server without ping support turns out to be merely slow. */
+  /** Multiplier of the stall timeout for connections that cannot ping. Doubles when a server proves merely slow. */
   #thresholdFactor = 1;
   #cancelCheck = (): void => {};
 
@@ -103,7 +103,7 @@ export class StallDetector {
     this.#home = home;
   }
 
-  /** Starts monitoring after a call was sent. */
+  /** Starts the periodic stall checks of the endpoint's connections. Called after a call was sent. */
   start(): void {
     this.isRunning = true;
     this.#known = new Map();

@@ -3,7 +3,7 @@ import type { Registry } from "@pipit/core";
 /** The servers that a client calls: an address, a list of addresses, or a registry that resolves service names. */
 export type Target = string | readonly string[] | { readonly registry: Registry };
 
-/** A target whose form has been checked. */
+/** A client's validated `target` option: a list of addresses, or a service registry. */
 export type ParsedTarget =
   | {
       readonly type: "addresses";
@@ -13,10 +13,10 @@ export type ParsedTarget =
     }
   | { readonly type: "registry"; readonly registry: Registry; readonly text: string };
 
-/** `host:port`, `[v6]:port` or `unix:/path`. */
+/** Matches a server address: `host:port`, `[v6]:port` or `unix:/path`. */
 const addressPattern = /^(?:unix:.+|\[[0-9a-fA-F:.%]+\]:\d{1,5}|[^\s:[\]/]+:\d{1,5})$/;
 
-/** @throws TypeError for a malformed target */
+/** Validates and normalizes a client's `target` option. @throws TypeError for a malformed target */
 export function parseTarget(target: Target): ParsedTarget {
   if (typeof target === "string") return { type: "addresses", addresses: [checked(target)], text: target };
   if (Array.isArray(target)) {

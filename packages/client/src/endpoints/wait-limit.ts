@@ -33,7 +33,7 @@ export class WaitLimit {
     if (this.#cancel === undefined) this.#stayAlive();
   }
 
-  /** Stops counting a call. */
+  /** Counts a call that stops waiting. Once no call waits, the process is no longer kept alive. */
   delete(): void {
     this.#size--;
     if (this.#size > 0) return;
@@ -41,7 +41,7 @@ export class WaitLimit {
     this.#cancel = undefined;
   }
 
-  /** The error for a call that exceeds the limit. */
+  /** Returns the `resource_exhausted` error for a call that would exceed `connection.maxWaitingCalls`. */
   refusal(): RpcError {
     return new RpcError(
       "resource_exhausted",

@@ -1,8 +1,8 @@
 import type { Method } from "@pipit/core";
 
-/** How many of the latest latencies the percentile is computed from. */
+/** Number of recent call latencies from which the hedging delay, a percentile, is computed. */
 const sampleCount = 256;
-/** Calls between two computations of the percentile, which sorts. */
+/** Number of calls between two computations of the latency percentile, each of which sorts the samples. */
 const refreshEvery = 32;
 
 const trackersOfCores = new WeakMap<object, Map<string, LatencyTracker>>();
@@ -25,7 +25,7 @@ export function latencyOf(core: object, { service, name }: Method, percentile: n
   return tracker;
 }
 
-/** A percentile of a method's latest latencies. */
+/** Tracks a percentile of a method's recent latencies, which is used as the hedging delay. */
 export class LatencyTracker {
   readonly #percentile: number;
   readonly #samples: number[] = [];
@@ -33,7 +33,7 @@ export class LatencyTracker {
   #since = 0;
   #valueMs: number | undefined;
 
-  /** @throws RangeError unless 0 < percentile < 1 */
+  /** Creates a tracker of the given latency percentile. @throws RangeError unless 0 < percentile < 1 */
   constructor(percentile: number) {
     if (!(percentile > 0 && percentile < 1)) {
       throw new RangeError(`Option hedge.percentile: expected between 0 and 1, got ${percentile}`);

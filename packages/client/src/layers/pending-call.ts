@@ -29,7 +29,7 @@ export class PendingCall {
   #isMade = false;
   #refusal: RpcError | undefined = undefined;
   #held: Waiter | undefined = undefined;
-  /** The calling handler's context. Set only if the interceptors delayed the call. */
+  /** Context of the server handler that made this call, if any. Set only if the interceptors delayed the call. */
   #parent: CallContext | undefined = undefined;
 
   constructor(core: CallHost, plan: CallPlan, options: CallOptions | undefined) {
@@ -56,7 +56,7 @@ export class PendingCall {
     return given === undefined ? undefined : given - elapsedMs;
   }
 
-  /** Whether `next()` runs in the context of another handler than the caller's. Then use {@link makeForCaller}. */
+  /** Whether `next()` runs in a server handler other than the caller's. If so, call it via {@link makeForCaller}. */
   get isInOtherContext(): boolean {
     return this.#held !== undefined && runsForOther(this.#parent);
   }
@@ -74,7 +74,7 @@ export class PendingCall {
     reportUnsent(this.#core, this.#plan.method, this.#refusal ?? this.#unsent(RpcError.from(thrown)));
   }
 
-  /** The error of a call that ends now. */
+  /** Adds the call's method, target and elapsed time to `cause`, for a call that ends before it was sent. */
   #unsent(cause: RpcError): RpcError {
     const { method, route } = this.#plan;
     return unsentError(cause, new CallLog().record(method, route.text, this.#elapsedMs()));
@@ -84,7 +84,7 @@ export class PendingCall {
     return this.#core.turn.now() - this.#started.nowMs - this.#started.lateMs;
   }
 
-  /** Settles like the interceptors, or rejects if the call ends before they call `next()`. */
+  /** Returns the interceptors' result, but rejects if the call times out or is cancelled before they call `next()`. */
   guard(running: Promise<InterceptorReply>): Promise<InterceptorReply> {
     // Most interceptors call `next()` synchronously.
     return this.#isMade ? running : this.#hold(running);

@@ -1,6 +1,6 @@
 /**
- * `{ ...object, ...changes }` at a tenth of the cost: V8 takes a microsecond to add a property to an object that a
- * spread has made.
+ * Returns a copy of `object` with `changes` applied, at a tenth of the cost of `{ ...object, ...changes }`: V8 takes a
+ * microsecond to add a property to an object that a spread has made.
  */
 export function changed<T extends object, C extends object>(object: T, changes: C): T & C {
   return Object.assign({}, object, changes);

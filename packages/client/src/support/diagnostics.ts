@@ -1,31 +1,31 @@
 import type { CallRecord, Method, RpcError } from "@pipit/core";
 import { type DiagnosticsChannel, diagnosticsChannel } from "@pipit/core/internal";
 
-/** Published on `pipit:client:connect`. */
+/** Event on the diagnostics channel `pipit:client:connect`: a connection became ready, failed or closed. */
 export interface ConnectEvent {
   readonly address: string;
   readonly event: "ready" | "failed" | "closed";
   readonly error: RpcError | undefined;
 }
 
-/** Published on `pipit:client:call:start`. */
+/** Event on the diagnostics channel `pipit:client:call:start`: a client call has started. */
 export interface ClientCallStart {
-  /** The same object in the start and end events of a call. Use it as a key for your own state. */
+  /** An object that identifies the call: the same in its start and end events. Use it as a key for your own state. */
   readonly call: object;
   readonly method: Method;
   readonly target: string;
 }
 
-/** Published on `pipit:client:call:end`. */
+/** Event on the diagnostics channel `pipit:client:call:end`: a client call has ended. */
 export interface ClientCallFinish extends ClientCallStart {
   readonly record: CallRecord;
-  /** Absent if the call succeeded. */
+  /** The error that the call failed with. Undefined if the call succeeded. */
   readonly error: RpcError | undefined;
 }
 
-/** Connection events. Publish only if `hasSubscribers`. */
+/** The diagnostics channel for client connection events. Publish only if `hasSubscribers`. */
 export const connectEvents: DiagnosticsChannel = diagnosticsChannel("pipit:client:connect");
-/** Call start events. Publish only if `hasSubscribers`. */
+/** The diagnostics channel for the start of client calls. Publish only if `hasSubscribers`. */
 export const callStart: DiagnosticsChannel = diagnosticsChannel("pipit:client:call:start");
-/** Call end events. Publish only if `hasSubscribers`. */
+/** The diagnostics channel for the end of client calls. Publish only if `hasSubscribers`. */
 export const callEnd: DiagnosticsChannel = diagnosticsChannel("pipit:client:call:end");

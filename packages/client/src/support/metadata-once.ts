@@ -1,7 +1,7 @@
 import type { CallOptions } from "@pipit/core";
 import { callListener } from "@pipit/core/internal";
 
-/** Options for several inner calls that form one user call: only the first response headers reach `onMetadata`. */
+/** Wraps `options.onMetadata` to run only once, for a user call that is sent several times, as with hedging. */
 export function withMetadataOnce(options: CallOptions | undefined): CallOptions | undefined {
   const onMetadata = options?.onMetadata;
   if (onMetadata === undefined) return options;

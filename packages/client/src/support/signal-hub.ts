@@ -44,5 +44,5 @@ export class SignalHub {
   }
 }
 
-/** The process-wide hub, since one signal may be used with several clients. */
+/** The process-wide dispatcher of abort events to calls. Global, since one signal may be used with several clients. */
 export const signals: SignalHub = new SignalHub();

@@ -15,7 +15,7 @@ export interface SharedTime {
 
 const known = new WeakMap<Clock, SharedTime>();
 
-/** Gets or creates the shared state for this clock. */
+/** Gets or creates the time cache, event loop stall meter and timer wheel that all clients of `clock` share. */
 export function sharedTime(clock: Clock): SharedTime {
   let time = known.get(clock);
   if (time === undefined) {

@@ -1,8 +1,8 @@
 import type { Clock } from "@pipit/core";
 
-/** Interval of the timer whose lateness is measured, in milliseconds. */
+/** Interval of the timer that detects event loop stalls by firing late, in milliseconds. */
 const checkEveryMs = 10;
-/** Lateness that does not count, in milliseconds: a normal turn of the event loop, and the timer's rounding. */
+/** Timer delay that is not counted as an event loop stall, in milliseconds. Covers normal work and timer rounding. */
 const ordinaryMs = 5;
 
 /**
@@ -15,24 +15,24 @@ const ordinaryMs = 5;
  */
 export class StallMeter {
   readonly #clock: Clock;
-  /** How many attempts are being timed. */
+  /** Number of call attempts whose latency is being measured. The stall timer runs only while there are any. */
   #open = 0;
   #totalMs = 0;
-  /** When the timer is to fire; Infinity while none is set. */
+  /** When the timer that detects event loop stalls is due to fire; Infinity while no timer is set. */
   #dueMs = Number.POSITIVE_INFINITY;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Starts timing an attempt. Returns the total stall time so far, in whole milliseconds. */
+  /** Starts measuring event loop stalls for an attempt. Returns the total stall time so far, in whole milliseconds. */
   begin(nowMs: number): number {
     this.#open++;
     if (this.#dueMs === Number.POSITIVE_INFINITY) this.#setTimer(nowMs);
     return this.#sumMs(nowMs);
   }
 
-  /** Stops timing an attempt. Returns the total stall time; subtract the result of {@link begin}. */
+  /** Stops measuring event loop stalls for an attempt. Returns their total; subtract the result of {@link begin}. */
   end(nowMs: number): number {
     this.#open--;
     return this.#sumMs(nowMs);
@@ -55,7 +55,7 @@ export class StallMeter {
   };
 }
 
-/** Rounded down, since V8 stores small whole numbers without allocating. */
+/** Returns how overdue a timer is, or 0 for a normal delay. Rounded down, as V8 does not allocate small integers. */
 function latenessMs(nowMs: number, dueMs: number): number {
   const lateMs = nowMs - dueMs;
   return lateMs > ordinaryMs ? Math.floor(lateMs) : 0;

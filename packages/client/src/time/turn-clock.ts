@@ -1,6 +1,6 @@
 import type { Clock } from "@pipit/core";
 
-/** Turns of the event loop shorter than this, in milliseconds, have a `lateMs` of 0. */
+/** Shortest event loop iteration, in milliseconds, after which deadlines are corrected for the stale cached time. */
 const longTurnMs = 20;
 
 /**
@@ -8,11 +8,11 @@ const longTurnMs = 20;
  * of heap for each time of each call.
  */
 export interface Turn {
-  /** The first clock reading in this turn. */
+  /** The cached time: the first clock reading in this event loop iteration, in milliseconds. */
   readonly nowMs: number;
   /**
-   * Length of the turn after `nowMs`, in milliseconds: the most by which `nowMs` is too early for a call. 0 for a short
-   * turn, and until the turn ends.
+   * How long this event loop iteration ran after `nowMs`, in milliseconds, which is the most that the cached time was
+   * stale. 0 for a short iteration, and until the iteration ends.
    */
   readonly lateMs: number;
 }
@@ -29,7 +29,7 @@ export class TurnClock {
     this.#clock = clock;
   }
 
-  /** The time of this turn, in milliseconds. */
+  /** Returns the time in milliseconds, cached for the current event loop iteration. */
   now(): number {
     return this.current().nowMs;
   }

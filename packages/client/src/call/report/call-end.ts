@@ -25,18 +25,18 @@ export function reportEnd(call: Call, error: RpcError | undefined): void {
   });
 }
 
-/** Calls the `onEnd` of the enclosing layer and of the caller, where present. */
+/** Reports a call's end to the wrapper around it (interceptors or a fallback) and to the caller's `onEnd`, if any. */
 export function callOnEnd(options: CallOptions | undefined, end: CallEnd): void {
   internalOf(options)?.layer?.onEnd(end);
   if (options?.onEnd !== undefined) callListener(() => options.onEnd?.(end));
 }
 
-/** Reports the end of a call to the enclosing layer, if there is one. */
+/** Reports a call's end to the wrapper around it, such as the interceptors or a fallback, if there is one. */
 export function reportToLayer(call: Call, error: RpcError | undefined): void {
   internalOf(call.options)?.layer?.onEnd(new InnerEnd(call, error));
 }
 
-/** The `CallEnd` that enclosing layers get. The record is built lazily, since most successful calls need none. */
+/** The outcome of a call, for interceptors and fallbacks. Builds the call record lazily, since it is rarely needed. */
 class InnerEnd implements CallEnd {
   readonly error?: RpcError;
   readonly #call: Call;

@@ -4,7 +4,7 @@ import type { Call, HedgeState } from "../state/call.ts";
 
 /* A hedged call is two sibling `ClientCall` objects. They share one log, and the first response ends both. */
 
-/** Charges a hedge to the call tree's budget and the service's budget. Returns false if either is exhausted. */
+/** Charges a hedged attempt to the call's and the service's retry budgets. Returns false if either is exhausted. */
 export function takeHedge(call: Call): boolean {
   return pay(call, call.plan.budget.withdrawFor(call.retries));
 }
@@ -48,7 +48,7 @@ export function linkHedge(second: Call, first: Call, endpointId: string): void {
   first.useHedge().sibling = second;
 }
 
-/** Whether this object's end is the end of the whole call, rather than of one of two hedged attempts. */
+/** Whether the end of this attempt ends the whole call: it has no hedged sibling, or did not lose and ended last. */
 export function isLastEnd({ lost, sibling }: HedgeState): boolean {
   return sibling === undefined || (!lost && sibling.over);
 }

@@ -15,7 +15,7 @@ export function inherit(call: Call, parent: CallContext): void {
   call.deadlineMs = Math.min(call.deadlineMs, parent.deadlineMs);
 }
 
-/** Takes half of the parent's retry budget when the call starts. */
+/** Moves half of the parent call's remaining retry budget to a nested call that starts. */
 export function borrow(call: Call, parent: CallContext): void {
   call.retries = borrowRetries(parent.retries.left);
   parent.retries.left -= call.retries;
@@ -40,7 +40,7 @@ export function detach(call: CallDependent & SignalListener, parent: CallContext
   else parent.removeDependent(call);
 }
 
-/** The error of a call whose parent has ended for `reason`. */
+/** Returns the error for a nested call whose parent call was cancelled or timed out with `reason`. */
 export function parentEnded(reason: unknown): RpcError {
   const code = isRpcError(reason) && reason.code === "deadline_exceeded" ? reason.code : "cancelled";
   return new RpcError(code, "The parent call was cancelled or timed out", { cause: reason });

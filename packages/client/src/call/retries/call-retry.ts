@@ -15,7 +15,7 @@ import {
 } from "./retry-policy.ts";
 import { startStreamTimeout } from "../waiting/stream-timeout.ts";
 
-/** How often a `once` call checks whether the server has sent its identity, in milliseconds. */
+/** Poll interval for the server's process identity, in milliseconds. A `once` call retries only on the same process. */
 const identityPollMs = 5;
 
 /**
@@ -29,7 +29,7 @@ export class CallRetry {
   #retryCount = 0;
   /** Whether the connection stalled and is treated as lost, although it stays open for other calls. */
   #isLost = false;
-  /** Whether the call has used its one free retry after a lost connection. */
+  /** Whether the call has used the one retry after a lost connection that is not charged to the retry budgets. */
   #wasFree = false;
   #cancelBackoff: (() => void) | undefined;
 
@@ -128,7 +128,7 @@ export class CallRetry {
     call.sendTo(call.plan.route.pickSame(id), error);
   }
 
-  /** Retries after a backoff. Charges the call tree's budget and the service's budget, unless {@link #isFree}. */
+  /** Retries the call after a backoff. Charges the call's and the service's retry budgets, unless {@link #isFree}. */
   #sendLater(failure: CallFailure, verdict: RetryVerdict, id: string, instance: ServerIdentity | undefined): void {
     const call = this.#call;
     const { core, plan } = call;
@@ -162,8 +162,8 @@ export class CallRetry {
   }
 
   /**
-   * A dying server fails all its open calls at once. That is not a retry storm, so the budgets are not charged. Only
-   * the first retry is free, so that a request that crashes every server soon exhausts the budget.
+   * Whether this retry is exempt from the retry budgets: true for the first retry after a lost connection. A dying
+   * server fails all its calls at once, which is no retry storm; a request that crashes every server is still limited.
    */
   #isFree(): boolean {
     return !this.#wasFree && (this.#isLost || this.#call.latest?.connection?.state === "closed");

@@ -1,23 +1,23 @@
 import { type CallFailure, type Idempotency, isTemporary, type ServerIdentity } from "@pipit/core";
 import type { StreamState } from "../state/call.ts";
 
-/** The facts that decide whether a call is pinned to the instance that received it. */
+/** The facts that decide whether a call may be retried only on the server process that first received it. */
 export interface PinningFacts {
   readonly idempotency: Idempotency;
-  /** The handler may have run for an earlier attempt. */
+  /** Whether the server's handler may have run for an earlier attempt of the call. */
   readonly mayHaveRun: boolean;
-  /** All instances share one reply store. */
+  /** Whether all server instances share one store of replies, so that any instance can deduplicate a retry. */
   readonly sharedStore: boolean;
 }
 
 /** Input of {@link judgeRetry} about a failed attempt. */
 export interface RetrySituation extends PinningFacts {
   readonly failure: CallFailure;
-  /** See {@link isReplayable}. */
+  /** Whether the call can be resent: no reply was delivered, and nothing was read from its request stream. */
   readonly replayable: boolean;
   /** Whether there is an endpoint that this call has not been sent to. */
   readonly untried: boolean;
-  /** The attempt failed because there was no connection. The channel reconnects with its own backoff. */
+  /** Whether the attempt failed for lack of a connection. The channel then reconnects with its own backoff. */
   readonly unreachable: boolean;
   /** The process that received the attempt; undefined if it has not sent its identity. */
   readonly instance: ServerIdentity | undefined;
@@ -35,8 +35,8 @@ export interface RetrySituation extends PinningFacts {
 export type RetryVerdict = "elsewhere" | "again" | "same instance" | "no";
 
 /**
- * Call guarantee 4 (`docs/architecture.md`): a call is resent only if its method is `safe`, `idempotent` or `once`, or
- * the attempt was provably not handled. `call-retry.ts` checks the deadline and the budgets afterwards.
+ * Decides whether and where to retry a failed attempt. Only `safe`, `idempotent` or `once` methods, or provably
+ * unhandled attempts, are resent (guarantee 4, `docs/architecture.md`). `CallRetry` checks deadline and budgets.
  */
 export function judgeRetry(situation: RetrySituation): RetryVerdict {
   const { failure, idempotency, replayable, untried } = situation;
@@ -78,7 +78,7 @@ export function mayLackMethod({ error, handled, refused }: CallFailure): boolean
   return error.code === "unimplemented" && error.error === undefined && (refused || handled === "maybe");
 }
 
-/** Call guarantee 5: whether this is a `once` call that may have run on an instance with its own reply store. */
+/** Whether retries must go to the same server: a `once` call may have run, and only that server knows (guarantee 5). */
 export function isPinnedToInstance({ idempotency, mayHaveRun, sharedStore }: PinningFacts): boolean {
   return idempotency === "once" && !sharedStore && mayHaveRun;
 }
@@ -93,7 +93,7 @@ export function isRepeatable(idempotency: Idempotency): boolean {
   return idempotency === "safe" || idempotency === "idempotent";
 }
 
-/** Retry budget of a call tree: a call and all calls nested in it. */
+/** Total retries allowed for a top-level call and all the nested calls that servers make to handle it. */
 export const treeRetries = 3;
 
 /** Retries delegated to the server for nested calls: half, rounded down, so that one remains for a lost connection. */
@@ -101,7 +101,7 @@ export function lendRetries(left: number): number {
   return Math.floor(left / 2);
 }
 
-/** Most retries that a request can carry on the wire. A user-made context may hold Infinity. */
+/** Most retries that a nested call takes from its parent: the wire format's limit. A parent may hold Infinity. */
 const maxBorrowed = 255;
 
 /** Retries that a nested call takes from its parent: half of what is left, rounded up. */

@@ -27,7 +27,7 @@ export interface Cancellable {
 export interface CallHost {
   /** Name of the protocol, such as `grpc`. */
   readonly protocol: string;
-  /** The full name of a method, if that protocol spells it differently from the contract. */
+  /** Returns a method's full name in the client's protocol, if that differs from its name in the contract. */
   wireName(method: Method): string | undefined;
   /** Whether the protocol can carry this metadata entry. */
   canSendMetadata(name: string, value: string): boolean;
@@ -42,7 +42,7 @@ export interface CallHost {
   readonly counts: ClientCounts;
   readonly sleepers: LazySet<Cancellable>;
   readonly asking: LazySet<Cancellable>;
-  /** Streams without a deadline, which are not in the wheel. */
+  /** Open streaming calls without a deadline. Tracked here because the deadline timer wheel does not hold them. */
   readonly endless: LazySet<Cancellable>;
   readonly closed: boolean;
   inFlight: number;

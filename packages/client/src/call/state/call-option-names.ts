@@ -16,7 +16,7 @@ export const callOptionNames: OptionNames<CallOptions> = {
   onEnd: 1,
 };
 
-/** @throws TypeError for an unknown option */
+/** Checks the option names of a call. @throws TypeError for an unknown option */
 export function checkCallOptions(where: string, options: CallOptions): void {
   checkOptions(where, options, callOptionNames);
 }

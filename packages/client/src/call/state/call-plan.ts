@@ -10,7 +10,7 @@ export interface CallPlan {
   readonly core: CallHost;
   readonly method: Method;
   readonly route: Route;
-  /** Shared by all calls of the service, unless the method has its own. */
+  /** The retry budget. Shared by all calls of the service, unless the method has its own. */
   readonly budget: RetryBudget;
   /** Timeout of calls without their own `timeoutMs`. */
   readonly timeoutMs: number;
@@ -35,8 +35,8 @@ export interface CallPlan {
 }
 
 /**
- * Whether the plan's timeout is the deadline of the whole call. A default timeout does not end a stream: it limits only
- * the phases in which the caller waits for the server (see `stream-timeout.ts`).
+ * Whether the method's timeout is a deadline for the whole call. A default timeout does not end a stream: it limits
+ * only the phases in which the caller waits for the server (see `stream-timeout.ts`).
  */
 export function isBounded(plan: CallPlan): boolean {
   return plan.timeoutGiven || !streams(plan);
@@ -50,7 +50,7 @@ export function streams({ streamsInput, streamsOutput }: CallPlan): boolean {
 /** Timeout of a call if no option sets one, in milliseconds. */
 const defaultTimeoutMs = 10_000;
 
-/** Creates a method's plan. Timeout precedence: service options, contract, client defaults, 10 s. */
+/** Computes the settings for a method's calls. Timeout precedence: service options, contract, client defaults, 10 s. */
 export function planCalls(
   method: Method,
   { core, route, budget }: Pick<CallPlan, "core" | "route" | "budget">,
@@ -90,7 +90,7 @@ export function mergeOptions(under: CallOptions | undefined, over: CallOptions |
   return merged;
 }
 
-/** @throws RangeError unless `timeoutMs` is a number */
+/** Validates a call's timeout and returns it. @throws RangeError unless `timeoutMs` is a number */
 export function checkedTimeout(timeoutMs: number): number {
   if (typeof timeoutMs !== "number" || Number.isNaN(timeoutMs)) {
     throw new RangeError(`Option timeoutMs: expected a number of milliseconds, got ${describeValue(timeoutMs)}`);

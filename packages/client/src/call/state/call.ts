@@ -58,7 +58,7 @@ export interface Call extends OutgoingCall, WheelEntry, CallDependent, SignalLis
   finish(error: RpcError | undefined): void;
 }
 
-/** Decides about further attempts after a failure. */
+/** The retry handler of one call: decides about further attempts after a failure or a stalled connection. */
 export interface OpenRetry {
   after(failure: CallFailure): void;
   afterStall(failure: CallFailure): void;
@@ -68,7 +68,7 @@ export interface OpenRetry {
 /** The view of a call that observers get. */
 export interface Watch {
   readonly traceparent: string | undefined;
-  /** @param call for a hedged call, the attempt that ended last */
+  /** Notifies the observer that the call has ended. @param call for a hedged call, the attempt that ended last */
   end(call: Call, error: RpcError | undefined): void;
 }
 
@@ -92,7 +92,7 @@ export class RareState {
   requestBytes: Uint8Array | undefined = undefined;
   /** The metadata to send: the caller's, and the credentials of this attempt. */
   metadata: Metadata | undefined = undefined;
-  /** The caller's metadata alone. */
+  /** The call's request metadata without credentials, which are added anew for each attempt. */
   ownMetadata: Metadata | undefined = undefined;
   idempotencyKey: string | undefined = undefined;
   /** The `criticality` option. If undefined, the parent call's applies. */
@@ -102,13 +102,13 @@ export class RareState {
   replyTrailers: Metadata | undefined = undefined;
   log: CallLog | undefined = undefined;
 
-  /** Set while the call waits for an endpoint, a connection or its credentials. */
+  /** The call's current wait for an endpoint, a connection or credentials. Undefined while it is not waiting. */
   wait: Wait | undefined = undefined;
-  /** Created when an attempt fails. */
+  /** The call's retry handler. Created when the first attempt fails. */
   retry: OpenRetry | undefined = undefined;
   /** How long the call waited for the concurrency limit before it began, in milliseconds. */
   queuedMs = 0;
-  /** Whether the deadline was moved, once, because the call began late in a long turn ({@link Turn.lateMs}). */
+  /** Whether the deadline was already extended to correct for a stale cached start time ({@link Turn.lateMs}). */
   extended = false;
   stream: StreamState | undefined = undefined;
   routing: RoutingState | undefined = undefined;
@@ -133,11 +133,11 @@ export class StreamState {
 export class RoutingState {
   /** Id of the endpoint that the call is pinned to. */
   only: string | undefined = undefined;
-  /** Endpoints to avoid: the endpoint of the hedged sibling. */
+  /** Ids of the endpoints that a hedged attempt should avoid, because the original attempt went there. */
   avoid: ReadonlySet<string> | undefined = undefined;
   /** Why the latest endpoint was picked, for the call record. Undefined for a normal balancer pick. */
   reason: string | undefined = undefined;
-  /** The `reason` to record for a first attempt. */
+  /** Why the first attempt's endpoint was picked, for the call record: `chosen` (pinned by a strategy) or `hedge`. */
   firstReason: string | undefined = undefined;
 }
 

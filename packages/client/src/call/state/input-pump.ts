@@ -14,11 +14,11 @@ export interface InputSink {
   readonly writable: boolean;
   /** Sends an item. If it throws, the pump ends and calls `onUnsendable`. */
   send(item: unknown): void;
-  /** The caller's iterable ended. */
+  /** Called when the caller's stream of requests has ended. */
   onInputEnd(): void;
-  /** The caller's iterable threw. */
+  /** Called when the caller's stream of requests has thrown an error. */
   onInputError(error: unknown): void;
-  /** An item does not encode, or is too large. */
+  /** Called when a request message cannot be encoded, or is too large. */
   onUnsendable(error: unknown): void;
 }
 
@@ -28,12 +28,12 @@ export class InputPump {
   readonly #sink: InputSink;
   #iterator: AsyncIterator<unknown> | Iterator<unknown> | undefined;
   #state: "idle" | "asking" | "over" = "idle";
-  /** An item that arrived asynchronously. {@link pull} sends it, since the sink may have become full meanwhile. */
+  /** A request from an async iterator, buffered until {@link pull} can send it, as flow control may block by then. */
   #held: IteratorResult<unknown> | undefined = undefined;
   /** Whether the iterator's `next()` is running. The iterator's own code may end the call. */
   #isInside = false;
 
-  /** @throws TypeError when `source` cannot be iterated */
+  /** Prepares to send the items of `source` to `sink`. @throws TypeError when `source` cannot be iterated */
   constructor(source: Items<unknown>, sink: InputSink) {
     assertRequests(source);
     this.#source = source;
@@ -148,7 +148,7 @@ export function leave(iterator: () => AsyncIterator<unknown> | Iterator<unknown>
   }
 }
 
-/** @throws TypeError when `source` cannot be iterated */
+/** Asserts that a caller's stream of requests is iterable. @throws TypeError if it is not */
 export function assertRequests(source: unknown): asserts source is Items<unknown> {
   assertIterable(source, "Stream of requests: expected");
 }

@@ -2,16 +2,16 @@ import type { CallEnd, CallOptions, Method } from "@pipit/core";
 import type { CallHost } from "./call-host.ts";
 import { changed } from "../../support/changed.ts";
 
-/** Private key under which layers pass internal options to their inner calls. */
+/** Private key in `CallOptions` under which wrappers such as interceptors and fallbacks pass internal options. */
 export const internal: unique symbol = Symbol("pipit.internal");
 
 /** A layer that encloses a call, such as the interceptors or a fallback. */
 export interface LayerAround {
-  /** Like `CallOptions.onEnd`, but cheap, since the record is built lazily. */
+  /** Receives the outcome of the wrapped call. Cheaper than `CallOptions.onEnd`, since the record is built lazily. */
   onEnd(end: CallEnd): void;
 }
 
-/** The options stored under {@link internal}. */
+/** Call options that only the client's own code sets. Stored in `CallOptions` under the {@link internal} symbol. */
 export interface InternalOptions {
   /** Time that the call waited for the concurrency limit, in milliseconds. */
   readonly queuedMs?: number | undefined;
@@ -20,7 +20,7 @@ export interface InternalOptions {
   /** The request, encoded by {@link requestNow} when the caller made the call. */
   readonly requestBytes?: Uint8Array | undefined;
   readonly layer?: LayerAround | undefined;
-  /** Whether the caller gave no options, so that there are no names to check. */
+  /** Whether the user passed no call options, so that the check for unknown option names can be skipped. */
   readonly bare?: boolean | undefined;
 }
 
@@ -42,13 +42,13 @@ export interface WithInternal extends CallOptions {
   readonly [internal]?: InternalOptions | undefined;
 }
 
-/** The internal options, if there are any. */
+/** Returns the options that the client's own code attached to a call's options, if there are any. */
 export function internalOf(options: CallOptions | undefined): InternalOptions | undefined {
   const internals: WithInternal | undefined = options;
   return internals?.[internal];
 }
 
-/** Whether the caller gave no options. */
+/** Whether `options` holds only internal options, because the user passed none. */
 export function isBare(options: CallOptions): boolean {
   return internalOf(options)?.bare === true;
 }

@@ -2,15 +2,15 @@ import type { Clock, NoRetryReason } from "@pipit/core";
 
 /** Limits retries to a fraction of the calls made. */
 export interface RetryBudgetOptions {
-  /** Retries allowed per call in the window. Default 0.2. */
+  /** Retries allowed per call made within the budget's sliding window. Default 0.2. */
   readonly ratio?: number | undefined;
   /** Retries per second that are allowed regardless of the number of calls. Default 10. */
   readonly perSecond?: number | undefined;
-  /** Length of the window, in milliseconds. Default 10,000. */
+  /** Length of the sliding window over which calls and retries are counted, in milliseconds. Default 10,000. */
   readonly windowMs?: number | undefined;
 }
 
-/** Number of slices in the sliding window. */
+/** Number of time slices into which the retry budget's sliding window is divided. */
 const sliceCount = 10;
 
 /**
@@ -22,11 +22,11 @@ export class RetryBudget {
   readonly #ratio: number;
   readonly #reserve: number;
   readonly #sliceMs: number;
-  /** Counts per slice of the window; undefined until {@link left} is first called. */
+  /** Calls and retries per time slice of the sliding window. Undefined until {@link left} is first called. */
   #slices: { readonly calls: number[]; readonly retries: number[] } | undefined = undefined;
-  /** Calls not yet counted in a slice, so that a call costs one addition and no clock reading. */
+  /** Calls not yet added to the sliding window. Deferred, so that counting a call needs no clock read. */
   #pending = 0;
-  /** Number of the current slice, counted from time 0. */
+  /** Index of the sliding window's current time slice, counted from time 0. */
   #slice: number;
 
   constructor(clock: Clock, options: RetryBudgetOptions = {}) {
@@ -41,7 +41,7 @@ export class RetryBudget {
     this.#slice = Math.floor(clock.now() / this.#sliceMs);
   }
 
-  /** Counts a call. */
+  /** Counts a new call, which adds a fraction of a retry to the budget. */
   deposit(): void {
     this.#pending++;
   }
@@ -55,7 +55,7 @@ export class RetryBudget {
     return true;
   }
 
-  /** Takes one retry for a call whose tree has `treeRetries` left. Returns the reason on failure, or else undefined. */
+  /** Takes one retry. Returns the reason instead if this budget or the call's own (`treeRetries`) is exhausted. */
   withdrawFor(treeRetries: number): NoRetryReason | undefined {
     if (treeRetries < 1) return "tree spent";
     return this.withdraw() ? undefined : "budget spent";
@@ -67,7 +67,7 @@ export class RetryBudget {
     return this.#ratio * sum(calls) + this.#reserve - sum(retries);
   }
 
-  /** Moves the window to the present. */
+  /** Advances the sliding window to the current time, and returns its call and retry counts per time slice. */
   #advance(): { readonly calls: number[]; readonly retries: number[] } {
     const slices = (this.#slices ??= { calls: zeros(), retries: zeros() });
     const { calls, retries } = slices;

@@ -23,10 +23,10 @@ export interface ResolvedRetry {
   readonly maxMs: number;
 }
 
-/** Shared by all methods without options of their own. */
+/** The default retry backoff. One object, shared by all methods without backoff options of their own. */
 const defaultRetry: ResolvedRetry = { baseMs: 25, maxMs: 1000 };
 
-/** @throws RangeError unless 0 < baseMs ≤ maxMs */
+/** Validates the retry backoff options and fills in their defaults. @throws RangeError unless 0 < baseMs ≤ maxMs */
 export function resolveRetry(options: RetryOptions = {}): ResolvedRetry {
   const { baseMs = defaultRetry.baseMs, maxMs = defaultRetry.maxMs } = options;
   if (baseMs === defaultRetry.baseMs && maxMs === defaultRetry.maxMs) return defaultRetry;

@@ -40,7 +40,7 @@ export class CallInput implements InputSink {
   }
 }
 
-/** Stops the accept timeout and starts reading the request stream, once a server has accepted the attempt. */
+/** Starts sending the request stream once a server has accepted the call, and stops the timeout for acceptance. */
 export function beginInput(call: Call): void {
   const stream = call.useStream();
   if (stream.accepted === call.latest) return;

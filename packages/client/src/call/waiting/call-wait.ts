@@ -19,7 +19,7 @@ export class CallWait implements Waiter, Wait {
     this.#sinceMs = call.core.turn.now();
   }
 
-  /** Begins to wait. May end the wait before it returns, if the channel has been closed. */
+  /** Adds the call to the wait queue. The wait may end synchronously, if the endpoint's channel has been closed. */
   start(): void {
     this.#call.useRare().wait = this;
     this.place.wait(this);
@@ -76,7 +76,7 @@ export function waitAt(call: Call, place: WaitQueue, failure?: RpcError): void {
   call.fail(error);
 }
 
-/** Whether an unhandled call waits for a server. By default, it waits only for a server that may be restarting. */
+/** Whether a call that found no server waits until one is ready. By default, only if a server may be restarting. */
 export function waitsForReady({ core, options, plan, rare }: Call): boolean {
   if (core.closed) return false;
   if (options?.waitForReady !== undefined) return options.waitForReady;

@@ -5,12 +5,12 @@ import type { Call } from "../state/call.ts";
  * computation. The turn's length is known once it has ended, and the deadline is then extended by it.
  */
 
-/** How much too early the deadline is, in milliseconds. */
+/** Milliseconds by which the call's deadline may be too early, because it was computed from a stale cached time. */
 export function deadlineErrorMs({ rare, started }: Call): number {
   return rare?.extended === true ? 0 : started.lateMs;
 }
 
-/** Extends a deadline that expired too early. Returns false if the deadline was correct. */
+/** Extends a deadline that expired early because it was based on a stale cached time. Returns false if it was not. */
 export function extendDeadline(call: Call): boolean {
   const ms = deadlineErrorMs(call);
   if (ms === 0) return false;
