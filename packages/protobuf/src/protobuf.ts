@@ -24,7 +24,7 @@ export interface ProtobufCodec<T, I = T> {
    * @throws CodecError with the path of the part that is invalid for the contract or the `.proto`
    */
   encode(value: I, options?: EncodeOptions): ReturnType<Uint8Array["slice"]>;
-  /** @throws CodecError if `bytes` is malformed or lacks a field that the contract requires */
+  /** Decodes a message. @throws CodecError if `bytes` is malformed or lacks a field that the contract requires */
   decode(bytes: Uint8Array, options?: DecodeOptions): T;
   /** Encodes `value` at `writer.pos`. After an error, `writer.pos` is unchanged. */
   encodeTo(writer: Writer, value: I): void;
@@ -58,7 +58,7 @@ export function protobuf<C extends AnyCodec | StandardSchemaV1>(
   return messageCodec(codec, plan) as ProtobufCodec<Infer<C>, InferInput<C>>;
 }
 
-/** Creates the codec for a plan. `source` is what was matched: a codec, a Standard Schema, or `undefined`. */
+/** Creates a Protobuf codec from a matched type. `source` is that type: a codec, a Standard Schema, or `undefined`. */
 export function messageCodec(source: unknown, plan: ValuePlan): ProtobufCodec<unknown> {
   const messages = new MessageCodec(plan);
   return source === undefined ? messages : withValidation(source as MaybeChecked, messages);

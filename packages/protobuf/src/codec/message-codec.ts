@@ -6,7 +6,7 @@ import { createNodes } from "./nodes/create-nodes.ts";
 import { Input } from "./wire/input.ts";
 import { Output } from "./wire/output.ts";
 
-/** Encodes and decodes the messages of a plan. */
+/** Encodes and decodes one Protobuf message type, with generated code or with the interpreter. */
 export class MessageCodec extends CompilingCodec<Input> {
   constructor(plan: ValuePlan, options?: CompilingOptions) {
     const { message } = createNodes()(plan);

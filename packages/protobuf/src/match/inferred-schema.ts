@@ -2,7 +2,7 @@ import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
 import { enumerationOf, lastPart, inferredNames } from "@pipit/idl/internal";
 import type { ProtoEnum, ProtoField, ProtoMessage, ProtoScalar, ProtoType } from "../proto/model/proto.ts";
 
-/** The inferred type of each scalar. 64-bit integers are numbers, except fixed ones, which hold hashes and ids. */
+/** The contract type inferred for each scalar. 64-bit integers are numbers; fixed ones (hashes, ids) are bigints. */
 export const inferredLeaves: Readonly<Record<ProtoScalar, LeafType>> = {
   double: "f64",
   float: "f32",
@@ -21,7 +21,7 @@ export const inferredLeaves: Readonly<Record<ProtoScalar, LeafType>> = {
   bytes: "bytes",
 };
 
-/** The well-known types that map to a built-in contract type. */
+/** The contract type inferred for each well-known type, by full name: `date` for `google.protobuf.Timestamp`. */
 export const inferredTypes: ReadonlyMap<string, Schema> = new Map<string, Schema>(
   Object.entries({
     Timestamp: "date",
@@ -42,7 +42,7 @@ export const inferredTypes: ReadonlyMap<string, Schema> = new Map<string, Schema
   } satisfies Record<string, Schema>).map(([name, schema]) => [`google.protobuf.${name}`, schema]),
 );
 
-/** A field of an inferred struct: a message field, or a oneof with its fields. */
+/** A field of the struct that is inferred from a Protobuf message: a message field, or a oneof with its fields. */
 export interface InferredMember {
   readonly name: string;
   readonly field: ProtoField;

@@ -19,7 +19,7 @@ import type { ProtoEnum, ProtoField, ProtoMessage, ProtoOneof, ProtoScalar, Prot
 import { inferredSchema } from "./inferred-schema.ts";
 import type { ListPlan, MapPlan, MemberPlan, MessagePlan, OneofPlan, ScalarPlan, ValuePlan } from "./plan.ts";
 
-/** The result of {@link matchMessage}. */
+/** The result of {@link matchMessage}: the mapping of a contract type to a Protobuf message, and any mismatches. */
 export type Match = MatchResult<ValuePlan>;
 
 export const language: Language = { name: "Protobuf", extension: ".proto", method: "method" };
@@ -35,7 +35,7 @@ export function matchMessage(source: unknown, message: ProtoMessage, path: strin
   return mismatches.result(planMessage(source, message, path, mismatches));
 }
 
-/** Like {@link matchMessage}, but adds to the mismatches of a whole service. */
+/** Maps a contract type to a Protobuf message, and adds incompatibilities to `mismatches`, which a service shares. */
 export function planMessage(source: unknown, message: ProtoMessage, path: string, mismatches: Mismatches): ValuePlan {
   const matcher = new ProtoMatcher(source, mismatches, () => inferredSchema(message));
   return matcher.message(matcher.schema, message, path);
@@ -82,7 +82,7 @@ class ProtoMatcher extends TypeMatcher<ProtoMessage, ValuePlan> {
     });
   }
 
-  /** A message with a single field or oneof can represent that value: wrappers, nested lists, standalone unions. */
+  /** Matches a non-struct type against the only field or oneof of a message: wrappers, nested lists, bare unions. */
   #onlyMember(schema: Schema, message: ProtoMessage, path: string): MemberPlan[] | undefined {
     const [member, ...more] = membersOf(message);
     if (member === undefined || more.length > 0 || wrapsItself<ProtoType>(message, onlyFieldType)) return undefined;
@@ -105,7 +105,7 @@ class ProtoMatcher extends TypeMatcher<ProtoMessage, ValuePlan> {
     return { ...base, kind: "field", number, value, presence, delimited, makeDefault };
   }
 
-  /** Matches the type of a field's values, or of its keys if `type` is the map's key type. */
+  /** Matches a contract type against the type of a field's values, or of its keys if `type` is the map's key type. */
   #value(schema: Schema, field: ProtoField, path: string, type: ProtoType = field.type): ValuePlan {
     if (typeof type === "object") {
       return type.kind === "enum" ? this.#enum(schema, type, path) : this.message(schema, type, path);
@@ -176,7 +176,7 @@ class ProtoMatcher extends TypeMatcher<ProtoMessage, ValuePlan> {
   }
 }
 
-/** Well-known types with a special mapping. `Struct` and `ListValue` need none, as they have a single field. */
+/** Matches `Timestamp`, `Duration` or `Value` to a built-in type. `Struct` and `ListValue` match by their one field. */
 function matchWellKnown(schema: Schema, { name }: ProtoMessage): ValuePlan | undefined {
   if (name === "google.protobuf.Timestamp" && schema === "date") return { kind: "date" };
   if (name === "google.protobuf.Value" && schema === "any") return { kind: "json" };
@@ -194,7 +194,7 @@ function onlyFieldType(type: ProtoType): ProtoType | undefined {
   return more.length === 0 && only?.cardinality === "one" ? only.type : undefined;
 }
 
-/** A map whose key type Protobuf does not allow is a list of messages with `key` and `value`, which may be oneofs. */
+/** Whether a message has just `key` and `value` (fields or oneofs): the list item that emulates a map of any keys. */
 function isEntry(type: ProtoType): type is ProtoMessage {
   if (typeof type === "string" || type.kind === "enum") return false;
   const names = membersOf(type).map(({ name }) => nameKey(name));

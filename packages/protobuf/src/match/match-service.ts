@@ -15,7 +15,7 @@ import type { ValuePlan } from "./plan.ts";
 /** How the methods of a contract map to a service of the `.proto`. */
 export interface ServicePlan {
   readonly service: ProtoService;
-  /** Keyed by the method's name in the contract. */
+  /** The mapping of each method to its `rpc`, keyed by the method's name in the contract. */
   readonly methods: ReadonlyMap<string, MethodPlan>;
 }
 

@@ -9,10 +9,10 @@ import type { MemberBase, ScalarType, TypedArrayName } from "@pipit/codec/intern
 import type { EnumPlan as IdlEnumPlan, ScalarPlan as IdlScalarPlan } from "@pipit/idl/internal";
 import type { ProtoScalar } from "../proto/model/proto.ts";
 
-/** The plan for one value: a field, a list item, a map entry, or the whole message. */
+/** Describes how one contract value is encoded in Protobuf: a field, a list item, a map entry, or the whole message. */
 export type ValuePlan = ScalarPlan | EnumPlan | MessagePlan | WellKnownPlan;
 
-/** A scalar. Integers are checked against the ranges of both types, when encoding and when decoding. */
+/** Maps a contract scalar to a Protobuf scalar. Encoding and decoding check integers against both types' ranges. */
 export interface ScalarPlan extends IdlScalarPlan<ProtoScalar, ScalarType> {
   /** Whether invalid UTF-8 in a string decodes to U+FFFD. Otherwise it is rejected. */
   readonly isLenient?: boolean | undefined;
@@ -20,7 +20,7 @@ export interface ScalarPlan extends IdlScalarPlan<ProtoScalar, ScalarType> {
 
 /** Maps the strings of a contract's enumeration to the numbers of a Protobuf enum. */
 export interface EnumPlan extends IdlEnumPlan {
-  /** Whether unknown numbers pass through as numbers. Otherwise they are rejected, unless there is a `fallback`. */
+  /** Whether unknown enum numbers pass through as numbers. Otherwise they are rejected, unless `fallback` is set. */
   readonly isOpen?: boolean | undefined;
   /**
    * All numbers of a closed enum, possibly more than in `choices`. Without a `fallback`, other numbers are decoded as
@@ -29,10 +29,10 @@ export interface EnumPlan extends IdlEnumPlan {
   readonly closed?: readonly number[] | undefined;
 }
 
-/** The plan for a message. */
+/** Describes how a contract type maps to the fields of a Protobuf message. */
 export interface MessagePlan {
   readonly kind: "message";
-  /** Full name: `shop.v1.Order`. */
+  /** The message's full name, such as `shop.v1.Order`. */
   readonly name: string;
   /**
    * How the contract represents the message:
@@ -57,34 +57,34 @@ export type WellKnownPlan =
   | { readonly kind: "duration"; readonly type: "f64" | "int" | "uint" }
   | { readonly kind: "json" };
 
-/** The plan for one field of a contract's struct: a message field or a oneof. */
+/** Describes how one field of a contract's struct is encoded: as a singular, repeated or map field, or as a oneof. */
 export type MemberPlan = FieldPlan | ListPlan | MapPlan | OneofPlan;
 
-/** A singular field. */
+/** Describes how a contract field maps to a singular (not repeated) Protobuf field. */
 export interface FieldPlan extends MemberBase {
   readonly kind: "field";
   readonly number: number;
   readonly value: ValuePlan;
-  /** `implicit` fields are omitted if zero, false or empty. `required` fields are always sent. */
+  /** When the field is sent: `implicit` unless zero, false or empty; `explicit` if it is set; `required` always. */
   readonly presence: "implicit" | "explicit" | "required";
   /** Whether a message is encoded as a group, between two tags. Decoders accept both encodings. */
   readonly delimited?: boolean | undefined;
 }
 
-/** A repeated field. */
+/** Describes how a contract's collection maps to a repeated Protobuf field. */
 export interface ListPlan extends MemberBase {
   readonly kind: "list";
   readonly number: number;
-  /** The item type. For the container `entries`, a message with the two members key and value. */
+  /** The type of the list's items. If the list represents a `Map`, each item is a message with a key and a value. */
   readonly value: ValuePlan;
   /** Whether numbers use the packed encoding. Decoders accept both encodings. */
   readonly packed: boolean;
   readonly delimited?: boolean | undefined;
-  /** The JavaScript container in the contract. `entries` is a `Map`. */
+  /** The JavaScript collection that holds the repeated field's items. `entries` is a `Map` of key-value messages. */
   readonly container: "array" | "set" | "entries" | TypedArrayName;
 }
 
-/** A `map<K, V>`. */
+/** Describes how a contract's record or `Map` maps to a Protobuf `map<K, V>` field. */
 export interface MapPlan extends MemberBase {
   readonly kind: "map";
   readonly number: number;
@@ -94,15 +94,15 @@ export interface MapPlan extends MemberBase {
   readonly container: "record" | "map";
 }
 
-/** A `oneof`, which is `{ type, value }` in the contract. */
+/** Describes how a contract's union, whose values are `{ type, value }`, maps to a Protobuf `oneof`. */
 export interface OneofPlan extends MemberBase {
   readonly kind: "oneof";
   readonly cases: readonly CasePlan[];
-  /** The segment that error paths use for the value of a case. Default: `.value` */
+  /** The text appended to the property path in an error about the value of a oneof case. Default: `.value` */
   readonly segment?: string | undefined;
 }
 
-/** One case of a {@link OneofPlan}. */
+/** Maps one case of a contract's union to a field of a Protobuf `oneof`. */
 export interface CasePlan {
   /** The value of `type` that selects this case in the contract. */
   readonly tag: string;

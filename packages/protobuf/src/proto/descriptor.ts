@@ -139,7 +139,7 @@ function escapeBytes(bytes: Uint8Array): string {
   }).join("");
 }
 
-/** The message that holds an entry of a map. */
+/** Builds the descriptor of the synthetic message, with `key` and `value`, that holds one entry of a map field. */
 function entryOf({ name, mapKey, type }: ProtoField): Descriptor {
   const member = (key: string, number: number, of: ProtoType): Descriptor =>
     compact({
@@ -191,7 +191,7 @@ function methodOf(method: ProtoMethod): Descriptor {
   });
 }
 
-/** Converts the standard options, skipping custom and aggregate ones. Undefined if there are none. */
+/** Converts standard options to their descriptor form, skipping custom and `{ … }` ones. Undefined if none remain. */
 function optionsOf(options: readonly ProtoOption[]): Descriptor | undefined {
   const found: Record<string, unknown> = {};
   for (const { name, value } of options) {

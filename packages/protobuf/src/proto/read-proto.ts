@@ -27,7 +27,7 @@ class Imports {
   readonly #main: string;
   readonly #read: ReadFile;
   readonly #cwd: string;
-  /** The location of each file by name, and its name by absolute location. */
+  /** The location of each `.proto` file, by its canonical name. */
   readonly #locations = new Map<string, string>();
   readonly #names = new Map<string, string>();
   readonly #texts = new Map<string, string>();
@@ -74,7 +74,7 @@ class Imports {
     return isAbsolute(location) ? location : joinPath(this.#cwd, location);
   }
 
-  /** Names a relative import as protoc would. The main file's folder is omitted, so that no local path leaks. */
+  /** Returns the canonical name of a relative import, as protoc would, without the main file's local folder. */
   #nameFor(path: string, importer: string): string {
     const folder = importer === this.#main ? "" : folderOf(importer);
     let name = joinPath(folder, path).replace(/^(?:\.\.\/)+/, "");

@@ -2,7 +2,7 @@ import { type CompiledDecoder, maxDepth, varintReader } from "@pipit/codec/inter
 import type { ValuePlan } from "../../match/plan.ts";
 import { DecoderGenerator } from "./decoder-generator.ts";
 
-/** Compiles the decoder of a message. */
+/** Generates and compiles the JavaScript function that decodes the Protobuf message type that `plan` describes. */
 export function compileDecoder(plan: ValuePlan): CompiledDecoder {
   const generator = new DecoderGenerator();
   let result = "";

@@ -3,7 +3,7 @@ import type { ValuePlan } from "../../match/plan.ts";
 import { insertLength } from "../wire/output.ts";
 import { EncoderGenerator } from "./encoder-generator.ts";
 
-/** Compiles the encoder of a message. */
+/** Generates and compiles the JavaScript function that encodes the Protobuf message type that `plan` describes. */
 export function compileEncoder(plan: ValuePlan): CompiledEncoder {
   const generator = new EncoderGenerator();
   const { source } = generator;

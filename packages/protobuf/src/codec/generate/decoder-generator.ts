@@ -31,14 +31,14 @@ import { skipsUnknown } from "../nodes/scalars.ts";
 import { conversionOf } from "../nodes/well-known.ts";
 import { Wire, tagOf, wireTypeOf } from "../wire/wire-type.ts";
 
-/** Generates the decoder functions for a message plan. */
+/** Generates the JavaScript source of a Protobuf decoder, with one function per message type. */
 export class DecoderGenerator {
   readonly source: DecoderSource = new DecoderSource();
   readonly #names = new Map<MessagePlan, Map<number, string>>();
   readonly #nodeOf = createNodes();
 
   /**
-   * The expression that decodes the message between `start` and `end`.
+   * Returns the source of an expression that decodes the message between the offsets `start` and `end`.
    *
    * @param group the field number if the message is a group, which ends with an end tag before `end`
    */
@@ -67,7 +67,7 @@ export class DecoderGenerator {
     return name;
   }
 
-  /** Reads all fields into the variables `f0`, `f1` …. */
+  /** Emits the loop that reads all fields of a message into the generated variables `f0`, `f1` and so on. */
   #fields({ members }: MessagePlan, group: number): void {
     const { source } = this;
     const fields = members.flatMap((member, i) => this.#casesOf(member, `f${i}`)).sort((a, b) => a.tag - b.tag);
@@ -100,7 +100,7 @@ export class DecoderGenerator {
     source.line(group > 0 ? "if(G!==p||p>e)bad();" : "if(p!==e)bad();");
   }
 
-  /** Returns the `switch` cases that read a member's fields into the variable `f`. */
+  /** Returns the generated `switch` cases that read a field or oneof into the variable named by `f`. */
   #casesOf(member: MemberPlan, f: string): Case[] {
     switch (member.kind) {
       case "field":
@@ -196,7 +196,7 @@ export class DecoderGenerator {
     this.source.line(mayBeUnknown(value) ? `if(${x}!==undefined)${statement(x)}` : statement(x));
   }
 
-  /** Emits the code that reads a value, and returns its expression. `group` is the field number of a group. */
+  /** Emits code that reads a value, and returns its expression. `group` is the field number of a proto2 group, or 0. */
   #value(plan: ValuePlan, group = 0): string {
     const { source } = this;
     if (plan.kind === "scalar") return this.#scalar(plan);
@@ -291,14 +291,14 @@ export class DecoderGenerator {
     return x;
   }
 
-  /** A member's initial value, as a literal. If it is `undefined`, absence is handled after all fields are read. */
+  /** Returns the source of a field's value before decoding. For `undefined`, later code handles an absent field. */
   #initial(member: MemberPlan): string {
     if (member.kind === "list") return "[]";
     if (member.kind === "map") return member.container === "map" ? "new Map()" : "{}";
     return member.kind === "field" && isZeroIfAbsent(member) ? (this.#zero(member.value) ?? "undefined") : "undefined";
   }
 
-  /** The literal for a type's zero value, if there is one. */
+  /** Returns the JavaScript literal of a scalar's zero value, such as `0n`. Undefined for types without a literal. */
   #zero(plan: ValuePlan): string | undefined {
     if (plan.kind !== "scalar" || plan.type === "uuid" || plan.wire === "bytes") return undefined;
     if (plan.wire === "string") return '""';
@@ -306,13 +306,13 @@ export class DecoderGenerator {
     return isBigintType(plan.type) ? "0n" : "0";
   }
 
-  /** Emits the code that handles absent members, and returns the expression for the decoded value. */
+  /** Emits the code that handles a message's absent fields, and returns the expression for the decoded message. */
   #assemble({ form, members }: MessagePlan): string {
     members.forEach((member, i) => this.#finish(member, `f${i}`));
     return this.source.assemble(form, members);
   }
 
-  /** Emits the code that fills in an absent member, and converts a list to its container. */
+  /** Emits the code that fills in an absent field, and converts a decoded list to its container, such as a `Set`. */
   #finish(member: MemberPlan, f: string): void {
     const { source } = this;
     const { absent, makeDefault } = member;
@@ -334,18 +334,18 @@ export class DecoderGenerator {
   }
 }
 
-/** A field of a message: one `case` of the decoder. */
+/** One `case` of the generated decoder's `switch` on field tags: the code that reads one encoding of a field. */
 interface Case {
   readonly tag: number;
   /** Emits the code that reads the field. */
   readonly read: () => void;
   /** Whether the field usually occurs several times in a row. */
   readonly isRepeated?: boolean;
-  /** Whether this encoding is rare, so the fast path omits it. */
+  /** Whether this encoding of the field is unexpected (packed or not), so the decoder's in-order fast path omits it. */
   readonly isRare?: boolean;
 }
 
-/** The tags of a member's messages in the undeclared encoding: a group instead of length-delimited, or the reverse. */
+/** Returns a message field's tags in the encoding it does not declare: group for length-delimited, or the reverse. */
 function otherForms(member: MemberPlan): number[] {
   if (member.kind === "oneof") return member.cases.flatMap(otherForm);
   return member.kind === "map" ? [tagOf(member.number, Wire.groupStart)] : otherForm(member);
@@ -355,7 +355,7 @@ function otherForm({ number, value, delimited }: CasePlan | FieldPlan | ListPlan
   return isMessage(value) ? [tagOf(number, wireTypeOf(value, delimited !== true))] : [];
 }
 
-/** Whether generated code may read this value as `undefined`, meaning that it counts as an unknown field. */
+/** Whether the generated decoder may skip a value as an unknown field, as it does for unlisted closed enum numbers. */
 function mayBeUnknown(plan: ValuePlan): boolean {
   if (plan.kind !== "enum" || !skipsUnknown(plan)) return false;
   // A number that is in the `.proto` but not in the contract is an error, which only the interpreter detects.

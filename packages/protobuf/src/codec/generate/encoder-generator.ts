@@ -27,11 +27,11 @@ import { writeBigint } from "../nodes/integers.ts";
 import { conversionOf } from "../nodes/well-known.ts";
 import { Wire, tagOf, wireTypeOf } from "../wire/wire-type.ts";
 
-/** Generates the encoder functions for a message plan. */
+/** Generates the JavaScript source of a Protobuf encoder, with one function per message type. */
 export class EncoderGenerator {
   readonly source: EncoderSource = new EncoderSource();
 
-  /** Writes the fields of the message `v`. */
+  /** Emits the code that writes the fields of the message in the expression `v`, without a length prefix. */
   messageFields(plan: ValuePlan, v: string, depth: string): void {
     const { source } = this;
     if (plan.kind === "message") source.line(`p=${this.#functionOf(plan)}(${v},p,${depth});`);
@@ -88,7 +88,7 @@ export class EncoderGenerator {
     } else this.#tagged(number, value, v);
   }
 
-  /** Writes a value with its tag. */
+  /** Emits the code that writes a field: its tag, then the value of the expression `v`. */
   #tagged(number: number, value: ValuePlan, v: string, delimited = false): void {
     const { source } = this;
     const isGroup = delimited && wireTypeOf(value) === Wire.delimited && value.kind !== "scalar";
@@ -101,7 +101,7 @@ export class EncoderGenerator {
     source.line(`${source.reserve()}${tag(number, Wire.groupEnd)}`);
   }
 
-  /** Writes a value, with its length if it has one. */
+  /** Emits the code that writes the value of the expression `v`, with a length prefix if its type needs one. */
   #value(plan: ValuePlan, v: string): void {
     const { source } = this;
     if (plan.kind === "scalar") return this.#scalar(plan, v);
@@ -111,7 +111,7 @@ export class EncoderGenerator {
     source.line(`${source.reserve()}p=M(${q},p);`);
   }
 
-  /** The statement that writes an integer of 32 bits as a varint. */
+  /** Returns the source of a statement that writes the signed 32-bit integer expression `n` as a varint. */
   #signed(n: string): string {
     return `if(${n}>=0)p=U(p,${n});else p=${this.source.external(writeInteger)}(B,p,${n});`;
   }
@@ -231,14 +231,14 @@ function isFieldOf(member: MemberPlan, presence: FieldPlan["presence"]): boolean
   return member.kind === "field" && member.presence === presence;
 }
 
-/** The statements that write the tag of a field. */
+/** Returns the source of the statements that write a field's tag (its number and wire type). */
 function tag(number: number, wire: Wire): string {
   const bytes = new Uint8Array(maxVarintBytes);
   const size = writeVarint32(bytes, 0, tagOf(number, wire));
   return Array.from(bytes.subarray(0, size), (byte) => `B[p++]=${byte};`).join("");
 }
 
-/** The maximum size of a message's fields, excluding contents that reserve their own space. */
+/** Returns the bytes to reserve for a message's fields. Strings, lists and nested messages reserve more themselves. */
 function maxBytesOf({ members }: MessagePlan): number {
   // A tag takes up to 5 bytes, an integer 10, and an inserted length 5.
   const most = 20;
@@ -246,14 +246,14 @@ function maxBytesOf({ members }: MessagePlan): number {
   return fields * most;
 }
 
-/** The size of a fixed-width value, or 0 for other types. */
+/** Returns the encoded size in bytes of a fixed-width type (4 or 8), or 0 for other types. */
 function fixedSize(plan: ValuePlan): number {
   const wire = wireTypeOf(plan);
   if (wire === Wire.fixed32) return 4;
   return wire === Wire.fixed64 ? 8 : 0;
 }
 
-/** The condition for sending a field with implicit presence. `undefined` if a simple comparison cannot decide. */
+/** Returns the source of a test that `v` is not zero or empty, so must be sent. Undefined if no simple test works. */
 function sendCondition(plan: ValuePlan, v: string): string | undefined {
   if (plan.kind !== "scalar" || plan.type === "uuid") return undefined;
   switch (plan.wire) {

@@ -4,7 +4,7 @@ import type { NodeOf, ValueNode } from "./node.ts";
 import { enumNode, scalarNode } from "./scalars.ts";
 import { type Conversion, conversionOf } from "./well-known.ts";
 
-/** Returns a memoized function that builds the node for each plan. */
+/** Returns a memoized function that builds the interpreter's encoder and decoder (a `ValueNode`) for a value type. */
 export function createNodes(): NodeOf {
   const nodes = new Map<ValuePlan, ValueNode>();
   const nodeOf: NodeOf = (plan) => {

@@ -1,4 +1,4 @@
-/** Singular fields and oneofs. In both, a message value may be split over several occurrences, which are merged. */
+/** Encodes and decodes singular fields and oneofs. A message value that occurs several times in either is merged. */
 import { absentValue, caseOf, fail, isAbsent, withSegment } from "@pipit/codec/internal";
 import type { CasePlan, FieldPlan, OneofPlan } from "../../match/plan.ts";
 import type { Input } from "../wire/input.ts";
@@ -7,7 +7,7 @@ import type { Output } from "../wire/output.ts";
 import { skipsUnknown } from "./scalars.ts";
 import { Wire, tagOf } from "../wire/wire-type.ts";
 
-/** Whether an absent field is read as zero. */
+/** Whether a field that is absent from the input decodes to its type's zero value, such as 0 or an empty string. */
 export function isZeroIfAbsent({ presence, absent, makeDefault }: FieldPlan): boolean {
   return presence === "implicit" && (absent === "refused" || makeDefault !== undefined);
 }
@@ -49,12 +49,12 @@ function readSlot(from: Input, tag: number, node: ValueNode, before: unknown): u
   return before;
 }
 
-/** Converts the result of {@link readSlot} to the field's value. */
+/** Converts what {@link readSlot} returned to the field's value, decoding a message from its collected byte ranges. */
 function valueOf(from: Input, { message }: ValueNode, slot: unknown): unknown {
   return message === undefined ? slot : message.readPieces(from, slot as Pieces);
 }
 
-/** The node of a singular field. */
+/** Builds the interpreter's encoder and decoder for a singular (not repeated) field. */
 export function fieldNode(plan: FieldPlan, nodeOf: NodeOf): MemberNode {
   const { number, presence, makeDefault, delimited } = plan;
   const node = nodeOf(plan.value);
@@ -91,13 +91,13 @@ interface Case extends CasePlan {
   readonly node: ValueNode;
 }
 
-/** The oneof case that was read, and its pending value. */
+/** The oneof case that was read last, with its value or, for a message, its byte ranges that are not yet decoded. */
 interface Chosen {
   readonly one: Case;
   readonly slot: unknown;
 }
 
-/** The node of a oneof. */
+/** Builds the interpreter's encoder and decoder for a oneof. */
 export function oneofNode(plan: OneofPlan, nodeOf: NodeOf): MemberNode {
   const { segment = ".value" } = plan;
   const cases: readonly Case[] = plan.cases.map((one) => ({ ...one, node: nodeOf(one.value) }));

@@ -28,7 +28,7 @@ export interface WireInteger {
   readonly is64: boolean;
 }
 
-/** The Protobuf integer types. */
+/** The range and encoding of each Protobuf integer type, by type name. */
 export const wireIntegers: Readonly<Partial<Record<ProtoScalar, WireInteger>>> = {
   int32: { range: i32, form: "varint", isSigned: true, is64: false },
   uint32: { range: u32, form: "varint", isSigned: false, is64: false },
@@ -63,7 +63,7 @@ export function joinHalves(plan: ScalarPlan): (low: number, high: number) => num
   return form === "zigzag" ? withUnzigzag(join) : join;
 }
 
-/** The node of an integer. Both directions reject values outside the contract type or the Protobuf type. */
+/** Builds the encoder and decoder for an integer. Both reject values outside the contract type or the Protobuf type. */
 export function integerNode(plan: ScalarPlan): ValueNode {
   const { form, check, put, join } = integerParts(plan);
   const { isSigned, is64 } = wireIntegers[plan.wire] as WireInteger;
@@ -88,9 +88,9 @@ interface IntegerParts {
   readonly form: WireInteger["form"];
   /** Throws unless the value is valid for both the contract type and the Protobuf type. */
   readonly check: (value: unknown) => number | bigint;
-  /** Writes a checked value. Returns the end position. */
+  /** Writes an integer that passed the range check at `start`. Returns the end position. */
   readonly put: (bytes: Uint8Array, view: DataView, start: number, value: number | bigint) => number;
-  /** Joins two 32-bit halves. Throws if the result is out of range for the contract type. */
+  /** Joins the low and high 32 bits into one integer. Throws if it is out of range for the contract type. */
   readonly join: (low: number, high: number) => number | bigint;
 }
 

@@ -1,11 +1,11 @@
-/** Repeated fields. */
+/** Encodes and decodes repeated fields in the Protobuf interpreter. */
 import { absentValue, isAbsent, itemsOf, toContainer, withSegment } from "@pipit/codec/internal";
 import type { ListPlan } from "../../match/plan.ts";
 import { readPiece, writeField } from "./fields.ts";
 import type { MemberNode, NodeOf } from "./node.ts";
 import { Wire, tagOf } from "../wire/wire-type.ts";
 
-/** The node of a repeated field. */
+/** Builds the interpreter's encoder and decoder for a repeated field, packed or not. */
 export function listNode(plan: ListPlan, nodeOf: NodeOf): MemberNode {
   const { number, packed, delimited, container } = plan;
   const node = nodeOf(plan.value);

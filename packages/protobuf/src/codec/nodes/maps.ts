@@ -1,4 +1,4 @@
-/** Maps, which are repeated messages on the wire, with the fields `key` and `value`. */
+/** Encodes and decodes map fields, which on the wire are repeated messages with the fields `key` and `value`. */
 import {
   absentValue,
   describeValue,
@@ -21,7 +21,7 @@ interface Pairs {
   readonly values: unknown[];
 }
 
-/** The node of a map. */
+/** Builds the interpreter's encoder and decoder for a map field. */
 export function mapNode(plan: MapPlan, nodeOf: NodeOf): MemberNode {
   const { number, container } = plan;
   const keyNode = nodeOf(plan.key);

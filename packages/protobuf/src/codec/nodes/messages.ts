@@ -8,22 +8,22 @@ import { mapNode } from "./maps.ts";
 import type { MemberNode, NodeOf, ValueNode } from "./node.ts";
 import { Wire } from "../wire/wire-type.ts";
 
-/** A member's node and its index in the plan. */
+/** The encoder and decoder of a field or oneof, with its index among the members of its message. */
 interface IndexedMember {
   readonly i: number;
   readonly node: MemberNode;
 }
 
-/** The lookup tables of a message type, built on first use. */
+/** The encoders and decoders of a message type's fields, arranged for writing and for lookup. Built on first use. */
 interface Members {
   readonly all: readonly MemberNode[];
-  /** Sorted by field number, which is the write order. */
+  /** The message's fields and oneofs, sorted by field number, which is the order in which they are written. */
   readonly sorted: readonly IndexedMember[];
   readonly byNumber: ReadonlyMap<number, IndexedMember>;
   readonly layout: MemberLayout;
 }
 
-/** The node of a message. Its members are built on first use, because a message may be recursive. */
+/** Builds the encoder and decoder for a message. Those of its fields are built on first use, as it may be recursive. */
 export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
   let built: Members | undefined;
   const message: NonNullable<ValueNode["message"]> = {
@@ -118,7 +118,7 @@ function readField(from: Input, { byNumber, layout }: Members, slots: unknown[])
   }
 }
 
-/** Replaces each member's slot with its final value. */
+/** Replaces the data collected for each field in `slots` with the field's final value, once the message is read. */
 function finishMembers(from: Input, { all, layout }: Members, slots: unknown[]): void {
   let i = 0;
   try {

@@ -1,5 +1,6 @@
 /**
- * The nodes of the Protobuf interpreter. They are built from a plan (`../match/plan.ts`) when a codec is first used.
+ * The interfaces of the Protobuf interpreter: a tree of nodes, each of which encodes and decodes one type or field. The
+ * tree is built from the contract-to-Protobuf mapping (`../match/plan.ts`) when a codec is first used.
  */
 import type { ValuePlan } from "../../match/plan.ts";
 import type { Input } from "../wire/input.ts";
@@ -10,17 +11,18 @@ import type { Wire } from "../wire/wire-type.ts";
 export interface ValueNode {
   /** The wire type of a field with this value. */
   readonly wire: Wire;
-  /** Writes a value, with its length if it has one. */
+  /** Encodes a value without a tag, with a length prefix if its type is length-delimited. */
   write(out: Output, value: unknown): void;
   /**
-   * Reads a value, with its length if it has one. `undefined` means an unknown field: a number not in a closed enum.
+   * Decodes the value that follows a tag, including any length prefix. Returns `undefined` for a number that a closed
+   * enum does not list, which counts as an unknown field.
    */
   read(from: Input): unknown;
   /** Whether `value` is the zero value, which fields with implicit presence omit. */
   isZero(value: unknown): boolean;
   /** The value of an absent field with implicit presence. */
   zero(): unknown;
-  /** Set only for message types. */
+  /** The methods that write and read a message's fields without a length prefix. Undefined for non-message types. */
   readonly message?: MessageParts | undefined;
 }
 
@@ -30,27 +32,27 @@ export interface ValueNode {
  */
 export type Pieces = number[];
 
-/** The extra methods of a message node. */
+/** The methods that write and read a message's fields without a length prefix, as groups and merged messages need. */
 export interface MessageParts {
   /** Writes the fields, without the length of the message. */
   writeFields(out: Output, value: unknown): void;
   readPieces(from: Input, pieces: Pieces): unknown;
 }
 
-/** Returns the memoized node of a plan. */
+/** Returns the cached encoder and decoder for the value type that `plan` describes. */
 export type NodeOf = (plan: ValuePlan) => ValueNode;
 
 /** Encodes and decodes a member of a message: a field, or a oneof with several fields. */
 export interface MemberNode {
-  /** The member's field numbers. */
+  /** The Protobuf field numbers that this object decodes: one for a field, or one per case for a oneof. */
   readonly numbers: readonly number[];
-  /** Writes the member's fields with their tags, or nothing if it is absent. */
+  /** Writes the field, or the chosen case of the oneof, with its tag. Writes nothing if the value is absent. */
   write(out: Output, value: unknown): void;
   /**
    * Reads a field with this tag into `slots[i]`. Returns `false` if its wire type or value makes it an unknown field;
    * the caller then rewinds and skips it.
    */
   read(from: Input, tag: number, slots: unknown[], i: number): boolean;
-  /** Builds the member's value from its slot, which is `undefined` if the member was absent. */
+  /** Builds a field's final value from `slot`, the data that `read` collected (`undefined` for an absent field). */
   finish(from: Input, slot: unknown): unknown;
 }

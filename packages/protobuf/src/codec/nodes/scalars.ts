@@ -15,7 +15,7 @@ import { integerNode, wireIntegers } from "./integers.ts";
 import type { ValueNode } from "./node.ts";
 import { Wire } from "../wire/wire-type.ts";
 
-/** The node of a scalar. */
+/** Returns the interpreter's encoder and decoder for a scalar type: a number, bool, string or bytes. */
 export function scalarNode(plan: ScalarPlan): ValueNode {
   if (plan.wire in wireIntegers) return integerNode(plan);
   switch (plan.wire) {
@@ -47,7 +47,7 @@ const boolNode: ValueNode = {
   zero: () => false,
 };
 
-/** Negative zero is not the default value, so it is sent. */
+/** Whether a float is +0, the default value that is omitted. Negative zero is not the default, so it is sent. */
 const isPositiveZero = (value: unknown): boolean => Object.is(value, 0);
 
 const floatNode: ValueNode = {
@@ -87,7 +87,7 @@ const stringNode: ValueNode = {
   zero: () => "",
 };
 
-/** A string whose syntax (such as proto2) does not guarantee valid UTF-8. */
+/** Encodes and decodes strings that may be invalid UTF-8, as in proto2. Invalid bytes decode to U+FFFD. */
 const lenientNode: ValueNode = {
   ...stringNode,
   read(from) {
@@ -123,7 +123,7 @@ const bytesNode: ValueNode = {
   zero: () => new Uint8Array(0),
 };
 
-/** The node of an enum. */
+/** Builds the interpreter's encoder and decoder for an enum, which converts between value names and numbers. */
 export function enumNode(plan: EnumPlan): ValueNode {
   const { numbers, names } = tablesOf(plan);
   const { isOpen = false } = plan;
@@ -148,7 +148,7 @@ export function enumNode(plan: EnumPlan): ValueNode {
   };
 }
 
-/** Whether numbers that the enum lacks count as unknown fields. */
+/** Whether the decoder skips an enum's unlisted numbers as unknown fields: true if closed and without a fallback. */
 export function skipsUnknown({ closed, fallback }: EnumPlan): boolean {
   return closed !== undefined && fallback === undefined;
 }

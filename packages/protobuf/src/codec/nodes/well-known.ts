@@ -1,11 +1,11 @@
 /**
- * Well-known types (`google/protobuf`) that map to other contract types. Each has a plan for its actual fields, and a
- * conversion in each direction.
+ * Converts Protobuf's well-known types (`google/protobuf`) to and from other contract types, such as `Timestamp` and
+ * `Date`. Each type has a description of its actual fields, and a conversion in each direction.
  */
 import { classNameOf, expected, expectedNumber, fail, recordPairs, setOwn, toMs } from "@pipit/codec/internal";
 import type { MemberPlan, MessagePlan, ValuePlan, WellKnownPlan } from "../../match/plan.ts";
 
-/** How a well-known message is converted. */
+/** The fields of a well-known Protobuf message, such as `Timestamp`, and conversions to and from a contract value. */
 export interface Conversion {
   readonly plan: MessagePlan;
   /** Converts a contract value to the message's fields. */
@@ -14,7 +14,7 @@ export interface Conversion {
   readonly receive: (value: unknown) => unknown;
 }
 
-/** The conversion of a well-known message. */
+/** Returns the conversion between a well-known message (`Timestamp`, `Duration` or `Value`) and its contract value. */
 export function conversionOf(plan: WellKnownPlan): Conversion {
   if (plan.kind === "date") return timestamp;
   return plan.kind === "json" ? jsonValue() : durations[plan.type];
@@ -24,7 +24,7 @@ const refused = { absent: "refused", presence: "implicit" } as const;
 const int64: ValuePlan = { kind: "scalar", wire: "int64", type: "int" };
 const int32: ValuePlan = { kind: "scalar", wire: "int32", type: "i32" };
 
-/** `Timestamp` and `Duration` have the same fields. */
+/** Describes a message with the fields `seconds` and `nanos`, the layout of both `Timestamp` and `Duration`. */
 function secondsAndNanos(name: string): MessagePlan {
   return {
     kind: "message",
@@ -57,14 +57,14 @@ function checkDate(ms: number): number {
   return ms >= firstMs && ms <= lastMs ? ms : fail("range", "expected a date in the years 1 to 9999");
 }
 
-/** The longest `Duration`: 10,000 years. */
+/** The longest `google.protobuf.Duration` in milliseconds: 10,000 years. */
 const longestMs = 315_576_000_000_000;
 
 function checkDuration(ms: number): number {
   return Math.abs(ms) <= longestMs ? ms : fail("range", "expected a duration of 10,000 years at most");
 }
 
-/** The parts should have the same sign, with `nanos` below one second, but not all writers comply. */
+/** Converts a `Duration` to ms. Tolerates mixed signs and `nanos` of a second or more, which some writers send. */
 function toMilliseconds([givenSeconds, givenNanos]: [number, number]): number {
   let seconds = givenSeconds + Math.trunc(givenNanos / 1e9);
   let nanos = givenNanos % 1e9;
@@ -108,7 +108,7 @@ const durations = {
 
 let json: Conversion | undefined;
 
-/** The conversion of `google.protobuf.Value`. Values nested in its lists and maps are converted recursively. */
+/** Returns the conversion between JSON values and `google.protobuf.Value`, including nested lists and maps. */
 function jsonValue(): Conversion {
   if (json !== undefined) return json;
   const value: ValuePlan = { kind: "json" };
@@ -176,7 +176,7 @@ function checkFinite(value: unknown): unknown {
   return Number.isFinite(value) ? value : expected("a JSON value", value, "range");
 }
 
-/** As in JSON, properties that are `undefined` are left out. */
+/** Returns an object without the properties whose value is `undefined`, which JSON also omits. */
 function withoutUndefined(value: unknown): unknown {
   const [keys, values] = recordPairs(value);
   if (!values.includes(undefined)) return value;

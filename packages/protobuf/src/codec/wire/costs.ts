@@ -5,12 +5,12 @@
 import { budgetPerByte } from "@pipit/codec/internal";
 import type { MemberPlan, MessagePlan } from "../../match/plan.ts";
 
-/** Costs up to this amount are covered by the two bytes that every nested message takes. */
+/** The memory, in machine words, that a nested message may use uncharged: the allowance for its two-byte header. */
 const freeCost = 2 * budgetPerByte;
 
 const costs = /* @__PURE__ */ new WeakMap<MessagePlan, number>();
 
-/** The memory of an empty message in machine words, or 0 if its own bytes always cover it. */
+/** Estimates the machine words that an empty decoded message uses. 0 if its encoded size always allows that much. */
 export function costOf(plan: MessagePlan): number {
   let cost = costs.get(plan);
   if (cost === undefined) {
@@ -21,7 +21,7 @@ export function costOf(plan: MessagePlan): number {
   return cost;
 }
 
-/** The machine words that an absent member takes. V8 allocates a hash table for each `Map` and `Set`. */
+/** Estimates the machine words that an absent field uses when decoded. V8 gives each `Map` and `Set` a hash table. */
 function costOfAbsent(member: MemberPlan): number {
   if (member.makeDefault !== undefined) return 8;
   if (member.absent !== "refused" || member.kind === "field" || member.kind === "oneof") return 1;

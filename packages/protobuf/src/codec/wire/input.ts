@@ -3,7 +3,7 @@ import { Wire } from "./wire-type.ts";
 
 /** Reads the Protobuf wire format from `pos` to `end`, which delimit the current message or field. */
 export class Input extends MessageInput {
-  /** The end positions of nested groups that were already skipped, so that no byte is skipped twice. */
+  /** The end offset of each nested proto2 group already scanned, by start offset, so that no byte is scanned twice. */
   #groupEnds: Map<number, number> | undefined;
 
   /** Reads a length prefix, and checks that the input has that many bytes left. */
@@ -39,7 +39,7 @@ export class Input extends MessageInput {
     }
   }
 
-  /** Skips a group whose start tag was just read. Returns the end position of its content. */
+  /** Skips a proto2 group whose start tag was just read. Returns the end position of its content. */
   group(start: number): number {
     const known = this.#groupEnds?.get(this.pos);
     if (known === undefined) return this.#endOfGroup(start, (this.#groupEnds ??= new Map()));
@@ -48,7 +48,7 @@ export class Input extends MessageInput {
     return known;
   }
 
-  /** Skips a group, and records the content end of each nested group in `ends`, keyed by its content start. */
+  /** Skips a proto2 group, and returns where its content ends. `ends` receives that offset for each nested group. */
   #endOfGroup(start: number, ends?: Map<number, number>): number {
     const open = [start];
     const positions = [this.pos];

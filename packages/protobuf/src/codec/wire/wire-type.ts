@@ -9,7 +9,7 @@ export function tagOf(number: number, wire: Wire): number {
   return ((number << 3) | wire) >>> 0;
 }
 
-/** The wire type of a value. `isGroup` applies only to messages. */
+/** Returns the Protobuf wire type of a value type. `isGroup` selects the group encoding, for messages only. */
 export function wireTypeOf(plan: ValuePlan, isGroup = false): Wire {
   if (plan.kind === "enum") return Wire.varint;
   if (plan.kind !== "scalar") return isGroup ? Wire.groupStart : Wire.delimited;

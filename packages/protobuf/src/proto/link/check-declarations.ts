@@ -9,7 +9,7 @@ interface Numbered extends ProtoDeclaration {
   readonly number: number;
 }
 
-/** @throws SyntaxError for duplicate or reserved field numbers and names, JSON name conflicts, overlapping ranges */
+/** Validates a message. @throws SyntaxError for duplicate or reserved fields, JSON name clashes, overlapping ranges */
 export function checkMessage(source: Source, message: ProtoMessage, syntax: ProtoFile["syntax"]): void {
   const { fields, oneofs, reserved, extensionRanges, name: owner, span: whole } = message;
   checkNumbers(source, fields, "field");
@@ -32,7 +32,7 @@ export function checkMessage(source: Source, message: ProtoMessage, syntax: Prot
   }
 }
 
-/** @throws SyntaxError for an empty enum, an open enum that does not start at 0, and duplicate or reserved values */
+/** Validates an enum. @throws SyntaxError if empty, open without 0 first, or with duplicate or reserved values */
 export function checkEnum(source: Source, type: ProtoEnum): void {
   const { values, reserved, options, name: owner, span: whole } = type;
   const [zero] = values;

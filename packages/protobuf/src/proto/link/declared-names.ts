@@ -5,7 +5,7 @@ import { joinNames, type ParsedFile } from "../model/unlinked.ts";
 
 /** A name that a file declares. Everything in one message or package shares one namespace. */
 export interface DeclaredName {
-  /** The full name: `shop.v1.Order.note`. */
+  /** The fully qualified name of the declaration, such as `shop.v1.Order.note`. */
   readonly name: string;
   readonly span: ProtoDeclaration["span"];
   /** The enum, if the name is an enum value. Values are siblings of their enum, not children. */
@@ -47,7 +47,7 @@ export function entryName(field: string): string {
   return `${camel.charAt(0).toUpperCase()}${camel.slice(1)}Entry`;
 }
 
-/** @throws SyntaxError for a name that is declared twice, in one file or in two */
+/** Checks that full names are unique. @throws SyntaxError for a name that is declared twice, in one file or in two */
 export function checkNames(files: Iterable<ParsedFile>): void {
   const names = new Map<string, { readonly path: string; readonly ofEnum: ProtoEnum | undefined }>();
   for (const { source, file } of files) {

@@ -13,7 +13,7 @@ export class Symbols {
   /** For each file, the visible packages, including their parent packages. */
   readonly #packages = new Map<string, ReadonlySet<string>>();
 
-  /** @param files keyed by import path */
+  /** Builds the symbol table of all parsed files. @param files keyed by import path */
   constructor(files: ReadonlyMap<string, ParsedFile>) {
     this.#files = files;
     for (const { file } of files.values()) {
@@ -29,7 +29,7 @@ export class Symbols {
     }
   }
 
-  /** A file sees itself, its imports, and their transitive public imports. */
+  /** Returns the files whose declarations a file can use: itself, its imports, and their transitive public imports. */
   #visibleFrom(path: string): ReadonlySet<string> {
     const visible = new Set([path]);
     const imports = this.#files.get(path)?.file.imports.map((one) => one.path) ?? [];

@@ -49,7 +49,7 @@ export interface ProtoDeclaration {
   /** The leading comment, or else the trailing comment, without comment markers. Empty if there is none. */
   readonly doc: string;
   readonly deprecated: boolean;
-  /** All options as written. Those that affect the encoding are also resolved into separate properties. */
+  /** All options of the declaration, as written. Those that affect the encoding also have their own properties. */
   readonly options: readonly ProtoOption[];
   readonly span: ProtoSpan;
 }
@@ -58,7 +58,7 @@ export interface ProtoDeclaration {
 export interface ProtoOption {
   /** The option's name. Custom options keep their parentheses. */
   readonly name: string;
-  /** A string, a float, an integer as a bigint, an `identifier` such as `SPEED`, or the `aggregate` text `{ … }`. */
+  /** The option's value: a string, float, bigint (integers), `identifier` such as `SPEED`, or `aggregate` `{ … }`. */
   readonly value: string | number | bigint | { readonly identifier: string } | { readonly aggregate: string };
 }
 
@@ -89,9 +89,9 @@ export type ProtoType = ProtoScalar | ProtoMessage | ProtoEnum;
 /** A `message` declaration. */
 export interface ProtoMessage extends ProtoDeclaration {
   readonly kind: "message";
-  /** Full name: `shop.v1.Order.Line`. */
+  /** The message's full name, such as `shop.v1.Order.Line`. */
   readonly name: string;
-  /** The path of the file that declares it. */
+  /** The path of the `.proto` file that declares the message. */
   readonly file: string;
   /** All fields in declaration order, including the fields of oneofs. */
   readonly fields: readonly ProtoField[];
@@ -105,7 +105,7 @@ export interface ProtoMessage extends ProtoDeclaration {
   readonly extensions: readonly ProtoExtension[];
 }
 
-/** Numbers from `first` to `last`, both included. */
+/** A range of field or enum numbers from `first` to `last`, both included. */
 export interface ProtoRange {
   readonly first: number;
   readonly last: number;
@@ -119,7 +119,7 @@ export interface ProtoReserved {
 
 /** A field of a message. */
 export interface ProtoField extends ProtoDeclaration {
-  /** The name as declared: `user_name`. */
+  /** The field's name as declared, such as `user_name`. */
   readonly name: string;
   /** The JSON name: `userName`, or the value of the `json_name` option. */
   readonly jsonName: string;
@@ -128,7 +128,7 @@ export interface ProtoField extends ProtoDeclaration {
   /** The type of the value. For a repeated field the item type, and for a map the value type. */
   readonly type: ProtoType;
   readonly cardinality: "one" | "repeated" | "map";
-  /** The label as written. `cardinality` and `presence` describe its effect. */
+  /** The field's label as written in the `.proto`, or empty. `cardinality` and `presence` describe its effect. */
   readonly label: "" | "optional" | "required" | "repeated";
   /** Type of a map's keys; undefined unless `cardinality` is `map`. */
   readonly mapKey: ProtoScalar | undefined;
@@ -170,20 +170,20 @@ export interface ProtoOneof extends ProtoDeclaration {
 /** An `enum` declaration. */
 export interface ProtoEnum extends ProtoDeclaration {
   readonly kind: "enum";
-  /** Full name: `shop.v1.Order.Status`. */
+  /** The enum's full name, such as `shop.v1.Order.Status`. */
   readonly name: string;
-  /** The path of the file that declares it. */
+  /** The path of the `.proto` file that declares the enum. */
   readonly file: string;
-  /** The values in declaration order. The first is the default. Of aliases for one number, the first is used. */
+  /** The enum's values in declaration order. The first is the default. If names share a number, the first is used. */
   readonly values: readonly ProtoEnumValue[];
-  /** Whether decoders treat unlisted numbers as unknown fields, as in proto2. */
+  /** Whether the enum is closed: decoders treat numbers that it does not list as unknown fields, as in proto2. */
   readonly closed: boolean;
   readonly reserved: ProtoReserved;
 }
 
 /** One value of an enum. */
 export interface ProtoEnumValue extends ProtoDeclaration {
-  /** The name as declared: `ORDER_STATUS_PAID`. */
+  /** The enum value's name as declared, such as `ORDER_STATUS_PAID`. */
   readonly name: string;
   /** The value's number, from -2147483648 to 2147483647. */
   readonly number: number;
@@ -192,16 +192,16 @@ export interface ProtoEnumValue extends ProtoDeclaration {
 /** A `service` declaration. */
 export interface ProtoService extends ProtoDeclaration {
   readonly kind: "service";
-  /** Full name: `shop.v1.Orders`. */
+  /** The service's full name, such as `shop.v1.Orders`. */
   readonly name: string;
-  /** The path of the file that declares it. */
+  /** The path of the `.proto` file that declares the service. */
   readonly file: string;
   readonly methods: readonly ProtoMethod[];
 }
 
 /** An `rpc` of a service. */
 export interface ProtoMethod extends ProtoDeclaration {
-  /** The name as declared, which is also used in the gRPC path: `SayHello`. */
+  /** The method's name as declared, such as `SayHello`, which is also used in the gRPC path. */
   readonly name: string;
   readonly request: ProtoMessage;
   readonly response: ProtoMessage;

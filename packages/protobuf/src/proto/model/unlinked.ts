@@ -3,7 +3,7 @@ import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage, ProtoMethod, Proto
 
 /** A lexical scope. Names are resolved from here outwards, and edition features apply to everything inside. */
 export interface Scope {
-  /** Full name of the package or message. A oneof has the name of its message. */
+  /** The full name of the package or message that forms the scope. A oneof's scope has the name of its message. */
   readonly name: string;
   readonly options: readonly ProtoOption[];
   readonly parent: Scope | undefined;
@@ -28,13 +28,13 @@ export interface UnlinkedMethod {
   readonly response: Reference;
 }
 
-/** An enum that is not yet known to be open or closed. */
+/** A parsed enum whose `enum_type` feature (open or closed) is not resolved yet. */
 export interface UnlinkedEnum {
   readonly type: Draft<ProtoEnum>;
   readonly scope: Scope;
 }
 
-/** The declarations that the linker must complete. */
+/** The parsed declarations whose type names and features still have to be resolved and validated. */
 export interface Unlinked {
   readonly fields: UnlinkedField[];
   readonly methods: UnlinkedMethod[];

@@ -1,4 +1,4 @@
-/** The number and string literals of a `.proto` file. */
+/** Parses the number and string literals of a `.proto` file. */
 import { decodeText } from "@pipit/idl/internal";
 
 /** Parses a decimal, hexadecimal (`0x`) or octal (`0`) integer. Undefined if the text is not an integer. */

@@ -39,7 +39,7 @@ export function parseFile(source: Source): ParsedFile {
   return { source, file, ...unlinked };
 }
 
-/** The supported language versions, by keyword. */
+/** The supported Protobuf language versions, by the keyword that declares them: `syntax` or `edition`. */
 const versions = { syntax: ["proto2", "proto3"], edition: ["2023", "2024"] } as const;
 
 function parseSyntax(reader: ProtoReader): Pick<ProtoFile, "syntax" | "doc"> {

@@ -27,14 +27,14 @@ const maxNesting = 32;
 export const maxFieldNumber: number = 2 ** 29 - 1;
 const fieldNumbers: ProtoRange = { first: 1, last: maxFieldNumber };
 
-/** The block in which fields are parsed: a message, or a `oneof` or `extend` inside it. */
+/** The parser's state for the `{ … }` block whose fields it reads: a message, a `oneof` or an `extend`. */
 export interface Block {
   readonly reader: ProtoReader;
   readonly syntax: ProtoFile["syntax"];
   readonly unlinked: Unlinked;
   readonly scope: Scope;
   readonly depth: number;
-  /** The fields parsed so far, and the types declared in the same block. */
+  /** The fields of the block that are parsed so far. */
   readonly fields: ProtoField[];
   readonly types: (ProtoMessage | ProtoEnum)[];
   readonly oneof?: string;
@@ -116,7 +116,7 @@ function parseOneof(message: Block): ProtoOneof {
   return { name, fields: message.fields.slice(start), ...reader.declaration(first, headerEnd, options) };
 }
 
-/** Parses `extend Order { … }`. The types of groups inside it are added to the enclosing block. */
+/** Parses `extend Order { … }`. The message types of proto2 groups inside it are added to the enclosing block. */
 export function parseExtend(block: Block): ProtoExtension[] {
   const { reader } = block;
   reader.expect("extend");

@@ -50,7 +50,7 @@ const idempotencies: Readonly<Record<string, ProtoMethod["idempotency"]>> = {
   IDEMPOTENT: "idempotent",
 };
 
-/** A placeholder until the file is linked. */
+/** The placeholder for a method's request and response types until their names are resolved. */
 const unknownMessage = undefined as unknown as ProtoMessage;
 
 /** Parses a request or response type: `(Order)` or `(stream Order)`. */

@@ -21,7 +21,7 @@ export class ProtoReader extends TokenReader {
     if (!this.take(";")) failAt(this.source, this.end, `expected ";" before ${this.describeToken()}`);
   }
 
-  /** Reads empty statements, then `}` if it comes next. */
+  /** Skips empty statements (`;`), then reads `}` if it comes next. Returns whether the block ended. */
   override close(): boolean {
     while (this.take(";"));
     return super.close();
@@ -61,7 +61,7 @@ export class ProtoReader extends TokenReader {
     return bytesOfLiteral(literals);
   }
 
-  /** The properties common to all declarations. The parameters are those of {@link docAndSpan}. */
+  /** Builds a declaration's doc, span, options and `deprecated` flag. See {@link docAndSpan} for the positions. */
   declaration(first: number, headerEnd: number, options: readonly ProtoOption[]): ProtoDeclaration {
     return {
       ...this.docAndSpan(first, headerEnd),
