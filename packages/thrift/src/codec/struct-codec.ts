@@ -6,7 +6,7 @@ import { compileDecoder, compileEncoder } from "./generate/compile.ts";
 import { readStruct } from "./interpret/read-value.ts";
 import { writeStruct } from "./interpret/write-value.ts";
 
-/** Encodes and decodes the structs of a plan. */
+/** Encodes and decodes one Thrift struct type, with generated code or with the interpreter. */
 export class StructCodec extends CompilingCodec<Input> {
   constructor(protocol: Protocol, plan: StructPlan, options?: CompilingOptions) {
     super(

@@ -19,7 +19,7 @@ interface SizedType {
 export class TypeLinker {
   readonly #typedefs = new Map<Unlinked["typedefs"][number], SizedType | "open">();
 
-  /** @throws SyntaxError for an unknown name, and for a typedef that refers to itself */
+  /** Resolves a type as written. @throws SyntaxError for an unknown name, and for a typedef that refers to itself */
   typeOf(scope: Scope, reference: TypeReference): ThriftType {
     return this.#resolve(scope, reference, 0).type;
   }

@@ -18,7 +18,7 @@ export class ValueLinker {
   /** The fields of structs and the values of enums, by name. */
   readonly #members = new Map<ThriftStruct | ThriftEnum, ReadonlyMap<string, { readonly name: string }>>();
 
-  /** @throws SyntaxError for a value that is invalid for the type */
+  /** Evaluates a literal as a value of `type`. @throws SyntaxError for a value that is invalid for the type */
   valueOf(scope: Scope, literal: Literal, type: ThriftType): ThriftValue {
     const { source } = scope.parsed;
     if (--this.#valuesLeft < 0) failAt(source, literal.at, `constants expand to more than ${maxValues} values`);

@@ -15,7 +15,7 @@ export interface ThriftFile {
   readonly path: string;
   readonly namespaces: readonly ThriftNamespace[];
   readonly includes: readonly ThriftInclude[];
-  /** Structs, unions, exceptions and enums. */
+  /** The structs, unions, exceptions and enums that the file declares. */
   readonly types: readonly (ThriftStruct | ThriftEnum)[];
   readonly typedefs: readonly ThriftTypedef[];
   readonly constants: readonly ThriftConstant[];
@@ -24,7 +24,7 @@ export interface ThriftFile {
 
 /** A `namespace` statement. */
 export interface ThriftNamespace {
-  /** The language, such as `java`; `*` for all. */
+  /** The target language that the namespace applies to, such as `java`, or `*` for all languages. */
   readonly language: string;
   readonly name: string;
   readonly span: ThriftSpan;
@@ -32,7 +32,7 @@ export interface ThriftNamespace {
 
 /** An `include` statement. */
 export interface ThriftInclude {
-  /** The path as written: `shared/money.thrift`. */
+  /** The included file's path as written, such as `shared/money.thrift`. */
   readonly path: string;
   /** The prefix of names from the included file: `money` in `money.Amount`. */
   readonly prefix: string;
@@ -58,9 +58,9 @@ export interface ThriftDeclaration {
 
 /** The properties common to declarations with a `{ … }` body. */
 export interface ThriftBlock extends ThriftDeclaration {
-  /** The path of the file that declares it. */
+  /** The path of the `.thrift` file that contains the declaration. */
   readonly file: string;
-  /** The offset after the closing `}`. */
+  /** The offset in the file's text just after the `}` that closes the declaration's body. */
   readonly bodyEnd: number;
 }
 
@@ -116,16 +116,16 @@ export interface ThriftEnum extends ThriftBlock {
 
 /** One value of an enum. */
 export interface ThriftEnumValue extends ThriftDeclaration {
-  /** A 32-bit integer. Without an explicit number, it is the previous value's plus 1, starting at 0. */
+  /** The enum value's 32-bit number. If the file gives none, it is the previous value's plus 1, starting at 0. */
   readonly number: number;
 }
 
-/** A `typedef`. */
+/** A Thrift `typedef` declaration: another name for a type. */
 export interface ThriftTypedef extends ThriftDeclaration {
   readonly type: ThriftType;
 }
 
-/** A `const`. */
+/** A Thrift `const` declaration: a named value with its type. */
 export interface ThriftConstant extends ThriftDeclaration {
   readonly type: ThriftType;
   readonly value: ThriftValue;

@@ -4,7 +4,7 @@ import { parseLiteral, parseType } from "./parse-type.ts";
 import type { ThriftReader } from "./thrift-reader.ts";
 import { unknownType, type Unlinked } from "./unlinked.ts";
 
-/** The kinds of field lists. `call` is the argument list of a function. */
+/** The constructs that contain a list of Thrift fields. `call` is the argument list of a function. */
 export type FieldOwner = "struct" | "union" | "exception" | "call" | "throws";
 
 /** Parses fields up to the closing bracket. @throws SyntaxError for duplicate names and ids */
@@ -58,7 +58,7 @@ function parseField(reader: ThriftReader, owner: FieldOwner, nextId: number, unl
   return field;
 }
 
-/** Thrift ignores `optional` before arguments. */
+/** Whether a field list is a function's arguments or `throws` clause, in which Thrift ignores `optional`. */
 function isCall(owner: FieldOwner): boolean {
   return owner === "call" || owner === "throws";
 }

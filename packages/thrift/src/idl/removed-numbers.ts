@@ -1,6 +1,6 @@
 /**
- * Thrift cannot reserve the id of a removed field. By convention the field stays as a comment, `// 4: string note`, and
- * so does a removed enum value, `// LOST = 3`.
+ * Matches a commented-out field, `// 4: string note`, or enum value, `// LOST = 3`. Thrift cannot reserve the number of
+ * a removed field or value, so by convention it stays as a comment.
  */
 const removedMember = /(?:\/\/|#|\*)[ \t]*(?:(\d{1,5})[ \t]*:|\w+[ \t]*=[ \t]*(\d{1,10})\b)/g;
 

@@ -63,7 +63,7 @@ export class ThriftReader extends TokenReader {
   }
 
   /**
-   * Like {@link rest}, for a declaration whose `}` was just read.
+   * Reads the annotations and separator after a declaration's closing `}`, and returns its common properties.
    *
    * @param headerEnd offset after its `{`, where a trailing comment may follow
    */
@@ -72,7 +72,7 @@ export class ThriftReader extends TokenReader {
     return { file: this.source.path, bodyEnd, ...this.rest(first, name, headerEnd) };
   }
 
-  /** Like {@link restOfBlock}, for a struct or enum, whose comments may list removed members. */
+  /** Reads what follows the `}` of a struct or enum, and collects the numbers of its commented-out members. */
   restOfType(first: number, name: string, headerEnd: number): ThriftBlock & { removedNumbers: readonly number[] } {
     const body = this.source.text.slice(headerEnd, this.end);
     return { removedNumbers: removedNumbers(body), ...this.restOfBlock(first, name, headerEnd) };
@@ -90,7 +90,7 @@ export class ThriftReader extends TokenReader {
     return { name, annotations, ...this.docAndSpan(first, headerEnd ?? this.end) };
   }
 
-  /** Like {@link rest}, for a field or an enum value. */
+  /** Reads the annotations and separator that end a field or enum value, and returns its common properties. */
   member(first: number, name: string): ThriftDeclaration {
     const rest = this.rest(first, name);
     return { ...rest, doc: withoutRemoved(rest.doc) };

@@ -33,7 +33,7 @@ export interface ParsedFile extends Unlinked {
   readonly file: ThriftFile;
 }
 
-/** The declarations of a file that the linker must complete. */
+/** The parsed declarations of a `.thrift` file whose type names and values still have to be resolved. */
 export interface Unlinked {
   readonly includes: Draft<ThriftInclude>[];
   readonly types: (ThriftStruct | ThriftEnum)[];
@@ -56,5 +56,5 @@ export interface UnlinkedField {
   readonly isThrown: boolean;
 }
 
-/** A placeholder until the file is linked. */
+/** The placeholder for the type of a field, constant or typedef until its type name is resolved. */
 export const unknownType: ThriftType = "bool";

@@ -2,7 +2,7 @@ import type { CaseSchema, FieldSchema, LeafType, Schema } from "@pipit/codec";
 import { enumerationOf, findByName, nameKey, inferredNames, propertyName } from "@pipit/idl/internal";
 import type { ThriftField, ThriftScalar, ThriftStruct, ThriftType } from "../idl/model.ts";
 
-/** The inferred contract type of each scalar. */
+/** The contract type that is inferred for each Thrift base type when a method has no codec. */
 export const inferredLeaves: Readonly<Record<ThriftScalar, LeafType>> = {
   bool: "bool",
   i8: "i8",

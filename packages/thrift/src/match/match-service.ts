@@ -18,7 +18,7 @@ import type { MemberPlan, StructPlan } from "./plan.ts";
 /** How the methods of a contract map to a service of the `.thrift`. */
 export interface ServicePlan {
   readonly service: ThriftService;
-  /** Keyed by the method's name in the contract. */
+  /** The mapping of each method to its Thrift function, keyed by the method's name in the contract. */
   readonly methods: ReadonlyMap<string, MethodPlan>;
 }
 
@@ -26,14 +26,14 @@ export interface ServicePlan {
 export interface MethodPlan {
   /** The Thrift function. `name` is sent in the message header, and `oneway` says whether a reply follows. */
   readonly function: ThriftFunction;
-  /** The arguments struct. */
+  /** The mapping of the contract's request to the struct that holds the function's arguments. */
   readonly request: StructPlan;
   /**
-   * Field 0 of the result struct. `undefined` for `void`: the struct is then empty, and the contract's value is `{}`,
-   * or `undefined` for a oneway function.
+   * The mapping of the reply to field 0 of the function's result struct. `undefined` for `void`: the struct is then
+   * empty, and the contract's value is `{}`, or `undefined` for a oneway function.
    */
   readonly response: MemberPlan | undefined;
-  /** The other fields of the result struct: the declared errors. `name` is the error's name in the contract. */
+  /** The declared errors, which are fields of the function's result struct. `name` is the name in the contract. */
   readonly errors: readonly MemberPlan[];
 }
 
@@ -93,7 +93,7 @@ function matchResult(source: unknown, field: Field, name: string, path: string, 
   return matcher.field({ name, of: matcher.schema }, field, path);
 }
 
-/** The request is a struct of all arguments, or the value of the only argument. */
+/** Matches a contract's request against a function's arguments: as a struct of all, or as the only argument. */
 function matchRequest(source: unknown, found: ThriftFunction, path: string, mismatches: Mismatches): StructPlan {
   const { name, arguments: fields } = found;
   const matcher = new ThriftMatcher(source, mismatches, () => inferredRequest(fields));

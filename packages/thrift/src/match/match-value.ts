@@ -16,7 +16,7 @@ import { defaultMaker } from "./default-maker.ts";
 import { inferredSchema } from "./inferred-schema.ts";
 import type { MemberPlan, ScalarType, StructPlan, ValuePlan } from "./plan.ts";
 
-/** The result of {@link matchType}. */
+/** The result of {@link matchType}: the mapping of a contract type to a Thrift type, and any mismatches. */
 export type Match = MatchResult<ValuePlan>;
 
 export const language: Language = { name: "Thrift", extension: ".thrift", method: "function" };
@@ -105,7 +105,7 @@ interface Shape {
   readonly fields: readonly FieldSchema[];
 }
 
-/** How a contract type represents a struct, with the type's members as fields. Undefined if they are incompatible. */
+/** Returns the form (object, tuple, union, value) and fields by which a type represents a struct, if it can. */
 function shapeOf(schema: Schema, type: ThriftStruct): Shape | undefined {
   if (type.kind === "union") {
     if (!isKind(schema, "union")) return undefined;

@@ -8,7 +8,7 @@ import type { ScalarType as CommonScalarType, TypedArrayName } from "@pipit/code
 import type { EnumPlan, ScalarPlan as IdlScalarPlan } from "@pipit/idl/internal";
 import type { ThriftScalar } from "../idl/model.ts";
 
-/** The plan for one value: a field, a container item, or a whole reply. */
+/** Describes how one contract value is encoded in Thrift: a field, a container item, or a whole reply. */
 export type ValuePlan = ScalarPlan | EnumPlan | ListPlan | MapPlan | StructPlan;
 
 /** The contract types of scalars. `date` is an `i64` of milliseconds since 1970. */
@@ -17,16 +17,16 @@ export type ScalarType = CommonScalarType | "date";
 export type ScalarPlan = IdlScalarPlan<ThriftScalar, ScalarType>;
 export type { EnumPlan };
 
-/** A list or a set. */
+/** Describes how a contract's collection maps to a Thrift `list` or `set`. */
 export interface ListPlan {
   readonly kind: "list";
   readonly wire: "list" | "set";
   readonly item: ValuePlan;
-  /** The JavaScript container in the contract. */
+  /** The JavaScript collection that holds the items in the contract: an array, a `Set` or a typed array. */
   readonly container: "array" | "set" | TypedArrayName;
 }
 
-/** A `map<K, V>`. */
+/** Describes how a contract's record or `Map` maps to a Thrift `map<K, V>`. */
 export interface MapPlan {
   readonly kind: "map";
   readonly key: ValuePlan;
@@ -35,7 +35,7 @@ export interface MapPlan {
   readonly container: "record" | "map";
 }
 
-/** A struct, a union or an exception, or the arguments of a function. */
+/** Describes how a contract type maps to a Thrift struct, union or exception, or to the arguments of a function. */
 export interface StructPlan {
   readonly kind: "struct";
   /** The name of the struct or function in the `.thrift`. */
@@ -54,12 +54,12 @@ export interface StructPlan {
 
 /** A struct field that the contract declares. Other fields are skipped when decoding, and never sent. */
 export interface MemberPlan {
-  /** The name of the contract's property or union case. Unused in the forms `tuple` and `value`. */
+  /** The field's property name or union case in the contract. Unused if the struct maps to a tuple or bare value. */
   readonly name: string;
   /** The field id in the `.thrift`. */
   readonly id: number;
   readonly value: ValuePlan;
-  /** How an absent field is decoded: `undefined` omits the property, and `refused` is an error. */
+  /** What an absent field decodes to: `undefined` omits the property, `null` sets it to null, `refused` throws. */
   readonly absent: "undefined" | "null" | "refused";
   /** Whether the field is `required`. Peers reject a struct without it, so encoding such a struct fails. */
   readonly isRequired: boolean;

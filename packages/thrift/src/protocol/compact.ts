@@ -85,7 +85,7 @@ export class CompactInput extends Input {
   }
 }
 
-/** Converts an element type. An invalid type is rejected later, unless the container is empty. */
+/** Converts a container's compact element type id to a wire type. An invalid id fails later, if there are elements. */
 function typeOf(number: number): WireType {
   return fromCompact(number) ?? WireType.stop;
 }

@@ -3,10 +3,10 @@ import { WireType } from "./wire-type.ts";
 
 /** The base reader of both Thrift protocols. Checks every length, count and depth before allocating. */
 export abstract class Input extends MessageInput {
-  /** The header of the last field that {@link nextField} read. */
+  /** The wire type of the last field whose header {@link nextField} read. */
   fieldType: WireType = WireType.stop;
   fieldId = 0;
-  /** The types and the number of elements of the last list, set or map. */
+  /** The key type of the last map whose header was read. */
   keyType: WireType = WireType.stop;
   itemType: WireType = WireType.stop;
   count = 0;

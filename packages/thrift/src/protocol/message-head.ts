@@ -1,5 +1,6 @@
 /**
- * The Thrift message header, which precedes a call's arguments or result: message type, method name and sequence id.
+ * The Thrift message types. The type is sent with the method name and sequence id in the message header, which precedes
+ * a call's arguments or result.
  */
 import type { Writer } from "@pipit/codec";
 import { maxVarintBytes, readUtf8, writeVarint32 } from "@pipit/codec/internal";
@@ -49,11 +50,11 @@ function putBytes(bytes: Uint8Array, start: number, from: Uint8Array): void {
 /** A reusable parser for message headers. Its fields describe the last header that was read. */
 export class HeadReader {
   type = 0;
-  /** The byte range of the method name: see {@link name}. */
+  /** The offset at which the method name starts in the last header that was read. */
   nameStart = 0;
   nameEnd = 0;
   seqid = 0;
-  /** Where the arguments or the result begin. */
+  /** The offset just after the message header, where the call's arguments or result begin. */
   bodyStart = 0;
 
   /** Parses a header. Returns `malformed` if it is invalid, and `cut` if more bytes are needed. */

@@ -14,7 +14,8 @@ const styles = {
 } as const;
 
 /**
- * A frame length must start with a smaller byte, so the first message is under 2^28 bytes. Text and TLS start higher.
+ * The exclusive limit on the first byte of a framed Thrift connection, for protocol detection. It keeps the first frame
+ * under 2^28 bytes. Text protocols and TLS start with a higher byte.
  */
 const frameByteLimit = 16;
 

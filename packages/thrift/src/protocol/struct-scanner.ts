@@ -2,7 +2,7 @@ import { fail, maxDepth } from "@pipit/codec/internal";
 import type { Input } from "./input.ts";
 import { WireType } from "./wire-type.ts";
 
-/** An open list, set or map. Its values alternate between these types. */
+/** A list, set or map that is partly scanned: its element types (key and value for a map) and the values left. */
 interface Container {
   readonly types: readonly WireType[];
   /** The number of values not yet read. */
@@ -14,7 +14,7 @@ interface Container {
  * value or container header, and is undone if its bytes are incomplete, so completed values are never rescanned.
  */
 export class StructScanner {
-  /** The structs and containers around the current value. */
+  /** The stack of structs and containers that the scanner has entered and not yet finished, innermost last. */
   readonly #levels: ("struct" | Container)[] = ["struct"];
 
   /** Scans the available bytes. Returns whether the struct ends at `from.pos`. @throws Fault for malformed bytes */

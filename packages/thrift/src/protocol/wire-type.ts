@@ -19,7 +19,7 @@ export const WireType = {
 } as const;
 export type WireType = (typeof WireType)[keyof typeof WireType];
 
-/** In the compact protocol, a boolean field has no body: its type id is this constant or {@link compactFalse}. */
+/** The compact protocol's type id for a true boolean. A boolean field has no body: its type id holds its value. */
 export const compactTrue = 1;
 export const compactFalse = 2;
 
@@ -51,7 +51,7 @@ export function fromCompact(number: number): WireType | undefined {
   return compactOrder[number];
 }
 
-/** The wire type of a value. */
+/** Returns the Thrift wire type with which a value of the given type is encoded. */
 export function wireTypeOf(plan: ValuePlan): WireType {
   switch (plan.kind) {
     case "scalar":

@@ -20,7 +20,7 @@ interface ApplicationError {
   readonly message?: string;
   readonly type?: number;
   readonly code?: string;
-  /** A {@link Handled}, or `refused`. */
+  /** Whether the server's handler ran: `yes`, `no` or `maybe`, or `refused` if the server rejected the call first. */
   readonly handled?: string;
   readonly retryAfterMs?: number;
 }
@@ -44,7 +44,7 @@ const plan: StructPlan = {
   ],
 };
 
-/** Decodes only the details field of a result. */
+/** Describes a Thrift result struct with only Pipit's error details field, so that decoding skips all others. */
 const detailsPlan: StructPlan = {
   kind: "struct",
   name: "result",
@@ -62,7 +62,7 @@ const details = {
   compact: /* @__PURE__ */ new StructCodec(compact, detailsPlan),
 } as const;
 
-/** The struct of a `TApplicationException`. */
+/** Returns the codec for Thrift's `TApplicationException` struct in the given protocol. */
 export function applicationErrorFormat({ name }: Protocol): MessageFormat {
   return formats[name];
 }
@@ -82,7 +82,7 @@ const codes: readonly Code[] = [
   "unimplemented",
 ];
 
-/** The type UNKNOWN_METHOD. */
+/** The `TApplicationException` type number UNKNOWN_METHOD: the server has no such function. */
 const unknownMethod = 1;
 
 /** Converts an error to the fields of a `TApplicationException`. */
@@ -95,7 +95,7 @@ export function toApplicationError(error: RpcError, isRefused: boolean): object 
     : { ...fields, retryAfterMs: Math.min(Math.ceil(retryAfterMs), 2 ** 31 - 1) };
 }
 
-/** The result for a declared error: `format` writes the error, and the details follow. */
+/** Returns the codec for a result struct with a declared error: `format` writes it, then Pipit's details follow. */
 export function declaredErrorFormat(protocol: Protocol, format: MessageFormat, error: RpcError): MessageFormat {
   return {
     encodeTo(writer, data) {

@@ -24,7 +24,7 @@ export class ThriftClientCall extends UnaryClientCall implements MessageOwner {
     return this.id;
   }
 
-  /** The reply is `bytes[start … end)`. */
+  /** Completes the call with the server's reply or exception, whose body is `bytes[start … end)`. */
   onMessage(type: number, context: ThriftContext, bytes: Uint8Array, start: number, end: number): void {
     const { protocol } = context.style;
     if (type === MessageType.exception) {

@@ -21,8 +21,8 @@ import { writeMessage } from "./write-message.ts";
 import type { ThriftContext } from "./thrift-context.ts";
 
 /**
- * Many servers close idle connections, which is not a failure. A close sooner than this after the last call probably
- * means that the server has stopped. In milliseconds.
+ * The idle time in milliseconds after which a close by the server is not a failure: many servers close idle
+ * connections. A close sooner than this after the last call probably means that the server has stopped.
  */
 const idleMs = 3000;
 

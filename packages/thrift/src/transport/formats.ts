@@ -10,19 +10,19 @@ export interface MethodFormat {
   readonly calledAs: Uint8Array;
   /** Whether there is no reply at all, not even an empty one. */
   readonly isOneway: boolean;
-  /** The struct of the arguments. */
+  /** The codec for the request: the Thrift struct that holds the function's arguments. */
   readonly request: MessageFormat;
-  /** The struct of a result, which has the reply in field 0, or nothing if there is none. */
+  /** The codec for the reply: the Thrift result struct, with the return value in field 0, or empty for `void`. */
   readonly response: MessageFormat;
-  /** Declared errors by their name in the contract: the struct of a result that has the error in the field `id`. */
+  /** The field id in the result struct and the codec of each declared error, by its name in the contract. */
   readonly errors: ReadonlyMap<string, { readonly id: number; readonly format: MessageFormat }>;
 }
 
 /** Looks up the wire formats of methods. */
 export interface Formats {
-  /** @throws RpcError `failed_precondition` that lists where the contract is incompatible with the IDL */
+  /** Returns a method's codecs. @throws RpcError `failed_precondition` that lists its mismatches with the IDL */
   of(method: Method, protocol: Protocol): MethodFormat;
-  /** The server's method for a function name, if any. @throws RpcError if ambiguous, and as {@link of} */
+  /** Finds the served method for a Thrift function name. @throws RpcError if ambiguous or incompatible with the IDL */
   find(name: string, acceptor: CallAcceptor): Method | undefined;
   /** Checks the services before listening. @throws RpcError `failed_precondition` that lists the mismatches */
   check?(acceptor: CallAcceptor): void;

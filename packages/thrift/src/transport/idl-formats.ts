@@ -53,7 +53,7 @@ export class IdlFormats implements Formats {
     refuse(services.flatMap((service) => this.#match(service)?.mismatches ?? []));
   }
 
-  /** Undefined for a service that is in none of the files. Other protocols on the port may serve it. */
+  /** Matches a service against the `.thrift` files. Undefined if none declares it: another protocol may serve it. */
   #match(service: Pick<Service, "name" | "methods">): ReturnType<typeof matchService> | undefined {
     const name = lastPart(service.name);
     const file = this.#files.find(({ files }) =>
@@ -101,7 +101,7 @@ export class IdlFormats implements Formats {
   }
 }
 
-/** The struct of a result with this field. Functions that return nothing have an empty one. */
+/** Describes a function's result struct with only `field`, or with no field for a function that returns nothing. */
 function resultWith(field: MemberPlan | undefined): StructPlan {
   if (field === undefined) return { kind: "struct", name: "result", form: "object", members: [] };
   return { kind: "struct", name: "result", form: "value", members: [field] };

@@ -23,7 +23,7 @@ const emptyStruct: Uint8Array = Uint8Array.of(0);
 export class ThriftServerCall extends UnaryServerCall<ThriftServerConnection> implements MessageOwner {
   readonly seqid: number;
   readonly #format: MethodFormat;
-  /** Holds the arguments at `[#start, #end)` until they are decoded. */
+  /** The buffer that holds the call's encoded arguments, from `#start` to `#end`, until they are decoded. */
   #request: Uint8Array;
   #start: number;
   #end: number;
@@ -31,10 +31,10 @@ export class ThriftServerCall extends UnaryServerCall<ThriftServerConnection> im
   #mustWait = false;
   /** The encoded response, held until an earlier call with the same sequence id has been answered. */
   #queued: { readonly type: MessageType; readonly bytes: Uint8Array } | undefined;
-  /** The call whose response must follow this call's. */
+  /** The next call with the same sequence id, whose response must be sent after this call's response. */
   #next: ThriftServerCall | undefined;
 
-  /** The arguments are `bytes[message.bodyStart … end)`. */
+  /** Creates the call for a received message, whose encoded arguments are `bytes[message.bodyStart … end)`. */
   constructor(
     connection: ThriftServerConnection,
     id: number,
@@ -120,13 +120,13 @@ export class ThriftServerCall extends UnaryServerCall<ThriftServerConnection> im
     if (this.#queued === undefined) this.#onAnswered();
   }
 
-  /** @throws RpcError `internal` if the value cannot be encoded */
+  /** Sends the response, or queues it behind an earlier call. @throws RpcError `internal` if it cannot be encoded */
   #write(type: MessageType, format: MessageFormat, value: unknown): void {
     if (this.#mustWait) this.#queued = { type, bytes: encodeWhole(format, value, "internal") };
     else this.connection.write(type, this, format, value);
   }
 
-  /** This call's response is written, so the next call's response may follow. */
+  /** Ends this call once its response is written, and sends the queued response of the call that waited for it. */
   #onAnswered(): void {
     const next = this.#next;
     this.#next = undefined;

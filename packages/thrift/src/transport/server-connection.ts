@@ -17,13 +17,13 @@ import type { ThriftContext } from "./thrift-context.ts";
 
 const utf8 = /* @__PURE__ */ new TextEncoder();
 
-/** Separates the service from the function in a multiplexed name. */
+/** The byte `:`, which separates the service from the function in a multiplexed name such as `Bank:pay`. */
 const colon = 58;
 
-/** The size of the route cache. It is searched by comparing name bytes, which beats a map for a few entries. */
+/** The most function lookups that a connection caches. A linear search by name bytes beats a map for so few. */
 const maxRoutes = 64;
 
-/** A function that was called on this connection before. */
+/** A cached lookup of a Thrift function that was called on this connection: its name, method and codecs. */
 interface Route {
   /** The name as the client sends it, in UTF-8. */
   readonly name: Uint8Array;
@@ -75,7 +75,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     else this.#refuse(this.tooLong(size), bytes, false);
   }
 
-  /** @throws RpcError `internal` if the value cannot be encoded */
+  /** Sends a Thrift message, unless the connection is closed. @throws RpcError `internal` if it cannot be encoded */
   write(type: MessageType, owner: MessageOwner, format: MessageFormat, value: unknown): void {
     if (!this.closed) writeMessage(this, this.style, type, owner, format, value);
   }
@@ -97,7 +97,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     super.receive(chunk);
   }
 
-  /** The route for the function that the current header names, or the error to respond with. */
+  /** Looks up the method and codecs for the function in the current message header, or returns the error to send. */
   #routeOf(bytes: Uint8Array): Route | RpcError {
     for (const route of this.#routes) if (this.#head.hasName(bytes, route.name)) return route;
     try {

@@ -7,7 +7,7 @@ export class ThriftContext {
   readonly formats: Formats;
   /** The protocol and framing of this transport's clients. Servers accept every combination. */
   readonly style: Style;
-  /** Reused for every struct, since structs are decoded one at a time. */
+  /** The byte reader that all connections reuse, which is safe because structs are decoded one at a time. */
   readonly reader: Reader = new Reader();
 
   constructor(formats: Formats, style: Style) {

@@ -1,13 +1,13 @@
 /**
- * The word after "function" or "method", as in `Unknown function pay` (Python, Go, Node), `Invalid method name: 'pay'`
- * (Java, C++), `Function pay not implemented.` (PHP) and `No function Bank:pay here` (Pipit).
+ * Finds the function name in an UNKNOWN_METHOD message: `Unknown function pay` (Python, Go, Node), `Invalid method
+ * name: 'pay'` (Java, C++), `Function pay not implemented.` (PHP) and `No function Bank:pay here` (Pipit).
  */
 const named = /\b(?:function|method)(?: name)?\b[:= ]{1,3}(["'`]?)(\w+(?:[.:/]\w+)*)/gi;
 
-/** Words that continue a sentence such as "Method not found", where they are not in quotes. */
+/** Matches ordinary words that follow "method" in an error, as in "Method not found". Unquoted, they are not names. */
 const prose = /^(?:not|is|was|does|has|name|unknown|unimplemented|found|called|here|in|on|for|of|with)$/i;
 
-/** The function name is near the start of the message. The rest may be a long stack trace. */
+/** How much of an error message is searched for a function name, which comes early. The rest may be a stack trace. */
 const maxScannedChars = 1024;
 
 /**

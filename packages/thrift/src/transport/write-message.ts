@@ -4,7 +4,7 @@ import { RpcError } from "@pipit/core";
 import { MessageType, mostHeadBytes, writeHead } from "../protocol/message-head.ts";
 import type { Style } from "../protocol/recognise.ts";
 
-/** The call that a message belongs to. */
+/** The function name and sequence id that identify a call in the header of a Thrift message. */
 export interface MessageOwner {
   /** The function name, in UTF-8. */
   readonly name: Uint8Array;

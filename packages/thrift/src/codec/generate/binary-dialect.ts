@@ -3,7 +3,8 @@ import { WireType } from "../../protocol/wire-type.ts";
 import type { Dialect } from "./dialect.ts";
 
 /**
- * Code templates for the binary protocol. `t` has the field type in its upper 16 bits and the field id in the lower.
+ * Templates that generate JavaScript codecs for Thrift's binary protocol. In generated decoders, the variable `t` has
+ * the field type in its upper 16 bits and the field id in the lower 16.
  */
 export const binaryDialect: Dialect = {
   name: "binary",

@@ -2,7 +2,7 @@ import { lengthPrefixedWriters, varintReader, writeZigzag, writeZigzagHalves } f
 import { compactFalse, compactTrue, toCompact, WireType } from "../../protocol/wire-type.ts";
 import type { Dialect } from "./dialect.ts";
 
-/** Code templates for the compact protocol. `t` is the field id times 16, plus the field type. */
+/** Templates that generate codecs for Thrift's compact protocol. Their variable `t` is 16 * field id + field type. */
 export const compactDialect: Dialect = {
   name: "compact",
   encoderFunctions: (source) => `${lengthPrefixedWriters(source)}
@@ -62,7 +62,7 @@ function fieldHeader(id: number, type: number, last: number | undefined): string
   return step > 0 && step < 16 ? `B[p++]=${(step << 4) | type};` : `p=F(p,${last},${id},${type});`;
 }
 
-/** The condition for an element type mismatch. Boolean elements may use either boolean type. */
+/** Returns the source of a test that a container's element type is not `type`. Booleans may use either type id. */
 function isOther(type: WireType, actual: string): string {
   if (type === WireType.bool) return `(${actual}!==${compactTrue}&&${actual}!==${compactFalse})`;
   return `${actual}!==${toCompact(type)}`;

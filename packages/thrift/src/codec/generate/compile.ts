@@ -9,7 +9,7 @@ import { EncoderGenerator } from "./encoder-generator.ts";
 
 const dialects = { binary: binaryDialect, compact: compactDialect } as const;
 
-/** Compiles the encoder of a struct. */
+/** Generates and compiles the JavaScript function that encodes a Thrift struct in the given protocol. */
 export function compileEncoder({ name }: Protocol, plan: StructPlan): CompiledEncoder {
   const dialect = dialects[name];
   const generator = new EncoderGenerator(dialect);
@@ -17,7 +17,7 @@ export function compileEncoder({ name }: Protocol, plan: StructPlan): CompiledEn
   return generator.source.compile(dialect.encoderFunctions(generator.source), `${write}(v,p,1)`);
 }
 
-/** Compiles the decoder of a struct. */
+/** Generates and compiles the JavaScript function that decodes a Thrift struct in the given protocol. */
 export function compileDecoder(protocol: Protocol, plan: StructPlan): CompiledDecoder {
   const isCompact = protocol.name === "compact";
   const skip = (bytes: Uint8Array, start: number, end: number, type: number): number => {

@@ -6,11 +6,11 @@ import { fromHalves, isPlain } from "../values/integers.ts";
 import { costOf, inOrder, tableCost } from "../values/members.ts";
 import { type Dialect, isShort } from "./dialect.ts";
 
-/** Generates the decoder functions for a struct plan. */
+/** Generates the JavaScript source of a Thrift decoder, with one function per struct type. */
 export class DecoderGenerator {
   readonly source: DecoderSource = new DecoderSource();
   readonly #dialect: Dialect;
-  /** The external that skips a value, given its protocol-specific type. */
+  /** The name by which generated code calls the helper that skips a value of a given protocol-specific type. */
   readonly #skip: string;
   readonly #names = new Map<StructPlan, string>();
 
@@ -19,7 +19,7 @@ export class DecoderGenerator {
     this.#skip = this.source.external(skip);
   }
 
-  /** The name of the function that reads a struct, and leaves the position after it in `P`. */
+  /** Generates a struct's decoder function once, and returns its name. The function stores its end offset in `P`. */
   functionOf(plan: StructPlan): string {
     const known = this.#names.get(plan);
     if (known !== undefined) return known;
@@ -38,7 +38,7 @@ export class DecoderGenerator {
     return name;
   }
 
-  /** Emits the code that reads all fields into `f0`, `f1` …. A union uses `f0` for its value and `u` for its name. */
+  /** Emits the loop that reads a struct's fields into `f0`, `f1` …, or a union's value into `f0` and case into `u`. */
   #fields(plan: StructPlan): void {
     const { source } = this;
     const { nextField, keysOf } = this.#dialect;
@@ -162,13 +162,13 @@ export class DecoderGenerator {
     return map;
   }
 
-  /** The statement that bails out if the rest of the input is too short for `n` elements. */
+  /** Returns the source of a statement that aborts decoding if the remaining input is too short for `n` elements. */
   #checkCount(n: string, ...types: readonly WireType[]): string {
     const size = types.reduce<number>((sum, type) => sum + (minBytes[this.#dialect.name][type] as number), 0);
     return `if(!(${n}>=0&&${n}*${size}<=E-p))bad();`;
   }
 
-  /** Emits the code that handles absent members, and returns the expression for the decoded value. */
+  /** Emits the code that handles a struct's absent fields, and returns the expression for the decoded struct. */
   #assemble({ form, members }: StructPlan): string {
     const { source } = this;
     if (form === "union") {
@@ -182,7 +182,7 @@ export class DecoderGenerator {
   }
 }
 
-/** The statement that deducts `cost` machine words from the memory budget. */
+/** Returns the source of a statement that deducts `cost` machine words from the decoder's memory budget. */
 function charge(cost: number): string {
   return cost > 0 ? `if((Q-=${cost})<0)bad();` : "";
 }

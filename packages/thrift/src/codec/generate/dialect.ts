@@ -9,16 +9,16 @@ import type { WireType } from "../../protocol/wire-type.ts";
  */
 export interface Dialect {
   readonly name: "binary" | "compact";
-  /** The encoder's helper functions, including `Z(p,s,r)` and `Y(p,b,r)` for length-prefixed strings and bytes. */
+  /** Returns the source of the encoder's helpers, such as `Z(p,s,r)` and `Y(p,b,r)`, which write strings and bytes. */
   encoderFunctions(source: EncoderSource): string;
-  /** Writes a field header. `last` is the previous field id, or undefined if it is known only at run time, in `l`. */
+  /** Returns code that writes a field header. `last` is the previous field id, or undefined if only run time knows. */
   writeField(id: number, type: WireType, last: number | undefined): string;
   writeBoolField(id: number, v: string, last: number | undefined): string;
-  /** Writes the boolean `v` as an element. */
+  /** Returns code that writes the boolean expression `v` as an element of a list, set or map. */
   writeBool(v: string): string;
-  /** Writes the integer `v`, which fits into 32 bits. */
+  /** Returns code that writes the integer expression `v` as a Thrift `i8`, `i16` or `i32`. */
   writeInteger(wire: "i8" | "i16" | "i32", v: string): string;
-  /** Writes the safe integer `v` as an `i64`. */
+  /** Returns code that writes the expression `v`, a safe JavaScript integer, as a Thrift `i64`. */
   writeLong(source: EncoderSource, v: string): string;
   /** Writes an `i64` from its 32-bit halves, at run time. Returns the end position. */
   putHalves(bytes: Uint8Array, view: DataView, start: number, low: number, high: number): number;
@@ -26,25 +26,25 @@ export interface Dialect {
   writeListHeader(type: WireType, count: string): string;
   writeMapHeader(key: WireType, value: WireType, count: string): string;
 
-  /** Functions for the decoder. */
+  /** The source of the protocol's helper functions, which is included in every generated decoder. */
   readonly decoderFunctions: string;
-  /** The values of `t` that identify a field. A boolean field has two in the compact protocol. */
+  /** Returns the `switch` keys (id and type combined) that identify a field. A compact boolean field has two. */
   keysOf(id: number, type: WireType): readonly number[];
-  /** Reads the next field header into `t`. Breaks out of the label `fields` at the end of the struct. */
+  /** Code that reads the next field's id and type into `t`, or leaves the block `fields` at the end of the struct. */
   readonly nextField: string;
-  /** Skips the value of the field `t`. `x` is the external that skips a value of a given type. */
+  /** Returns code that skips the current field's value. `x` names the helper that skips a value of a given type. */
   skipField(x: string): string;
-  /** The value of the boolean field `t`, if the header contains it. `undefined` if the value follows the header. */
+  /** The expression for a boolean field's value if the field header holds it (compact protocol), else `undefined`. */
   readonly boolField: string | undefined;
   readonly readBool: string;
-  /** Declares the variable `x`, and reads an integer into it. */
+  /** Returns code that declares the variable named by `x`, and reads a Thrift integer into it. */
   readInteger(wire: "i8" | "i16" | "i32", x: string): string;
-  /** Reads an `i64` into `x`. The external `join` converts its halves; with `isNumber`, small values skip `join`. */
+  /** Returns code that reads an `i64` into `x`. `join` combines its halves; with `isNumber`, small values skip it. */
   readLong(x: string, join: string, isNumber: boolean): string;
   readDouble(x: string): string;
-  /** Reads the length of a string or binary value. The caller checks it. */
+  /** Returns code that reads a string's or binary's length into the variable `n`. The caller checks its bounds. */
   readLength(n: string): string;
-  /** Reads a list or set header, and checks the element type unless the container is empty. */
+  /** Returns code that reads a list or set header's count into `n`, and checks the element type unless `n` is 0. */
   readListHeader(type: WireType, n: string): string;
   readMapHeader(key: WireType, value: WireType, n: string): string;
 }

@@ -6,10 +6,10 @@ import { isPlain, toWireInteger } from "../values/integers.ts";
 import { inOrder } from "../values/members.ts";
 import { type Dialect, isShort } from "./dialect.ts";
 
-/** The maximum size of a field and its header, excluding contents that reserve their own space. */
+/** The bytes to reserve for one encoded field with its header. Strings, containers and structs reserve more. */
 const maxFieldBytes = 20;
 
-/** Generates the encoder functions for a struct plan. */
+/** Generates the JavaScript source of a Thrift encoder, with one function per struct type. */
 export class EncoderGenerator {
   readonly source: EncoderSource = new EncoderSource();
   readonly #dialect: Dialect;
@@ -18,7 +18,7 @@ export class EncoderGenerator {
     this.#dialect = dialect;
   }
 
-  /** The name of the function that writes a struct. */
+  /** Generates the function that encodes a struct type, once per type, and returns the function's name. */
   functionOf(plan: StructPlan): string {
     return this.source.functionFor(plan, (plan.members.length + 1) * maxFieldBytes, () => {
       if (plan.form === "union") this.#cases(plan);

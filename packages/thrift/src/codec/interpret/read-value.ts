@@ -15,10 +15,10 @@ import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isInteger } from "../values/integers.ts";
 import { byId, costOf, enumTables, layoutOf, tableCost } from "../values/members.ts";
 
-/** The lookup result for an unknown field. */
+/** The result of looking up a field id that the contract does not declare. The decoder skips such a field. */
 const unknown = { member: undefined, index: -1 } as const;
 
-/** Reads a struct. */
+/** Decodes a Thrift struct or union into its contract value, with the interpreter instead of generated code. */
 export function readStruct(from: Input, plan: StructPlan): unknown {
   const { form, members } = plan;
   from.enter();
@@ -54,7 +54,7 @@ function unionOf({ name, members }: StructPlan, index: number, parts: readonly u
   return fail("variant", `union ${name} has none of the fields ${members.map((one) => one.name).join(", ")}`);
 }
 
-/** Fills in absent members, and builds the struct's value. */
+/** Builds a decoded struct from its field values, `parts`. Absent fields get their default, or throw if required. */
 function assemble(plan: StructPlan, parts: unknown[]): unknown {
   plan.members.forEach((member, i) => {
     if (parts[i] !== undefined) return;

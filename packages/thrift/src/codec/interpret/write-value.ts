@@ -21,7 +21,7 @@ import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { isInteger, toWireInteger } from "../values/integers.ts";
 import { byName, enumTables, inOrder, layoutOf } from "../values/members.ts";
 
-/** Writes a struct. */
+/** Encodes a contract value as a Thrift struct or union, with the interpreter instead of generated code. */
 export function writeStruct(out: Output, plan: StructPlan, value: unknown): void {
   out.enter(value);
   const outer = out.beginStruct();

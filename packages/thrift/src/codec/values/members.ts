@@ -1,41 +1,41 @@
-/** Cached facts about a struct's members, shared by the interpreter and the code generator. */
+/** Cached lookup tables for a struct's fields, shared by the Thrift interpreter and the code generator. */
 import { MemberLayout, tablesOf } from "@pipit/codec/internal";
 import type { EnumPlan, MemberPlan, StructPlan } from "../../match/plan.ts";
 import { memoize } from "./memoize.ts";
 
-/** A member and its index in the plan. */
+/** A struct field, with its index in the contract's order of fields. */
 export interface IndexedMember {
   readonly member: MemberPlan;
   readonly index: number;
 }
 
-/** The members sorted by field id, which is the write order. */
+/** Returns a struct's fields sorted by field id, which is the order in which they are written. Cached. */
 export const inOrder: (plan: StructPlan) => readonly IndexedMember[] = /* @__PURE__ */ memoize(({ members }) =>
   members.map((member, index) => ({ member, index })).sort((a, b) => a.member.id - b.member.id),
 );
 
-/** The members by field id. */
+/** Returns a cached map of a struct's fields, keyed by Thrift field id. */
 export const byId: (plan: StructPlan) => ReadonlyMap<number, IndexedMember> = /* @__PURE__ */ memoize(
   (plan) => new Map(inOrder(plan).map((placed) => [placed.member.id, placed])),
 );
 
-/** The members by their names. */
+/** Returns a cached map of a struct's fields or a union's cases, keyed by their names in the contract. */
 export const byName: (plan: StructPlan) => ReadonlyMap<string, MemberPlan> = /* @__PURE__ */ memoize(
   ({ members }) => new Map(members.map((member) => [member.name, member])),
 );
 
-/** The numbers of an enum by name, and the names by number. */
+/** Returns the cached lookup tables of an enum: numbers by name, and names by number. */
 export const enumTables: (plan: EnumPlan) => ReturnType<typeof tablesOf> = /* @__PURE__ */ memoize(tablesOf);
 
-/** Converts between a struct's contract value and its member values. */
+/** Returns the cached helper that splits a struct's contract value into field values, and assembles it from them. */
 export const layoutOf: (plan: StructPlan) => MemberLayout = /* @__PURE__ */ memoize((plan) => new MemberLayout(plan));
 
-/** The machine words that the absent members of a struct take. A one-byte struct may have many members. */
+/** Estimates the machine words that a struct's absent fields use when decoded: one input byte can yield many. */
 export const costOf: (plan: StructPlan) => number = /* @__PURE__ */ memoize(({ members }) =>
   members.reduce((sum, { absent, makeDefault }) => {
     return sum + (makeDefault !== undefined ? 8 : absent === "null" ? 1 : 0);
   }, 0),
 );
 
-/** The machine words of an empty `Map` or `Set`, for which V8 allocates a hash table. */
+/** The estimated memory of an empty `Map` or `Set` in machine words. V8 allocates a hash table for each. */
 export const tableCost = 24;
