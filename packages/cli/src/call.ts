@@ -36,7 +36,7 @@ export async function makeCall(
   if (value !== undefined) await terminal.print(toJson(value));
 }
 
-/** The request of a method without client streaming. Default: `{}`. */
+/** Parses the single request of a call from a JSON argument, or from standard input for `-`. Default: `{}`. */
 async function requestOf(
   method: Method,
   [message = "{}", ...more]: readonly string[],

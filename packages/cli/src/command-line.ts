@@ -93,7 +93,7 @@ export type Command =
   | { readonly type: "health"; readonly address: string; readonly service: string | undefined }
   | { readonly type: "members"; readonly seed: string }
   | { readonly type: "instances"; readonly seed: string; readonly service: string | undefined }
-  /** `file` may also be the address of a gRPC server. */
+  /** The `pipit import` command. `file` is a `.proto` or `.thrift` file, or the address of a gRPC server. */
   | { readonly type: "import"; readonly file: string; readonly service: string | undefined }
   | { readonly type: "export" | "check"; readonly contract: string; readonly file: string };
 

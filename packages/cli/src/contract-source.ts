@@ -32,13 +32,13 @@ type Composite = Exclude<Schema, string>;
 /** A type that is declared as a constant, because it has a name or is the target of a `ref`. */
 interface NamedType {
   readonly name: string;
-  /** The nested types that a `ref` may refer to, in the order of their ids. */
+  /** The types in this type that a schema `ref` (a reference by id) may refer to, in the order of their ids. */
   nestedTypes: readonly NamedType[];
-  /** The depth of the member stack when the type was started; undefined once the type is complete. */
+  /** How many enclosing fields were being written when this type was started; undefined once the type is complete. */
   openMembers: number | undefined;
   /** The position of the type in the order in which types were started. */
   readonly order: number;
-  /** The outermost enclosing type that this type refers to. Set only for recursive types. */
+  /** The outermost enclosing type that this type refers back to. Set only for recursive types. */
   reached: NamedType | undefined;
   /** A type annotation, which TypeScript needs if the type refers to itself without a getter. */
   annotation: string;
@@ -49,15 +49,15 @@ class ContractWriter {
   readonly types: string[] = [];
   readonly #imports = new Set<string>();
   readonly #constants = new Set(["Codec", "CodecFor", "Infer"]);
-  /** Named types by their schema, because several methods may share a type. */
+  /** The types already declared, keyed by their schema as JSON, so that several methods can share a declaration. */
   readonly #namedTypes = new Map<string, NamedType>();
-  /** The type of each `ref` id in the current message. */
+  /** The declared type for each schema id in the message being written, to resolve `ref` schemas. */
   #byId = new Map<number, NamedType>();
-  /** The members being written, outermost first. A member that refers to an incomplete type becomes a getter. */
+  /** The stack of fields being written, outermost first. A field that refers to an unfinished type becomes a getter. */
   readonly #members: { isGetter: boolean }[] = [];
 
   #begunTypes = 0;
-  /** The outermost incomplete type that the current type refers to, directly or indirectly. */
+  /** The outermost unfinished type that the type being written refers to, even indirectly. Detects recursion. */
   #reached: NamedType | undefined;
 
   imports(): string {
@@ -250,7 +250,7 @@ function keyOf(name: string): string {
   return /^[A-Za-z_$][\w$]*$/.test(name) ? name : JSON.stringify(name);
 }
 
-/** The ids of a schema and of its nested schemas, outermost first. */
+/** Returns the ids by which `ref` schemas can refer to a schema and its nested schemas, outermost first. */
 function idsIn(schema: Schema): readonly number[] {
   if (typeof schema === "string" || schema.type === "ref") return [];
   return [...(schema.id === undefined ? [] : [schema.id]), ...childrenOf(schema).flatMap(idsIn)];

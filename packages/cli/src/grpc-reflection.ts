@@ -7,7 +7,7 @@ import { UsageError } from "./command-line.ts";
 import { matchesName, unchecked } from "./contracts.ts";
 import { type FileDescriptor, textOfDescriptor } from "./idl/proto/descriptor-text.ts";
 
-/** A server implements one or both versions of the reflection service. They differ only in their package name. */
+/** The versions of the gRPC reflection service. A server has one or both; they differ only in their package name. */
 const versions = ["v1", "v1alpha"] as const;
 
 /** The subset of `reflection.proto` that this client uses, for each version. */

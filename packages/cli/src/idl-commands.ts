@@ -10,7 +10,7 @@ import { readFromGit, readIfThere } from "./node-files.ts";
 import { protoFormat } from "./idl/proto/proto-format.ts";
 import { thriftFormat } from "./idl/thrift/thrift-format.ts";
 
-/** The formats by file extension. */
+/** The import, export and check operations of each IDL (Protobuf, Thrift), by file extension. */
 const formats: Readonly<Record<string, IdlFormat>> = { ".proto": protoFormat, ".thrift": thriftFormat };
 
 function formatOf(path: string): IdlFormat {

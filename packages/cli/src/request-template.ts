@@ -1,7 +1,7 @@
 import type { Schema } from "@pipit/codec";
 import { schemasById } from "./schemas.ts";
 
-/** After this many values, optional parts are omitted. Shared types could otherwise make a template huge. */
+/** The number of values in a request template after which optional parts are omitted, to keep the template small. */
 const enoughValues = 500;
 
 /** A valid JSON message to fill in, with one item per list and all optional fields. `{}` if there is no schema. */
@@ -11,7 +11,7 @@ export function templateOf(schema: Schema | undefined): unknown {
 
 class Template {
   readonly #schemasById: ReadonlyMap<number, Schema>;
-  /** The types that enclose the current value. */
+  /** The types that enclose the sample value being built, to detect recursive types. */
   readonly #open = new Set<Schema>();
   #count = 0;
 

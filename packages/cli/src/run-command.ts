@@ -122,7 +122,7 @@ async function givenContracts({ contract, idl }: CommandOptions): Promise<readon
   return idl === undefined ? undefined : contractsOfIdl(idl);
 }
 
-/** Like {@link contractsOf}, but connects only if there is an address. */
+/** Loads the contracts through reflection at `address`. `--contract` or `--idl`, if given, is used instead. */
 async function contractsAt(
   address: string | undefined,
   name: string | undefined,

@@ -4,7 +4,7 @@ export interface Terminal {
   readonly print: (line: string) => Promise<void>;
   /** Writes a line to standard error. */
   readonly printError: (line: string) => void;
-  /** All of standard input. */
+  /** Reads all of standard input as text. */
   readonly inputText: () => Promise<string>;
   /** The lines of standard input, as they arrive. */
   readonly inputLines: () => AsyncIterable<string>;

@@ -1,17 +1,17 @@
 /** Breaking-change rules that Protobuf and Thrift share. Each function returns one line per finding. */
 import type { Numbered } from "./names.ts";
 
-/** The IDL-specific rules for the fields of a type or the values of an enum. `path` looks like `Order.id = 1`. */
+/** The IDL-specific checks for breaking changes to fields or enum values. `path` looks like `Order.id = 1`. */
 interface MemberRules<Member> {
-  /** Finds the member of the new version that has the same name. */
+  /** Finds the field or enum value with the same name in the new version of the IDL file. */
   readonly namesake: (member: Member) => Member | undefined;
-  /** Checks a member whose number is no longer in use. */
+  /** Lists the breaking changes for an old field or enum value whose number the new version no longer uses. */
   readonly removed: (path: string, member: Member) => readonly string[];
-  /** Checks a member against `next`, which has its number in the new version. */
+  /** Lists the breaking changes between an old field or enum value and `next`, the new one with the same number. */
   readonly kept: (path: string, member: Member, next: Member, isRenamed: boolean) => readonly string[];
 }
 
-/** Compares two versions of the fields or enum values of the type `owner`, by number. */
+/** Lists the breaking changes between two versions of the fields or enum values of `owner`, paired by number. */
 export function memberBreaks<Member extends Numbered>(
   owner: string,
   old: readonly Member[],
@@ -30,17 +30,17 @@ export function memberBreaks<Member extends Numbered>(
   });
 }
 
-/** Formats a field or enum value for a finding: `Order.id = 1`. */
+/** Formats a field or enum value for a report of a breaking change, such as `Order.id = 1`. */
 export function pathOf(owner: string, { name, number }: Numbered): string {
   return `${owner}.${name} = ${number}`;
 }
 
-/** Returns `[finding]` if the condition holds, and otherwise no finding. */
+/** Returns a list with the message `finding` if the condition holds, and otherwise an empty list. */
 export function when(condition: boolean, finding: string): string[] {
   return condition ? [finding] : [];
 }
 
-/** The texts of findings, given the path of the field or enum value. */
+/** The messages that report breaking changes, each built from the path of the field or enum value. */
 export const findings = {
   unreserved: (path: string, remedy: string): string => `${path} was removed but not reserved. ${remedy}`,
   renamed: (path: string, name: string): string =>

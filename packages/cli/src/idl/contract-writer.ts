@@ -12,9 +12,9 @@ export interface ImportOptions {
 
 /** Describes the declared types (messages, structs, enums) of an IDL to a {@link ContractWriter}. */
 export interface TypeModel<Type> {
-  /** Candidate names for the type's constant, in order of preference. */
+  /** Returns candidate names for the TypeScript constant that holds a type's codec, in order of preference. */
   readonly constantNames: (type: Type) => readonly string[];
-  /** The codec expression for the type. */
+  /** Returns the TypeScript source that defines the codec of an IDL type, such as `struct({ … })`. */
   readonly define: (writer: ContractWriter<Type>, type: Type) => SourceText;
   readonly commentOf: (type: Type) => string;
   /** The declared types that the type's fields use. */
@@ -42,40 +42,40 @@ export class ContractWriter<Type> {
   readonly #imports = new Set<string>();
   readonly #constants = new Set(takenNames);
   readonly #declarations: string[] = [];
-  /** The constant of each type. A type is open while its members are being written. */
+  /** The generated constant's name for each IDL type. `isOpen` is true while the type's fields are being written. */
   readonly #types = new Map<Type, { readonly name: string; isOpen: boolean }>();
-  /** Whether the current member refers to an open type, and must therefore be a getter. */
+  /** Whether the property being written refers to an unfinished (recursive) type, and must therefore be a getter. */
   #needsGetter = false;
 
-  /** @param types the declared types of the file and of its imports */
+  /** Creates a writer for one module. @param types the declared types of the IDL file and of its imports */
   constructor(model: TypeModel<Type>, types: readonly Type[], options: ImportOptions) {
     this.options = options;
     this.#model = model;
     this.#nested = reachable(types.flatMap(model.partsOf), model.partsOf);
   }
 
-  /** Imports a function or codec from `pipit`, and returns its name. */
+  /** Adds a function or codec to the generated module's imports from `pipit`, and returns its name. */
   import(name: string): string {
     this.#imports.add(name);
     return name;
   }
 
-  /** A one-line call of a `pipit` function: `array(string)`. */
+  /** Returns the one-line source of a call to a `pipit` function, such as `array(string)`, and imports the function. */
   call(name: string, ...args: readonly string[]): string {
     return `${this.import(name)}(${args.join(", ")})`;
   }
 
-  /** A call of a method builder such as `unary`, which may be wrapped. */
+  /** Returns the source of a call to a method builder such as `unary`, which may be wrapped over several lines. */
   method(name: string, members: readonly SourceText[]): SourceText {
     return { open: `${this.import(name)}(`, members, close: ")" };
   }
 
-  /** A call of `struct` or `union`. */
+  /** Returns the source of a `struct({ … })` or `union({ … })` call with the given properties. */
   object(name: "struct" | "union", members: readonly SourceText[]): SourceText {
     return { open: `${this.import(name)}({`, members, close: "})" };
   }
 
-  /** A call of `enumeration`, with a comment for each value. */
+  /** Returns the source of an `enumeration([…])` call for an IDL enum, with a doc comment for each value. */
   enumeration<Value extends Numbered>(type: Enum<Value>, commentOf: (value: Value) => string): SourceText {
     const [choices, fallback] = [choicesOf(type), fallbackOf(type)];
     const members = type.values.map((value, i) => commented(commentOf(value), JSON.stringify(choices[i])));
@@ -90,7 +90,7 @@ export class ContractWriter<Type> {
     return surround(`${this.import("optional")}(`, codec, close);
   }
 
-  /** A property of an object literal. It becomes a getter if `value` refers to a type recursively. */
+  /** Returns the source of an object literal's property: a getter if `value` refers to a type recursively. */
   member(name: string, comment: string, value: () => SourceText): SourceText {
     const outer = this.#needsGetter;
     this.#needsGetter = false;
@@ -110,7 +110,7 @@ export class ContractWriter<Type> {
   }
 
   /**
-   * Returns the constant of a type. Its first use declares the type, after the types that it depends on.
+   * Returns the name of the constant for a type's codec. The first call declares it, after its dependencies.
    *
    * @param isStruct a struct is declared as an interface, whose name editors show; other types as an alias
    */
@@ -138,13 +138,13 @@ export class ContractWriter<Type> {
     return name;
   }
 
-  /** The declaration of a contract. `members` are its methods. */
+  /** Returns the source of an exported `service(…)` contract, whose methods are `members`. */
   service(constant: string, name: string, comment: string, members: readonly SourceText[]): string {
     const open = `export const ${constant} = ${this.import("service")}(${JSON.stringify(name)}, {`;
     return format(commented(comment, { open, members, close: "});" }));
   }
 
-  /** The complete module: imports, types, and then `contracts`. */
+  /** Returns the source of the complete generated module: imports, types, and then `contracts`. */
   module(fileName: string, contracts: readonly string[]): string {
     const comment = `// Written by \`pipit import ${fileName}\`, and yours to edit. Leave out what you do not use.`;
     const names = [...this.#imports].sort((a, b) => (a.replace("type ", "") < b.replace("type ", "") ? -1 : 1));
@@ -170,7 +170,7 @@ export function methodName(name: string): string {
   return /^(?:then|catch|finally|constructor|prototype|toJSON)$/.test(property) ? `${property}_` : property;
 }
 
-/** The `default` expression for the zero value of a primitive or collection type. */
+/** Returns the TypeScript source of a primitive or collection type's zero value, for the `default` option. */
 export function zeroOf(type: string): string {
   const zeros: Readonly<Record<string, string>> = {
     bool: "false",
@@ -194,7 +194,7 @@ export function literalOf(value: string | number | bigint | boolean | Uint8Array
   return Object.is(value, -0) ? "-0" : String(value);
 }
 
-/** The string literal for the enum value with the given number. */
+/** Returns the TypeScript string literal by which a contract names the enum value with the given number. */
 export function choiceOf(type: Enum<Numbered>, number: unknown): string {
   return JSON.stringify(choicesOf(type)[type.values.findIndex((value) => value.number === number)]);
 }

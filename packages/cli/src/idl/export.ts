@@ -36,7 +36,7 @@ export interface Exporter<Idl> {
   readonly contractsIn: (idl: Idl | undefined, contracts: readonly Service[]) => ContractPackage;
   /** The initial content of a new file. */
   readonly emptyFile: (packageName: string) => string;
-  /** Makes all edits, and returns the new content. */
+  /** Updates the IDL file's text to declare the contracts and their types, and returns the new text. */
   readonly write: (draft: Draft, idl: Idl) => string;
   readonly match: (contract: Service, idl: Idl) => MatchResult<unknown>;
 }
@@ -69,7 +69,7 @@ export function exportContracts<Idl>(
   return { text: written.replaceAll("\n", lineEnd), notes, problems };
 }
 
-/** Appends `added` to the file, and returns the content with all edits applied. */
+/** Appends the new declarations `added` to the exported IDL file, and returns its text with all edits applied. */
 export function finish({ text, edits }: Draft, added: string): string {
   if (added === "") return edits.result();
   edits.insert(text.trimEnd().length, added);
@@ -83,7 +83,7 @@ export function block(header: string, lines: readonly string[], doc?: string): s
   return [...comment, `${header} ${body}`].join("\n");
 }
 
-/** Whether a type or member is missing from the file. */
+/** Whether a type or field that the contracts need is not yet declared in the IDL file. */
 export function isNew({ existing }: { readonly existing: unknown }): boolean {
   return existing === undefined;
 }
@@ -94,7 +94,7 @@ export function rejectImportedChange({ problems }: Draft, name: string, path: st
     problems.push(`${name} is declared in ${path} without ${added.join(", ")}. Update that file first`);
 }
 
-/** The methods of a service in the file that none of `contracts` has. */
+/** Returns the methods of a service in the IDL file that none of `contracts` declares. */
 export function extraMethods<M extends { readonly name: string }>(
   methods: readonly M[],
   contracts: readonly Service[],

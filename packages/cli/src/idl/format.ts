@@ -7,7 +7,7 @@ import { type ContractModule, exportContracts, type ExportedFile, type Exporter 
 export interface IdlFormat {
   /** Returns the TypeScript source of a module with the file's services as contracts. */
   importFile(path: string, read: ReadFile, options: ImportOptions): string;
-  /** Computes the new content of the file, which need not exist yet. */
+  /** Computes the content of an IDL file that declares the module's contracts. The file need not exist yet. */
   exportFile(module: ContractModule, path: string, read: ReadFile): ExportedFile;
   /** Lists the mismatches between the contracts and the file. */
   mismatches(module: ContractModule, path: string, read: ReadFile): readonly string[];

@@ -10,7 +10,7 @@ export type SchemaOf<Type extends string> = Extract<Schema, { readonly type: Typ
 export interface NeededEnum<Enum> {
   readonly kind: "enum";
   readonly name: string;
-  /** The declaration in the file, if any. */
+  /** The enum's current declaration in the IDL file. Undefined if the export must add it. */
   readonly existing: Enum | undefined;
   /** The values of all contract types that map to the enum. */
   readonly choices: Set<string>;
@@ -22,13 +22,13 @@ export interface NeededEnum<Enum> {
  * uses keeps its declaration, whatever its name. Other types are matched by name, or get a new declaration.
  */
 export class TypeCollector<Struct extends { readonly kind: string; readonly name: string }, Enum> {
-  /** The declarations by name. Each precedes the declarations that it uses. */
+  /** The structs, messages and enums that the IDL file must declare, by name. Each precedes the types that it uses. */
   readonly needed: Map<string, Struct | NeededEnum<Enum>> = new Map();
   readonly #constants: ReadonlyMap<unknown, string>;
   readonly #taken: Set<string>;
-  /** The names assigned so far, by role and then by the contract's declaration of the type. */
+  /** The IDL names given to types so far, by role (message, enum, exception) and then by contract declaration. */
   readonly #names = new Map<string, Map<unknown, string>>();
-  /** The declarations to which each schema was already mapped. Ends the traversal of recursive types. */
+  /** The names of the IDL types to which each schema was already mapped. Ends the traversal of recursive types. */
   readonly #visited = new Map<Schema, Set<string>>();
   #graph: TypeGraph | undefined;
 
@@ -47,7 +47,7 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
     return this.#constants.get(source) ?? this.#constants.get(this.declarationOf(schema)) ?? own;
   }
 
-  /** Starts on a request, response or error type, and returns its schema. Undefined if `source` is not a codec. */
+  /** Begins exporting a request, response or error type, and returns its schema. Undefined if it is not a codec. */
   protected enter(source: unknown): Schema | undefined {
     this.#graph = typeGraphOf(source);
     return this.#graph?.schema;
@@ -73,7 +73,9 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
     return name;
   }
 
-  /** Records a struct or message. Returns the record to add members to, or undefined if `schema` was already added. */
+  /**
+   * Notes that the file needs a struct or message. Returns it to add fields to, or undefined if `schema` is a repeat.
+   */
   protected addStruct(schema: Schema, struct: Struct): Struct | undefined {
     const { name } = struct;
     const known = this.needed.get(name);

@@ -9,10 +9,10 @@ export type SourceText =
       readonly comment?: string;
     };
 
-/** Longer lines are wrapped where possible. */
+/** The width of generated source code, in columns. Longer lines are wrapped where possible. */
 const lineWidth = 100;
 
-/** Adds a prefix and a suffix to a fragment. */
+/** Adds a prefix and a suffix to a fragment of generated source code. */
 export function surround(before: string, text: SourceText, after: string): SourceText {
   if (typeof text === "string") return before + text + after;
   return { ...text, open: before + text.open, close: text.close + after };
@@ -26,13 +26,13 @@ export function bracket(open: string, members: readonly SourceText[], close: str
     : { open, members, close };
 }
 
-/** Attaches a doc comment to a fragment, unless the comment is empty. */
+/** Attaches a doc comment to a fragment of generated source code, unless the comment is empty. */
 export function commented(comment: string, text: SourceText): SourceText {
   if (comment === "") return text;
   return typeof text === "string" ? { open: text, members: [], close: "", comment } : { ...text, comment };
 }
 
-/** Prints a fragment: each list on one line if it fits, and otherwise with one member per line. */
+/** Renders a source code fragment: each bracketed list on one line if it fits, or else with one item per line. */
 export function format(text: SourceText, indent = ""): string {
   if (typeof text === "string") return text;
   const above = commentLines(text.comment, indent);

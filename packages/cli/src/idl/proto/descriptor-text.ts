@@ -3,7 +3,7 @@
  * The types below list only the fields that contracts depend on.
  */
 
-/** A `.proto` file. */
+/** The parts of a `google.protobuf.FileDescriptorProto`, the parsed form of a `.proto` file, that contracts need. */
 export interface FileDescriptor {
   readonly name?: string;
   readonly package?: string;

@@ -48,7 +48,7 @@ function updateMessage(target: ExportTarget, message: NeededMessage, existing: P
   target.edits.addInside(existing.span, lines);
 }
 
-/** The fields in the file that a member maps to. */
+/** Returns the fields already in the `.proto` file that a contract's field, or the cases of its union, map to. */
 function existingFields(member: NeededMember): readonly ProtoField[] {
   const members = member.kind === "field" ? [member] : member.cases;
   return members.flatMap(({ existing }) => existing ?? []);

@@ -54,7 +54,7 @@ function exportService(target: ExportTarget, types: ExportedTypes, contract: Ser
   noteExtraMethods(target, `${name}/`, existing?.methods ?? [], contract);
 }
 
-/** Collects the types of a method, and returns the lines of its `rpc` unless the file already has it. */
+/** Records the types that a method needs, and returns the lines of its `rpc`, or none if the `.proto` has it. */
 function exportMethod(types: ExportedTypes, method: Method, service: ProtoService | undefined): string[] {
   const { kind, idempotency } = method;
   const [existing] = findByName(service?.methods ?? [], method.name);
@@ -96,7 +96,7 @@ function updateImports({ file, edits, text }: ExportTarget, added: string): void
   if (lines.length > 0) edits.insert(file.headEnd, `${space}\n${lines.join("\n")}`);
 }
 
-/** The files of the well-known types that `text` uses outside comments. */
+/** Returns the import paths of the well-known Protobuf types that `text` uses outside comments. */
 function wellKnownImports(text: string): Set<string> {
   const code = text.replaceAll(/\/\/.*|\/\*[^]*?\*\//g, "");
   const files = [...code.matchAll(/\bgoogle\.protobuf\.(\w+)/g)].map(([, name]) => wellKnownFiles[name as string]);

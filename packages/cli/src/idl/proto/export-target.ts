@@ -6,7 +6,7 @@ import type { Numbered } from "../names.ts";
 /** The state of an export to a `.proto` file. */
 export interface ExportTarget extends Draft {
   readonly file: ProtoFile;
-  /** The types used by methods that are in the file but not in the contracts. They keep all their members. */
+  /** The types used by methods that are in the `.proto` but not in the contracts. Export removes nothing from them. */
   readonly usedByOthers: ReadonlySet<ProtoType>;
   /** The fully qualified names in the file, which new enum values must avoid. */
   readonly declared: Set<string>;
@@ -33,7 +33,7 @@ export function* freeNumbers(used: readonly Numbered[], reserved: readonly Proto
   }
 }
 
-/** Warns that a member of the type `owner` is removed, and returns the statements that reserve its number and name. */
+/** Warns that a field or enum value is removed, and returns the `reserved` statements for its number and name. */
 export function reserve({ file, notes }: ExportTarget, owner: string, { name, number }: Numbered): string {
   notes.push(`${owner}.${name} was removed: its number ${number} is reserved`);
   return `reserved ${number}; reserved ${file.syntax.startsWith("proto") ? JSON.stringify(name) : name};`;

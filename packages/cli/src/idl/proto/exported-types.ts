@@ -10,29 +10,29 @@ import type { DeclaredType } from "./proto-model.ts";
 /** A message that the exported file must declare. */
 export interface NeededMessage {
   readonly kind: "message";
-  /** The name relative to the package: `Order.Line`. */
+  /** The message's name relative to the file's package, such as `Order.Line`. */
   readonly name: string;
-  /** The declaration in the file, if any. */
+  /** The message's current declaration in the `.proto` file. Undefined if the export must add it. */
   readonly existing: ProtoMessage | undefined;
   readonly doc: string | undefined;
   /** Names that new fields must not use. */
   readonly reservedNames: Set<string>;
-  /** The members of all contract types that map to the message, without duplicates. */
+  /** The fields and oneofs that the message needs for all contract types that map to it, without duplicates. */
   readonly members: NeededMember[];
 }
 
-/** A field or oneof of a {@link NeededMessage}. */
+/** A field or oneof that a message in the exported `.proto` file must declare. */
 export type NeededMember = NeededField | NeededOneof;
 
 interface NeededCase {
-  /** The name in the contract. */
+  /** The name of the field or union case in the contract. */
   readonly name: string;
   readonly existing: ProtoField | undefined;
   /** The type in `.proto` syntax: `string`, `repeated Line`, `map<string, Line>`. */
   readonly type: string;
 }
 
-/** A field outside a oneof. */
+/** A field outside any oneof that a message in the exported `.proto` file must declare. */
 export interface NeededField extends NeededCase {
   readonly kind: "field";
   /** Whether the field is neither repeated nor a map. */
@@ -79,9 +79,9 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
   readonly #proto: Proto;
   /** The package name followed by a dot, or "". */
   readonly #prefix: string;
-  /** The entry struct of each map that is exported as a repeated field, by the map's declaration. */
+  /** The key-value struct made for each map that is exported as a repeated field, keyed by the map's declaration. */
   readonly #entries = new Map<unknown, Schema>();
-  /** The types that the file already uses. Only an explicitly named contract type may map to them by name. */
+  /** The names of the types that the `.proto` already uses. Only an explicitly named contract type may reuse them. */
   readonly #used: ReadonlySet<string>;
 
   constructor(proto: Proto, { packageName, names, contracts }: Draft) {
@@ -94,7 +94,7 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
     this.#used = new Set(used.map((type) => this.#nameOf(type)));
   }
 
-  /** Returns the name of the message for a request or response. `wanted` names a new, anonymous message. */
+  /** Records the message that a request or response needs, and returns its name: `wanted` if new and anonymous. */
   messageOf(source: unknown, wanted: string, existing?: ProtoMessage): string {
     const schema = this.enter(source);
     if (schema !== undefined) return this.#message(schema, wanted, existing, source);
@@ -107,7 +107,7 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
     return this.messageOf(source, name, this.#find(name, "message"));
   }
 
-  /** The Protobuf type of a single value. */
+  /** Returns the Protobuf type name for a single value of `schema`, and records any message or enum that it needs. */
   #type(schema: Schema, wanted: string, existing: ProtoType | undefined): string {
     if (typeof schema === "string") return existing === undefined ? leafTypes[schema] : this.#nameOf(existing);
     if (schema.type === "enumeration") {
@@ -226,7 +226,7 @@ function tagsOf(schema: Schema): readonly string[] {
   return isKind(type, "union") ? type.of.map(({ tag }) => tag) : [];
 }
 
-/** The name of the only field or oneof in the wrapper message of a type. Undefined selects the default name. */
+/** Names the only field or oneof of the message that wraps a non-struct type. Undefined selects the default name. */
 function wrapperName(schema: Schema, existing: ProtoMessage | undefined): string | undefined {
   if (!isKind(schema, "union")) return existing?.fields[0]?.name;
   return existing?.oneofs[0]?.name ?? (tagsOf(schema).some((tag) => nameKey(tag) === "value") ? "choice" : "value");

@@ -59,7 +59,7 @@ function methodOf(writer: Writer, method: ProtoMethod): SourceText {
   return writer.member(methodName(method.name), commentOf(method), () => call);
 }
 
-/** The constant or expression for a type. Declares the type on first use. */
+/** Returns the TypeScript source that refers to a Protobuf type's codec. Declares the codec on first use. */
 function codecOf(writer: Writer, type: ProtoType): string {
   if (typeof type === "string") return writer.import(inferredLeaves[type]);
   const wellKnown = inferredTypes.get(type.name);
@@ -98,7 +98,7 @@ function oneofCodec(writer: Writer, cases: readonly ProtoField[]): SourceText {
   return writer.object("union", members);
 }
 
-/** Candidate names for the constant of `Order.Line`: `Line`, then `OrderLine`. */
+/** Returns candidate names for a type's TypeScript constant: `Line`, then `OrderLine`, for `Order.Line`. */
 function constantNames({ name }: DeclaredType): readonly string[] {
   const parts = name
     .split(".")
@@ -110,7 +110,7 @@ function commentOf({ doc, deprecated }: { readonly doc: string; readonly depreca
   return [doc, more, deprecated ? "@deprecated" : ""].filter((part) => part !== "").join("\n");
 }
 
-/** The expression for the value of an absent field with implicit presence. */
+/** Returns the TypeScript source of the zero value that an absent field with implicit presence decodes to. */
 function zeroValueOf({ cardinality, mapKey, type }: ProtoField): string {
   if (cardinality === "map") return zeroOf(mapKey === "string" ? "record" : "map");
   if (cardinality === "repeated") return zeroOf("array");
@@ -118,7 +118,7 @@ function zeroValueOf({ cardinality, mapKey, type }: ProtoField): string {
   return zeroOf(inferredLeaves[type]);
 }
 
-/** The expression for a field's declared default. Undefined if it has none, or the codec cannot represent it. */
+/** Returns the TypeScript source of a field's default. Undefined if it has none, or the codec cannot hold it. */
 function defaultOf({ type, default: value }: ProtoField): string | undefined {
   if (value === undefined) return undefined;
   if (value instanceof Uint8Array) return `() => ${literalOf(value)}`;

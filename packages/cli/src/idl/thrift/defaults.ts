@@ -4,7 +4,7 @@ import { choiceOf, literalOf } from "../contract-writer.ts";
 
 type Entries = ReadonlyMap<ThriftValue, ThriftValue>;
 
-/** The expression for a field's declared default. Undefined if it has none, or the codec cannot represent it. */
+/** Returns the TypeScript source of a field's default. Undefined if it has none, or the codec cannot hold it. */
 export function defaultOf({ type, default: value }: ThriftField): string | undefined {
   if (value === undefined) return undefined;
   const text = expression(value, type);

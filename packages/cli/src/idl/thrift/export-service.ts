@@ -8,14 +8,14 @@ import { nonNull } from "../type-collector.ts";
 import { addMembers, type ExportTarget, fieldLines, newBlock, thriftName } from "./export-target.ts";
 import type { ExportedTypes, NeededField } from "./exported-types.ts";
 
-/** The parts of the function that a method needs. */
+/** The arguments, return type and exceptions of the Thrift function that a contract's method is exported as. */
 interface Signature {
   readonly args: readonly NeededField[];
   readonly returns: string;
   readonly thrown: readonly NeededField[];
 }
 
-/** Returns the declaration of a new service. Updates an existing service in place, and then returns no declaration. */
+/** Returns the Thrift source of a new service. For an existing service, edits it in place and returns `[]`. */
 export function exportService(target: ExportTarget, types: ExportedTypes, contract: Service): string[] {
   const name = lastPart(contract.name);
   const existing = target.file.services.find((service) => service.name === name);

@@ -6,7 +6,7 @@ import type { NeededField } from "./exported-types.ts";
 /** The state of an export to a `.thrift` file. */
 export interface ExportTarget extends Draft {
   readonly file: ThriftFile;
-  /** The types used by functions that are in the file but not in the contracts. They keep all their members. */
+  /** The types used by functions in the `.thrift` that the contracts lack. Export removes nothing from these types. */
   readonly usedByOthers: ReadonlySet<ThriftType>;
 }
 

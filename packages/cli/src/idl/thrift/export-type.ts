@@ -6,7 +6,7 @@ import { addMembers, type ExportTarget, fieldLines, newBlock, numbersAfter } fro
 import type { NeededStruct } from "./exported-types.ts";
 import { describeField } from "./thrift-model.ts";
 
-/** Returns the declaration of a new type. Updates an existing type in place, and then returns no declaration. */
+/** Returns the Thrift source of a new struct or enum. For an existing type, edits it in place and returns `[]`. */
 export function exportType(target: ExportTarget, type: NeededStruct | NeededEnum<ThriftEnum>): string[] {
   if (type.kind === "enum") updateEnum(target, type);
   else updateStruct(target, type);

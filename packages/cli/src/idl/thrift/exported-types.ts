@@ -14,16 +14,16 @@ type StructKind = ThriftStruct["kind"];
 export interface NeededStruct {
   readonly kind: StructKind;
   readonly name: string;
-  /** The declaration in the file, if any. */
+  /** The struct's current declaration in the `.thrift` file. Undefined if the export must add it. */
   readonly existing: ThriftStruct | undefined;
   readonly doc: string | undefined;
   /** The fields of all contract types that map to the struct, without duplicates. */
   readonly members: NeededField[];
 }
 
-/** A field of a {@link NeededStruct}, or an argument or exception of a function. */
+/** A struct field, function argument or thrown exception that the exported `.thrift` file must declare. */
 export interface NeededField {
-  /** The name in the contract. */
+  /** The name of the field, argument or error in the contract. */
   readonly name: string;
   readonly existing: ThriftField | undefined;
   /** The type in Thrift syntax: `list<Line>`. */
@@ -63,7 +63,7 @@ export class ExportedTypes extends TypeCollector<NeededStruct, ThriftEnum> {
     this.#file = file;
   }
 
-  /** Starts on a request, response or error type, and returns its schema. @throws Error if `source` is not a codec */
+  /** Begins exporting a request, response or error type, and returns its schema. @throws Error if it is not a codec */
   schemaOf(source: unknown, subject: string): Schema {
     const schema = this.enter(source);
     if (schema !== undefined) return schema;
@@ -109,7 +109,7 @@ export class ExportedTypes extends TypeCollector<NeededStruct, ThriftEnum> {
     return this.#nameOf(existing);
   }
 
-  /** Maps a field of a contract type. `owner` is the prefix for the names of anonymous types. */
+  /** Maps a contract's field to a Thrift field, reusing a match in `fields`. `owner` prefixes anonymous type names. */
   fieldOf({ name, of, aliases, optional }: FieldSchema, fields: readonly ThriftField[], owner: string): NeededField {
     const [existing] = findByName(fields, name, aliases);
     const type = this.typeOf(nonNull(of), `${owner}${pascalCase(name)}`, existing?.type);

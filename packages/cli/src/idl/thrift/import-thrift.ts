@@ -60,7 +60,7 @@ function methodOf(writer: Writer, { arguments: fields, returns, throws, oneway }
   return writer.method("unary", [request, response, ...options]);
 }
 
-/** The constant or expression for a type. Declares the type on first use. */
+/** Returns the TypeScript source that refers to a Thrift type's codec. Declares the codec on first use. */
 function codecOf(writer: Writer, type: ThriftType): string {
   if (typeof type === "string") return writer.import(inferredLeaves[type]);
   if ("name" in type) return writer.reference(type, isStruct(type));
@@ -87,7 +87,7 @@ function objectOf(writer: Writer, kind: "struct" | "union", fields: readonly Thr
   return writer.object(kind, members);
 }
 
-/** The expression for the value that other Thrift libraries send for an unset field. */
+/** Returns the TypeScript source of the zero value that other Thrift libraries send for an unset field, if any. */
 function zeroValueOf({ type, requiredness }: ThriftField): string | undefined {
   if (requiredness !== "default" || type === "uuid") return undefined;
   if (typeof type === "string") return zeroOf(inferredLeaves[type]);
@@ -98,7 +98,7 @@ function isStruct({ kind }: DeclaredType): boolean {
   return kind === "struct" || kind === "exception";
 }
 
-/** Candidate names for the constant of `Money` in `shared.thrift`: `Money`, then `SharedMoney`. */
+/** Returns candidate names for a type's constant: `Money`, then `SharedMoney`, for `Money` in `shared.thrift`. */
 function constantNames({ name, file }: DeclaredType): readonly string[] {
   const fileName = file.replace(/^.*[\\/]/, "").replace(/\.[^.]*$/, "");
   return [constantName(name), constantName(fileName) + constantName(name)];
