@@ -1,5 +1,6 @@
 /**
- * Head bits are packed from the lowest bit of each byte up, across byte boundaries (docs/codec-format.md, section 3).
+ * Reads and writes header bits (*heads*): the booleans, presence flags and enum indexes that precede a container's
+ * data. They are packed from the lowest bit of each byte up, across bytes (docs/codec-format.md, section 3).
  */
 import { fail } from "../bytes/fault.ts";
 import type { Node } from "./node.ts";
@@ -15,7 +16,7 @@ export function putBits(bytes: Uint8Array, start: number, offset: number, width:
   }
 }
 
-/** The inverse of {@link putBits}. */
+/** Reads `width` bits (at most 16) at bit `offset` from the byte `start`, as written by {@link putBits}. */
 export function getBits(bytes: Uint8Array, start: number, offset: number, width: number): number {
   const pos = start + Math.floor(offset / 8);
   const shift = offset & 7;
@@ -25,7 +26,7 @@ export function getBits(bytes: Uint8Array, start: number, offset: number, width:
   return (word >> shift) & ((1 << width) - 1);
 }
 
-/** Appends zeroed bytes for `bits` head bits, and returns their position. */
+/** Appends enough zeroed bytes to hold `bits` header bits (such as presence flags), and returns their position. */
 export function reserveHeadBits(out: EncodeState, bits: number): number {
   const { writer } = out;
   const size = Math.ceil(bits / 8);
@@ -37,7 +38,7 @@ export function reserveHeadBits(out: EncodeState, bits: number): number {
   return start;
 }
 
-/** Skips the bytes that hold `bits` head bits, and returns their position. Throws if an unused bit is set. */
+/** Skips the bytes that hold `bits` header bits, and returns their position. Throws if a padding bit is set. */
 export function skipHeadBits(from: DecodeState, bits: number): number {
   const size = Math.ceil(bits / 8);
   const start = from.skip(size);
@@ -47,7 +48,7 @@ export function skipHeadBits(from: DecodeState, bits: number): number {
   return start;
 }
 
-/** Writes a standalone value (a whole message or a union payload), whose head bits get their own bytes. */
+/** Writes a standalone value (a message or union payload): its header bits, padded to whole bytes, then its body. */
 export function encodeWithHead(out: EncodeState, node: Node, value: unknown): void {
   const head = node.headOf(out, value);
   if (node.headBits > 0) {
@@ -58,7 +59,7 @@ export function encodeWithHead(out: EncodeState, node: Node, value: unknown): vo
   node.encode(out, value, head);
 }
 
-/** The inverse of {@link encodeWithHead}. */
+/** Reads a standalone value (a message or union payload): its header bits, padded to whole bytes, then its body. */
 export function decodeWithHead(from: DecodeState, node: Node): unknown {
   const head = node.headBits > 0 ? getBits(from.bytes, skipHeadBits(from, node.headBits), 0, node.headBits) : 0;
   return node.decode(from, head);

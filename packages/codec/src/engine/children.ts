@@ -2,9 +2,9 @@ import { describeValue } from "../bytes/codec-error.ts";
 import type { Def, Node } from "./node.ts";
 import type { Schema } from "./schema.ts";
 
-/** The declaration of a struct field. Only optional fields have the members below. */
+/** The declaration of a struct field. Only optional fields have `inner` and `makeDefault`. */
 export interface OptionalDef extends Def {
-  /** Declaration of the value. */
+  /** The declaration of the type that an optional field wraps. */
   readonly inner?: Def;
   /** Creates the default value, if the field has one. */
   readonly makeDefault: (() => unknown) | undefined;
@@ -23,14 +23,14 @@ export function declarationOf(codec: unknown, what: string): OptionalDef {
   throw new TypeError(`${what} takes a codec, got ${got}`);
 }
 
-/** The declaration of a struct field: a codec or an optional field. Rejects checked codecs. */
+/** Returns the declaration of a struct field's codec, which may be optional. Throws for a `checked()` codec. */
 export function fieldDef(codec: unknown, what: string): OptionalDef {
   const def = declarationOf(codec, what);
   if (def.checked) throw new TypeError(`${what} takes a codec, got a checked() codec: check the outer value instead`);
   return def;
 }
 
-/** The declaration of a child of a container: a codec that is neither checked nor an optional field. */
+/** Returns the declaration of a container's element codec. Throws for a `checked()` codec or an optional field. */
 export function childDef(codec: unknown, what: string): Def {
   const def = fieldDef(codec, what);
   if (def.inner !== undefined)
@@ -64,7 +64,7 @@ export function containerDef(
   return def;
 }
 
-/** The name of a field or case, and a function that returns its declaration. */
+/** The name of a struct field or union case, and a function that returns the declaration of its type. */
 export type Member<D extends Def> = readonly [name: string, get: () => D];
 
 /**

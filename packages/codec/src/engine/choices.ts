@@ -3,16 +3,16 @@ import { describeValue } from "../bytes/codec-error.ts";
 import { fail } from "../bytes/fault.ts";
 import type { Generator } from "./generator.ts";
 
-/** With more choices than this, the index goes in the body instead of the head bits. Also the limit for union cases. */
+/** The most cases in a union, and the most enum values whose index is bit-packed. Larger enums use a varint. */
 export const maxChoices = 256;
-/** Up to this many names, generated code compares them one by one, which is faster than a `Map`. */
+/** The most enum or union names that generated code compares one by one, which is faster than a `Map` lookup. */
 const maxCompared = 8;
 /** The maximum number of names listed in an error message. */
 const maxShown = 8;
 
-/** A list of names, for the interpreter and for generated code. */
+/** Maps the values of an enumeration, or the tags of a union, to the indexes that are sent on the wire. */
 export interface Choices {
-  /** Width of an index in head bits. 0 if there is only one name, or if the index is written in the body. */
+  /** The number of header bits that hold a name's index. 0 if there is only one name, or the index is a varint. */
   readonly headBits: number;
   /** Returns the index of a name. Throws for any other value, with `what` before the list of names in the message. */
   indexOf(name: unknown, what: string): number;

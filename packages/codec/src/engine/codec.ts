@@ -24,10 +24,10 @@ import { Writer } from "../bytes/writer.ts";
  * twenty messages, and most types in a large contract are rarely used.
  */
 const messagesBeforeCompiling = 20;
-/** A longer message counts as several messages towards compilation. */
+/** The bytes that count as one message towards the compilation threshold. A longer message counts as several. */
 const bytesOfOneMessage = 1024;
 
-/** When to compile. `used` means after {@link messagesBeforeCompiling} interpreted messages. */
+/** When a codec is compiled to JavaScript. `used` means after {@link messagesBeforeCompiling} messages. */
 type Compiling = "never" | "used" | "at once";
 
 /** A codec's runtime state, created on first use. The interpreter does the work until `compiled` is set. */
@@ -51,7 +51,7 @@ function countInterpreted(engine: Engine, size: number): void {
   }
 }
 
-/** Implements all codecs except checked codecs. Its methods use `this`, so they cannot be passed unbound. */
+/** The class behind every codec, except those from `checked()`. Its methods use `this`: do not pass them unbound. */
 class SchemaCodec {
   declare readonly "~def": Declaration;
   readonly #compiling: Compiling;
@@ -181,7 +181,7 @@ export function makeCodec<C>(def: Def): C {
   return new SchemaCodec(def, "used") as C;
 }
 
-/** Creates the optional field for a declaration, cast to the public type `C`. */
+/** Wraps a declaration as the optional struct field that `optional()` returns, cast to the public type `C`. */
 export function makeField<C>(def: Def): C {
   return Object.freeze({ "~def": def }) as C;
 }
@@ -199,7 +199,7 @@ export function compiledAtOnce<C extends { readonly "~def": Declaration }>(codec
   return new SchemaCodec(childDef(codec, "compiledAtOnce"), "at once") as never;
 }
 
-/** Creates a codec from code compiled at build time. A codec with a whole-message form (`any`) ignores the code. */
+/** Creates a codec from code compiled at build time. A top-level `any`, which is plain CBOR, ignores the code. */
 export function withCompiledCode<C>(def: Declaration, plan: Plan, code: Compiled): C {
   const compiled = plan.node.wholeMessage === undefined ? code : undefined;
   return new SchemaCodec(def, "never", { plan, compiled, left: Number.POSITIVE_INFINITY }) as C;

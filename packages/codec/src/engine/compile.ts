@@ -11,7 +11,7 @@ import type { Writer } from "../bytes/writer.ts";
 
 /** A compiled codec. On any error, both functions throw a dummy value, and the interpreter then reports the error. */
 export interface Compiled {
-  /** Writes at `writer.pos`, which advances only on success. */
+  /** Encodes a message at `writer.pos`, which advances only on success. */
   encode(writer: Writer, value: unknown): void;
   /** Reads the message that fills `bytes[start..end]`. Creates a `DataView` only if needed and `view` is undefined. */
   decode(bytes: Uint8Array, view: DataView | undefined, start: number, end: number, views: boolean): unknown;
@@ -45,8 +45,8 @@ export function generate({ node, hasText }: Plan): Program {
 // Generated code declares shared variables with `var`: V8 checks a captured `let` for initialization on each use.
 
 /**
- * The source of the encoder. `write` writes one message and returns its end position, or -1 if a string assumed to be
- * narrow is wide. `pass` then calls `f`, which either writes the message again (`again`) or bails out.
+ * Returns the source of the encoder. Its `write` writes one message and returns the end position, or -1 if a string
+ * assumed to be Latin-1 (narrow) is not. `pass` then calls `f`, which writes the message again (`again`) or bails out.
  *
  * `S` is allocated per message: storing the text in an older object would cost a write barrier per string.
  *
@@ -91,8 +91,8 @@ return q;
 }
 
 /**
- * The statements that locate a message's text sections. The common case, short narrow text only, is inlined; a
- * {@link TextReader} handles the rest. {@link stringReaderSource} lists the variables.
+ * Returns the statements that locate the text sections, which hold all string contents at the end of a message. Short
+ * Latin-1 text is inlined; a {@link TextReader} handles the rest. {@link stringReaderSource} lists the variables.
  */
 function openTextSource(g: Generator): string {
   return `let last=B[E-1],size=1;
@@ -104,9 +104,9 @@ sb=0;
 }
 
 /**
- * The source of `S`, which reads the next string. Narrow text is decoded in 4 KiB pages and sliced, which needs few
- * native calls. `t` to `te` is the remaining narrow text, `s` is the page for bytes `sa` to `sb`, `W` is the
- * {@link TextReader}, and `wide` is whether `W` is in use.
+ * Returns the source of `S`, the decoder function that reads the next string. To save native calls, it decodes Latin-1
+ * text in 4 KiB chunks and slices them. `t` to `te` is the unread Latin-1 text, `s` is the chunk for bytes `sa` to
+ * `sb`, `W` is the {@link TextReader} for other text, and `wide` is whether `W` is in use.
  */
 function stringReaderSource(g: Generator): string {
   const latin1 = g.external(readLatin1);

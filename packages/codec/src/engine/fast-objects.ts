@@ -18,7 +18,7 @@ const setters: readonly Setter[] = [
 ];
 let takenCount = 0;
 
-/** Returns a setter dedicated to one key of one type. Once the pool is exhausted, the last setter is shared. */
+/** Returns a property setter for one field, so it has its own V8 inline cache. Late callers share the pool's last. */
 export function takeSetter(key: string): Setter {
   return key in Object.prototype ? defineOwn : (setters[Math.min(takenCount++, setters.length - 1)] as Setter);
 }
@@ -49,7 +49,7 @@ function makerOf(constructor: unknown): () => object {
 /** Objects with at least this many keys start in dictionary mode, so that V8 does not create a hidden class per key. */
 const dictionaryKeys = 32;
 
-/** An empty plain object that will get `n` keys. */
+/** Creates an empty plain object, optimized for the `n` keys that will be added. */
 export function newRecord(n: number): Record<string, unknown> {
   if (n < dictionaryKeys) return {};
   const object: Record<string, unknown> = { a: 0, b: 0 };

@@ -6,7 +6,7 @@ import { freeValuesPerByte } from "./state.ts";
 import { textPieceLength } from "../bytes/text.ts";
 import { rejectCollisions } from "./values.ts";
 
-/** Emits a `switch` on `index`, with one case per node. */
+/** Emits a `switch` on `index` with one case per type in `nodes`, such as the payload types of a union. */
 export function genSwitch(
   g: Generator,
   index: string,
@@ -24,8 +24,8 @@ export function genSwitch(
 }
 
 /**
- * Emits the code that writes `n` rows: all heads, then all bodies. A row has one value per node, taken from that node's
- * entry in `lists`. An array has one node, and a map has two.
+ * Emits the code that writes `n` array elements or map entries (rows): all header bits, then all bodies. `nodes` has
+ * the types in a row (one for an array, two for a map), and `lists` names the array of values for each type.
  */
 export function genEncodeRows(g: Generator, nodes: readonly Node[], lists: readonly string[], n: string): void {
   const rowBits = headBitsOf(nodes);
@@ -51,7 +51,7 @@ export function genEncodeRows(g: Generator, nodes: readonly Node[], lists: reado
   g.reserved = outer;
 }
 
-/** Emits the code that writes row `i`. The head bits of all rows start at the position `heads`. */
+/** Emits the code that writes array element or map entry `i`. The header bits of all entries start at `heads`. */
 function genEncodeRow(
   g: Generator,
   nodes: readonly Node[],
@@ -74,7 +74,7 @@ function genEncodeRow(
 }
 
 /**
- * Emits the code that reads a row count and the rows.
+ * Emits the code that reads a count, and then that many array elements or map entries (rows).
  *
  * @param create returns the expression for a container of `n` rows
  * @param put emits the code that stores the values of row `i` in the container
@@ -122,8 +122,8 @@ function headBitsOf(nodes: readonly Node[]): number {
 }
 
 /**
- * Returns the head expressions of row `i`. `emit` builds the expression for node `k` from its bit offset. Nodes without
- * head bits have the head 0.
+ * Returns the source expression for the header bits of each value in array element or map entry `i`. `emit` builds the
+ * expression for value `k` from its bit offset. A type without header bits gets the expression `0`.
  */
 function eachHead(
   nodes: readonly Node[],

@@ -3,7 +3,7 @@ import type { Generator } from "./generator.ts";
 import { type Field, headBitsOf } from "./members.ts";
 import { defineOwn, getOwn } from "./own-properties.ts";
 
-/** Emits the code that writes members: all heads, then all bodies. `values` names the variable of each member. */
+/** Emits code that writes struct or tuple members: all header bits, then all bodies. `values` are their variables. */
 export function genEncodeMembers(g: Generator, fields: readonly Field[], values: readonly string[]): void {
   /** For each header byte, the expressions that are ORed into it. */
   const bytes: string[][] = [];
@@ -34,7 +34,7 @@ export function genEncodeMembers(g: Generator, fields: readonly Field[], values:
   });
 }
 
-/** The expression for a member's head. For an optional member, the lowest bit is the presence flag. */
+/** Returns the source expression for a member's header bits. If it is optional, the lowest bit flags presence. */
 function genMemberHead(g: Generator, { node, optional }: Field, v: string): string {
   if (!optional) return node.kind === "bool" ? g.headOf(node, v) : g.bind(g.headOf(node, v));
   if (node.headBits === 0) return `(${v}===undefined?0:1)`;
@@ -44,7 +44,7 @@ function genMemberHead(g: Generator, { node, optional }: Field, v: string): stri
   return head;
 }
 
-/** @param check throws for values that are not plain objects */
+/** Emits the code that encodes the struct in the variable `v`. `check` throws if a value is not a plain object. */
 export function genStructEncode(
   g: Generator,
   fields: readonly Field[],
@@ -112,7 +112,7 @@ function genDecodeMembers(g: Generator, fields: readonly Field[]): { values: str
 
 export function genStructDecode(g: Generator, fields: readonly Field[]): string {
   const { values, conditions } = genDecodeMembers(g, fields);
-  /** The object literal of the first `count` fields. */
+  /** Returns the source of an object literal with the struct's first `count` fields. */
   const literal = (count: number): string => {
     const members = fields.slice(0, count).map(({ name }, i) => {
       const key = name === "__proto__" ? '["__proto__"]' : g.quote(name);

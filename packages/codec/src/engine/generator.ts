@@ -47,20 +47,20 @@ import type { Node } from "./node.ts";
 import { Source } from "./source.ts";
 import { maxDepth, writeVarint } from "./state.ts";
 
-/** Nodes that are used at least this often become functions. */
+/** The number of uses in a schema from which a type is compiled to its own function instead of being inlined. */
 const functionUses = 2;
 
 /** Builds the source of an encoder or a decoder. Strings such as `v` and `head` are expressions in that source. */
 export class Generator extends Source {
   /** Statements that a decoder runs at the start of each message. */
   prologue = "";
-  /** The number of strings in the schema. Each has a mode in `M`. */
+  /** The number of string types emitted so far. Each gets a slot that records how to scan it for non-Latin-1 text. */
   stringCount = 0;
-  /** Bytes that the enclosing code has reserved but may not have written yet. Nested reservations add this amount. */
+  /** Output bytes that the enclosing generated code has reserved but may not have written. Inner code adds them. */
   reserved = 0;
   readonly #isEncoder: boolean;
   readonly #functionNames = new Map<Node, string>();
-  /** The variable that narrow text is added to. */
+  /** The variable of the generated encoder that collects the message's Latin-1 strings. */
   textName: "t" | "S.t" = "t";
 
   constructor(isEncoder: boolean, externals: Map<unknown, string>) {
@@ -85,22 +85,22 @@ export class Generator extends Source {
     if (inner !== "") this.line(`${header}{\n${inner}}`);
   }
 
-  /** Whether a node becomes a function: if it is recursive, or has children and is used in several places. */
+  /** Whether a type is compiled to its own function: if it is recursive, or is a container used in several places. */
   #isFunction({ recursive, uses = 0, children, kind }: Node): boolean {
     return recursive === true || (uses >= functionUses && children.length > 0 && kind !== "nullable");
   }
 
-  /** The bytes that the caller must reserve for a node's body. Functions reserve their own space. */
+  /** The output bytes to reserve for a value of this type. 0 if the type has its own function, which reserves them. */
   maxBytes(node: Node): number {
     return this.#isFunction(node) ? 0 : (node.genMaxBytes?.(this) ?? node.maxBytes);
   }
 
-  /** The expression for the head of the value `v`. */
+  /** Returns the source expression for the header bits of the value `v`, such as a null flag or an enum index. */
   headOf(node: Node, v: string): string {
     return node.headBits > 0 && node.genHead !== undefined ? node.genHead(this, v) : "0";
   }
 
-  /** Emits the code that writes the body of `v`. */
+  /** Emits the code that writes the body of the value `v`: everything except its header bits, which are in `head`. */
   encode(node: Node, v: string, head: string): void {
     if (!this.#isFunction(node)) return node.genEncode(this, v, head);
     const call = `p=${this.#functionFor(node)}(${v},p,${head},d,S);`;
@@ -108,7 +108,7 @@ export class Generator extends Source {
     this.reserve(0);
   }
 
-  /** Emits the code that reads a body, and returns the expression for the value. */
+  /** Emits the code that reads a value whose header bits are in `head`. Returns the expression for the value. */
   decode(node: Node, head: string): string {
     if (!this.#isFunction(node)) return node.genDecode(this, head);
     const x = this.bind(`${this.#functionFor(node)}(p,${head},d)`);
@@ -116,14 +116,14 @@ export class Generator extends Source {
     return x;
   }
 
-  /** Emits the code that writes a standalone value (a message or a union payload), whose head gets its own bytes. */
+  /** Emits the code that writes a message or union payload: its header bits, padded to whole bytes, then its body. */
   encodeWithHead(node: Node, v: string): void {
     const head = this.bind(this.headOf(node, v));
     for (let k = 0; k < node.headBits; k += 8) this.line(`B[p++]=${head}>>${k};`);
     this.encode(node, v, head);
   }
 
-  /** The inverse of {@link encodeWithHead}. Returns the expression for the value. */
+  /** Emits the code that reads a message or union payload with its header bits. Returns the value's expression. */
   decodeWithHead(node: Node): string {
     const bytes: string[] = [];
     for (let k = 0; k < node.headBits; k += 8) bytes.push(`B[p++]<<${k}`);
@@ -132,7 +132,7 @@ export class Generator extends Source {
     return this.decode(node, head);
   }
 
-  /** Returns the name of a node's function, and generates the function on first use. */
+  /** Returns the name of the generated function that encodes or decodes a type. Generates it on first use. */
   #functionFor(node: Node): string {
     const known = this.#functionNames.get(node);
     if (known !== undefined) return known;
@@ -158,14 +158,14 @@ export class Generator extends Source {
     return name;
   }
 
-  /** Reserves `size` bytes, plus the bytes that the enclosing code has reserved. */
+  /** Emits the code that ensures `size` free output bytes, on top of the bytes that the enclosing code reserved. */
   reserve(size: string | number): void {
     const { reserved } = this;
     const total = size === 0 ? reserved : `(${size}+${reserved})`;
     if (total !== 0) this.line(`if(p+${total}>L)G(p,${total});`);
   }
 
-  /** Reloads the buffer from the writer, after a call that may have replaced it. */
+  /** Emits the code that reloads the output buffer from the writer, after a call that may have replaced it. */
   reload(): void {
     this.line(`G(p,${this.reserved});`);
   }

@@ -7,7 +7,7 @@
 type Fields = Record<string, unknown>;
 
 const guarded = new WeakSet<object>();
-/** The parse contexts and check payloads for which Zod holds a promise. */
+/** The Zod validation runs (parse contexts and check payloads) in which an async step has returned a promise. */
 const waiting = new WeakSet<object>();
 
 /** Keeps a schema of Zod 3 or 4 from causing unhandled rejections. Ignores all other values. */
@@ -45,7 +45,10 @@ function guardParts(def: unknown, more: unknown): void {
   for (const part of parts.concat(more, isObject(def["shape"]) ? Object.values(def["shape"]) : [])) guardZod(part);
 }
 
-/** @param prepare runs before the first call, and no earlier: recursive schemas can be endless */
+/**
+ * Wraps the Zod method `owner[name]` so that its promises never cause unhandled rejections. `prepare` runs just before
+ * the first call, because recursive schemas can be endless.
+ */
 function wrap(owner: Fields, name: string, prepare?: () => void): void {
   const original = owner[name] as (this: unknown, input: unknown, context: unknown) => unknown;
   if (typeof original !== "function" || guarded.has(original)) return;

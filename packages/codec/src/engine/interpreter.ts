@@ -47,7 +47,7 @@ export function interpretEncode(plan: Plan, writer: Writer, value: unknown, requ
   }
 }
 
-/** Reads the message that fills `bytes[start..end]`. @throws CodecError */
+/** Decodes the message that fills `bytes[start..end]`, without generated code. @throws CodecError */
 export function interpretDecode(
   { node, hasText, foreign }: Plan,
   bytes: Uint8Array,

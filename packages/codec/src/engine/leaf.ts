@@ -6,12 +6,12 @@ import type { LeafType } from "./schema.ts";
 import type { DecodeState, EncodeState } from "./state.ts";
 import type { CodecFor } from "./types.ts";
 
-/** The parts of a {@link Node} that differ between leaf types (types without children). */
+/** Defines how a primitive type, such as `bool` or `string`, is sized, encoded and decoded. */
 export interface LeafSpec {
-  /** The minimum body size. */
+  /** The minimum encoded size of a value in bytes, not counting its header bits. */
   readonly minBytes: number;
   readonly maxBytes: number;
-  /** Default 0. */
+  /** The number of bits that a value takes in its container's header, such as 1 for a boolean. Default 0. */
   readonly headBits?: number;
   readonly denseList?: DenseList;
   headOf?(out: EncodeState, value: unknown): number;
@@ -25,7 +25,7 @@ export interface LeafSpec {
 
 const noChildren: readonly Node[] = [];
 
-/** A codec of a type without children. */
+/** Creates the codec of a primitive type, such as `bool` or `string`. */
 export function leaf<T>(kind: LeafType, spec: LeafSpec): CodecFor<T> {
   const node: Node = {
     kind,

@@ -16,7 +16,7 @@ export interface Field {
   readonly optional: boolean;
   /** Creates the default value, if the field has one. */
   readonly makeDefault: (() => unknown) | undefined;
-  /** Whether `Object.prototype` has a property of this name, so that only an own property counts. */
+  /** Whether `Object.prototype` has a property with this field's name. If so, only an own property is encoded. */
   readonly inherited: boolean;
 }
 
@@ -30,23 +30,23 @@ export function fieldOf(
   return { name, segment, node, optional, makeDefault, inherited: name in Object.prototype };
 }
 
-/** The width of a member's head in bits, including the presence bit of an optional member. */
+/** The number of header bits that a struct or tuple member takes, including the presence bit if it is optional. */
 export function headBitsOf({ node, optional }: Field): number {
   return node.headBits + (optional ? 1 : 0);
 }
 
-/** A member, as the interpreter uses it. Nodes have many hidden classes and are slow to access; steps have only one. */
+/** A struct or tuple member's data and methods, copied into one class so that V8 accesses them monomorphically. */
 class MemberStep {
   declare readonly field: Field;
   declare readonly name: string;
   declare readonly optional: boolean;
-  /** The bit offset of this member's head among the heads of all members. */
+  /** The bit offset of this member's flags within the header bits of its struct or tuple. */
   declare readonly offset: number;
   declare readonly width: number;
   declare readonly head: Node["headOf"];
   declare readonly encode: Node["encode"];
   declare readonly decode: Node["decode"];
-  /** Sets this member on a decoded value. Assigned on first decode. */
+  /** The setter that stores this member in a decoded object. Assigned on first decode. */
   set: ReturnType<typeof takeSetter> | undefined = undefined;
 
   constructor(field: Field, offset: number) {
@@ -59,14 +59,14 @@ class MemberStep {
   }
 }
 
-/** All members, and the sum of the widths of their heads. */
+/** The members of a struct or tuple, prepared for the interpreter, and their total number of header bits. */
 interface Members {
   readonly steps: readonly MemberStep[];
   readonly bits: number;
 }
 
 /**
- * The node methods that structs and tuples share.
+ * Creates the encode, decode and size methods that struct and tuple types share.
  *
  * @param getFields returns the members. Called on first use, because children are built after their container
  * @param check throws for values that are not a struct or tuple of this type
@@ -78,7 +78,7 @@ export function membersNode(
   createMaker: () => () => object,
 ): Omit<Node, "kind" | "children" | "genEncode" | "genDecode"> {
   let prepared: Members | undefined;
-  /** Results of `minBytes` by depth. */
+  /** The minimum encoded size of the struct or tuple, cached by the number of nesting levels counted. */
   const minBytes: number[] = [];
   let createEmpty: () => object;
   const prepare = (): Members => {

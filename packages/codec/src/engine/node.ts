@@ -11,21 +11,21 @@ import type { Writer } from "../bytes/writer.ts";
 
 /** How a codec was declared. Its children are declarations too, and may be lazy. */
 export interface Def extends Declaration {
-  /** Whether it was built from an untrusted schema, received at run time. Such schemas are never compiled. */
+  /** Whether the type comes from an untrusted schema, received at run time. Such schemas are never compiled. */
   readonly foreign?: boolean;
-  /** Whether it belongs to a `checked` codec. Those cannot be children, because their validators would not run. */
+  /** Whether the codec comes from `checked()`. Such a codec cannot be nested, because its validator would not run. */
   readonly checked?: boolean;
-  /** Builds the node. This may call getters and `lazy` functions. */
+  /** Builds the object that encodes and decodes this type. May call the user's getters and `lazy` functions. */
   build(nodes: NodeBuilder): Node;
-  /** Builds the schema. */
+  /** Returns the schema of this type as plain data. */
   describe(schemas: SchemaBuilder): Schema;
 }
 
-/** Builds the nodes of all declarations below one root, one node for each. */
+/** Builds one encoder/decoder (`Node`) for each type that a codec's declaration contains. */
 export interface NodeBuilder {
-  /** Returns the node of a declaration, and builds it on first use. */
+  /** Returns the encoder/decoder of a declared type, and builds it on first use. */
   node(def: Def): Node;
-  /** Registers the node of `def` before its children are built, so that they can refer to it. Returns `node`. */
+  /** Records `node` as the encoder/decoder of `def` early, so that recursive children can refer to it. Returns it. */
   register<N extends Node>(def: Def, node: N): N;
 }
 
@@ -35,53 +35,53 @@ export interface NodeBuilder {
  */
 export interface Node {
   readonly kind: string;
-  /** Width of the head. */
+  /** The number of bits that a value of this type takes in its container's header, such as 1 for a boolean. */
   readonly headBits: number;
-  /** A lower bound for the size of the body. Children more than `depth` levels down count as 0. */
+  /** A lower bound for a value's encoded bytes, without header bits. Children below `depth` levels count as 0. */
   minBytes(depth: number): number;
   /**
-   * The bytes that the container must reserve for the body; it does so for all members at once. Lists, `bytes` and the
-   * like reserve their own contents, so only their length prefix counts here.
+   * The output bytes that a container must reserve for a value of this type; it does so for all members at once. Lists,
+   * `bytes` and the like reserve their own contents, so only their length prefix counts here.
    */
   maxBytes: number;
-  /** Replaces `maxBytes` in generated code for nodes whose size depends on their children. */
+  /** Computes the output bytes that generated code reserves, if they depend on child types. Overrides `maxBytes`. */
   genMaxBytes?(g: Generator): number;
-  /** The head of `value`. If a type has no body, this also checks the value. */
+  /** Returns the bits of `value` that go in its container's header. Also validates a value that has only such bits. */
   headOf(out: EncodeState, value: unknown): number;
-  /** Writes the body. */
+  /** Writes the body of `value`: everything except its header bits (`head`), which the container writes. */
   encode(out: EncodeState, value: unknown, head: number): void;
-  /** Reads the body. */
+  /** Decodes a value from the input and from its header bits (`head`), which the container has already read. */
   decode(from: DecodeState, head: number): unknown;
-  /** The dense encoding for lists of this type, unless `array` selects one by `kind`. */
+  /** The packed encoding for lists of this type. If undefined, `array` may still select an encoding by `kind`. */
   readonly denseList?: DenseList | undefined;
-  /** The encoding of a value that is the whole message, if different: `any` is then plain CBOR without a length. */
+  /** A special encoding for a value that is the whole message: `any` is then plain CBOR without a length prefix. */
   readonly wholeMessage?: {
     encode(writer: Writer, value: unknown): void;
     decode(from: DecodeState): unknown;
   };
-  /** Returns what `value` decodes to, for types that encode distinct values identically. Other types pass through. */
+  /** Returns what `value` would decode to, for lossy types such as `f32`. Used to detect colliding keys. */
   readonly sent?: ((value: unknown) => unknown) | undefined;
-  /** Whether distinct values may all decode to the reader's fallback. Sets and Maps then deduplicate them. */
+  /** Whether distinct enum values may decode to the same fallback value. Sets and Maps then drop the duplicates. */
   readonly mayMerge?: boolean | undefined;
   readonly children: readonly Node[];
-  /** Copies the node with other children, which may be filled in later. Absent on structs, which match by name. */
+  /** Copies this container type with other child types, which may be added later. Structs lack this method. */
   withChildren?(children: readonly Node[]): Node;
-  /** Whether the node contains itself. Recursive nodes track their depth, and compile to functions. */
+  /** Whether this type contains itself. A recursive type tracks its nesting depth, and compiles to a function. */
   recursive?: boolean;
-  /** The number of references to this node in the schema. */
+  /** The number of references to this type in the schema. Reused containers compile to functions. */
   uses?: number;
-  /** Emits the code that computes the head of `v`, and returns the expression for it. */
+  /** Emits the code that computes the header bits of the value `v`, and returns the expression for them. */
   genHead?(g: Generator, v: string): string;
-  /** Emits the code that writes the body of `v`. */
+  /** Emits the code that writes the body of the value `v`: everything except its header bits, which are in `head`. */
   genEncode(g: Generator, v: string, head: string): void;
-  /** Emits the code that reads the body, and returns the expression for the value. */
+  /** Emits the code that reads a value whose header bits are in `head`. Returns the expression for the value. */
   genDecode(g: Generator, head: string): string;
 }
 
-/** The levels of children that {@link minElementBits} counts. Ignoring deeper levels still gives a lower bound. */
+/** The nesting levels that count towards a list element's minimum size. Ignoring deeper levels keeps a lower bound. */
 const minBytesDepth = 4;
 
-/** The minimum bits of an element with one value per node. If 0, the message size does not bound the element count. */
+/** The minimum bits of a list element or map entry with these types. If 0, message size does not bound the count. */
 export function minElementBits(nodes: readonly Node[]): number {
   let bits = 0;
   for (const node of nodes) bits += node.headBits + 8 * node.minBytes(minBytesDepth);

@@ -2,14 +2,14 @@ import { fail } from "../bytes/fault.ts";
 import type { Def, Node, NodeBuilder } from "./node.ts";
 import type { Declaration } from "./types.ts";
 
-/** The maximum nesting depth of declarations. A self-reference does not add a level. */
+/** The maximum nesting depth of types in a codec's declaration. A recursive reference does not add a level. */
 const maxDeclarationDepth = 200;
 
 /** A schema prepared for the interpreter and the compiler. */
 export interface Plan {
-  /** The node of the whole schema. */
+  /** The encoder and decoder of the schema's root type. */
   readonly node: Node;
-  /** Whether messages have text sections: if there is any string in the schema. */
+  /** Whether the schema contains a string type. If so, messages end with sections that hold the strings' contents. */
   readonly hasText: boolean;
   /** Whether any part of the schema is untrusted (received at run time). */
   readonly foreign?: boolean;
@@ -17,10 +17,10 @@ export interface Plan {
   wide?: boolean;
 }
 
-/** Builds the nodes of a declaration and its descendants, and marks the recursive nodes. */
+/** Prepares a codec for use: builds an encoder/decoder (`Node`) for each of its types, and marks recursive types. */
 export function planOf(root: Declaration): Plan {
   const built = new Map<Def, Node>();
-  /** Nodes that are registered while their children are being built. */
+  /** The types whose children are still being built. A reference to such a type means that it is recursive. */
   const unfinished = new Set<Node>();
   let hasText = false;
   let foreign = false;
@@ -53,7 +53,7 @@ export function planOf(root: Declaration): Plan {
   return { node, hasText, foreign };
 }
 
-/** Makes a recursive node track its nesting depth and enforce the depth limit. */
+/** Wraps `encode` and `decode` of a recursive type so that they track nesting depth and enforce the depth limit. */
 export function limitDepth(node: Node): void {
   const { encode, decode } = node;
   node.encode = (out, value, head) => {

@@ -73,13 +73,13 @@ export type Schema =
 
 /** Builds the schema of a declaration. A repeated type becomes a `ref` to its first occurrence. */
 export interface SchemaBuilder {
-  /** Returns the schema of a composite declaration, or a `ref` to it. `getMembers` returns all but its `type`. */
+  /** Returns a composite type's schema, or a `ref` if it repeats. `getMembers` gives all properties except `type`. */
   composite(def: Def, type: string, getMembers: () => object): Schema;
   /** The default factory of each field. Defaults are not part of the schema. */
   readonly defaults: Map<FieldSchema, () => unknown>;
 }
 
-/** The schema of a declaration. This calls getters and `lazy` functions of the declaration. */
+/** Converts a codec's declaration to its plain-data schema. Calls the declaration's getters and `lazy` functions. */
 export function schemaOf(def: Declaration): Schema {
   let idCount = 0;
   return describe(def, (known) => {
@@ -91,9 +91,9 @@ export function schemaOf(def: Declaration): Schema {
 /** A schema without `ref`s: a repeated type is the same object, so recursive types form cycles. */
 export interface TypeGraph {
   readonly schema: Schema;
-  /** The default factory of each field. */
+  /** The function that creates the default value, for each struct field that has a default. */
   readonly defaults: ReadonlyMap<FieldSchema, () => unknown>;
-  /** The declaration that a schema describes, which is the `~def` of a codec. */
+  /** Maps each composite type's schema to the declaration (a codec's `~def`) that it was built from. */
   readonly declarations: ReadonlyMap<Schema, Declaration>;
 }
 
@@ -103,7 +103,7 @@ export function typeGraphOf(source: unknown): TypeGraph | undefined {
   return def === undefined ? undefined : describe(def, (known) => known as Schema);
 }
 
-/** @param again returns the schema to use for a repeated type */
+/** Builds the schema of a codec's declaration. `again` returns the schema to use where a type is repeated. */
 function describe(def: Declaration, again: (known: { id?: number }) => Schema): TypeGraph {
   const described = new Map<Def, { id?: number }>();
   const defaults = new Map<FieldSchema, () => unknown>();
@@ -146,7 +146,7 @@ export function childrenOf(schema: Schema): readonly Schema[] {
   }
 }
 
-/** All members that schemas with children may have. */
+/** A loose view of any composite type's schema, with every property that such a schema may have. */
 interface Composite {
   readonly type: string;
   readonly id?: number;
@@ -155,7 +155,7 @@ interface Composite {
   readonly fields: readonly FieldSchema[];
 }
 
-/** The canonical form (docs/codec-format.md, section 8): only what affects the bytes, so no docs or aliases. */
+/** Reduces a schema to what affects the bytes, without docs or aliases (docs/codec-format.md, section 8). */
 export function canonical(schema: Schema): unknown {
   if (typeof schema === "string") return schema;
   const { type, id = 0, key, of, fields } = schema as unknown as Composite;

@@ -5,7 +5,7 @@
 export class Source {
   /** The variable name of each runtime value that the generated source refers to. */
   externals: Map<unknown, string> = new Map();
-  /** The finished helper functions. */
+  /** The source text of each helper function generated so far. */
   readonly functions: string[] = [];
   #code = "";
   #nameCount = 0;
@@ -15,12 +15,12 @@ export class Source {
     return `_${(this.#nameCount++).toString(36)}`;
   }
 
-  /** Emits statements. */
+  /** Appends a line of statements to the generated source. */
   line(text: string): void {
     this.#code += `${text}\n`;
   }
 
-  /** Declares a constant for an expression and returns its name. A plain name is returned unchanged. */
+  /** Emits a `const` for an expression, and returns its name. An expression that is just a name is returned as is. */
   bind(expression: string): string {
     if (/^\w+$/.test(expression)) return expression;
     const name = this.newName();
@@ -28,14 +28,14 @@ export class Source {
     return name;
   }
 
-  /** Registers an external and returns its variable name. */
+  /** Makes a runtime value available to the generated code, and returns the variable name that refers to it. */
   external(value: unknown): string {
     const { externals } = this;
     if (!externals.has(value)) externals.set(value, `x${externals.size}`);
     return externals.get(value) as string;
   }
 
-  /** Runs `emit` and returns its statements instead of emitting them. */
+  /** Runs `emit`, and returns the source text that it generated instead of appending that text to the output. */
   capture(emit: () => void): string {
     const before = this.#code;
     this.#code = "";
@@ -46,7 +46,7 @@ export class Source {
   }
 }
 
-/** Prefixes `body` with the declarations of the externals and of `bad()`, which falls back to the interpreter. */
+/** Prefixes generated code with declarations of the runtime values it uses, and of `bad()`, which bails out. */
 export function programOf({ externals }: Source, body: string): string {
   return `"use strict";\nconst [${[...externals.values()].join()}]=x,bad=()=>{throw 0};\n${body}`;
 }

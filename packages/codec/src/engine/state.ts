@@ -12,10 +12,10 @@ export const maxDepth = 512;
  * take no bytes, so without a limit a short message could contain any number of them.
  */
 export const minFreeValues = 65_536;
-/** The additional free values allowed per byte of the message. */
+/** The additional zero-size elements and filled-in defaults that a message may contain per byte of its size. */
 export const freeValuesPerByte = 16;
 
-/** The maximum number of free values in a message of `size` bytes. */
+/** The maximum number of zero-size elements and filled-in defaults in a message of `size` bytes. */
 export function freeValuesIn(size: number): number {
   return minFreeValues + freeValuesPerByte * size;
 }
@@ -25,18 +25,18 @@ export class EncodeState {
   declare readonly writer: Writer;
   /** Whether optional fields with a default must be present. Set by `is`. */
   declare readonly requiresDefaults: boolean;
-  /** The text of all narrow strings so far, joined (docs/codec-format.md, section 5). */
+  /** The message's Latin-1 strings so far, concatenated. They are written last (docs/codec-format.md, section 5). */
   narrow = "";
-  /** The wide strings so far. */
+  /** The message's strings so far that have a character above U+00FF. They are written at the end of the message. */
   readonly wide: string[] = [];
   /**
-   * Whether each string is scanned for wide characters. False if the previous message had none: the joined text is then
-   * checked once, and the message is written again if it turns out to be wide.
+   * Whether each string is scanned for characters above U+00FF. False if the previous message had none: the joined text
+   * is then checked once, and the message is written again if it has such a character.
    */
   declare readonly checksEachString: boolean;
   /** The number of strings in which a lone surrogate was replaced with U+FFFD. */
   repaired = 0;
-  /** How many elements took no bytes. */
+  /** The number of list elements so far that were encoded in zero bytes. Limited per message. */
   freeValues = 0;
   depth = 0;
   /** The enclosing recursive values, used to distinguish a cycle from excessive depth. */
@@ -68,7 +68,7 @@ export class EncodeState {
     writer.pos = writeVarint(writer.bytes, writer.pos, value);
   }
 
-  /** Writes the length of a string, and keeps its text for the text sections. */
+  /** Writes the length of a string, and saves its characters, which are written at the end of the message. */
   string(value: string): void {
     if (this.checksEachString && isWide(value)) {
       const text = wellFormed(value);
@@ -109,13 +109,13 @@ export class DecodeState {
   declare readonly bytes: Uint8Array;
   #view: DataView | undefined;
   declare pos: number;
-  /** Where the data ends, and the text sections begin. */
+  /** The position where the message's values end, and the trailing sections with string contents begin. */
   declare end: number;
   /** Whether `bytes` values are views of the message, not copies. */
   declare readonly views: boolean;
   readonly text: TextReader = new TextReader();
   depth = 0;
-  /** The remaining budget of free values (zero-size elements and defaults). */
+  /** How many more zero-size elements and filled-in defaults the message may produce. Bounds memory use. */
   declare freeValues: number;
   /** Whether any part of the schema is untrusted (received at run time). */
   declare readonly foreign: boolean;
@@ -144,7 +144,7 @@ export class DecodeState {
     this.unclaimedBits = 8 * (end - start);
   }
 
-  /** Created lazily, because a `DataView` costs as much as reading several small values. */
+  /** A `DataView` of the input. Created lazily, because it costs as much as reading several small values. */
   get view(): DataView {
     return (this.#view ??= viewOf(this.bytes));
   }
@@ -201,13 +201,13 @@ export class DecodeState {
     return count;
   }
 
-  /** Deducts `count` from the free-value budget, and throws if the budget is exhausted. */
+  /** Counts `count` values that take no bytes, such as defaults, against the message's limit. Throws if exceeded. */
   charge(count: number): void {
     this.freeValues -= count;
     if (this.freeValues < 0) fail("limit", "too many zero-size values for the message size");
   }
 
-  /** Takes the next string from the text sections. Its length is in the data. */
+  /** Reads the next string: its length at the current position, and its characters from the end of the message. */
   string(): string {
     const size = this.varint();
     return size < 0x80000000 ? this.text.take(size >>> 1, (size & 1) === 1) : failTruncated();

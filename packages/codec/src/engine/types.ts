@@ -16,7 +16,7 @@ export interface Types {
   readonly input: unknown;
 }
 
-/** Options of `encode`. */
+/** Options of a codec's `encode` method. */
 export interface EncodeOptions {
   /**
    * `true` returns bytes with their own buffer. By default messages share a buffer, which is faster. A message is never
@@ -25,7 +25,7 @@ export interface EncodeOptions {
   readonly copy?: boolean | undefined;
 }
 
-/** Options of `decode`. */
+/** Options of a codec's `decode` and `decodeFrom` methods. */
 export interface DecodeOptions {
   /**
    * `true` returns `bytes` values as zero-copy views of the input. They change if the input buffer is overwritten, and
@@ -36,7 +36,7 @@ export interface DecodeOptions {
 
 /** Decodes messages. `readerOf` returns a decoder for bytes written with another version of the schema. */
 export interface Decoder<T> {
-  /** @throws {@link CodecError} when `bytes` is not exactly one valid message of the writer's schema */
+  /** Decodes a message. @throws {@link CodecError} unless `bytes` is exactly one message of the writer's schema */
   decode(bytes: Uint8Array, options?: DecodeOptions): T;
   /** Decodes one message that fills `reader.pos..reader.end` exactly. */
   decodeFrom(reader: Reader, options?: DecodeOptions): T;
@@ -54,7 +54,7 @@ export interface CodecOf<X extends Types> {
    * @throws {@link CodecError} with the path of the part that does not match the schema
    */
   encode(value: X["input"], options?: EncodeOptions): ReturnType<Uint8Array["slice"]>;
-  /** @throws {@link CodecError} when `bytes` is not exactly one valid message */
+  /** Decodes a message. @throws {@link CodecError} when `bytes` is not exactly one valid message */
   decode(bytes: Uint8Array, options?: DecodeOptions): X["output"];
   /** Encodes `value` at `writer.pos`. After an error, `writer.pos` is unchanged. */
   encodeTo(writer: Writer, value: X["input"]): void;
@@ -66,9 +66,9 @@ export interface CodecOf<X extends Types> {
   readonly schema: Schema;
   /** Standard Schema v1: validates a value as `encode` does, and returns the value that a receiver would decode. */
   readonly "~standard": StandardProps<X["input"], X["output"]>;
-  /** For type inference only. Absent at run time. */
+  /** Carries the codec's input and output types, for type inference only. Absent at run time. */
   readonly "~types": X;
-  /** The declaration of this codec, for this package only. */
+  /** The internal description of this codec's type. For use by this package only. */
   readonly "~def": Declaration;
 }
 
@@ -140,7 +140,7 @@ export type InferInput<C> = C extends { readonly "~types": { readonly input: unk
       : never
     : never;
 
-/** Types that are the same for encoding and decoding. */
+/** The types that {@link Input} leaves unchanged, because encoding accepts exactly what decoding returns. */
 export type Leaf =
   | string
   | number
@@ -153,7 +153,7 @@ export type Leaf =
   | ArrayBufferView
   | ((...args: never[]) => unknown);
 
-/** `T` as encoding accepts it: readonly containers, optional keys also `undefined`. */
+/** The type that `encode` accepts for a decoded type `T`: containers are readonly, optional keys allow `undefined`. */
 export type Input<T> = unknown extends T
   ? T
   : T extends Leaf

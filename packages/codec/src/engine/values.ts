@@ -26,7 +26,7 @@ export function writeZigzag(bytes: Uint8Array, start: number, value: number): nu
   return writeVarint(bytes, start + 1, Math.floor(size * 2 ** -6));
 }
 
-/** The inverse of {@link writeZigzag}, given the first byte and the varint after it (0 if there is none). */
+/** Decodes a zigzag-encoded signed integer from its first byte and the varint after it (0 if there is none). */
 export function joinZigzag(first: number, rest: number): number {
   if (first > 127 && rest === 0) fail("malformed", "over-long integer");
   const size = ((first & 127) >> 1) + rest * 64;
@@ -35,7 +35,7 @@ export function joinZigzag(first: number, rest: number): number {
   return value;
 }
 
-/** The milliseconds of a valid `Date`. */
+/** Returns a `Date` as milliseconds since 1970. Throws for an invalid `Date` or any other value. */
 export function toMs(value: unknown): number {
   let ms: number;
   try {
@@ -118,7 +118,7 @@ export function decodedText(value: unknown): unknown {
   return typeof value === "string" ? wellFormed(value) : value;
 }
 
-/** Builds a `Set` of decoded elements. Throws on duplicates, unless they may come from the reader's fallback. */
+/** Builds a `Set` of decoded elements. Throws on duplicates, unless `mayMerge` (unknown values share a fallback). */
 export function toSet(values: readonly unknown[], mayMerge?: boolean): Set<unknown> {
   const result = new Set(values);
   if (result.size !== values.length && !mayMerge) fail("malformed", "set with duplicate elements");

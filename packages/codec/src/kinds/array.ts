@@ -15,7 +15,7 @@ import type { DecodeState, EncodeState } from "../engine/state.ts";
 import type { AnyCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
 import { rejectCollisions, decodedText, setElements, toSet } from "../engine/values.ts";
 
-/** Types of an array of `C`. */
+/** The decoded (`output`) and encodable (`input`) types of an array whose elements use the codec `C`. */
 export interface ArrayTypes<C> {
   readonly output: Infer<C>[];
   readonly input: readonly InferInput<C>[];
@@ -24,7 +24,7 @@ export interface ArrayTypes<C> {
 /** A codec for arrays. */
 export interface ArrayCodec<C> extends CodecOf<ArrayTypes<C>> {}
 
-/** Types of a set of `C`. */
+/** The decoded (`output`) and encodable (`input`) types of a `Set` whose elements use the codec `C`. */
 export interface SetTypes<C> {
   readonly output: Set<Infer<C>>;
   readonly input: ReadonlySet<InferInput<C>>;
@@ -57,7 +57,7 @@ export function set<C extends AnyCodec>(codec: C): SetCodec<C> {
   );
 }
 
-/** The node of an array or set. Its child is the node of the elements. */
+/** Creates the encoder/decoder of an array or set. `children` holds the element type. */
 function arrayNode(children: readonly Node[], isSet: boolean): Node {
   const kind = isSet ? "set" : "array";
   let known: Element | undefined;
@@ -103,7 +103,7 @@ function arrayNode(children: readonly Node[], isSet: boolean): Node {
   };
 }
 
-/** Dense encodings by element kind. Defined here, not with the number types, so bundles without arrays omit them. */
+/** Packed list encodings by element type. Kept apart from the number types, so bundles without arrays omit them. */
 const denseLists: Readonly<Record<string, DenseList>> = {
   u32: u32List,
   i32: i32List,
@@ -116,9 +116,7 @@ export function denseListOf(node: Node): DenseList | undefined {
   return node.denseList ?? denseLists[node.kind];
 }
 
-/**
- * The element node, copied for the interpreter. Nodes have many hidden classes and are slow to access; this has one.
- */
+/** A list element type's sizes and methods, copied into one object layout so that V8 accesses them monomorphically. */
 interface Element {
   readonly headBits: number;
   /** The minimum size of an element in bits. */
@@ -161,7 +159,8 @@ function encodeElements(
 }
 
 /**
- * Writes a dense list. A symbol or a misplaced bigint makes arithmetic throw a `TypeError`; report its index instead.
+ * Writes a packed list of numbers. If a symbol or a misplaced bigint causes a `TypeError`, reports the index of that
+ * element instead.
  */
 function writeDenseList({ writer }: EncodeState, list: DenseList, values: readonly unknown[], n: number): void {
   try {

@@ -24,17 +24,17 @@ export interface CheckedTypes<X extends Types, S> {
 /** A codec whose decoded values are validated. */
 export interface CheckedCodec<X extends Types, S> extends CodecOf<CheckedTypes<X, S>> {}
 
-/** The parts of a checked codec, for a server, which decodes and validates in separate steps. */
+/** The codec and validators inside a `checked()` codec, for a server, which decodes and validates separately. */
 export interface Checks {
-  /** The innermost codec, which validates nothing. */
+  /** The underlying codec, without any of the validation that `checked()` adds. */
   readonly codec: Codec<unknown, unknown>;
-  /** The schemas, in the order in which they run. */
+  /** The Standard Schema validators for decoded values, in the order in which they run. */
   readonly schemas: readonly StandardSchemaV1[];
 }
 
-/** The wrapped codec, which may itself be checked. */
+/** The codec passed to `checked()`, which may itself be the result of `checked()`. */
 interface Inner extends Codec<unknown, unknown> {
-  /** Applies the validation to another decoder, as `readerOf` requires. Only checked codecs have this method. */
+  /** Adds this codec's validation to another decoder, for `readerOf`. Only codecs from `checked()` have it. */
   readonly "~wrapDecoder"?: (decoder: Decoder<unknown>) => Decoder<unknown>;
   readonly "~checks"?: Checks;
 }

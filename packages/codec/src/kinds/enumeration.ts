@@ -49,7 +49,7 @@ export function enumeration<const V extends readonly string[]>(
   return makeCodec<EnumerationCodec<V[number]>>(def);
 }
 
-/** The node of an enumeration. `readerOf` uses the extra members to match values by name. */
+/** The encoder/decoder of an enumeration. `readerOf` uses `values` and `fallback` to match values by name. */
 export interface EnumerationNode extends Node {
   readonly kind: "enumeration";
   readonly values: readonly string[];

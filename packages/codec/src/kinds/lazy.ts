@@ -5,13 +5,13 @@ import type { Def } from "../engine/node.ts";
 import { syncResult } from "../engine/sync-result.ts";
 import type { AnyCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
 
-/** Types of a lazy `C`. */
+/** The decoded (`output`) and encodable (`input`) types of `lazy(() => C)`, which are those of the codec `C`. */
 export interface LazyTypes<C> {
   readonly output: Infer<C>;
   readonly input: InferInput<C>;
 }
 
-/** A codec that is declared later. */
+/** The codec that `lazy` returns. It stands for a codec that is declared later, as in recursive types. */
 export interface LazyCodec<C> extends CodecOf<LazyTypes<C>> {}
 
 /**

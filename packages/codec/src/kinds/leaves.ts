@@ -2,7 +2,7 @@ import { date, f32, f64, i8, i16, i32, i64, int, u8, u16, u32, u64, uint } from 
 import { bool, bytes, string, uuid } from "./scalars.ts";
 import type { AnyCodec } from "../engine/types.ts";
 
-/** The leaf types by name. Excludes `any`, which would pull all of CBOR into bundles that do not use it. */
+/** The primitive codecs by type name. Excludes `any`, which would pull all of CBOR into bundles that do not use it. */
 export const leaves: Readonly<Record<string, AnyCodec>> = {
   bool,
   u8,

@@ -14,7 +14,7 @@ import type { DecodeState, EncodeState } from "../engine/state.ts";
 import type { AnyCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
 import { mapPairs, recordPairs, rejectCollisions } from "../engine/values.ts";
 
-/** Types of a record of `C`. */
+/** The decoded (`output`) and encodable (`input`) types of a string-keyed object whose values use the codec `C`. */
 export interface RecordTypes<C> {
   readonly output: { [key: string]: Infer<C> };
   readonly input: { readonly [key: string]: InferInput<C> };
@@ -23,7 +23,7 @@ export interface RecordTypes<C> {
 /** A codec for objects used as dictionaries. */
 export interface RecordCodec<C> extends CodecOf<RecordTypes<C>> {}
 
-/** Types of a map from `K` to `V`. */
+/** The decoded (`output`) and encodable (`input`) types of a `Map` with the key codec `K` and value codec `V`. */
 export interface MapTypes<K, V> {
   readonly output: Map<Infer<K>, Infer<V>>;
   readonly input: ReadonlyMap<InferInput<K>, InferInput<V>>;
@@ -58,7 +58,7 @@ export function map<K extends AnyCodec, V extends AnyCodec>(key: K, value: V): M
   );
 }
 
-/** The node of a record or map. Its children are the nodes of the key and the value. */
+/** Creates the encoder/decoder of a record or `Map`. `children` holds the key type and the value type. */
 function pairsNode(children: readonly Node[], isRecord: boolean): Node {
   return {
     kind: isRecord ? "record" : "map",

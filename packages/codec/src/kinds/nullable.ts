@@ -4,7 +4,7 @@ import { checkAbsent, fail } from "../bytes/fault.ts";
 import type { Def, Node } from "../engine/node.ts";
 import type { AnyCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
 
-/** Types of a nullable `C`. */
+/** The decoded (`output`) and encodable (`input`) types of the codec `C`, each with `null` added. */
 export interface NullableTypes<C> {
   readonly output: Infer<C> | null;
   readonly input: InferInput<C> | null;
@@ -32,7 +32,7 @@ export function nullable<C extends AnyCodec>(codec: C): NullableCodec<C> {
   return makeCodec<NullableCodec<C>>(def);
 }
 
-/** @param children holds the only child, once it is built */
+/** Creates the encoder/decoder of a nullable type. `children` receives the wrapped type once that is built. */
 function nullableNode(children: readonly Node[]): Node {
   const child = (): Node => children[0] as Node;
   return {

@@ -113,7 +113,7 @@ const uintSpec: LeafSpec = {
   genDecode: (g) => g.readVarint(),
 };
 
-/** In zigzag form: see `writeZigzag`. */
+/** Encodes and decodes `int`, a safe integer, as a zigzag varint: 0, -1, 1, -2 … are sent as 0, 1, 2, 3 …. */
 const intSpec: LeafSpec = {
   minBytes: 1,
   maxBytes: 9,
@@ -139,7 +139,7 @@ const intSpec: LeafSpec = {
   },
 };
 
-/** 64-bit integers. A single value is written as a list of one: a width byte, then that many bytes. */
+/** Defines the encoding of `u64` or `i64`. A value is written as a list of one: a size byte, then that many bytes. */
 function bigintSpec(kind: "u64" | "i64", denseList: DenseList): LeafSpec {
   return {
     minBytes: 1,

@@ -11,7 +11,7 @@ import { getOwn } from "../engine/own-properties.ts";
 import type { FieldSchema } from "../engine/schema.ts";
 import type { CodecOf, StructInput, StructOutput } from "../engine/types.ts";
 
-/** Types of a struct with fields `F`. */
+/** The decoded (`output`) and encodable (`input`) types of a struct with the fields `F`. */
 export interface StructTypes<F> {
   readonly output: StructOutput<F>;
   readonly input: StructInput<F>;
@@ -93,7 +93,7 @@ export function structDef(
   return def;
 }
 
-/** The node of a struct. `readerOf` uses the extra members to match fields by name. */
+/** The encoder/decoder of a struct. `readerOf` uses `fields` and `aliases` to match fields by name. */
 export interface StructNode extends Node {
   readonly fields: readonly Field[];
   readonly aliases: ReadonlyMap<string, readonly string[]>;

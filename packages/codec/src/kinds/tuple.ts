@@ -6,7 +6,7 @@ import { type Field, fieldOf, membersNode } from "../engine/members.ts";
 import type { Node } from "../engine/node.ts";
 import type { AnyCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
 
-/** Types of a tuple. */
+/** The decoded (`output`) and encodable (`input`) types of a tuple whose elements use the codecs `C`. */
 export interface TupleTypes<C extends readonly unknown[]> {
   readonly output: { -readonly [K in keyof C]: Infer<C[K]> };
   readonly input: { readonly [K in keyof C]: InferInput<C[K]> };

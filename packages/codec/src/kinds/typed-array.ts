@@ -56,7 +56,7 @@ function typedArrayDef(name: string): Def {
   return def;
 }
 
-/** The node of a typed array, with the name that `readerOf` compares. */
+/** The encoder/decoder of a typed array. `readerOf` compares `name`, the constructor's name, between schemas. */
 export interface TypedArrayNode extends Node {
   readonly name: string;
 }

@@ -8,7 +8,7 @@ import { genSwitch } from "../engine/generator-lists.ts";
 import type { Def, Node } from "../engine/node.ts";
 import type { CodecOf, Infer, InferInput } from "../engine/types.ts";
 
-/** Types of a union of the cases `C`. */
+/** The decoded (`output`) and encodable (`input`) `{ type, value }` types of a union with the cases `C`. */
 export interface UnionTypes<C> {
   readonly output: { [K in keyof C & string]: { type: K; value: Infer<C[K]> } }[keyof C & string];
   readonly input: { [K in keyof C & string]: { readonly type: K; readonly value: InferInput<C[K]> } }[keyof C & string];
@@ -42,7 +42,7 @@ export function union<const C extends Readonly<Record<string, any>>>(
   return makeCodec<UnionCodec<C>>(unionDef(members, options.fallback));
 }
 
-/** Declaration of a union. */
+/** Creates the declaration of a tagged union. Throws a `TypeError` for an invalid case count or unknown fallback. */
 export function unionDef(members: readonly Member<Def>[], fallback: UnionNode["fallback"]): Def {
   if (members.length === 0 || members.length > maxChoices) {
     throw new TypeError(`union takes 1 to ${maxChoices} cases, got ${members.length}`);
@@ -68,7 +68,7 @@ export function unionDef(members: readonly Member<Def>[], fallback: UnionNode["f
   return def;
 }
 
-/** The node of a union, whose children are the payloads. `readerOf` uses the extra members to match cases by tag. */
+/** The encoder/decoder of a tagged union, with one child per case. `readerOf` matches cases by their `tags`. */
 export interface UnionNode extends Node {
   readonly kind: "union";
   readonly tags: readonly string[];

@@ -4,7 +4,7 @@ import type { Declaration } from "../engine/types.ts";
 /** A JSON Schema (draft 2020-12). */
 export type JsonSchema = { readonly [key: string]: unknown };
 
-/** The types without children. */
+/** The JSON Schema of each primitive type, by type name. */
 const leaves: Readonly<Record<string, JsonSchema>> = /* @__PURE__ */ (() => {
   const type = "string";
   const integer = (minimum: number, maximum: number): JsonSchema => ({ type: "integer", minimum, maximum });
@@ -97,7 +97,7 @@ function convertComposite(
   }
 }
 
-/** A list with a type for each index. */
+/** Returns the JSON Schema of a tuple: a fixed-length array with a type for each index. */
 function fixedList(items: readonly JsonSchema[]): JsonSchema {
   // `prefixItems` may not be empty.
   const prefixItems = items.length > 0 ? { prefixItems: items } : {};

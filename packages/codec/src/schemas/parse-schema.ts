@@ -18,14 +18,14 @@ import { elementBytes, typedArray } from "../kinds/typed-array.ts";
 import type { AnyCodec, Declaration } from "../engine/types.ts";
 import { unionDef } from "../kinds/union.ts";
 
-/** The maximum characters of names and documentation in an untrusted schema, counting 16 more per node. */
+/** The maximum characters of names and docs in an untrusted schema. Each type or string counts as 16 more. */
 const maxSchemaBytes = 65_536;
-/** The maximum number of nodes, fields and choices in an untrusted schema. */
+/** The maximum total number of types, fields, enum values and union cases in an untrusted schema. */
 const maxSchemaNodes = 4096;
 /** The maximum nesting depth of an untrusted schema. */
 const maxSchemaDepth = 64;
 
-/** The members that a schema with children may have. Their values are not checked yet. */
+/** A composite type in an untrusted schema, whose properties are not validated yet. */
 type Raw = Readonly<Record<"type" | "id" | "key" | "of" | "fields" | "fallback" | "name" | "doc", unknown>>;
 
 /** Throws a `schema` error. */
@@ -40,13 +40,13 @@ function asList(value: unknown): readonly unknown[] {
     : failSchema(`expected a list of at most ${maxSchemaNodes} items in schema, got ${describeValue(value)}`);
 }
 
-/** Creates a field or case. Members are kept in lists, because an object would move names such as "1" to the front. */
+/** Creates a struct field or union case as a list entry, because an object would reorder names such as "1". */
 function memberOf(name: string, codec: { readonly "~def": Declaration }): Member<OptionalDef> {
   const def = codec["~def"] as OptionalDef;
   return [name, () => def];
 }
 
-/** Checks that no name occurs twice. */
+/** Returns the struct fields or union cases unchanged. Throws a `schema` error if two have the same name. */
 function distinct<M extends Member<Def>>(members: readonly M[]): readonly M[] {
   return new Set(members.map(([name]) => name)).size === members.length
     ? members
@@ -60,7 +60,7 @@ function distinct<M extends Member<Def>>(members: readonly M[]): readonly M[] {
  * @throws CodecError `schema` when the schema is invalid or exceeds the limits
  */
 export function parseSchema(schema: unknown, leaves: Readonly<Record<string, AnyCodec>>): Def {
-  /** The possible targets of a `ref`, by id. */
+  /** The codecs parsed so far by their schema `id`, to resolve `ref` entries. */
   const codecs = new Map<unknown, AnyCodec>();
   let nodeCount = 0;
   let size = 0;

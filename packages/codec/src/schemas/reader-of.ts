@@ -13,7 +13,7 @@ import { canonical, type Schema, schemaOf } from "../engine/schema.ts";
 import type { AnyCodec, Declaration, Decoder } from "../engine/types.ts";
 import { assertBytes } from "../engine/values.ts";
 
-/** The member that only checked codecs have. */
+/** A codec that may come from `checked()`. If so, `~wrapDecoder` adds its validation to another decoder. */
 interface MaybeChecked {
   readonly "~wrapDecoder"?: (decoder: Decoder<unknown>) => Decoder<unknown>;
 }
@@ -41,7 +41,7 @@ export function readerOf<T>(codec: Readable<T>, writer: Schema | HasDef): Decode
   return (wrapDecoder === undefined ? reader : wrapDecoder(reader)) as Decoder<T>;
 }
 
-/** The decoder for values of another schema, or `undefined` if both schemas are equal. */
+/** Creates a decoder from the writer's `schema` to the reader's type. Returns `undefined` if the schemas are equal. */
 function resolveReader(reader: Declaration, schema: Schema): Decoder<unknown> | undefined {
   try {
     const writer = planOf(writerDef(schema));
@@ -70,12 +70,12 @@ export function isCodec(value: Schema | HasDef): value is HasDef {
   return (value as Partial<HasDef> | null)?.["~def"] !== undefined;
 }
 
-/** Builds a read-only declaration for a writer's schema. @throws CodecError `schema` when it is invalid */
+/** Builds a decode-only type from the schema that a peer writes with. @throws CodecError `schema` if it is invalid */
 export function writerDef(schema: Schema): Def {
   return parseSchema(schema, { ...leaves, bytes: skippedType("bytes"), any: skippedType("any") });
 }
 
-/** A type whose values are skipped by length. It reads only ignored fields; a reader uses its own node otherwise. */
+/** Creates a stand-in codec that skips a length-prefixed value. It decodes only fields that the reader ignores. */
 function skippedType(kind: string): AnyCodec {
   const def = bytes["~def"] as Def;
   return makeCodec<AnyCodec>({

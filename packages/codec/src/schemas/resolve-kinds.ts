@@ -1,4 +1,4 @@
-/** Schema resolution for each kind of type. Leaf types have only one version. */
+/** Schema resolution for each kind of type: decodes data that was written with another version of the schema. */
 import { quotedNames } from "../engine/choices.ts";
 import type { EnumerationNode } from "../kinds/enumeration.ts";
 import type { Node } from "../engine/node.ts";
@@ -8,7 +8,7 @@ import type { StructNode } from "../kinds/struct.ts";
 import type { TypedArrayNode } from "../kinds/typed-array.ts";
 import type { UnionNode } from "../kinds/union.ts";
 
-/** Builds the node that decodes the writer's bytes into the reader's values. */
+/** Builds the decoder from a writer's type to a reader's type of the same kind, such as two versions of a struct. */
 export function resolveByKind(writer: Node, reader: Node, resolution: Resolution, path: string): Node {
   switch (reader.kind) {
     case "struct":
@@ -34,7 +34,7 @@ const childSegments: Readonly<Record<string, readonly string[]>> = {
   nullable: [""],
 };
 
-/** Resolves a container whose children correspond by position. */
+/** Builds the decoder between two versions of an array, map or other container whose children match by position. */
 function resolveChildren(writer: Node, reader: Node, resolution: Resolution, path: string): Node {
   const { kind } = reader;
   if (writer.children.length !== reader.children.length) {
@@ -119,7 +119,7 @@ function resolveUnion(writer: UnionNode, reader: UnionNode, resolution: Resoluti
   return node;
 }
 
-/** Copies a container node with other children, which may be filled in later. */
+/** Copies a container type's encoder/decoder with other child types, which may be added later. */
 function withChildren(node: Node, children: readonly Node[]): Node {
   return (node.withChildren as NonNullable<Node["withChildren"]>)(children);
 }

@@ -4,7 +4,7 @@ import { setOwn } from "../engine/own-properties.ts";
 import type { Resolution } from "./resolve.ts";
 import type { StructNode } from "../kinds/struct.ts";
 
-/** Builds the node that decodes the writer's structs for the reader. Fields match by name, then by reader alias. */
+/** Builds the decoder from the writer's version of a struct to the reader's. Fields match by name, then by alias. */
 export function resolveStruct(writer: StructNode, reader: StructNode, resolution: Resolution, path: string): Node {
   const { fields, aliases } = reader;
   const writtenNames = new Set(writer.fields.map(({ name }) => name));
@@ -17,7 +17,7 @@ export function resolveStruct(writer: StructNode, reader: StructNode, resolution
       : aliases.get(name)?.find((alias) => writtenNames.has(alias) && !readerIndexes.has(alias));
     if (oldName !== undefined) readerIndexes.set(oldName, index);
   });
-  /** The writer's fields, each named by its reader index. Fields that the reader lacks use one past the last index. */
+  /** The writer's fields, renamed to their index in the reader's struct. Unknown fields get the index past the end. */
   const written: Field[] = [];
   const node = resolution.register(writer, reader, { ...writer, decode: decodeForReader(written, fields) });
   const base = path === "" ? "" : `${path}.`;

@@ -9,28 +9,28 @@ import { limitDepth } from "../engine/plan.ts";
 import { resolveByKind } from "./resolve-kinds.ts";
 import { widened, widens } from "./widen.ts";
 
-/** The maximum number of writer and reader node pairs that one resolution compares. */
+/** The maximum number of type pairs that are compared when a writer's schema is matched with a reader's. */
 const maxPairs = 16_384;
-/** The maximum nesting depth of node pairs, low enough for any stack. */
+/** The maximum nesting depth when a writer's schema is matched with a reader's. Low enough for any call stack. */
 const maxLevels = 1024;
-/** The maximum number of reported problems, and of notes. */
+/** The maximum number of incompatible schema differences that are reported, and likewise of compatible differences. */
 const maxProblems = 100;
 
-/** The context passed to the resolver of each kind of type. */
+/** The state of matching a writer's schema with a reader's: resolves nested types, and collects the differences. */
 export interface Resolution {
-  /** The node that reads values of `writer` and returns values of `reader`. */
+  /** Returns a decoder that reads bytes of the type `writer` and returns values of the type `reader`. */
   resolve(writer: Node, reader: Node, path: string): Node;
-  /** Registers the node for a pair before its children are resolved, so that they can refer to it. Returns `node`. */
+  /** Records `node` as the decoder for a type pair early, so that recursive children can refer to it. Returns it. */
   register(writer: Node, reader: Node, node: Node): Node;
-  /** Reports an incompatible difference. Returns a placeholder node, which is never used. */
+  /** Reports an incompatible difference between the schemas. Returns a placeholder decoder, which is never run. */
   problem(path: string, text: string): Node;
   /** Reports a difference that the reader can handle. */
   note(path: string, text: string): void;
 }
 
-/** Result of {@link resolve}. */
+/** The result of matching a writer's schema with a reader's: a decoder, and the differences between the schemas. */
 export interface Resolved {
-  /** Reads the writer's bytes, if there are no problems. */
+  /** The decoder from the writer's bytes to the reader's values. Usable only if `problems` is empty. */
   readonly node: Node;
   /** Differences that make the versions incompatible. */
   readonly problems: readonly string[];
@@ -38,11 +38,11 @@ export interface Resolved {
   readonly notes: readonly string[];
 }
 
-/** Builds the node that decodes the writer's bytes into the reader's values. */
+/** Matches two versions of a schema, and builds the decoder from the writer's bytes to the reader's values. */
 export function resolve(writer: Node, reader: Node): Resolved {
-  /** Nodes by the writer's and the reader's node. */
+  /** The decoders built so far, keyed by the writer's type and then by the reader's type. */
   const resolved = new Map<Node, Map<Node, Node>>();
-  /** Nodes that are registered while their children are being resolved. */
+  /** The decoders whose children are still being resolved. A reference to such a decoder means recursion. */
   const unfinished = new Set<Node>();
   const problems: string[] = [];
   const notes: string[] = [];

@@ -20,7 +20,7 @@ export function widens(from: string, to: string): boolean {
   return widerTypes[from]?.split(" ").includes(to) === true;
 }
 
-/** Returns the node that reads the writer's numbers as the reader's wider type, converting to bigint if needed. */
+/** Returns a decoder that reads the writer's numbers as the reader's wider type, converting to bigint if needed. */
 export function widened(writer: Node, { kind }: Node): Node {
   if (kind !== "u64" && kind !== "i64") return writer;
   const list = denseListOf(writer) as DenseList;
