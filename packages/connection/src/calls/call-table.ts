@@ -16,11 +16,11 @@ export class CallTable<T> {
   #ids: number[] = filled(initialSlots, 0);
   #newestSlot = 0;
   #overflow: Map<CallId, T> | undefined = undefined;
-  /** The last lookup in the map, because the frames of a stream often arrive back to back. */
+  /** The call id last looked up in the overflow map. Cached, as a stream's frames often arrive back to back. */
   #cachedId: CallId | undefined = undefined;
   #cached: T | undefined = undefined;
 
-  /** @param step the difference between consecutive ids: 2 for HTTP/2 */
+  /** Creates an empty call table. @param step the difference between consecutive ids: 2 for HTTP/2 */
   constructor(step: 1 | 2 = 1) {
     this.#shift = step - 1;
   }
@@ -58,7 +58,7 @@ export class CallTable<T> {
     return entries.filter((entry) => entry !== undefined);
   }
 
-  /** The slot that holds an id, or -1. */
+  /** Returns the ring buffer index of the call with this id, or -1 if the call is not in the ring. */
   #find(id: CallId): number {
     if (typeof id === "bigint") return -1;
     const slot = (id >>> this.#shift) & (this.#slots.length - 1);
@@ -94,7 +94,7 @@ export class CallTable<T> {
   }
 }
 
-/** An array without holes, which V8 reads faster. */
+/** Creates an array filled with `value`. V8 reads an array without holes faster. */
 function filled<V>(length: number, value: V): V[] {
   return Array.from({ length }, () => value);
 }

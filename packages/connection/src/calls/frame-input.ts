@@ -11,9 +11,9 @@ export interface Splitter {
   push(chunk: Uint8Array): void;
 }
 
-/** Settings in which protocols without streams differ. */
+/** Buffering and timeout options for connections of unary-only protocols (those without streaming calls). */
 export interface FramingOptions {
-  /** Bytes after which output is written before the turn ends. Default 32 KiB for clients, 4 KiB for servers. */
+  /** Buffered output is written early once it has this many bytes. Default 32 KiB for clients, 4 KiB for servers. */
   readonly firstBatchBytes?: number;
   /** The pool that `limits.maxProcessReassemblyBytes` applies to. Default: one pool for the process. */
   readonly pool?: BytePool;
@@ -21,7 +21,7 @@ export interface FramingOptions {
   readonly timesWholeFrame?: boolean;
 }
 
-/** Peers send the first bytes of a frame together. The rest of a long frame may arrive slowly. */
+/** Bytes at the start of a frame that must arrive promptly, as peers send them together. The rest may be slow. */
 const frameStartBytes = 64;
 
 const processPool = /* @__PURE__ */ new BytePool();
@@ -29,7 +29,7 @@ const processPool = /* @__PURE__ */ new BytePool();
 /** Accounts for the memory of a connection's partly received frame, and reports progress to the stall detector. */
 export class FrameInput implements StallTarget {
   closed = false;
-  /** Increases when a frame is completed. With `timesWholeFrame`, the protocol increments it. */
+  /** Number of frames received, for stall detection. With `timesWholeFrame`, the protocol must increment it. */
   frames = 0;
   chunks = 0;
   readonly fault: (message: string) => void;

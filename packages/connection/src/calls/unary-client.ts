@@ -36,7 +36,7 @@ export class UnaryClientCall implements OutgoingStream {
     this.#connection.cancel(this.id);
   }
 
-  /** The bytes are not kept: a retry encodes the request again. */
+  /** Returns undefined, because the encoded request is not kept: a retry encodes the request again. */
   takeRequestBytes(): undefined {
     return undefined;
   }
@@ -45,7 +45,7 @@ export class UnaryClientCall implements OutgoingStream {
     this.call.onReply(reply, trailers, retriesReturned);
   }
 
-  /** @param refused true if the server rejected the call before any handler or interceptor ran */
+  /** Fails the call. @param refused true if the server rejected the call before any handler or interceptor ran */
   fail(error: RpcError, handled: Handled, refused = false, retriesReturned: number = this.call.retriesLent): void {
     const reported = RpcError.with(error, error.message, { handled });
     this.call.onFailure({ error: reported, handled, refused, retriesReturned });
@@ -60,7 +60,7 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
   extends BaseClientConnection
   implements ClientConnection
 {
-  /** These protocols do not identify the server process. */
+  /** The server's identity: always undefined, because unary-only protocols do not identify the server process. */
   readonly server = undefined;
   readonly maxMessageBytes: number;
   readonly output: WriteBuffer;
@@ -170,7 +170,7 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
     if (hadCalls) this.#checkIdle();
   }
 
-  /** @param refused true if the server has confirmed that it accepted none of the open calls */
+  /** Fails all open calls. @param refused true if the server has confirmed that it accepted none of them */
   protected endCalls(reason: RpcError, refused = false): void {
     this.session.close();
     const handled = refused ? "no" : (reason.handled ?? "maybe");

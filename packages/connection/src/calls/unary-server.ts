@@ -21,10 +21,10 @@ type CallOwner = Pick<UnaryServerConnection, "peer" | "source" | "identity" | "o
 export abstract class UnaryServerCall<O extends CallOwner = CallOwner, Id extends CallId = CallId>
   implements IncomingCall
 {
-  /** Unique among the open calls of the connection. */
+  /** The call's id, unique among the open calls of the connection. */
   readonly id: Id;
   readonly method: Method;
-  /** False for one-way calls. */
+  /** Whether the client expects a response. False for one-way calls. */
   readonly hasReply: boolean;
   readonly writable = false;
   handler: IncomingHandler | undefined = undefined;
@@ -47,9 +47,9 @@ export abstract class UnaryServerCall<O extends CallOwner = CallOwner, Id extend
 
   abstract readonly requestBytes: Uint8Array;
   abstract decodeRequest(): unknown;
-  /** @throws RpcError `internal` if the message cannot be encoded; the call then stays open */
+  /** Writes the reply. @throws RpcError `internal` if the message cannot be encoded; the call then stays open */
   protected abstract writeReply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void;
-  /** @param isRefused true if no handler or interceptor ran, so that the client may retry elsewhere */
+  /** Writes an error response. @param isRefused true if no handler or interceptor ran, so a retry is safe */
   protected abstract writeError(
     error: RpcError,
     isRefused: boolean,
@@ -84,7 +84,7 @@ export abstract class UnaryServerCall<O extends CallOwner = CallOwner, Id extend
     this.finish();
   }
 
-  /** Ends a one-way method. Override it if clients can request a response to such a method. */
+  /** Completes a one-way call without a response. Override it if clients can request a response to such calls. */
   end(_trailers: Metadata | undefined, _retriesReturned: number): void {
     this.finish();
   }
@@ -99,7 +99,7 @@ export abstract class UnaryServerCall<O extends CallOwner = CallOwner, Id extend
     this.finish();
   }
 
-  /** The caller has cancelled or disconnected. The request is kept, because a queued one-way call still runs. */
+  /** Cancels the call when its caller cancels or disconnects. Keeps the request: a queued one-way call still runs. */
   cancel(reason: RpcError): void {
     if (!this.open) return;
     this.open = false;
@@ -107,14 +107,14 @@ export abstract class UnaryServerCall<O extends CallOwner = CallOwner, Id extend
     this.handler?.onCancel(reason);
   }
 
-  /** Ends the call unless it has ended, which a getter of the reply can cause during encoding. */
+  /** Ends the call if it is still open. A getter on the reply object may have ended the call during encoding. */
   protected finish(): void {
     if (!this.open) return;
     this.open = false;
     this.onFinish();
   }
 
-  /** The response was written. Override it to free the request. */
+  /** Called when the call has finished and any response is written. Override it to free the request's memory. */
   protected onFinish(): void {
     this.connection.onCallEnd(this);
   }
@@ -132,7 +132,7 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
   protected readonly calls: CallTable<C> = new CallTable();
   protected readonly session: FrameInput;
   protected abstract readonly splitter: Splitter;
-  /** The error for new calls. Set when draining starts. */
+  /** The error with which new calls are rejected during graceful shutdown. Undefined until draining starts. */
   protected drainError: RpcError | undefined;
 
   constructor(stream: ByteStream, options: ServeOptions, framing: FramingOptions = {}) {
@@ -169,7 +169,7 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     this.#fault(`Protocol error from the client: ${message}`);
   }
 
-  /** The error for a new call; undefined if the connection can accept the call. */
+  /** Returns the error that rejects a new call if the connection is draining or full; otherwise undefined. */
   protected refusal(ignoresDrain = false): RpcError | undefined {
     const { maxStreams } = this.options.limits;
     if (this.drainError !== undefined && !ignoresDrain) return this.drainError;

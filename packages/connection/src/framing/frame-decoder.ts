@@ -4,7 +4,7 @@ import { ReassemblyBuffer } from "./reassembly-buffer.ts";
 export interface FrameLayout<Sink> {
   /** Size of the frame header, which contains the length. */
   readonly headerBytes: number;
-  /** Bytes that `readFrames` needs of the frame at `start`, header included. The header has been received. */
+  /** Returns how many bytes `readFrames` needs of the frame at `start`, including its already received header. */
   frameBytes(bytes: Uint8Array, start: number, sink: Sink): number;
   /**
    * Validates the frame headers in `bytes[start … end)` and passes the complete frames to the sink. Each protocol has
@@ -18,14 +18,14 @@ export interface FrameLayout<Sink> {
 
 /** Reassembles a frame that spans several reads. For parsers with more state than {@link FrameDecoder} allows. */
 export class FrameAssembler<Sink> {
-  /** Bytes needed to continue: the size of the frame header at first, then the size of the frame. */
+  /** Bytes to buffer before parsing continues: the size of the frame header at first, then of the whole frame. */
   expectedBytes = 0;
   readonly #layout: FrameLayout<Sink>;
   readonly #buffer: ReassemblyBuffer;
   /** Bytes of an oversized frame that are still to be discarded. */
   #skipBytes = 0;
 
-  /** @param allocate allocates the memory of reassembled frames. Default: a plain `Uint8Array` */
+  /** Creates an assembler. @param allocate allocates memory for reassembled frames. Default: a plain `Uint8Array` */
   constructor(layout: FrameLayout<Sink>, allocate?: (size: number) => Uint8Array) {
     this.#layout = layout;
     this.#buffer = new ReassemblyBuffer(allocate);
@@ -46,7 +46,7 @@ export class FrameAssembler<Sink> {
     return this.#buffer.bytes.length;
   }
 
-  /** Keeps the rest of a read. `pos` is the result of {@link FrameLayout.readFrames}. */
+  /** Buffers the incomplete frame at the end of a socket read. `pos` is from {@link FrameLayout.readFrames}. */
   hold(bytes: Uint8Array, pos: number, end: number, sink: Sink): void {
     if (pos >= end) {
       this.#skipBytes = pos - end;
@@ -57,7 +57,7 @@ export class FrameAssembler<Sink> {
     this.#buffer.append(bytes, pos, end, this.expectedBytes);
   }
 
-  /** Continues the partly received frame, and passes it on once it is complete. Returns the position after it. */
+  /** Adds bytes to the partly received frame, and delivers the frame once complete. Returns the next read position. */
   resume(bytes: Uint8Array, start: number, end: number, sink: Sink): number {
     const buffer = this.#buffer;
     let pos = start + this.#skipBytes;
@@ -92,7 +92,7 @@ export class FrameDecoder<Sink> extends FrameAssembler<Sink> {
     this.#sink = sink;
   }
 
-  /** Decodes the next read. Keeps no reference to `chunk`. */
+  /** Parses the next received bytes, and passes complete frames to the sink. Keeps no reference to `chunk`. */
   push(chunk: Uint8Array): void {
     const sink = this.#sink;
     const end = chunk.length;

@@ -10,14 +10,14 @@ export interface MessageSink {
   onMessage(bytes: Uint8Array, start: number, end: number): void;
   /** Receives the beginning of a message whose `size` exceeds the limit. The rest is skipped. */
   onTooLong(bytes: Uint8Array, start: number, end: number, size: number): void;
-  /** The bytes are malformed, or an oversized message cannot be skipped. */
+  /** Reports a protocol error: the received bytes are malformed, or an oversized message cannot be skipped. */
   onFault(message: string): void;
 }
 
-/** Each frame begins with its length. */
+/** Size in bytes of the length prefix that begins each frame. */
 const headerBytes = 4;
 
-/** Bytes of an oversized message that are passed on: enough for a Thrift header with the longest name. */
+/** Leading bytes of an oversized message that the sink still gets: enough for the longest Thrift header. */
 const keptBytes = 1024 + 64;
 
 function i32(bytes: Uint8Array, at: number): number {

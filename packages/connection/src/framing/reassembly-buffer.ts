@@ -1,6 +1,6 @@
 import { allocate } from "@pipit/codec/internal";
 
-/** Initial capacity while the announced length of a frame is not trusted. */
+/** Initial size of a frame's reassembly buffer, used until enough has arrived to trust the announced length. */
 const initialBytes = 1024;
 
 /** Once this fraction of a frame has arrived, its announced length is trusted and allocated in full. */
@@ -8,7 +8,7 @@ const trustedFraction = 1 / 16;
 
 const noBytes = new Uint8Array(0);
 
-/** Allocates without zeroing. The result is not a `Buffer`, since users may get a view of it. */
+/** Allocates a byte array without zeroing it. The result is not a `Buffer`, since users may get a view of it. */
 function allocatePlain(size: number): Uint8Array {
   return new Uint8Array(allocate(size).buffer);
 }

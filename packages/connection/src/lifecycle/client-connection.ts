@@ -16,7 +16,7 @@ import { openStream } from "./open-stream.ts";
 export abstract class BaseClientConnection extends Connection<ConnectOptions> {
   readonly address: string;
   state: ClientConnection["state"] = "connecting";
-  /** Undefined while connecting. */
+  /** The connection's byte stream (socket). Undefined while connecting. */
   protected stream: ByteStream | undefined;
   /** True after `close` or `destroy`: no new calls may start. */
   protected isClosing = false;
@@ -29,7 +29,7 @@ export abstract class BaseClientConnection extends Connection<ConnectOptions> {
     void this.#connect(streams, this.#connecting as AbortController);
   }
 
-  /** The stream is open. Call {@link markReady} now, or after the protocol's handshake. */
+  /** Called when the byte stream has connected. Call {@link markReady} now, or after the protocol's handshake. */
   protected abstract onConnect(stream: ByteStream): void;
   /** Text appended to the error when the server closes or resets the connection, such as a likely cause. */
   protected abstract get closeHint(): string;
@@ -42,18 +42,18 @@ export abstract class BaseClientConnection extends Connection<ConnectOptions> {
     return this.openCalls === 0;
   }
 
-  /** Whether the server may end the stream now without counting as failed. */
+  /** Whether a close by the server counts as an orderly shutdown now, and not as a connection failure. */
   protected get expectsEnd(): boolean {
     return this.isClosing;
   }
 
-  /** Starts no more calls, and closes when the open calls have ended. */
+  /** Closes the connection gracefully: allows no new calls, and waits for the open calls to end. */
   close(): void {
     this.isClosing = true;
     this.#destroyIfIdle();
   }
 
-  /** Closes now. Open calls fail with `error`, or else with `unavailable`. */
+  /** Closes the connection immediately. Open calls fail with `error`, or else with `unavailable`. */
   destroy(error?: RpcError): void {
     if (this.closed) return;
     if (this.isEncoding) return this.options.clock.soon(() => this.destroy(error));
@@ -86,13 +86,13 @@ export abstract class BaseClientConnection extends Connection<ConnectOptions> {
     this.options.handler.onReady();
   }
 
-  /** The server is shutting down: the client starts new calls elsewhere. */
+  /** Marks the connection as draining because the server is shutting down, so that new calls go elsewhere. */
   protected markDraining(): void {
     if (this.state === "ready") this.state = "draining";
     this.options.handler.onDraining();
   }
 
-  /** The last open call has ended. An idle connection does not keep the process alive. */
+  /** Called when no call is open: lets the process exit despite the socket, and closes it if `shouldClose`. */
   protected markIdle(shouldClose: boolean = this.isClosing): void {
     this.stream?.unref?.();
     // Deferred, because the caller that was just notified may start another call.

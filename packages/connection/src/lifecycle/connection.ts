@@ -7,12 +7,12 @@ import { StallDetector, type StallTarget } from "../liveness/stall-detector.ts";
  * Members of this class run per read or per connection. Per-call code stays in the protocols, where it is monomorphic.
  */
 export abstract class Connection<O extends Pick<EndOptions, "clock" | "limits">> implements ByteStreamHandler {
-  /** True once the calls have been ended. Later input is ignored. */
+  /** True once the connection has closed and ended its calls. Later input is ignored. */
   closed = false;
   protected readonly options: O;
-  /** Set by protocols that can ping. Stopped when the connection closes. */
+  /** The keepalive monitor, if the protocol supports pings. It is stopped when the connection closes. */
   protected readonly keepalive: Keepalive | undefined = undefined;
-  /** The parser's state, in which the stall detector sees partly received frames and messages. */
+  /** The protocol parser's progress, which the stall detector checks for partly received frames and messages. */
   protected abstract readonly session: StallTarget;
   #stallDetector: StallDetector | undefined;
 
@@ -32,12 +32,12 @@ export abstract class Connection<O extends Pick<EndOptions, "clock" | "limits">>
   /** Ends all open calls with `reason`, and frees the protocol's memory and timers. Called once. */
   protected abstract endCalls(reason: RpcError): void;
 
-  /** Whether a message is being encoded. A getter of the message may call `destroy`, which then waits for it. */
+  /** Whether a message is being encoded. If a getter on the message calls `destroy`, the close is deferred. */
   protected get isEncoding(): boolean {
     return false;
   }
 
-  /** A protocol that copies the bytes it keeps should add `onBorrowed(chunk)`, and call `read(chunk, true)` there. */
+  /** Handles received bytes. Protocols that copy what they keep should add `onBorrowed`, with `read(chunk, true)`. */
   onData(chunk: Uint8Array): void {
     this.read(chunk, false);
   }
@@ -48,7 +48,7 @@ export abstract class Connection<O extends Pick<EndOptions, "clock" | "limits">>
     this.checkStall();
   }
 
-  /** Starts the stall timer if the peer owes the rest of a handshake, frame or message. */
+  /** Starts the stall timeout if the rest of a handshake, frame or message has yet to arrive from the peer. */
   protected checkStall(): void {
     this.#stallDetector ??= new StallDetector(this.options.clock, this.options.limits.handshakeTimeoutMs, this.session);
     this.#stallDetector.check();

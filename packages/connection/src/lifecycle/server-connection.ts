@@ -61,12 +61,12 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
     this.onGone();
   }
 
-  /** Implements {@link destroy}. Override it to notify the client first. */
+  /** Closes the connection on behalf of {@link destroy}. Override it to notify the client first. */
   protected shutDown(reason: RpcError): void {
     this.end(reason);
   }
 
-  /** The stream has closed. */
+  /** Called when the byte stream (socket) has closed. Notifies the listener that the connection is gone. */
   protected onGone(): void {
     this.options.onGone();
   }
@@ -81,7 +81,7 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
     if (!this.busy) this.keepalive?.stop();
   }
 
-  /** The client has read its replies, and reading has resumed. */
+  /** Called when backpressure ends and reading resumes. Restarts stall detection and keepalive. */
   protected onResume(): void {
     this.checkStall();
     if (this.busy) this.keepalive?.start();

@@ -1,7 +1,7 @@
 import type { SessionLimits } from "@pipit/core";
 import { ProtocolFault } from "./protocol-fault.ts";
 
-/** The number of control frames that is always allowed. */
+/** The number of control frames (pings, cancels, window updates) a peer may send before flood limits apply. */
 const freeControlFrames = 10_000;
 
 /**

@@ -22,14 +22,14 @@ export class HeldBytes {
     this.pool.heldBytes += bytes;
   }
 
-  /** Releases bytes. Does nothing after {@link close}, since work in progress may finish later. */
+  /** Subtracts freed bytes from the connection's and the pool's count. Ignores late calls after {@link close}. */
   giveBack(bytes: number): void {
     if (this.#closed) return;
     this.#heldBytes -= bytes;
     this.pool.heldBytes -= bytes;
   }
 
-  /** Sets the held amount to `bytes`. Returns whether that change leaves the pool above `most`. */
+  /** Sets the connection's byte count. Returns whether that change leaves the shared pool above the limit `most`. */
   change(bytes: number, most: number): boolean {
     if (bytes === this.#heldBytes || this.#closed) return false;
     this.take(bytes - this.#heldBytes);

@@ -7,7 +7,7 @@ type KeepaliveTimes = Pick<ConnectionLimits, "keepaliveMs" | "keepaliveTimeoutMs
 export interface KeepaliveTarget {
   /** When bytes were last received, on the connection's clock. */
   readonly receivedAtMs: number;
-  /** Whether calls are waiting for the peer. */
+  /** Whether the connection has calls that wait for the peer. Keepalive pings are sent only then. */
   readonly busy: boolean;
   sendKeepalive(): void;
   /** Keepalive has started, or has stopped because no call is waiting for the peer. */
@@ -30,7 +30,7 @@ export class Keepalive {
   readonly #times: KeepaliveTimes;
   readonly #target: KeepaliveTarget;
   #cancel: (() => void) | undefined;
-  /** Silence before this time does not count. */
+  /** When keepalive monitoring last started. Earlier inactivity does not count toward the next ping or timeout. */
   #startedAtMs = 0;
   /** When the outstanding ping was sent. */
   #pingedAtMs: number | undefined;

@@ -15,7 +15,7 @@ export interface StallTarget {
   readonly frames: number;
   /** Whether a long message is partly received or partly sent. */
   readonly unfinished: boolean;
-  /** Increases with each chunk of a long message. */
+  /** A progress counter that increases with each chunk of a large message that is sent or received. */
   readonly chunks: number;
   /** Closes the connection because the peer has stalled. */
   fault(message: string): void;
@@ -41,7 +41,7 @@ export class StallDetector {
   readonly #target: StallTarget;
   #cancel: (() => void) | undefined;
 
-  /** @param timeoutMs the longest wait for the rest of the handshake or of a frame */
+  /** Creates a stall detector. @param timeoutMs the longest wait for the rest of the handshake or of a frame */
   constructor(clock: Clock, timeoutMs: number, target: StallTarget) {
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;

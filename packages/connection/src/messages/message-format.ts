@@ -24,7 +24,7 @@ export function setReader(reader: Reader, bytes: Uint8Array, start: number, end:
   return reader;
 }
 
-/** Decodes `bytes[start … end)`. @throws RpcError with `code`, and the path of the invalid value */
+/** Decodes the message in `bytes[start … end)`. @throws RpcError with `code`, and the path of the invalid value */
 export function decodeWhole(
   reader: Reader,
   format: MessageFormat,
@@ -81,7 +81,7 @@ export function roundTrip(format: MessageFormat, message: unknown): unknown {
   return format.decodeFrom(new Reader(writer.take()));
 }
 
-/** The format of messages that are already encoded. */
+/** A pass-through codec for messages that are already encoded: it copies their bytes unchanged. */
 export const rawMessages: MessageFormat = {
   encodeTo(writer: Writer, value) {
     const bytes = value as Uint8Array;

@@ -4,11 +4,11 @@ import { isTraceparent } from "./traceparent.ts";
 /** Headers that carry Pipit's call fields over gRPC and Dubbo. Third-party peers ignore them. */
 export const PipitHeader = {
   idempotencyKey: "pipit-key",
-  /** The retry budget that the client passes to the server, for the handler's own calls. */
+  /** Header for the retry budget: how many retries the server's handler may spend on its own outgoing calls. */
   retryBudget: "pipit-retries",
   retriesUsed: "pipit-retries-used",
   criticality: "pipit-criticality",
-  /** Whether the handler of a failed call ran: a {@link Handled}, or `refused`. */
+  /** Header that says whether the handler of a failed call ran: a {@link Handled}, or `refused`. */
   handled: "pipit-handled",
 } as const;
 
@@ -18,7 +18,7 @@ export type CallHeaders = Pick<
   "metadata" | "attempt" | "traceparent" | "idempotencyKey" | "retriesLent" | "criticality"
 >;
 
-/** Upper bound for a received retry budget, above any that a client passes. */
+/** The cap on a retry budget received in a header. It is higher than any budget that a Pipit client sends. */
 const maxRetryBudget = 1000;
 
 /** Parses a non-negative integer of up to nine digits. Returns `fallback` if the header is absent or malformed. */
@@ -26,12 +26,12 @@ export function parseCount(text: string | undefined, fallback: number): number {
   return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : fallback;
 }
 
-/** Parses `pipit-retries`. Default 0. */
+/** Parses the `pipit-retries` header: the retries that a handler may spend on its own calls. Default 0. */
 export function parseRetryBudget(text: string | undefined): number {
   return Math.min(parseCount(text, 0), maxRetryBudget);
 }
 
-/** Parses `pipit-criticality`. Default 1. */
+/** Parses the `pipit-criticality` header: the call's priority under load shedding, 0 to 2. Default 1. */
 export function parseCriticality(text: string | undefined): CallHeaders["criticality"] {
   const level = parseCount(text, 1);
   return level === 0 || level === 2 ? level : 1;
@@ -42,7 +42,7 @@ export function parseTraceparent(text: string | undefined): string | undefined {
   return text !== undefined && isTraceparent(text) ? text : undefined;
 }
 
-/** Parses `pipit-handled`. Returns undefined for `refused`, which callers check separately. */
+/** Parses the `pipit-handled` header: whether the handler ran. Undefined for `refused`, which is checked separately. */
 export function parseHandled(text: string | undefined): Handled | undefined {
   return text === "yes" || text === "no" || text === "maybe" ? text : undefined;
 }
@@ -58,7 +58,7 @@ export function formatHandled(error: RpcError, isRefused: boolean, isPipitClient
   return isPipitClient || (handled !== "refused" && handled !== "no") ? handled : undefined;
 }
 
-/** @throws RpcError `invalid_argument` if the metadata exceeds {@link maxMetadataBytes} */
+/** Checks the size of outgoing metadata. @throws RpcError `invalid_argument` above {@link maxMetadataBytes} */
 export function assertMetadataSize({ byteLength }: Metadata): void {
   if (byteLength <= maxMetadataBytes) return;
   const text = `Metadata of ${byteLength} bytes: at most ${maxMetadataBytes} can be sent`;

@@ -8,16 +8,16 @@ import { readLatin1, writeUtf8 } from "@pipit/codec/internal";
 /** The length of a version 00 `traceparent`: `00-`, trace id, parent id and flags. */
 export const traceparentBytes = 55;
 
-/** Versions after 00 may append more fields. */
+/** Matches a W3C `traceparent` of a version after 00 that has additional fields appended. */
 const longer = /^(?!00|ff)[0-9a-f]{2}-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}-.*$/u;
 
 const [hyphen, letterF] = [0x2d, 0x66];
 
-/** By character code: 0 for the digit 0, 1 for other hex digits, 2 for anything else. */
+/** Lookup table from character code to class: 0 for the digit 0, 1 for other hex digits, 2 for anything else. */
 const digits: Uint8Array = new Uint8Array(256).fill(2);
 for (let value = 0; value < 16; value++) digits[value.toString(16).charCodeAt(0)] = Math.min(value, 1);
 
-/** Holds a `traceparent` and one more character, so that longer encodings are detected. */
+/** Scratch buffer for validating a `traceparent` as UTF-8. One spare character reveals non-ASCII input. */
 const scratch = new Uint8Array(traceparentBytes + 4);
 
 /** Whether a text is a valid `traceparent`. */
@@ -26,7 +26,7 @@ export function isTraceparent(text: string): boolean {
   return writeUtf8(scratch, 0, text) === traceparentBytes && isPlain(scratch, 0);
 }
 
-/** The `traceparent` at `start`, if there is a valid one of {@link traceparentBytes}. */
+/** Reads the W3C `traceparent` of {@link traceparentBytes} bytes at `start`. Returns undefined if it is invalid. */
 export function traceparentAt(bytes: Uint8Array, start: number): string | undefined {
   return isPlain(bytes, start) ? readLatin1(bytes, start, start + traceparentBytes) : undefined;
 }

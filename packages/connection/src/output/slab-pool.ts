@@ -1,21 +1,21 @@
 import { Writer } from "@pipit/codec";
 
-/** Size of a slab, the buffer that the frames of one turn are written into. Enough for hundreds of small calls. */
+/** Size of a slab: a pooled write buffer for one event loop turn's frames. Enough for hundreds of small calls. */
 export const slabBytes: number = 64 * 1024;
 
-/** Size of a slab on connections that carry only bulk: the largest write (1 MiB), plus one more chunk. */
+/** Size of a write buffer for bulk transfers (streams, large messages): the largest write (1 MiB) plus one chunk. */
 const largeSlabBytes = 1024 * 1024 + (64 * 1024 + 256) + 1024;
 
-/** Large slabs kept: one is filled while the socket sends the other. */
+/** Number of large write buffers that the pool keeps: one is filled while the socket sends the other. */
 const keptLargeSlabs = 2;
 
-/** Slabs kept for all connections of the process. A connection has one only while it writes. */
+/** Number of standard write buffers pooled for the whole process. A connection holds one only while it writes. */
 const keptSlabs = 4;
 
-/** A slab that has grown past this is not kept. */
+/** Size above which a write buffer that has grown is no longer reused as a standard 64 KiB buffer. */
 const maxKeptBytes = 4 * slabBytes;
 
-/** Bytes of buffers pooled for long messages. Page faults in fresh memory cost more than the copy into it. */
+/** Total size of pooled buffers for large messages. Pooling avoids page faults, which cost more than the copy. */
 const keptLongBytes = 4 * 1024 * 1024;
 
 /** A pool of write buffers. */
@@ -29,12 +29,12 @@ export class SlabPool {
     return this.#slabs.pop() ?? new Writer(slabBytes);
   }
 
-  /** A slab for a connection that carries only bulk data. */
+  /** Takes a large write buffer from the pool, for a connection that carries only streams or large messages. */
   takeLarge(): Writer {
     return this.#large.pop() ?? new Writer(largeSlabBytes);
   }
 
-  /** Returns a slab, or a buffer from {@link takeLong}, to the pool. */
+  /** Returns a write buffer of any size to the pool for reuse. The buffer is dropped if the pool is full. */
   give(slab: Writer): void {
     const isLarge = slab.bytes.length === largeSlabBytes;
     if (slab.bytes.length > maxKeptBytes && !isLarge) return this.giveLong(slab);
@@ -46,7 +46,7 @@ export class SlabPool {
     if (this.#slabs.length < keptSlabs) this.#slabs.push(slab);
   }
 
-  /** A buffer for one message of about `size` bytes. */
+  /** Takes a buffer from the pool, or allocates one, for encoding one large message of about `size` bytes. */
   takeLong(size: number): Writer {
     const index = this.#long.findIndex(({ bytes }) => bytes.length >= size);
     const [kept] = index < 0 ? [] : this.#long.splice(index, 1);

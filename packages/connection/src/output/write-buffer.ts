@@ -11,24 +11,24 @@ export interface MessageEncoder {
 /** Options of a {@link WriteBuffer}. */
 export interface WriteBufferOptions {
   /**
-   * Bytes after which the first batch of a turn is written before the turn ends, so that both peers work at the same
-   * time. Clients should use larger batches: the server answers each batch in a turn of its own, and each answer
-   * starts a turn at the client, so small batches would make all turns small.
+   * Buffered bytes that trigger the first socket write before the event loop turn ends, so that both peers work in
+   * parallel. Clients should use a larger value: the server answers each write in a turn of its own, and each answer
+   * starts a turn at the client, so small writes would keep all later writes small.
    */
   readonly firstBatchBytes: number;
-  /** Bytes after which a batch is written even if the socket still has unsent data. Default: no limit. */
+  /** Buffered bytes that trigger a socket write even if the socket still has unsent data. Default: no limit. */
   readonly maxBatchBytes?: number | undefined;
-  /** The source of slabs. Default: one pool for the whole process. */
+  /** The pool that supplies write buffers. Default: one pool for the whole process. */
   readonly pool?: SlabPool | undefined;
 }
 
-/** Each further batch of a turn is this many times as large, so that even a long turn needs few writes. */
+/** Factor by which the flush threshold grows after each early write in an event loop turn, to keep writes few. */
 const batchGrowth = 4;
 
-/** A slab with at most this many bytes is copied when flushed: the copy is cheap, and frees the slab at once. */
+/** Output up to this size is copied when flushed: the copy is cheap, and frees the pooled write buffer at once. */
 export const maxCopiedBytes: number = slabBytes / 2;
 
-/** Placeholder while the buffer has no slab. Nothing is ever written to it. */
+/** An empty placeholder, used while the connection holds no pooled write buffer. Nothing is ever written to it. */
 const noSlab = new Writer(0);
 
 const processPool = new SlabPool();
@@ -43,29 +43,29 @@ const processPool = new SlabPool();
  * Protocols hold a `WriteBuffer` and do not extend it, so that its methods stay monomorphic.
  */
 export class WriteBuffer {
-  /** The target of the current frame. Encoding may replace it. A plain field, since each frame reads it often. */
+  /** The buffer that the current frame is written to. Encoding may replace it. A plain field, for fast access. */
   writer: Writer = noSlab;
   /** The socket. Undefined before {@link attach} and after {@link close}. */
   stream: ByteStream | undefined = undefined;
-  /** Whether the next slab is a large one, for a connection that carries only bulk data. */
+  /** Whether to take a large buffer from the pool next, because the connection carries only bulk transfers. */
   usesLargeSlabs = false;
   readonly #pool: SlabPool;
   readonly #scheduleFlush: () => void;
   readonly #firstBatchBytes: number;
   readonly #maxBatchBytes: number | undefined;
   #batchBytes: number;
-  /** The slab of this turn. Equals {@link writer}, except while a message is being encoded. */
+  /** The pooled buffer that holds the unflushed frames. Equals {@link writer}, except while a message is encoded. */
   #slab: Writer = noSlab;
-  /** The slab of which {@link take} has returned a view. */
+  /** The pooled buffer whose bytes {@link take} returned without a copy. It cannot be reused until they are sent. */
   #viewed: Writer | undefined = undefined;
-  /** Writers for frames that are written while a message is being encoded, by depth. */
+  /** Buffers for frames that user code (a getter) writes while another message is encoded, by nesting depth. */
   readonly #nested: Writer[] = [];
-  /** Number of messages that are being encoded, one inside the other. */
+  /** Nesting depth of message encoding. Above 1 if a getter on a message being encoded sends another message. */
   #depth = 0;
   #isScheduled = false;
   #isClosed = false;
 
-  /** @param scheduleFlush must arrange a call of {@link flush} (or {@link endTurn}) at the end of the current turn */
+  /** Creates a buffer. `scheduleFlush` must call {@link flush} or {@link endTurn} when the event loop turn ends. */
   constructor(scheduleFlush: () => void, { firstBatchBytes, maxBatchBytes, pool = processPool }: WriteBufferOptions) {
     this.#pool = pool;
     this.#scheduleFlush = scheduleFlush;
@@ -89,7 +89,7 @@ export class WriteBuffer {
     if (this.#slab !== noSlab) this.schedule();
   }
 
-  /** Schedules a flush for the end of this turn. */
+  /** Schedules a flush of the buffered frames for the end of this event loop turn. */
   schedule(): void {
     if (this.#isScheduled || this.#isClosed) return;
     this.#isScheduled = true;
@@ -103,7 +103,7 @@ export class WriteBuffer {
     return writer;
   }
 
-  /** Like {@link open}, and schedules a flush. */
+  /** Returns the current write buffer with capacity for `bytes` more bytes, and schedules a flush. */
   reserve(bytes: number): Writer {
     if (!this.#isScheduled) this.schedule();
     return this.open(bytes);
@@ -162,7 +162,7 @@ export class WriteBuffer {
     if (this.#nested.length > 0) this.#appendNested();
   }
 
-  /** Removes and returns the bytes from `start` on. A long message is not copied: it keeps the slab. */
+  /** Removes and returns the buffered bytes from `start` on. A large message takes the buffer, to avoid a copy. */
   takeFrom(start: number): Uint8Array {
     const { writer } = this;
     const { bytes, pos } = writer;
@@ -174,30 +174,33 @@ export class WriteBuffer {
     return bytes.subarray(start, pos);
   }
 
-  /** Writes the current batch to the socket if it is full. Call it before each message. */
+  /** Writes the buffered frames to the socket if they reach the flush threshold. Call it before each message. */
   flushFullBatch(): void {
     if (this.endBatch()) this.#writeSlab();
   }
 
-  /** Returns whether a batch is full and should be written before the turn ends. If so, the next batch begins. */
+  /** Returns whether enough is buffered to flush before the event loop turn ends. If so, raises the threshold. */
   endBatch(): boolean {
     return this.writer.pos >= this.#batchBytes && this.#endFullBatch();
   }
 
-  /** Writes all frames to the socket. Does nothing during encoding, when a getter has closed the connection. */
+  /** Writes all buffered frames to the socket. Does nothing during encoding, as the last frame is incomplete. */
   flush(): void {
     if (this.#depth > 0) return;
     this.endTurn();
     this.#writeSlab();
   }
 
-  /** Resets the schedule and the batch size. For protocols that flush with {@link take} instead of {@link flush}. */
+  /** Resets the scheduled flag and flush threshold. For protocols that flush with {@link take}, not {@link flush}. */
   endTurn(): void {
     this.#isScheduled = false;
     this.#batchBytes = this.#firstBatchBytes;
   }
 
-  /** Removes and returns all frames: a copy, or above {@link maxCopiedBytes} a view; see {@link claimViewedSlab}. */
+  /**
+   * Removes and returns all buffered frames: a view above {@link maxCopiedBytes} (see {@link claimViewedSlab}),
+   * otherwise a copy.
+   */
   take(): Uint8Array | undefined {
     const { writer } = this;
     if (writer === noSlab) return undefined;
@@ -211,14 +214,14 @@ export class WriteBuffer {
     return copy;
   }
 
-  /** Returns the slab of which {@link take} returned a view, if any. Pass it to {@link recycle} after the write. */
+  /** Returns the pooled buffer behind the view from {@link take}, if any. {@link recycle} it after the write. */
   claimViewedSlab(): Writer | undefined {
     const slab = this.#viewed;
     this.#viewed = undefined;
     return slab;
   }
 
-  /** Returns a written slab to the pool if the socket no longer refers to it. Returns whether it did. */
+  /** Returns a flushed write buffer to the pool if the socket no longer refers to it. Returns whether it did. */
   recycle(slab: Writer, stream: ByteStream): boolean {
     const isFree = stream.copiesWrites === true && stream.unsentBytes === 0;
     if (isFree) this.#pool.give(slab);

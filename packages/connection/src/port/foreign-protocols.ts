@@ -2,7 +2,7 @@
 
 const ascii = new TextDecoder("latin1");
 
-/** Request methods whose first bytes mean HTTP. */
+/** Matches the request method at the start of a connection's first bytes, to detect an HTTP client. */
 const httpMethods = /^(GET|HEAD|POST|PUT|DELETE|OPTIONS|PATCH|TRACE|CONNECT|PRI) /;
 
 /** The maximum size of an HTTP request header to wait for. */

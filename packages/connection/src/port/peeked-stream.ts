@@ -1,15 +1,15 @@
 import { copyBytes } from "@pipit/codec/internal";
 import type { ByteStream, ByteStreamHandler, StreamPeer } from "@pipit/core";
 
-/** Inspects the first bytes of a stream, to choose its owner. */
+/** Callbacks that inspect the first bytes of a connection, to choose the protocol that will handle it. */
 export interface Peek {
-  /** Receives all bytes that have arrived so far. */
+  /** Called after each read with all bytes received so far, until a protocol takes over the stream. */
   onFirst(bytes: Uint8Array): void;
-  /** The stream was closed before it had an owner. */
+  /** Called if the stream closes before a protocol has taken it over. */
   onEarlyClose(): void;
 }
 
-/** A stream whose first bytes are inspected before it has an owner. The owner then receives those bytes too. */
+/** A byte stream whose first bytes are buffered for protocol detection, then replayed to the chosen protocol. */
 export class PeekedStream implements ByteStream, ByteStreamHandler {
   readonly #stream: ByteStream;
   readonly #peek: Peek;
@@ -21,12 +21,12 @@ export class PeekedStream implements ByteStream, ByteStreamHandler {
     this.#peek = peek;
   }
 
-  /** Lets data flow to {@link Peek.onFirst}. */
+  /** Starts reading the stream, and passes its first bytes to {@link Peek.onFirst} for protocol detection. */
   open(): void {
     this.#stream.start(this);
   }
 
-  /** Passes the inspected bytes to the owner. Call it from a stream event, or from the event loop. */
+  /** Passes the buffered first bytes to the chosen protocol. Call it from a stream event, or from the event loop. */
   replay(): void {
     const first = this.#first;
     this.#first = new Uint8Array(0);

@@ -42,7 +42,7 @@ export async function listenTogether(
   return openPort(chosen, served, where, options);
 }
 
-/** Joins protocols with the same ALPN name into one, which distinguishes them by request. */
+/** Merges protocols that share an ALPN name (such as `h2`) into one, which picks the protocol per request. */
 function joinByAlpn(wires: readonly Wire[]): readonly Wire[] {
   const names = wires.flatMap(({ alpn = [] }) => alpn);
   const twice = names.find((name, i) => names.indexOf(name) < i);

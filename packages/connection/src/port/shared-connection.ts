@@ -12,7 +12,7 @@ export class SharedConnection implements WireConnection, Peek {
   readonly #wires: readonly Wire[];
   readonly #options: ServeOptions;
   #served: WireConnection | undefined;
-  /** Set if draining starts before the protocol is known. */
+  /** A drain request that came before the protocol was detected. It is passed on once the protocol is known. */
   #drained: { readonly why: RpcError | undefined } | undefined;
   #isAnswered = false;
   #hasReceived = false;
@@ -57,7 +57,7 @@ export class SharedConnection implements WireConnection, Peek {
     else this.#serve(host);
   }
 
-  /** Once a client has sent a byte, it must send enough for detection within `handshakeTimeoutMs`. */
+  /** Starts the timeout (`handshakeTimeoutMs`, from the first byte) for enough bytes to detect the protocol. */
   #awaitMore(): void {
     if (this.#hasReceived || this.#drained !== undefined) return;
     this.#hasReceived = true;
