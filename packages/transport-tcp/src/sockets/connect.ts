@@ -83,7 +83,7 @@ function openSocket(
 /** The `error` listener for abandoned sockets, and for sockets that no `TcpStream` has taken over yet. */
 function ignoreError(): void {}
 
-/** Rethrows without `code`, so that a certificate file's `ENOENT` is not reported as a missing Unix socket. */
+/** Throws a certificate load error without its `code`, so that `ENOENT` is not reported as a missing Unix socket. */
 function throwLoadError(reason: unknown): never {
   throw new Error(`cannot load the certificates of option tls: ${messageOf(reason)}`, { cause: reason });
 }

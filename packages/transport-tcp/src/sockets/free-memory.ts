@@ -5,7 +5,7 @@ interface Transferable {
   transfer?(length: number): unknown;
 }
 
-/** Messages to a closed port are discarded. */
+/** A closed `MessagePort`, which discards messages. Transferring a buffer to it frees the buffer on Node 20. */
 let closedPort: Port | undefined;
 
 /**

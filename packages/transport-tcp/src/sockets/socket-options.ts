@@ -4,7 +4,7 @@ import { describeValue } from "@pipit/core/internal";
 export interface SocketOptions {
   readonly noDelay: boolean;
   readonly keepAlive: boolean;
-  /** In milliseconds. Node truncates it to whole seconds. */
+  /** Idle time before the first TCP keepalive probe, in milliseconds. Node truncates it to whole seconds. */
   readonly keepAliveInitialDelay: number;
 }
 
@@ -12,6 +12,7 @@ export interface SocketOptions {
 const maxKeepAliveMs = 32_767_000;
 
 /**
+ * Builds the `node:net` options for `TCP_NODELAY` and TCP keepalive.
  * @param keepAliveMs rounded up to seconds, because 0 means the kernel's default of two hours; Infinity disables it
  * @throws RangeError that names the option
  */

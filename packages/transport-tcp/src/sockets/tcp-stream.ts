@@ -9,13 +9,13 @@ import type { SharedReads } from "./shared-reads.ts";
 /** Backpressure threshold for `write`. Above Node 20's 16 KiB, so that a burst of small flushes stays below it. */
 const highWaterMarkBytes = 65_536;
 
-/** Read buffers of at least this size are freed once handled: copying what is kept is cheaper than GC. */
+/** Read buffers of at least this size are freed right after use: copying the needed bytes is cheaper than GC. */
 const minFreedBytes = 16_384;
 
 /** A connected socket (TCP, TLS or Unix) as a {@link ByteStream}. The stream owns the socket. */
 export class TcpStream implements ByteStream {
   readonly peer: StreamPeer;
-  /** True for plaintext sockets, where the kernel copies the bytes immediately. TLS may read them later. */
+  /** Whether written buffers may be reused once sent. True for plaintext sockets; TLS may read them later. */
   readonly copiesWrites: boolean;
   readonly #socket: Socket;
   readonly #reads: SharedReads | undefined;
@@ -29,7 +29,7 @@ export class TcpStream implements ByteStream {
   #destroyError: Error | undefined;
   #socketError: Error | undefined;
 
-  /** @param reads set if the socket reads into the shared buffer */
+  /** Wraps a connected socket. @param reads set if the socket reads into the process-wide shared read buffer */
   constructor(socket: Socket, peer: StreamPeer, reads?: SharedReads) {
     this.#socket = socket;
     this.#reads = reads;
@@ -108,8 +108,8 @@ export class TcpStream implements ByteStream {
   }
 
   /**
-   * The last error boundary of every protocol. A handler that throws has a bug that the peer may be able to trigger, so
-   * the error closes this connection and becomes a process warning, instead of crashing the process.
+   * Passes a socket event to the protocol's handler. If the handler throws, closes this connection and emits a process
+   * warning instead of crashing the process, since the peer may be able to trigger the bug.
    */
   #dispatch<T>(pass: (value: T, handler: ByteStreamHandler) => void, value: T, handler: ByteStreamHandler): void {
     try {
@@ -122,7 +122,7 @@ export class TcpStream implements ByteStream {
     }
   }
 
-  /** Applies this stream's higher backpressure threshold after `socket.write` has returned false. */
+  /** Whether unsent bytes are below the backpressure threshold, which exceeds Node's. If not, `onDrain` follows. */
   #isBelowHighWaterMark(): boolean {
     if (this.#socket.writableLength < highWaterMarkBytes) return true;
     this.#needsDrain = true;
@@ -160,7 +160,7 @@ function passBorrowed(bytes: Uint8Array, handler: ByteStreamHandler): void {
   else handler.onBorrowed(bytes);
 }
 
-/** Delivers a chunk that has its own buffer, and frees a large buffer afterwards if the handler only borrows it. */
+/** Passes received bytes to the handler. Frees a large buffer afterwards if the handler keeps no reference to it. */
 function passChunk(chunk: Uint8Array<ArrayBuffer>, handler: ByteStreamHandler): void {
   const frees = isNode && chunk.length >= minFreedBytes && chunk.length === chunk.buffer.byteLength;
   if (!frees || handler.onBorrowed === undefined) return handler.onData(chunk);

@@ -5,7 +5,7 @@ import { platformCode } from "../support/node-error.ts";
 /** Maximum length of a Unix socket path, in bytes: the size of `sun_path` without the terminating NUL. */
 const maxPathBytes = globalThis.process?.platform === "darwin" ? 103 : 107;
 
-/** @throws RpcError `invalid_argument` if the path is too long for the system, or contains a NUL byte */
+/** Validates a Unix socket path. @throws RpcError `invalid_argument` if it is too long or contains a NUL byte */
 export function checkSocketPath(path: string): void {
   const lengthBytes = Buffer.byteLength(path);
   if (lengthBytes > maxPathBytes) {

@@ -11,13 +11,13 @@ const minReloadIntervalMs = 1_000;
 /** How long a new connection waits for a reload before it uses the previous certificates. */
 const reloadWaitMs = 2_000;
 
-/** A load that is still pending after this time is started again, since it may never settle. */
+/** Time after which a pending certificate load is started again, since its promise may never settle. */
 const retryMs = 30_000;
 
 /** A certificate, its key and the trusted CAs, loaded into a secure context. */
 export interface TlsMaterial {
   readonly context: SecureContext;
-  /** The options that the context was created from, for APIs that create their own. */
+  /** The options that the TLS context was created from, for Node APIs that create their own context. */
   readonly options: SecureContextOptions;
 }
 
@@ -34,15 +34,15 @@ export class TlsContextCache {
   readonly #clock: Clock;
   /** The async context for the user's certificate functions, instead of that of the call that is connecting. */
   readonly #scope: AsyncScope = keepScope();
-  /** Must not throw. */
+  /** Called when reloading the certificates fails or times out. Must not throw. */
   readonly #onReloadError: (error: Error) => void;
   readonly #hasFunctions: boolean;
   #current: TlsContexts | undefined;
   #loadedAtMs = 0;
   #loadStartedAtMs = 0;
-  /** The load in progress, which all callers wait for. */
+  /** The certificate load in progress, which all new connections wait for. */
   #loading: Promise<TlsContexts> | undefined;
-  /** Contexts by their PEM text, so that unchanged text keeps its context. */
+  /** TLS contexts by their PEM text, so that a reload reuses the context of an unchanged certificate. */
   #cache = new Map<string, TlsMaterial>();
 
   constructor(options: TlsOptions, clock: Clock, onReloadError: (error: Error) => void) {

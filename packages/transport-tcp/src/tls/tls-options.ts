@@ -49,7 +49,7 @@ export interface TlsOptions {
   readonly onTlsError?: ((event: TlsErrorEvent) => void) | undefined;
 }
 
-/** Every name of {@link TlsOptions}. */
+/** The names of all {@link TlsOptions}, for rejecting unknown options. */
 const tlsOptionNames: OptionNames<TlsOptions> = {
   ca: 1,
   cert: 1,
@@ -88,7 +88,7 @@ function assertOneOf(option: string, value: unknown, allowed: readonly unknown[]
 
 /** A failed TLS handshake or certificate reload, as passed to `onTlsError`. */
 export interface TlsErrorEvent {
-  /** `handshake` also covers a client that was accepted although its invalid certificate was ignored. */
+  /** What failed. `handshake` also covers a client that was accepted with its invalid certificate ignored. */
   readonly type: "handshake" | "reload";
   readonly error: Error;
   /** The client's address, for `handshake` events. */

@@ -51,6 +51,7 @@ export class TlsAcceptor {
   #main: TlsMaterial;
 
   /**
+   * Creates the TLS server that runs the handshakes, and passes each secured socket to `onSecured`.
    * @param main The initial certificate.
    * @param portAlpn ALPN ids of the protocols served on the port, offered in addition to `options.alpn`.
    */
@@ -87,7 +88,7 @@ export class TlsAcceptor {
     });
   }
 
-  /** Takes over a newly accepted socket. */
+  /** Starts the TLS handshake on a newly accepted socket, or rejects a client that sends plaintext. */
   accept(socket: Socket): void {
     addressOf(socket);
     socket.on("error", () => undefined);
