@@ -25,10 +25,10 @@ export interface TransportOptions {
   readonly limits?: Partial<SessionLimits> | undefined;
 }
 
-/** Shared by all transports, since each client may have its own transport with one mostly idle connection. */
+/** The write buffer pool. Shared by all transports, since each may have just one mostly idle connection. */
 const slabs = new SlabPool();
 
-/** Shared by all transports, since the limits on these pools apply to the whole process. */
+/** Counts the bytes of partly received messages. Like the next two pools, shared because its limit is per process. */
 const reassembly = new BytePool();
 const unread = new BytePool();
 const schemas = new SchemaPool();

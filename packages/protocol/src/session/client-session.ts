@@ -23,16 +23,16 @@ import { Flag, FrameType, initialLimits } from "./frames/constants.ts";
 
 /** Connection-level events of a client session. */
 export interface ClientSessionEvents {
-  /** The server's preface was read. */
+  /** Called when the server's preface (its handshake, with identity and limits) has been read. */
   onPreface(preface: Preface): void;
   onLoad(load: LoadReport): void;
   /** The session can accept calls again: a stream slot was freed, or the server's preface raised `maxStreams`. */
   onRoom(): void;
   /** The server sent a go-away, and accepts no more calls on this connection. */
   onGoAway(): void;
-  /** No call is open and all terminal frames have arrived, so a draining connection may close. */
+  /** Called when no call is open and the server has ended every stream, so that a draining connection may close. */
   onIdle(): void;
-  /** No call is open, but terminal frames of one-way or cancelled calls are still outstanding. */
+  /** Called when no call is open, but the server has yet to end the streams of one-way or cancelled calls. */
   onUnused(): void;
   /** The server's address, for error messages. */
   readonly address: string;
@@ -71,7 +71,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     return this.#ids.count < this.#maxStreams && !this.closed;
   }
 
-  /** Whether no call is open and all terminal frames have arrived. */
+  /** Whether no call is open and the server has ended every stream, including those of cancelled calls. */
   get idle(): boolean {
     return this.#ids.count === 0;
   }
@@ -104,7 +104,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     return error;
   }
 
-  /** The error for a call whose request has a getter that closed the connection. Nothing was sent. */
+  /** Creates the error for a call whose connection closed while its request was being encoded. Nothing was sent. */
   #closedMeanwhile(cause: unknown): RpcError {
     const text = `The connection to ${this.peerName} was closed while the request was encoded`;
     return new RpcError("unavailable", text, { cause, handled: "no" });
@@ -147,7 +147,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     for (const stream of oneways) this.#settleOneway(stream);
   }
 
-  /** A long request was sent. That completes a one-way call, unless it was only compressed and awaits the flush. */
+  /** Called when a large or compressed message is written. Completes a one-way call, unless it awaits the flush. */
   override onSent(stream: StreamAtClient): void {
     if (stream.binding.method.kind === "oneway" && stream.batch?.isSent === true) this.#settleOneway(stream);
     else super.onSent(stream);
@@ -157,7 +157,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     return this.#events.address;
   }
 
-  /** The server opens no calls. */
+  /** The number of incoming calls accepted, for the go-away frame. Always 0, because servers start no calls. */
   protected override get acceptedCalls(): number {
     return 0;
   }
@@ -286,7 +286,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     this.#failAndCancel(stream, error);
   }
 
-  /** A rejected reply has been skipped completely, so the call's stream slot is free. */
+  /** Frees a call's stream slot once all bytes of its rejected reply have been discarded. */
   override onSkipped(stream: StreamAtClient): void {
     if (this.isOpen(stream)) this.#retire(stream);
   }
@@ -380,7 +380,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     call?.onReply(reply, head?.trailers, returned);
   }
 
-  /** The call has ended, so its request will not be sent again: its memory can be reused. */
+  /** Releases the buffer of a completed call's request for reuse, since no retry will need it. */
   #recycle(stream: StreamAtClient, request: BulkSend | Uint8Array): void {
     stream.apart = undefined;
     if (request instanceof BulkSend) this.output.recycle(request);
@@ -398,7 +398,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     call?.onFailure(failure);
   }
 
-  /** Completes a one-way call after its socket write. Its stream slot stays in use until the terminal frame. */
+  /** Completes a one-way call after its socket write. Its stream id stays in use until the server ends the stream. */
   #settleOneway(stream: StreamAtClient): void {
     const { call } = stream;
     if (call === undefined || bulkOf(stream) !== undefined) return;
@@ -409,7 +409,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     call.onReply(undefined, undefined, call.retriesLent);
   }
 
-  /** The terminal frame has arrived: the stream slot may be reused, with a new generation. */
+  /** Removes a stream that the server has ended, and frees its concurrency slot for a new call. */
   #retire(stream: StreamAtClient): void {
     if (stream.call === undefined) return this.#retireCancelled(stream);
     stream.call = undefined;
@@ -418,7 +418,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     this.#vacate(stream);
   }
 
-  /** Frees the slot of a call that had already ended for its caller, and reports the new capacity. */
+  /** Frees the concurrency slot of a cancelled or one-way call, and reports if new calls can start again. */
   #retireCancelled(stream: StreamAtClient): void {
     if (this.closed) return;
     const wasFull = !this.available;
@@ -440,7 +440,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   }
 }
 
-/** The part of the call's retry budget that the server did not use: all, unless the terminal frame reports use. */
+/** Returns the part of a call's retry budget that the server did not use: all, unless its response reports use. */
 function retriesReturned({ retriesLent }: StreamAtClient, end: { readonly retriesUsed: number } | undefined): number {
   return end === undefined ? retriesLent : Math.max(0, retriesLent - end.retriesUsed);
 }

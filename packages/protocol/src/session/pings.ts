@@ -35,7 +35,7 @@ export class Pings {
     output.endLate(start);
   }
 
-  /** The peer has resumed reading. */
+  /** Answers the ping that was deferred by backpressure, now that the peer reads again. */
   onRoom(): void {
     const owed = this.#deferred;
     if (owed === undefined) return;

@@ -17,7 +17,7 @@ export class RequestWriter {
   #batch: RequestBatch | undefined = undefined;
   /** The number of calls opened on this connection, as the server will count them. */
   #openedCount = 0;
-  /** The position of the flags of the most recently started request. */
+  /** The write buffer offset of the flags byte in the most recently started request frame. */
   #flagsAt = 0;
   #closed = false;
 
@@ -27,8 +27,8 @@ export class RequestWriter {
   }
 
   /**
-   * The ordinal of the next call, for comparison with the count in the server's go-away. A call started by a getter
-   * while another request is being encoded gets an ordinal that is one too low, since its frame comes second. After a
+   * The sequence number of the next call, to compare with the accepted count in the server's go-away. A call started by
+   * a getter while another request is being encoded gets a number one too low, since its frame comes second. After a
    * go-away it may be reported as `maybe` handled although it was not. The opposite mistake could send it twice.
    */
   get nextOrdinal(): number {
@@ -69,14 +69,14 @@ export class RequestWriter {
     return batch;
   }
 
-  /** The connection has ended. `unsent` is the buffered output that was never flushed. */
+  /** Ends request writing when the connection closes. Keeps `unsent`, the unflushed output, for retries. */
   close(unsent: Uint8Array): void {
     this.#closed = true;
     if (this.#batch !== undefined) this.#batch.bytes = unsent;
     this.#batch = undefined;
   }
 
-  /** Copies the request of a long-lived call, so that the call does not keep the whole flushed slab in memory. */
+  /** Copies the request of a long-lived call, so that the call does not keep the whole write buffer in memory. */
   keepCopy(stream: StreamAtClient): void {
     const { batch } = stream;
     if (batch?.isSent !== true) return;
@@ -84,7 +84,7 @@ export class RequestWriter {
     stream.batch = lasting;
   }
 
-  /** The request will not be sent again: releases its memory while the stream waits for its terminal frame. */
+  /** Releases a call's encoded request, which no retry will need, while its stream waits for the server to end it. */
   forget(stream: StreamAtClient): void {
     stream.apart = undefined;
     stream.batch = lasting;
@@ -134,7 +134,7 @@ export class RequestWriter {
     return () => this.#beginCompressed(stream, call);
   }
 
-  /** Starts the frame of a compressed request. The call gets its ordinal only now, when its frame is written. */
+  /** Starts the frame of a compressed request. Only now is the call numbered, to match the server's call count. */
   #beginCompressed(stream: StreamAtClient, call: OutgoingCall): FrameStart {
     const start = this.#begin(stream, call);
     stream.ordinal = ++this.#openedCount;
@@ -150,7 +150,7 @@ export class RequestWriter {
     this.#addToBatch(stream);
   }
 
-  /** Remembers a request that is being compressed or sent in chunks. */
+  /** Keeps a reference to a request that is being compressed or sent in chunks, so that a retry can resend it. */
   #rememberSending(stream: StreamAtClient): void {
     const bulk = bulkOf(stream);
     if (bulk === undefined) {

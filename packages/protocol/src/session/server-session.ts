@@ -18,10 +18,10 @@ import { Flag, FrameType, frameHeadBytes, slotMask } from "./frames/constants.ts
 
 /** Connection-level events of a server session. */
 export interface ServerSessionEvents {
-  /** The first bytes belong to another protocol: respond in that protocol, then close. */
+  /** Called if the client's first bytes are not Pipit's protocol. Must respond in their protocol, then close. */
   onForeign(bytes: Uint8Array): void;
   onPreface(preface: Preface): void;
-  /** No call is open. */
+  /** Called when the connection has no open calls, so that a draining connection may close. */
   onIdle(): void;
 }
 
@@ -32,7 +32,7 @@ const loadIntervalMs = 100;
 export class ServerSession extends Session<StreamAtServer> implements StreamAtServerOwner {
   readonly peer: StreamPeer;
   readonly source: CallSource = { running: 0 };
-  /** The result of `authenticate`. */
+  /** The client's identity, as returned by the server's `authenticate` hook. */
   identity: unknown;
   readonly #acceptor: CallAcceptor;
   readonly #events: ServerSessionEvents;
@@ -53,7 +53,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     return this.streams.count;
   }
 
-  /** Whether a message is being encoded, which means that the running code is one of its getters. */
+  /** Whether a message is being encoded. If so, any running user code was called by a getter on that message. */
   get encoding(): boolean {
     return !this.output.direct;
   }
@@ -206,7 +206,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     this.#finish(stream);
   }
 
-  /** Ends a stream of items, or a one-way call. */
+  /** Ends a response stream or a one-way call with status OK and optional trailers. */
   endOk(stream: StreamAtServer, trailers: Metadata | undefined, retriesReturned: number): void {
     // Encoded now, so that oversized trailers fail the handler; sent after any long item that is in progress.
     const block = blockOf(trailers);
@@ -262,7 +262,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     this.#dispatch(stream, message);
   }
 
-  /** Passes a call to the acceptor once its request has arrived. The request is decoded after admission. */
+  /** Passes a call to the server once its request has arrived. The request is decoded only if the call is admitted. */
   #dispatch(stream: StreamAtServer, { bytes, pos, end }: Reader): void {
     stream.setRequest(bytes, pos, end);
     this.#acceptor.onCall(stream);
@@ -276,7 +276,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     this.#reject(stream, error);
   }
 
-  /** Nothing to do: a call whose request was refused has ended already. */
+  /** Called when a rejected request has been discarded. Does nothing, because its call has already ended. */
   override onSkipped(): void {}
 
   #onInputEnd(stream: StreamAtServer | undefined): void {
@@ -320,7 +320,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     if (!ended) handler?.onCancel(cancelled);
   }
 
-  /** The client is closing the connection. */
+  /** Handles a go-away frame from the client by closing the connection. */
   #onGoAway(reader: Reader): void {
     readVarint(reader);
     this.shut(new RpcError("unavailable", `${this.peerName} closed the connection`));
@@ -334,7 +334,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     };
   }
 
-  /** Starts a reply frame. The flags follow the frame header. */
+  /** Writes the header, flags and optional fields of a reply frame. Returns the frame's position. */
   #beginReply(
     stream: StreamAtServer,
     flags: number,
@@ -366,7 +366,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     this.output.end(start);
   }
 
-  /** Frees the stream slot once the terminal frame is written, which may wait for a long message. */
+  /** Marks a call as ended, and frees its concurrency slot once any large message in progress has been written. */
   #finish(stream: StreamAtServer): void {
     stream.ended = true;
     if (stream.state === undefined) this.#vacate(stream);

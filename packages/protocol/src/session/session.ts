@@ -38,15 +38,15 @@ import {
  * Outgoing frames are buffered in the output, and the connection calls `flush` at the end of the event loop turn.
  */
 
-/** The largest chunk that the reader may reference after a read, so that idle connections hold little memory. */
+/** The largest receive buffer that stays referenced after parsing, so that idle connections hold little memory. */
 const maxRetainedBytes = 4096;
 const nothing = new Uint8Array(0);
 
-/** The connection that runs a session. */
+/** The connection that gives a session (the protocol state machine, which does no I/O) its clock and its socket. */
 export interface SessionHost {
-  /** The time, on the same clock as in {@link Session.receive}. Not read for every call. */
+  /** Returns the time in milliseconds, on the same clock as in {@link Session.receive}. Not read for every RPC. */
   nowMs(): number;
-  /** Call {@link Session.flush} at the end of this turn. */
+  /** Must arrange a call of {@link Session.flush} at the end of this event loop turn. */
   scheduleFlush(): void;
   /** Flush and close the connection. `error` is the reason, or undefined for an intentional close. */
   terminate(error: RpcError | undefined): void;
@@ -56,10 +56,10 @@ export interface SessionHost {
 export interface TransportContext {
   readonly slabs: SlabPool;
   readonly reassembly: BytePool;
-  /** Bytes of items that were delivered and not yet consumed. */
+  /** Counts the bytes of received stream messages that the application has not consumed, across all connections. */
   readonly unread: BytePool;
   readonly schemas: SchemaPool;
-  /** If undefined, nothing is compressed, and the preface must not offer it. */
+  /** The message compressor. If undefined, nothing is compressed, and the handshake must not offer compression. */
   readonly compression: Compression | undefined;
 }
 
@@ -75,7 +75,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   implements FrameSink, MessageSink<S>, MessageOwner<S>, OutputHost
 {
   readonly limits: SessionLimits;
-  /** The peer's preface, once read. */
+  /** The peer's preface (its handshake, with versions and limits). Undefined until it has been received. */
   peerPreface: Preface | undefined;
   /** True once the session has stopped reading and writing. */
   closed = false;
@@ -97,7 +97,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   readonly #pings: Pings;
   /** Streams whose producers are blocked by backpressure: see {@link writable}. */
   readonly #blocked = new Set<S>();
-  /** Chunks read so far. */
+  /** The number of chunks of large messages received so far. Shows progress to the stall detector. */
   #chunkReads = 0;
   /** The number of bytes of the magic number received so far. */
   #magicRead = 0;
@@ -115,7 +115,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.output.append(encodePreface(options.preface));
   }
 
-  /** Whether a frame is partly received, or the preface is outstanding. Stall detection limits this time. */
+  /** Whether a frame is partly received, or the peer's handshake is missing. The stall timeout limits this state. */
   get partial(): boolean {
     return this.#parser.partial || this.peerPreface === undefined;
   }
@@ -153,12 +153,12 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.output.flush();
   }
 
-  /** The socket has written everything. */
+  /** Handles the socket's drain event: resumes output that was waiting because of backpressure. */
   onDrain(): void {
     this.output.onDrain();
   }
 
-  /** The session's only reader, set to `bytes[start … end)`. It is reused for the next frame. */
+  /** Returns the session's shared reader, set to `bytes[start … end)`. It is reused for the next frame. */
   readerAt(bytes: Uint8Array, start: number, end: number): Reader {
     return setReader(this.reader, bytes, start, end);
   }
@@ -207,15 +207,15 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   /** Handles a frame. Types that the subclass does not know go to {@link handleCommon}. */
   protected abstract handle(type: number, streamId: number, reader: Reader): void;
-  /** The peer's preface was read, and its version is supported. */
+  /** Called when the peer's preface (handshake) has been read, and its protocol version is supported. */
   protected abstract onPreface(preface: Preface): void;
-  /** The first bytes belong to another protocol. */
+  /** Called if the peer's first bytes belong to another protocol, such as HTTP or TLS. */
   protected abstract onForeign(bytes: Uint8Array): void;
   abstract deliver(stream: S, message: Reader, charge: number): void;
   abstract refuseMessage(stream: S, error: RpcError): void;
   abstract rejectMessage(stream: S, error: RpcError): void;
   abstract onSkipped(stream: S): void;
-  /** The stream can send items again. */
+  /** Called when backpressure on a stream ends, so that it can send messages again. */
   protected abstract onWritable(stream: S): void;
   /** The peer's address, for error messages. */
   protected abstract get peerName(): string;
@@ -266,12 +266,12 @@ export abstract class Session<S extends SessionStream = SessionStream>
     if (isSending(stream) && this.#flow.takeBack(this.outgoing.drop(state))) this.onRoom();
   }
 
-  /** Returns a stream's connection credit as {@link forget} does, while the stream still has a message to send. */
+  /** Returns a stream's unconsumed bytes to the connection's receive window, without dropping its outgoing message. */
   protected releaseRest(stream: S): void {
     if (stream.state !== undefined) this.#giveConnectionCredit(this.#flow.consume(stream.state));
   }
 
-  /** Items were consumed: gives credit to the connection, and also to the stream if it is `open`. */
+  /** Records consumed stream bytes. Sends any due window updates: for the connection, and the stream if `open`. */
   protected release(stream: S, bytes: number, open: boolean): void {
     const flow = this.#flow;
     const state = this.stateOf(stream);
@@ -281,7 +281,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.#writeWindow(FrameType.window, stream.id, flow.renew(state));
   }
 
-  /** Sends an item. @throws RpcError if it cannot be encoded or is too long; the stream is unchanged then */
+  /** Sends a stream message. @throws RpcError if it cannot be encoded or is too long; the stream is unchanged then */
   protected writeItem(stream: S, type: MessageType, item: unknown, compress: boolean): void {
     const start = this.#beginItem(stream);
     const again = compress ? this.#itemLater(stream) : undefined;
@@ -329,7 +329,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     arriving.push({ heldBytes: 0, read: () => read(this.readerAt(bytes, pos, end)) });
   }
 
-  /** Reads an item: charges its credit, then reads its message. */
+  /** Reads a stream message from the current frame, after deducting its size from the flow-control windows. */
   protected readItem(stream: S): void {
     this.flood.countWork(1);
     const { reader } = this;
@@ -344,7 +344,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.readMessage(stream, flags, charge);
   }
 
-  /** Discards an item for a stream that has ended, and returns its credit at once. */
+  /** Discards a message for a stream that has ended, and returns its bytes to the connection's receive window. */
   protected dropItem(): void {
     this.lateFrames++;
     const { reader } = this;

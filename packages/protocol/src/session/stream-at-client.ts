@@ -14,24 +14,24 @@ export interface StreamAtClientOwner {
   requestBytesOf(stream: StreamAtClient): Uint8Array | undefined;
 }
 
-/** Ordinal of a call whose request has not been written. */
+/** The placeholder sequence number of a call whose request has not been written to the connection yet. */
 export const unwritten: number = Number.POSITIVE_INFINITY;
 
 /** A call on a connection, on the client side. */
 export class StreamAtClient implements SessionStream, OutgoingStream {
   readonly id: number;
   state: StreamState | undefined = undefined;
-  /** Undefined once the call has ended for its caller. */
+  /** The call that this stream carries. Undefined once the call has ended for its caller. */
   call: OutgoingCall | undefined;
   readonly binding: ClientBinding;
-  /** The call's position among the calls of its connection; {@link unwritten} while its request is compressed. */
+  /** The call's sequence number on its connection; {@link unwritten} while its request is being compressed. */
   ordinal: number;
-  /** The batch in which this request is flushed; undefined while the request is being compressed. */
+  /** The group of requests that share a socket write with this one; undefined while it is being compressed. */
   batch: RequestBatch | undefined = undefined;
-  /** Position of the request in the bytes of the batch. */
+  /** Offset of the encoded request within the bytes of its socket write, kept so that a retry can resend it. */
   bodyStart = 0;
   bodyEnd = 0;
-  /** The request if it is not in the batch: a copy, or a long message that is being sent. */
+  /** The encoded request, for retries, if stored outside the shared write buffer: a copy, or a chunked message. */
   apart: BulkSend | Uint8Array | undefined = undefined;
   readonly #session: StreamAtClientOwner;
 

@@ -31,7 +31,7 @@ export class StreamAtServer implements SessionStream, IncomingCall {
   readonly binding: ServerBinding;
   readonly deadlineMs: number;
   handler: IncomingHandler | undefined = undefined;
-  /** Whether the terminal frame was sent, or the connection has ended. */
+  /** Whether the call has ended: its final reply or error was sent, or the connection has closed. */
   ended = false;
   head: RequestHeader = defaultHeader;
   readonly #session: StreamAtServerOwner;
@@ -102,7 +102,7 @@ export class StreamAtServer implements SessionStream, IncomingCall {
     return this.#bytes.subarray(this.#start, this.#end);
   }
 
-  /** Remembers where the encoded request is. */
+  /** Stores the location of the encoded request, `bytes[start … end)`, so that it can be decoded later. */
   setRequest(bytes: Uint8Array, start: number, end: number): void {
     this.#bytes = bytes;
     this.#start = start;

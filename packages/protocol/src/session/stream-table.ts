@@ -17,7 +17,7 @@ export class StreamTable<S extends SessionStream> {
     return stream !== undefined && stream.id === id ? stream : undefined;
   }
 
-  /** Whether a stream of any generation is open in the slot of this id. */
+  /** Whether the table slot that this id's low bits select holds an open stream, with this or another id. */
   isTaken(id: number): boolean {
     return this.#slots[id & slotMask] !== undefined;
   }
@@ -30,7 +30,7 @@ export class StreamTable<S extends SessionStream> {
     this.#count++;
   }
 
-  /** Does nothing if the stream was removed already. */
+  /** Removes a stream from the table. Does nothing if the stream was already removed. */
   remove(stream: S): void {
     const slot = stream.id & slotMask;
     if (this.#slots[slot] !== stream) return;
@@ -49,9 +49,9 @@ export class StreamTable<S extends SessionStream> {
   }
 }
 
-/** Allocates a client's stream ids. After the terminal frame, a slot is reused with its next generation. */
+/** Allocates a client's stream ids. An ended stream's table slot is reused, with a new counter in the high bits. */
 export class StreamIds {
-  /** The next id of each slot that is free again. */
+  /** Stream ids that are ready for reuse, one for each free slot of the stream table. */
   readonly #free: number[] = [];
   #slotCount = 0;
 
@@ -64,12 +64,12 @@ export class StreamIds {
     return this.#free.length > 0 ? (this.#free.pop() as number) : this.#slotCount++;
   }
 
-  /** Frees an id that was never sent. */
+  /** Frees a stream id that was never sent to the peer, so that it can be reused unchanged. */
   giveBack(id: number): void {
     this.#free.push(id);
   }
 
-  /** Frees the slot of a stream whose terminal frame has arrived. */
+  /** Frees the id of a stream that the server has ended. Its table slot gets a new id, so late frames do not match. */
   retire(id: number): void {
     const generation = ((id >>> slotBits) + 1) & generationMask;
     this.#free.push((generation << slotBits) | (id & slotMask));

@@ -27,12 +27,12 @@ const pieceBytes = 64 * 1024;
 /** Smallest `chunkSize` that zlib accepts. */
 const minPieceBytes = 64;
 
-/** The fastest level: a message is compressed for one transfer only. */
+/** The deflate compression level: the fastest, because a message is compressed for one transfer only. */
 const deflateLevel = 1;
 
 let loading: Promise<Zlib> | undefined;
 
-/** Loaded on first use, since most processes never compress. */
+/** Loads `node:zlib` on first use, since most processes never compress. */
 function load(): Promise<Zlib> {
   return (loading ??= Promise.resolve(loadBuiltin("node:zlib") as Zlib));
 }

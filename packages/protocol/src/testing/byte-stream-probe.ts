@@ -14,7 +14,7 @@ export class ByteStreamProbe implements ByteStreamHandler {
   isEnded = false;
   closeCount = 0;
   closeError: Error | undefined;
-  /** Set this before `start` to accept borrowed bytes. */
+  /** Optional handler for received bytes that are valid only during the callback. Set it before `start`. */
   onBorrowed?: (chunk: Uint8Array) => void;
   #inMethod = false;
   #waiters: { readonly isMet: () => boolean; readonly resolve: () => void }[] = [];

@@ -10,7 +10,7 @@ import {
 } from "@pipit/core";
 import { ByteStreamProbe } from "./byte-stream-probe.ts";
 
-/** More than both kernels can buffer, so that the writer gets backpressure when the reader pauses. */
+/** Bytes written to cause backpressure when the reader pauses: more than both sides' kernel buffers can hold. */
 const floodBytes = 24 * 1_048_576;
 /** The timeout of one test, long enough for a slow machine. */
 const lawTimeoutMs = 30_000;
@@ -28,7 +28,7 @@ export interface ByteTransportUnderTest {
   readonly where: ListenAddress;
   /** An address on which nothing listens. */
   readonly deadAddress: string;
-  /** Runs a test to its end, if time is virtual. Default: awaits it. */
+  /** Runs a test to completion by advancing a virtual clock. Default: awaits the test in real time. */
   readonly drive?: ((law: Promise<void>) => Promise<void>) | undefined;
   /** Releases the transport's resources other than listeners and streams. */
   readonly close?: (() => Promise<void>) | undefined;
@@ -329,7 +329,7 @@ async function roundTrips({ pair }: Bench, count: number): Promise<void> {
   }
 }
 
-/** Bytes that differ from all others near them, so that the tests notice wrong positions. */
+/** Generates test bytes that vary with their position, so that tests notice shifted or reordered data. */
 function pattern(count: number): Uint8Array {
   const bytes = new Uint8Array(count);
   for (let i = 0; i < count; i++) bytes[i] = Math.imul(i, 2_654_435_761) >>> 13;

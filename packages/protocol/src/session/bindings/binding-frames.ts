@@ -31,7 +31,7 @@ export interface ReplyDescriptions {
   readonly errors: ReadonlyMap<string, TypeDescription>;
 }
 
-/** The payload of a bind frame. */
+/** The payload of a bind frame, which assigns a method its number on a connection and describes its types. */
 export interface BindFrame extends ReplyDescriptions {
   readonly number: number;
   readonly service: string;
@@ -55,7 +55,7 @@ export function writeBind(writer: Writer, frame: BindFrame): void {
   writeReplyDescriptions(writer, frame);
 }
 
-/** @throws ProtocolFault */
+/** Reads a bind frame, in which a client announces a method's number and types. @throws ProtocolFault */
 export function readBind(reader: Reader): BindFrame {
   const number = readVarint(reader);
   const service = readText(reader, 1024);
@@ -74,7 +74,7 @@ export function writeReplyDescriptions(writer: Writer, { response, errors }: Rep
   }
 }
 
-/** @throws ProtocolFault */
+/** Reads the descriptions of a method's reply type and declared error types. @throws ProtocolFault */
 export function readReplyDescriptions(reader: Reader): ReplyDescriptions {
   const response = readType(reader);
   const count = readVarint(reader);

@@ -3,7 +3,7 @@ import { ProtocolFault } from "@pipit/connection/unstable";
 
 // The frames that each kind of call has (specification, the table in "Streams").
 
-/** Whether the terminal frame carries the call's single reply. */
+/** Whether the method returns a single reply (unary or client streaming), sent in the call's last frame. */
 export function hasOneReply({ kind }: Method): boolean {
   return kind === "unary" || kind === "client_stream";
 }

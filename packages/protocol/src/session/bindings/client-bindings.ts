@@ -19,59 +19,59 @@ import { type BindingOptions, ForeignSchemas } from "./foreign-schemas.ts";
 import { foreignSchemas, resolveAtClient } from "./resolve-types.ts";
 import { type WireMethod, wireMethodOf } from "./wire-method.ts";
 
-/** A method bound on a connection, as the client sees it. */
+/** The client's record of a method registered ("bound") on a connection: its number and its reply decoders. */
 export interface ClientBinding {
   readonly number: number;
   readonly method: Method;
   readonly types: MethodTypes;
   /** Whether requests are sent as a stream. */
   readonly streamsInput: boolean;
-  /** Whether the terminal frame carries the call's single reply. */
+  /** Whether the method returns a single reply (unary or client streaming), sent in the call's last frame. */
   readonly hasOneReply: boolean;
   response: Decoder<unknown>;
   errors: ReadonlyMap<string, Decoder<unknown>>;
-  /** Set if the server's response to the bind frame is unusable. */
+  /** The error for this method's calls if the server's schemas are incompatible or exceed a limit. */
   refusal: RpcError | undefined;
-  /** True if the server did not know a fingerprint and refuses this binding. The next call binds the method again. */
+  /** True if the server did not know a schema fingerprint. The next call registers the method with full schemas. */
   outdated: boolean;
 }
 
-/** A bind frame that was sent. Methods of equal contracts share it. */
+/** The state of a method registration (bind frame) sent to the server. Identically declared methods share it. */
 interface SentBinding {
   readonly number: number;
   readonly wire: WireMethod;
   readonly byFingerprints: boolean;
-  /** Bindings created before the server's response, which updates them. */
+  /** Client records of the method that were created before the server answered. The answer updates them. */
   readonly early: ClientBinding[];
   answered: boolean;
-  /** The server's types, if they differ from the client's. */
+  /** The server's reply and error types for the method, if they differ from the client's. */
   theirs: ReplyDescriptions | undefined;
-  /** Why the server's types were rejected. */
+  /** The error for the method's calls if the client rejected the server's schemas for exceeding a size limit. */
   refusal: RpcError | undefined;
 }
 
 const noErrors: ReadonlyMap<string, Decoder<unknown>> = new Map();
 
 /**
- * Bytes of reply schemas that can be bound before the client announces its schema limit to the server. Most connections
- * stay below this size, and need no extra frame.
+ * Total bytes of reply schemas that a client may register on a connection before it announces its schema size limit to
+ * the server. Most connections stay below this size, and need no extra frame.
  */
 const quietReplyBytes = 4096;
 
-/** Binds each method once per connection, with its first call (specification, "Binding"). */
+/** Registers ("binds") each method's number and schemas with the server on first use (specification, "Binding"). */
 export class ClientBindings {
   readonly #output: Output;
   readonly #limits: SessionLimits;
   readonly #foreignSchemas: ForeignSchemas;
   readonly #confirmed: ConfirmedMethods;
-  /** Weak, because a program may create its contract anew for each request. */
+  /** The registration of each method on this connection. Weak, as a program may recreate its contract per request. */
   readonly #byMethod = new WeakMap<Method, ClientBinding>();
   readonly #byWire = new Map<WireMethod, SentBinding>();
-  /** Copied on each addition: an array grown by `push` reserves 16 elements, and most connections bind fewer. */
+  /** Sent method registrations, by number. Copied to grow: `push` would reserve 16 elements, and most need fewer. */
   #byNumber: readonly SentBinding[] = [];
-  /** The most recently used binding. Consecutive calls often use the same method, and then skip the map. */
+  /** The registration of the most recently called method, so that repeated calls skip the map lookup. */
   #last: ClientBinding | undefined;
-  /** Cached knowledge about the server; undefined until its preface gives its id and generation. */
+  /** Which schemas the server confirmed, across connections. Undefined until its handshake gives its identity. */
   #server: ServerMemory | undefined;
   #replyBytes = 0;
   #hasSentLimit = false;
@@ -83,24 +83,24 @@ export class ClientBindings {
     this.#confirmed = confirmed;
   }
 
-  /** The server's preface has arrived with its identity. */
+  /** Looks up which schemas this server has confirmed before, once the handshake has given its identity. */
   onIdentity({ id, generation }: ServerIdentity): void {
     if (id !== "") this.#server = this.#confirmed.of(`${id} ${generation}`);
   }
 
-  /** The binding of a method. Writes a bind frame on first use. @throws RpcError above `maxBindings` */
+  /** Returns a method's registration (bind frame), sending it on first use. @throws RpcError above `maxBindings` */
   of(method: Method): ClientBinding {
     const last = this.#last;
     if (last?.method === method) return last;
     return (this.#last = this.#byMethod.get(method) ?? this.#add(method));
   }
 
-  /** The connection has ended. */
+  /** Releases the server's schemas from the process-wide memory limit when the connection has ended. */
   close(): void {
     this.#foreignSchemas.close();
   }
 
-  /** Reads the server's response to a bind frame. @throws ProtocolFault */
+  /** Reads the server's answer to a method registration (bind frame). @throws ProtocolFault */
   onBound(reader: Reader): void {
     const sent = this.#byNumber[readVarint(reader)];
     if (sent === undefined) throw new ProtocolFault("Response to a bind frame that was never sent");
@@ -177,7 +177,7 @@ export class ClientBindings {
     return sent;
   }
 
-  /** Announces the client's schema limit before it can be reached. The server refuses methods that exceed it. */
+  /** Sends the client's schema size limit before it can be reached, so that the server refuses methods above it. */
   #sendLimit({ response, errors }: WireMethod): void {
     if (this.#hasSentLimit) return;
     for (const schema of [response, ...errors.values()]) this.#replyBytes += schema?.bytes.length ?? 0;
@@ -200,7 +200,7 @@ export class ClientBindings {
     for (const binding of sent.early) resolve(binding, sent);
   }
 
-  /** The server did not know a fingerprint, and refuses this binding. The next binding sends full schemas. */
+  /** Drops a method registration whose schema fingerprint the server did not know. The next one sends full schemas. */
   #forget({ wire, byFingerprints, early }: SentBinding): void {
     const server = this.#server;
     if (server !== undefined) {

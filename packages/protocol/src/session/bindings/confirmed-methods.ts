@@ -1,20 +1,20 @@
 import type { WireMethod } from "./wire-method.ts";
 
-/** The maximum number of servers to remember. The oldest is evicted first. */
+/** The maximum number of servers whose confirmed schemas a client caches. The oldest is evicted first. */
 const maxServers = 1024;
 
-/** A client's knowledge of a server across connections, which lets it bind methods again by fingerprint alone. */
+/** What a client caches about a server's schemas, so that later connections send only schema fingerprints. */
 export interface ServerMemory {
   /** Methods for which the server has the same schemas. */
   readonly methods: WeakSet<WireMethod>;
   /**
-   * True if the server did not know a fingerprint. The protocol lets a server confirm a method whose request schema
-   * differs, so request schemas are then sent in full.
+   * Whether request schemas must be sent in full. Set once the server did not know a fingerprint, since the protocol
+   * lets a server confirm a method whose request schema differs.
    */
   needsRequests: boolean;
 }
 
-/** Remembers servers by id and generation, for all connections of a transport. */
+/** Caches, per server process, the methods whose schemas match the client's. Shared by a transport's connections. */
 export class ConfirmedMethods {
   readonly #servers = new Map<string, ServerMemory>();
 

@@ -1,7 +1,7 @@
 import { RpcError, type SessionLimits } from "@pipit/core";
 import type { KnownSchema } from "./known-schema.ts";
 
-/** Constructor options of the client's and the server's bindings. */
+/** Options of the client's and the server's per-connection method tables: the limits and the shared schema pool. */
 export interface BindingOptions {
   readonly limits: SessionLimits;
   readonly schemas: SchemaPool;
@@ -37,8 +37,8 @@ export class SchemaPool {
 }
 
 /**
- * Limits, per connection, the peer's schemas that differ from the local ones, since they cost time to compare and
- * memory to keep. Equal schemas are stored once, and count once.
+ * Enforces the per-connection size limit on peer schemas that differ from the local ones, since they cost time to
+ * compare and memory to keep. Equal schemas are stored once, and count once.
  */
 export class ForeignSchemas {
   readonly #maxBytes: number;
@@ -51,7 +51,7 @@ export class ForeignSchemas {
     this.#pool = pool;
   }
 
-  /** Counts the schemas of a method being bound. @throws RpcError above the limit; none is counted then */
+  /** Counts a method's peer schemas against the size limits. @throws RpcError above a limit; none is counted then */
   take(schemas: Iterable<KnownSchema>): void {
     const fresh = new Set([...schemas].filter((schema) => !this.#counted.has(schema)));
     const total = this.#bytes + totalBytes(fresh);
@@ -65,14 +65,14 @@ export class ForeignSchemas {
     for (const schema of fresh) this.#counted.add(schema);
   }
 
-  /** The connection has ended. */
+  /** Releases this connection's peer schemas from the process-wide pool when the connection has ended. */
   close(): void {
     this.#pool.remove(this.#counted);
     this.#counted.clear();
   }
 }
 
-/** The limit of a client that has announced none. Such a client counts equal schemas once per method. */
+/** The schema size limit assumed for a client that announces none. Such a client counts equal schemas per method. */
 const defaultLimitBytes = 256 * 1024;
 
 /**
@@ -82,16 +82,16 @@ const defaultLimitBytes = 256 * 1024;
 export class SentSchemas {
   readonly #sentSchemas = new Set<KnownSchema>();
   #bytes = 0;
-  /** The total in bytes if equal schemas are counted each time. */
+  /** Total bytes of the schemas sent to the client, with duplicates, as counted by clients that announce no limit. */
   #repeatedBytes = 0;
   #maxBytes: number | undefined;
 
-  /** The client has announced its limit in bytes, and that it counts equal schemas once. */
+  /** Records the schema size limit that the client announced, in bytes. Such a client counts equal schemas once. */
   onLimit(maxBytes: number): void {
     this.#maxBytes = maxBytes;
   }
 
-  /** @throws RpcError if these schemas would exceed the client's limit; none is counted then */
+  /** Counts schemas to be sent to the client. @throws RpcError above the client's limit; none is counted then */
   take(schemas: readonly KnownSchema[]): void {
     const bytes = this.#bytes + totalBytes(new Set(schemas.filter((schema) => !this.#sentSchemas.has(schema))));
     const repeatedBytes = this.#repeatedBytes + totalBytes(schemas);

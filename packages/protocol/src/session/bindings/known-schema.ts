@@ -7,7 +7,7 @@ import { WeakTable } from "./weak-table.ts";
 /** The maximum size of one encoded schema. Schemas may come from untrusted peers. */
 export const maxSchemaBytes: number = 64 * 1024;
 
-/** Bytes converted to text per step, since function arguments are passed on the stack. */
+/** Bytes per `String.fromCharCode` call when a schema becomes a lookup key. Limited, as arguments use the stack. */
 const stepBytes = 4096;
 
 type OwnCodec = MessageType["codec"];
@@ -17,14 +17,14 @@ type OwnCodec = MessageType["codec"];
  * compared and stored once, however many methods and connections use it.
  */
 export class KnownSchema {
-  /** A unique number. */
+  /** A number that identifies this schema within the process. */
   readonly id: number;
   /** The schema, encoded as CBOR. */
   readonly bytes: Uint8Array;
   #fingerprint: string | undefined;
-  /** By local codec: the decoder for messages that a peer wrote with this schema, or the reason why there is none. */
+  /** Caches, per local codec, the decoder for messages written with this schema, or the incompatibility error. */
   readonly #decoders = new WeakMap<OwnCodec, Decoder<unknown> | Error>();
-  /** By writer's schema: why a reader with this schema cannot decode its messages; undefined if it can. */
+  /** Caches, per sender's schema, the error if this schema cannot read its messages, or undefined if it can. */
   readonly #obstacles = new WeakMap<KnownSchema, Error | undefined>();
 
   constructor(id: number, bytes: Uint8Array) {
@@ -47,7 +47,7 @@ export class KnownSchema {
     return decoder;
   }
 
-  /** @throws CodecError if a peer with this schema cannot decode messages written with `writer` */
+  /** Checks schema compatibility. @throws CodecError if this schema cannot read messages written with `writer` */
   assertReads(writer: KnownSchema): void {
     if (!this.#obstacles.has(writer)) {
       const reader = resultOf(() => readerOf(codecFromSchema(this.#parse()), writer.#parse()));
@@ -73,7 +73,7 @@ function resultOf<T>(make: () => T): T | Error {
 const schemas = new WeakTable<KnownSchema>();
 let schemaCount = 0;
 
-/** The schema with these bytes, which are copied. */
+/** Returns the interned schema object for an encoded schema. A new schema gets a copy of the bytes. */
 export function knownSchema(bytes: Uint8Array): KnownSchema {
   let text = "";
   for (let at = 0; at < bytes.length; at += stepBytes)

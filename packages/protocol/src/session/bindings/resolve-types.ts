@@ -10,7 +10,7 @@ import { type WireMethod, wireMethodOf } from "./wire-method.ts";
  * is impossible, the method is refused before a handler runs (specification, "Binding").
  */
 
-/** The types that a server uses for one binding. */
+/** The result of comparing a client's schemas for a method with the server's: how to decode, and what to answer. */
 export interface ServerBindingTypes {
   readonly requestDecoder: Decoder<unknown>;
   /** The server's reply types, to be sent because some of the client's differ; undefined if all are equal. */
@@ -32,7 +32,7 @@ export function foreignSchemas(own: WireMethod, theirs: Partial<BindFrame> & Rep
   return foreign;
 }
 
-/** The schemas that are sent to the peer in full, because the peer's differ. */
+/** Lists the reply and error schemas that the server sends in full because the client's differ. */
 export function sentSchemas({ response, errors }: ReplyDescriptions): KnownSchema[] {
   return [response, ...errors.values()].flatMap((type) => (type.form === "schema" ? [type.schema] : []));
 }
@@ -87,7 +87,7 @@ export function resolveAtClient(
   return { response: decoderOf(types.response, otherSchema(own.response, theirs.response, "reply"), "reply"), errors };
 }
 
-/** A decoder for the peer's schema, if that differs. @throws RpcError if the schemas are incompatible */
+/** Returns a decoder for the peer's schema, or the local codec if none differs. @throws RpcError if incompatible */
 function decoderOf(
   { codec }: MethodTypes["request"],
   foreign: KnownSchema | undefined,
@@ -100,7 +100,7 @@ function decoderOf(
   }
 }
 
-/** The peer's reader schema, if it differs from the local one. @throws RpcError if they are incompatible */
+/** Checks that the peer can read our messages. Returns its schema if different. @throws RpcError if incompatible */
 function checkWritten(own: KnownSchema | undefined, theirs: TypeDescription, what: string): KnownSchema | undefined {
   const foreign = otherSchema(own, theirs, what);
   try {

@@ -11,7 +11,7 @@ import { foreignSchemas, resolveAtServer, sentSchemas, UnknownFingerprint } from
 import { BindResult, FrameType, maxFrameBytes } from "../frames/constants.ts";
 import { wireMethodOf } from "./wire-method.ts";
 
-/** A method bound on a connection, as the server sees it. */
+/** The server's record of a method that a client has registered ("bound") on a connection, with its decoder. */
 export interface ServerBinding {
   readonly refusal: undefined;
   readonly method: Method;
@@ -21,16 +21,16 @@ export interface ServerBinding {
   readonly streamsInput: boolean;
 }
 
-/** A binding that the server has refused, with the error for its calls. */
+/** A client's method registration that the server has refused, with the error for calls of that method. */
 export interface RefusedBinding {
   readonly refusal: RpcError;
 }
 
-/** Responds to bind frames, and looks up a connection's bindings by number (specification, "Binding"). */
+/** A server's table of the methods that a client has registered ("bound") by number (specification, "Binding"). */
 export class ServerBindings {
-  /** The error for new calls and bindings. Set once the connection accepts no more calls. */
+  /** The error that rejects new calls and method registrations. Set once the connection accepts no more calls. */
   leaving: RpcError | undefined = undefined;
-  /** Whether one-way calls are still accepted, since their callers may already treat them as done. */
+  /** Whether one-way calls are still accepted while draining, since their callers may already treat them as done. */
   acceptsOneway = false;
   readonly #output: Output;
   readonly #acceptor: CallAcceptor;
@@ -38,7 +38,7 @@ export class ServerBindings {
   readonly #foreignSchemas: ForeignSchemas;
   readonly #sentSchemas = new SentSchemas();
   readonly #byNumber = new Map<number, ServerBinding | RefusedBinding>();
-  /** The most recently used binding. Consecutive calls often use the same method, and then skip the map. */
+  /** The registration of the most recently called method, so that repeated calls skip the map lookup. */
   #last: ServerBinding | RefusedBinding | undefined;
   #lastNumber = -1;
 
@@ -49,7 +49,7 @@ export class ServerBindings {
     this.#foreignSchemas = new ForeignSchemas(limits.maxForeignSchemaBytes, schemas);
   }
 
-  /** The binding with this number. @throws ProtocolFault when there is none */
+  /** Returns the method that the client registered under this number. @throws ProtocolFault if there is none */
   of(number: number): ServerBinding | RefusedBinding {
     return this.#last !== undefined && this.#lastNumber === number ? this.#last : this.#find(number);
   }
@@ -62,12 +62,12 @@ export class ServerBindings {
     return binding;
   }
 
-  /** The error for a call of this method; undefined if the call is accepted. */
+  /** Returns the error that rejects a call of this method on a closing connection; undefined to accept the call. */
   refusalOf(method: Method | undefined): RpcError | undefined {
     return this.acceptsOneway && method?.kind === "oneway" ? undefined : this.leaving;
   }
 
-  /** Handles a bind frame: checks compatibility in both directions, and responds. @throws ProtocolFault */
+  /** Answers a client's method registration after checking schema compatibility both ways. @throws ProtocolFault */
   onBind(reader: Reader): void {
     const frame = readBind(reader);
     const { number } = frame;
@@ -95,17 +95,17 @@ export class ServerBindings {
     this.#output.end(start);
   }
 
-  /** The connection has ended. */
+  /** Releases the client's schemas from the process-wide memory limit when the connection has ended. */
   close(): void {
     this.#foreignSchemas.close();
   }
 
-  /** The client announces its limit for schemas, in bytes. */
+  /** Reads the frame in which the client announces how many bytes of server schemas it accepts. */
   onSchemaLimit(reader: Reader): void {
     this.#sentSchemas.onLimit(readVarint(reader));
   }
 
-  /** @throws RpcError when the method is refused @throws UnknownFingerprint */
+  /** Looks up the method that a client registers, and compares schemas. @throws RpcError or UnknownFingerprint */
   #resolve(frame: BindFrame): { readonly binding: ServerBinding; readonly toSend: ReplyDescriptions | undefined } {
     const method = this.#acceptor.lookup(frame.service, frame.method);
     // A client that was not authenticated must not learn any schema.
@@ -123,7 +123,7 @@ export class ServerBindings {
   }
 }
 
-/** Writes why a binding is refused, and returns the error for its calls. */
+/** Writes why a client's method registration is refused, and returns the error for calls of that method. */
 function writeRefusal(writer: Writer, error: unknown): RpcError {
   if (error instanceof UnknownFingerprint) {
     writeByte(writer, BindResult.unknownFingerprint);

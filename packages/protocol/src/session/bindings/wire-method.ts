@@ -19,7 +19,7 @@ export interface WireMethod {
 const known = new WeakMap<Method, WireMethod>();
 const equals = new WeakTable<WireMethod>();
 
-/** @throws RpcError if a schema is too long to be sent */
+/** Returns the cached description of a method that is sent to peers. @throws RpcError if a schema is too long */
 export function wireMethodOf(method: Method): WireMethod {
   let wire = known.get(method);
   if (wire === undefined) {

@@ -53,20 +53,20 @@ export class SessionClientConnection
   }
 
   /**
-   * Keepalive also runs while a closing connection waits for terminal frames, since the handler of a one-way call may
-   * still be running. It does not run while connecting, which has its own timeout.
+   * Whether keepalive must run: while calls are open, or while a closing connection waits for the server to end its
+   * streams (a one-way handler may still be running). False while connecting, which has its own timeout.
    */
   get busy(): boolean {
     if (this.state === "connecting") return false;
     return this.session.openCalls > 0 || (this.#isEnding() && !this.session.idle);
   }
 
-  /** A server of another protocol closes before the preface, and so does a Pipit server whose `authenticate` fails. */
+  /** A hint for the error if the server closes before the handshake: wrong protocol, or `authenticate` failed. */
   protected get closeHint(): string {
     return this.server === undefined ? " before responding; check the port, and whether it accepts this client" : "";
   }
 
-  /** An orderly close is not reported as a failure of the connection. Its open calls still fail. */
+  /** Always true: an orderly close by the server is not a connection failure, although open calls still fail. */
   protected override get expectsEnd(): boolean {
     return true;
   }
@@ -106,7 +106,7 @@ export class SessionClientConnection
     return true;
   }
 
-  /** An idle connection does not keep the process alive, so a program exits even if it has not closed its client. */
+  /** Lets the socket keep the process alive only while keepalive runs, so that an idle client does not block exit. */
   onKeepaliveChange(isRunning: boolean): void {
     if (isRunning) this.stream?.ref?.();
     else this.stream?.unref?.();

@@ -15,7 +15,7 @@ import { featuresOf } from "../messages/compression.ts";
 import { ServerSession, type ServerSessionEvents } from "../server-session.ts";
 import type { SessionHost, TransportContext } from "../session.ts";
 
-/** A stream calls `onDrain` only if more bytes than this were unsent. */
+/** Unsent bytes above which the server may pause reading. Below this size, no `onDrain` would follow to resume. */
 const highWaterMark = 64 * 1024;
 
 /** Runs a {@link ServerSession} of the native protocol over a byte stream. */
@@ -25,7 +25,7 @@ export class SessionServerConnection
 {
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this.options.limits, this);
   protected readonly session: ServerSession;
-  /** The bytes received so far, if they belong to another protocol. */
+  /** The bytes received so far from a client of another protocol, such as HTTP. Undefined for Pipit clients. */
   #foreign: Uint8Array | undefined;
   #isDraining = false;
   /** Whether a call was accepted before draining began, so that the client may have replies to read. */
@@ -82,7 +82,7 @@ export class SessionServerConnection
     this.end(error ?? new RpcError("unavailable", "The connection was closed"));
   }
 
-  /** Responds in a way that a client of HTTP or TLS can report, and answers health probes. */
+  /** Answers a client that speaks HTTP or TLS with an error it can report, or with a health probe's result. */
   onForeign(bytes: Uint8Array): void {
     if (this.isEnded) return;
     const protocol = detectForeignProtocol(bytes);

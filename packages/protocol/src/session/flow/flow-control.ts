@@ -8,20 +8,20 @@ import { initialLimits } from "../frames/constants.ts";
  * connection, and consuming the item returns the credit. This file only computes: the session sends the frames.
  */
 
-/** The maximum credit that a peer may grant. More is a bug, or an attempt to overflow the arithmetic. */
+/** The maximum flow-control credit in bytes that a peer may grant. More is a bug, or an overflow attack. */
 const maxCredit = 2 ** 40;
 
-/** Credit of one stream, in both directions. */
+/** The flow-control state of one stream: its credit (the bytes that may still be sent) in both directions. */
 export interface StreamCredit extends RenewedWindow {
-  /** Credit granted by the peer minus credit spent, not counting the initial window. May be negative. */
+  /** Flow-control bytes granted by the peer minus bytes sent, not counting the initial window. May be negative. */
   sendBalance: number;
-  /** Bytes of items that the peer may still send. */
+  /** The remaining receive window: bytes of stream messages that the peer may still send. */
   receiveCredit: number;
   /** The size of the receive window, to which `receiveCredit` is restored as items are consumed. */
   windowBytes: number;
-  /** Consumed bytes for which the peer has not been given new credit yet. */
+  /** Bytes that the application has consumed, but that no window update has returned to the peer yet. */
   unreleased: number;
-  /** Bytes of items that were delivered and not yet consumed. */
+  /** Bytes of received stream messages that the application has not consumed yet. */
   unconsumed: number;
 }
 
@@ -31,21 +31,21 @@ export type FlowLimits = Pick<
   "streamWindowBytes" | "maxStreamWindowBytes" | "connectionWindowBytes" | "maxProcessUnreadBytes"
 >;
 
-/** Credit of one connection, and the rules for that of its streams. */
+/** Tracks the flow-control windows of one connection and its streams, and decides when to send window updates. */
 export class FlowControl {
   /** Initial receive window of each stream. */
   readonly streamWindowBytes: number;
   readonly #maxStreamWindowBytes: number;
   readonly #windowBytes: number;
-  /** Bytes of items that were delivered and not yet consumed. */
+  /** Bytes of stream messages received on this connection that the application has not consumed yet. */
   readonly #unread: HeldBytes;
   readonly #maxUnreadBytes: number;
-  /** The initial send window of each stream. Not stored per stream, since streams may open before the preface. */
+  /** The initial send window of every stream. Not stored per stream, since streams may open before the handshake. */
   #firstSendCredit: number = initialLimits.streamWindowBytes;
   #sendCredit: number = initialLimits.connectionWindowBytes;
   #receiveCredit: number;
   #unreleased = 0;
-  /** Created when half a window is first used, since most connections carry few items or none. */
+  /** The receive window auto-tuner. Created when half a window is first used, as most connections stream little. */
   #growth: WindowGrowth | undefined;
 
   constructor(limits: FlowLimits, pool: BytePool) {
@@ -59,42 +59,42 @@ export class FlowControl {
 
   // Sending.
 
-  /** Applies the initial windows from the peer's preface. */
+  /** Applies the initial flow-control window sizes that the peer announced in its handshake. */
   onPeerWindows(streamWindowBytes: number, connectionWindowBytes: number): void {
     this.#firstSendCredit = Math.max(initialLimits.streamWindowBytes, streamWindowBytes);
     this.#sendCredit += Math.max(0, connectionWindowBytes - initialLimits.connectionWindowBytes);
   }
 
-  /** Whether the connection has credit. */
+  /** Whether the connection-level flow-control window allows sending. */
   get hasCredit(): boolean {
     return this.#sendCredit > 0;
   }
 
-  /** Whether the stream may send an item now. Any positive credit is enough; a larger item makes it negative. */
+  /** Whether flow control lets the stream send a message. Any positive window suffices, even for a larger message. */
   maySend(stream: StreamCredit): boolean {
     return this.#firstSendCredit + stream.sendBalance > 0 && this.#sendCredit > 0;
   }
 
-  /** An item was sent. */
+  /** Deducts a sent message from the send windows of its stream and of the connection. */
   spend(stream: StreamCredit, bytes: number): void {
     stream.sendBalance -= bytes;
     this.#sendCredit -= bytes;
   }
 
-  /** Refunds the credit of an item that was never sent. Returns whether that unblocks the connection. */
+  /** Adds bytes back to the connection's send window, as for an unsent message. Returns whether that unblocks it. */
   takeBack(bytes: number): boolean {
     const had = this.hasCredit;
     this.#sendCredit += bytes;
     return !had && this.hasCredit;
   }
 
-  /** The peer granted credit to a stream. @throws ProtocolFault if the credit overflows */
+  /** Applies the peer's window update to a stream's send window. @throws ProtocolFault on overflow */
   onCredit(stream: StreamCredit, bytes: number): void {
     checkCredit(this.#firstSendCredit + stream.sendBalance, bytes);
     stream.sendBalance += bytes;
   }
 
-  /** The peer granted connection credit. Returns whether that unblocks it. @throws ProtocolFault on overflow */
+  /** Applies a connection window update. Returns whether it unblocks sending. @throws ProtocolFault on overflow */
   onConnectionCredit(bytes: number): boolean {
     checkCredit(this.#sendCredit, bytes);
     return this.takeBack(bytes);
@@ -102,7 +102,7 @@ export class FlowControl {
 
   // Receiving.
 
-  /** Charges a received item. @throws ProtocolFault if the peer had no credit */
+  /** Deducts a received stream message from the receive windows. @throws ProtocolFault if a window was exhausted */
   take(stream: StreamCredit, bytes: number): void {
     if (stream.receiveCredit <= 0 || this.#receiveCredit <= 0)
       throw new ProtocolFault("Stream item exceeds the flow-control window");
@@ -122,13 +122,13 @@ export class FlowControl {
     this.#unread.close();
   }
 
-  /** Charges an item for a stream that has ended. Returns the connection credit to grant; usually 0. */
+  /** Accounts for a message on a stream that has ended. Returns the connection window update to send; usually 0. */
   takeLate(bytes: number): number {
     this.#receiveCredit -= bytes;
     return this.#giveBack(bytes);
   }
 
-  /** Counts consumed items; by default all of the stream's. Returns the connection credit to grant; usually 0. */
+  /** Records that a stream's bytes (by default all) were consumed. Returns the connection window update, or 0. */
   consume(stream: StreamCredit, bytes: number = stream.unconsumed): number {
     const consumed = Math.min(bytes, stream.unconsumed);
     stream.unconsumed -= consumed;
@@ -137,7 +137,7 @@ export class FlowControl {
     return this.#giveBack(consumed);
   }
 
-  /** Whether to give the peer new credit for a stream: when half of its window is used up. */
+  /** Whether to send a window update for a stream: true once half of its receive window has been consumed. */
   isRenewalDue(stream: StreamCredit): boolean {
     return stream.unreleased * 2 >= stream.windowBytes;
   }
@@ -149,12 +149,12 @@ export class FlowControl {
     return this.#growth.renew(stream, nowMs);
   }
 
-  /** A ping that measures the round trip was answered. */
+  /** Records the round-trip time for window auto-tuning when the measuring ping is answered. */
   onMeasured(nowMs: number): void {
     this.#growth?.onPong(nowMs);
   }
 
-  /** Renews the window of a stream, at the current window size. Returns the credit to send. */
+  /** Refills a stream's receive window, growing it if auto-tuning allows. Returns the window update in bytes. */
   renew(stream: StreamCredit): number {
     const grown = this.#growth?.windowBytes ?? 0;
     const windowBytes = grown > stream.windowBytes && this.#mayGrow() ? grown : stream.windowBytes;
@@ -170,7 +170,7 @@ export class FlowControl {
     return this.#unread.pool.heldBytes * 2 <= this.#maxUnreadBytes;
   }
 
-  /** Collects credit of the connection until it is a quarter of the window. Returns the credit to send, or 0. */
+  /** Accumulates consumed bytes up to a quarter of the connection window. Returns the window update to send, or 0. */
   #giveBack(bytes: number): number {
     this.#unreleased += bytes;
     if (this.#unreleased * 4 < this.#windowBytes) return 0;

@@ -5,10 +5,10 @@ import { FrameType, frameHeadBytes, paceMark, pingBytes } from "../frames/consta
  * that defers its pongs may answer only the last ping. That pong acknowledges the earlier marks too.
  */
 
-/** The number in pings that were sent before any mark. */
+/** The sequence number that pings carry before any pacing ping (which tracks bulk data in flight) was sent. */
 export const noMark = 0xffff_ffff;
 
-/** The ping frame of a mark. */
+/** Builds a pacing ping ("mark"): a numbered ping whose pong shows that the peer has read all earlier data. */
 export function markFrame(number: number): Uint8Array {
   return pingFrame(paceMark, number);
 }
@@ -24,7 +24,7 @@ export function pingFrame(kind: number, lastMark: number): Uint8Array {
   return frame;
 }
 
-/** The mark number in the pong payload at `bytes[start]`: the last mark sent before the matching ping. */
+/** Reads from the pong payload at `bytes[start]` the sequence number of the last pacing ping that it acknowledges. */
 export function readMark(bytes: Uint8Array, start: number): number {
   const at = (offset: number): number => bytes[start + offset] ?? 0;
   return (at(1) | (at(2) << 8) | (at(3) << 16) | (at(4) << 24)) >>> 0;

@@ -14,29 +14,29 @@
  * queue, and double every ten seconds.
  */
 
-/** The minimum limit for bulk data in flight: a few chunks. */
+/** The lower bound of the limit on bulk data (stream items, large messages) in flight: a few 64 KiB chunks. */
 const minBytes = 256 * 1024;
 
-/** The limit while there are no small messages: about the size of the kernel's buffers. */
+/** The limit on bulk data in flight while no small calls share the connection: about the kernel's buffer size. */
 const aloneBytes = 4 * 1024 * 1024;
 
-/** The maximum size of one write, without and with concurrent small messages. */
+/** The maximum size of one socket write of bulk data while no small calls share the connection. */
 export const maxWriteBytesAlone: number = 1024 * 1024;
 const maxWriteBytesShared = 256 * 1024;
 
-/** After this much bulk data without a small message, none is expected. Tens of milliseconds on a fast path. */
+/** Bulk bytes sent without a small call after which a connection counts as bulk-only. Tens of ms on a fast path. */
 const recentBytes = 64 * 1024 * 1024;
 
-/** The maximum limit for bulk data in flight: 2 · 100 MB/s · 80 ms. */
+/** The upper bound of the limit on bulk data (stream items, large messages) in flight: 2 · 100 MB/s · 80 ms. */
 const maxBytes = 16 * 1024 * 1024;
 
-/** The minimum number of bytes between two marks. */
+/** The minimum number of bytes sent between two pacing pings, which measure how much the peer has read. */
 const minMarkBytes = 128 * 1024;
 
-/** The maximum number of marks in flight when the limit is reached. */
+/** How many pacing pings, which measure what the peer has read, are sent per full window of in-flight data. */
 const marksPerWindow = 4;
 
-/** The limit as a multiple of the bandwidth-delay product. */
+/** The limit on bulk data in flight, as a multiple of the bandwidth-delay product. */
 const gain = 2;
 
 /** The highest bandwidth estimate decays by this factor with each sample. */
@@ -48,45 +48,45 @@ const roundTripMemoryMs = 10_000;
 /** The minimum round trip in milliseconds, since a coarse clock may measure 0. Loopback takes about 0.02. */
 const minRoundTripMs = 0.01;
 
-/** A ping that was written after bulk data. */
+/** A pacing ping, sent after bulk data. Its pong shows that the peer has read the data, and measures bandwidth. */
 interface Mark {
   readonly number: number;
-  /** Bytes of bulk data written before the mark. */
+  /** Total bytes of bulk data written to the connection before this pacing ping. */
   readonly sentBytes: number;
-  /** Bytes acknowledged when the mark was created. */
+  /** Total bytes of bulk data that the peer had acknowledged when this pacing ping was created. */
   readonly arrivedBytes: number;
   readonly madeAtMs: number;
-  /** When `arrivedBytes` were acknowledged; or, if nothing was in flight, when the next bytes were written. */
+  /** Start of this ping's bandwidth sample: the previous acknowledgement, or the first write after an idle period. */
   readonly arrivedAtMs: number;
-  /** Whether nothing was in flight before this mark's data, so that its round trip includes no queueing. */
+  /** Whether nothing was in flight before this ping's data, so that its round-trip time includes no queueing. */
   readonly isClean: boolean;
 }
 
-/** Limits the bulk data that one connection has in flight. Single-frame requests and replies do not count. */
+/** Limits a connection's bulk data (stream items, large messages) in flight, so that small calls are not delayed. */
 export class Pace {
   #sentBytes = 0;
   #arrivedBytes = 0;
-  /** `#sentBytes` when the last mark was made. */
+  /** Total bytes of bulk data that had been sent when the last pacing ping was created. */
   #markedBytes = 0;
-  /** When the last mark was acknowledged, or when sending resumed after a pause. */
+  /** When the last pacing ping was answered, or when sending resumed after a pause. */
   #arrivedAtMs = 0;
-  /** Whether nothing is in flight: no mark is outstanding, and nothing was sent since the last acknowledgement. */
+  /** Whether no bulk data is in flight: all pacing pings are answered, and nothing was sent since. */
   #rests = true;
-  /** The limit while small messages share the connection. */
+  /** The limit on bulk data in flight while small calls share the connection: twice the bandwidth-delay product. */
   #productBytes = minBytes;
-  /** `#sentBytes` when a small message was last sent. */
+  /** Total bytes of bulk data that had been sent when the last small (single-frame) request or reply was sent. */
   #smallAtBytes = Number.NEGATIVE_INFINITY;
   #bytesPerMs = 0;
   #roundTripMs = Number.POSITIVE_INFINITY;
   #roundTripAtMs = 0;
-  /** Whether the next mark measures the round trip without queueing, and is due at once. */
+  /** Whether the next pacing ping is due at once, to measure the round-trip time without queueing. */
   #measures = false;
-  /** Whether sending is paused until nothing is in flight. */
+  /** Whether bulk sending is paused until nothing is in flight, so that the round-trip time can be measured again. */
   #empties = false;
   #marks: Mark[] = [];
   #nextNumber = 0;
 
-  /** Bytes that may be sent before the next acknowledgement. Any positive value allows one more chunk or item. */
+  /** Bulk bytes that may be sent before the next acknowledgement. Any positive value allows one more chunk or item. */
   get roomBytes(): number {
     return this.#empties ? 0 : this.#windowBytes() - (this.#sentBytes - this.#arrivedBytes);
   }
@@ -96,7 +96,7 @@ export class Pace {
     return this.isAlone ? maxWriteBytesAlone : maxWriteBytesShared;
   }
 
-  /** Whether the connection carries only bulk: no small message was sent for a while. */
+  /** Whether the connection carries only bulk data: no small request or reply was sent during the last 64 MiB. */
   get isAlone(): boolean {
     return this.#sentBytes - this.#smallAtBytes > recentBytes;
   }
@@ -106,8 +106,8 @@ export class Pace {
   }
 
   /**
-   * Whether to send a mark now. Check it after each send and each change of the limit, so that a connection at its
-   * limit always has a mark in flight whose acknowledgement unblocks it.
+   * Whether to send a pacing ping now. Check after each send and each change of the in-flight limit, so that a
+   * connection at its limit always has a ping outstanding whose pong unblocks it.
    */
   get isMarkDue(): boolean {
     const unmarkedBytes = this.#sentBytes - this.#markedBytes;
@@ -115,7 +115,7 @@ export class Pace {
     return unmarkedBytes >= Math.max(minMarkBytes, this.#windowBytes() / marksPerWindow);
   }
 
-  /** Number of the last mark; {@link noMark} before the first. */
+  /** Sequence number of the last pacing ping (which tracks data in flight); {@link noMark} before the first. */
   get lastMark(): number {
     return (this.#nextNumber - 1) >>> 0;
   }
@@ -125,7 +125,7 @@ export class Pace {
     this.#smallAtBytes = this.#sentBytes;
   }
 
-  /** Records sent bulk data. Reads the clock only if nothing was in flight. */
+  /** Counts sent bytes of stream items or large messages as in flight. Reads the clock only if none were before. */
   sent(bytes: number, clock: { nowMs(): number }): void {
     this.#sentBytes += bytes;
     if (!this.#rests) return;
@@ -134,7 +134,7 @@ export class Pace {
     this.#measures = this.#isOld(this.#arrivedAtMs);
   }
 
-  /** Marks the current position in the sent data. Returns the mark's number, below 2³². */
+  /** Records a new pacing ping at the current position in the sent data. Returns its sequence number, below 2³². */
   mark(nowMs: number): number {
     const number = this.#nextNumber;
     this.#nextNumber = (number + 1) >>> 0;
@@ -151,7 +151,7 @@ export class Pace {
     return number;
   }
 
-  /** Acknowledges a mark and all earlier marks. Unknown numbers are ignored. */
+  /** Handles the pong of a pacing ping: acknowledges earlier data and updates the limit. Ignores unknown numbers. */
   returned(number: number, nowMs: number): void {
     const index = this.#marks.findIndex((mark) => mark.number === number);
     const mark = this.#marks[index];

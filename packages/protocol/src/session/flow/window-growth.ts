@@ -5,25 +5,25 @@
  * buffers ahead of small calls.
  */
 
-/** A window is doubled if half of it is used within this many round trips. */
+/** A stream's flow-control window is doubled if half of it is used within this many round trips. */
 const growthRoundTrips = 1;
 
-/** Round trips to measure before a window grows. One sample may be an outlier, and windows never shrink. */
+/** Round-trip samples needed before a flow-control window grows. One may be an outlier, and windows never shrink. */
 const minMeasurements = 4;
 
-/** Window renewals between two measurements of the round trip. */
+/** The number of flow-control window updates between two pings that measure the round-trip time. */
 const renewalsPerPing = 16;
 
-/** The part of a stream's state that window growth uses. */
+/** The part of a stream's state that auto-tuning of flow-control windows uses. */
 export interface RenewedWindow {
   readonly windowBytes: number;
-  /** When the window was last renewed. */
+  /** When the last flow-control window update was sent for the stream. */
   renewedAtMs: number;
 }
 
-/** Decides when windows grow, from measured round trips. The session sends the pings and supplies the time. */
+/** Auto-tunes flow-control windows from measured round trips. The session sends the pings and supplies the time. */
 export class WindowGrowth {
-  /** The size that each stream's window gets when it is next renewed. */
+  /** The size that each stream's receive window gets with its next window update. */
   windowBytes: number;
   readonly #maxBytes: number;
   /** Shortest round trip measured, so that time in queues does not count; 0 before the first one. */
@@ -38,7 +38,7 @@ export class WindowGrowth {
     this.#maxBytes = maxBytes;
   }
 
-  /** Called before a half-used window is renewed. Returns whether to send a ping that measures the round trip. */
+  /** Grows the window size if it limits the stream, before a window update. Returns whether to send an RTT ping. */
   renew(stream: RenewedWindow, nowMs: number): boolean {
     if (this.windowBytes >= this.#maxBytes) return false;
     const sinceMs = nowMs - stream.renewedAtMs;
@@ -52,7 +52,7 @@ export class WindowGrowth {
     return true;
   }
 
-  /** A ping was answered. */
+  /** Records a round-trip time sample when the measuring ping is answered. */
   onPong(nowMs: number): void {
     if (this.#pingedAtMs === undefined) return;
     const tookMs = nowMs - this.#pingedAtMs;

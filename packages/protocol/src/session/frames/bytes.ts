@@ -11,7 +11,7 @@ import { ProtocolFault } from "@pipit/connection/unstable";
 const utf8Encoder = new TextEncoder();
 const utf8Decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** Longest varint: 53 bits in groups of seven. */
+/** The maximum size of a varint in bytes: 53 bits at seven bits per byte. */
 const maxVarintBytes = 8;
 
 /**
@@ -97,7 +97,7 @@ export function writeBlock(writer: Writer, block: Uint8Array): void {
   appendBytes(writer, block);
 }
 
-/** Reads a block. Returns a view: copy it if it must outlive the frame. */
+/** Reads a length-prefixed byte string. Returns a view: copy it if it must outlive the frame. */
 export function readBlock(reader: Reader, maxBytes: number): Uint8Array {
   const length = readVarint(reader);
   if (length > maxBytes) throw new ProtocolFault(`Block of ${length} bytes exceeds the limit of ${maxBytes}`);
@@ -136,7 +136,7 @@ export function cutText(text: string, maxBytes: number): Uint8Array {
   return block.subarray(0, end);
 }
 
-/** Writes each entry as name, u8 kind (0 text, 1 bytes), value. @throws RpcError above {@link maxMetadataBytes} */
+/** Writes metadata as name, u8 kind (0 text, 1 bytes), value. @throws RpcError above {@link maxMetadataBytes} */
 function writeMetadata(writer: Writer, metadata: Metadata): void {
   if (metadata.byteLength > maxMetadataBytes) {
     throw new RpcError(
@@ -171,7 +171,7 @@ export function readMetadata(reader: Reader): Metadata {
   return metadata;
 }
 
-/** Encodes metadata as a separate block. @throws RpcError above {@link maxMetadataBytes} */
+/** Encodes metadata into a new byte array. @throws RpcError above {@link maxMetadataBytes} */
 export function metadataBytes(metadata: Metadata): Uint8Array {
   const writer = new Writer(256);
   writeMetadata(writer, metadata);

@@ -5,7 +5,7 @@
 /** First bytes of each direction (section "Preface"): "PIPIT", CR, LF, NUL. No other protocol begins so. */
 export const magic: Uint8Array = new Uint8Array([0x50, 0x49, 0x50, 0x49, 0x54, 0x0d, 0x0a, 0x00]);
 
-/** Versions that this implementation speaks. */
+/** The lowest version of the native protocol that this implementation supports. */
 export const lowestVersion = 1;
 export const highestVersion = 1;
 
@@ -27,11 +27,11 @@ export const chunkBytes: number = 64 * 1024 + 256;
  */
 export const maxFrameBytes: number = 512 * 1024;
 
-/** A stream id has its slot in this many low bits, and the slot's generation above them. */
+/** The number of low bits of a stream id that index the stream table. Higher bits count reuses of that index. */
 export const slotBits = 20;
 export const slotMask: number = (1 << slotBits) - 1;
 
-/** Eleven of the twelve bits of the generation: with them an id is below 2³¹, which V8 stores without allocating. */
+/** Mask for a stream id's reuse counter: 11 of its 12 bits, so ids stay below 2³¹ and V8 need not allocate them. */
 export const generationMask = 0x7ff;
 
 /** Frame types (section "Frames"). Unknown ones from 0x80 up are skipped; unknown ones below end the connection. */
@@ -62,21 +62,21 @@ export const FrameType = {
 /** The size of a ping's payload, which the pong echoes. */
 export const pingBytes = 8;
 
-/** The first payload byte gives a ping's purpose: keepalive, window growth or pacing. The peer ignores it. */
+/** The first payload byte of a keepalive ping, as opposed to a window-tuning or pacing ping. The peer ignores it. */
 export const keepalivePing = 0x4b;
 export const measuringPing = 0x4d;
 export const paceMark = 0x50;
 
-/** First type that a receiver may skip when it does not know it. */
+/** The lowest frame type that a receiver may skip if unknown. An unknown lower type is a protocol error. */
 export const firstSkippableType = 0x80;
 
 /** Flags of request, reply and item frames. */
 export const Flag = {
-  /** A message follows the header. */
+  /** Frame flag: a message follows the header. */
   message: 0x01,
   /** The message is longer than a frame: this frame has its u32 size, and chunk frames carry its bytes. */
   chunked: 0x02,
-  /** The header contains optional fields. */
+  /** Frame flag: the header contains optional fields, such as metadata or trailers. */
   fields: 0x04,
   /** The header contains the time until the deadline (requests only). */
   deadline: 0x08,
@@ -113,16 +113,16 @@ export const ReplyField = {
   denied: 8,
 } as const;
 
-/** The retry budget passed with the first attempt of a root call. This default is not sent. */
+/** The default number of retries that a server may spend on a call's nested calls. Omitted from the request. */
 export const defaultRetriesLent = 1;
 
-/** The server's possible responses to a bind frame. */
+/** The server's possible answers to a bind frame, in which a client registers a method and its schemas. */
 export const BindResult = { same: 0, schemas: 1, refused: 2, unknownFingerprint: 3 } as const;
 
-/** Forms in which a bind frame describes the type of a message. */
+/** How a message type is described to the peer: as any value, by schema fingerprint, or by full schema. */
 export const TypeForm = { any: 0, fingerprint: 1, schema: 2 } as const;
 
-/** Limits that apply until the peer's preface has arrived (section "Preface"). */
+/** Stream and flow-control limits that apply until the peer's handshake has arrived (specification, "Preface"). */
 export const initialLimits = {
   maxStreams: 1024,
   streamWindowBytes: 262_144,

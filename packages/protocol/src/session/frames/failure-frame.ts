@@ -12,7 +12,7 @@ export const maxErrorDataBytes: number = 64 * 1024;
 
 const handledOrder: readonly Handled[] = ["no", "maybe", "yes"];
 
-/** The payload of an error or refused frame. */
+/** The payload of a frame that fails a call, or that refuses it before any handler runs. */
 export interface FailureFrame {
   readonly error: RpcError;
   /** Encoded data of the declared error. */
@@ -26,7 +26,7 @@ export interface FailureFrame {
   readonly denied: boolean;
 }
 
-/** Writes the code, and the fields that are not absent or default. */
+/** Writes the payload of an error frame: the status code, then the fields that are not absent or default. */
 export function writeFailure(writer: Writer, failure: FailureFrame): void {
   const { error, data, trailers, retriesUsed, denied } = failure;
   writeByte(writer, codeToNumber(error.code));
@@ -57,7 +57,7 @@ export interface ReadFailure {
   readonly retryAfterMs: number | undefined;
 }
 
-/** @throws ProtocolFault */
+/** Reads the payload of an error frame: status code, message and optional fields. @throws ProtocolFault */
 export function readFailure(reader: Reader): ReadFailure {
   const code = codeFromNumber(readByte(reader));
   const fields = new Map<number, Uint8Array>();

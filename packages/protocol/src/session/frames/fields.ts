@@ -19,7 +19,7 @@ export function endFields(writer: Writer): void {
   writeByte(writer, 0);
 }
 
-/** Calls `each` with every field up to the closing 0. Values are views on the frame. */
+/** Calls `each` for every optional field of a frame header, up to the closing 0. Values are views of the frame. */
 export function readFields(
   reader: Reader,
   each: (id: number, value: Uint8Array) => void,
@@ -28,7 +28,7 @@ export function readFields(
   for (let id = readByte(reader); id !== 0; id = readByte(reader)) each(id, readBlock(reader, maxBytes));
 }
 
-/** A field whose value is a number. */
+/** Writes an optional frame header field whose value is a number, as id, length and varint. */
 export function writeNumberField(writer: Writer, id: number, value: number): void {
   writeByte(writer, id);
   writeByte(writer, 0);

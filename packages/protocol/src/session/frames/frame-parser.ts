@@ -9,10 +9,10 @@ export interface FrameSink {
   readonly closed: boolean;
 }
 
-/** Borrowed frames of at least this size are copied one by one, so that the decoded value can refer to the copy. */
+/** Frames this large get their own copy out of a reused read buffer, so that decoded values can refer to the copy. */
 const minSeparateCopyBytes = 4096;
 
-/** Reads one reassembled frame. Frames within one read take the loop in {@link FrameParser.push}. */
+/** The native frame format, for reassembling a frame that spans reads. {@link FrameParser.push} parses all others. */
 const layout: FrameLayout<FrameSink> = {
   headerBytes: frameHeadBytes,
   frameBytes: (bytes, start) => 4 + frameLength(bytes, start),
@@ -39,8 +39,8 @@ export class FrameParser {
   }
 
   /**
-   * Parses received bytes. `borrowed` memory is reused after this method returns, so the sink then gets copies of the
-   * frames, except for chunks, whose bytes it must not keep.
+   * Parses received bytes into frames. If `borrowed`, the memory is reused after this method returns, so the sink gets
+   * copies of the frames, except for chunks of large messages, whose bytes it must not keep.
    *
    * @throws ProtocolFault for a frame length outside 5 … {@link maxFrameBytes}; the connection must then close
    */
@@ -80,7 +80,7 @@ export class FrameParser {
   }
 }
 
-/** Copies and delivers the frame at `start`, with the small frames after it if it is small. Returns their end. */
+/** Delivers a copy of one large frame, or of several small ones, from a reused read buffer. Returns their end. */
 function deliverCopies(bytes: Uint8Array, start: number, sink: FrameSink): number {
   let end = start;
   while (bytes.length - end >= frameHeadBytes) {

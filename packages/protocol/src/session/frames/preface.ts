@@ -18,10 +18,10 @@ export interface Preface {
   readonly maxMessageBytes: number;
 }
 
-/** Longest server id or generation on the wire. */
+/** The maximum size in bytes of the server id, and of its generation (which tells restarts apart), in the handshake. */
 const maxIdentityBytes = 128;
 
-/** The preface of this implementation. */
+/** Builds the preface (the handshake with versions, identity and limits) that this side sends. */
 export function ownPreface(limits: SessionLimits, identity: ServerIdentity, features = 0): Preface {
   const { maxStreams, streamWindowBytes, connectionWindowBytes, maxMessageBytes } = limits;
   return {
@@ -42,7 +42,7 @@ export function beginsWithMagic(bytes: Uint8Array): boolean | undefined {
   return bytes.length < magic.length ? undefined : true;
 }
 
-/** The magic number and the preface frame, encoded. */
+/** Encodes the first bytes of a connection: the magic number and the preface (handshake) frame. */
 export function encodePreface(preface: Preface): Uint8Array {
   const writer = new Writer(128);
   writer.bytes.set(magic);
@@ -77,7 +77,7 @@ export function decodePreface(bytes: Uint8Array, start: number, end: number): Pr
   };
 }
 
-/** @throws ProtocolFault if the two sides have no protocol version in common */
+/** Checks the peer's handshake. @throws ProtocolFault if the two sides have no protocol version in common */
 export function assertCommonVersion({ lowest, highest }: Preface): void {
   if (lowest <= highestVersion && highest >= lowestVersion) return;
   throw new ProtocolFault(
@@ -85,7 +85,7 @@ export function assertCommonVersion({ lowest, highest }: Preface): void {
   );
 }
 
-/** The number of magic bytes in `chunk`, after `seen` earlier ones; undefined for another protocol. */
+/** Counts the bytes of `chunk` that continue the protocol's magic number after `seen` bytes; undefined on mismatch. */
 export function matchMagic(chunk: Uint8Array, seen: number): number | undefined {
   const count = Math.min(magic.length - seen, chunk.length);
   for (let at = 0; at < count; at++) if (chunk[at] !== magic[seen + at]) return undefined;

@@ -22,13 +22,13 @@ export class RequestHeader {
   traceparent: string | undefined = undefined;
 }
 
-/** Shared by all requests without fields, which most are. */
+/** The request header with all default values, shared by the many requests that have no optional fields. */
 export const defaultHeader: RequestHeader = Object.freeze(new RequestHeader());
 
-/** The properties of a call that are sent as fields. */
+/** The properties of a call that are sent as optional fields of the request header. */
 export type DescribedCall = Pick<OutgoingCall, keyof RequestHeader>;
 
-/** Whether a call's request needs fields. */
+/** Whether a call has metadata or other non-default values to send as optional request header fields. */
 export function hasRequestFields(call: DescribedCall): boolean {
   return (
     call.metadata !== undefined ||
@@ -40,7 +40,7 @@ export function hasRequestFields(call: DescribedCall): boolean {
   );
 }
 
-/** Writes the fields that differ from their defaults. @throws RpcError if a field is too long */
+/** Writes the optional request header fields that are not at their defaults. @throws RpcError if one is too long */
 export function writeRequestFields(writer: Writer, call: DescribedCall): void {
   const { metadata, idempotencyKey, attempt, retriesLent, criticality, traceparent } = call;
   if (idempotencyKey !== undefined) writeText(writer, RequestField.idempotencyKey, idempotencyKey, "Idempotency key");
@@ -63,7 +63,7 @@ export function readRequestFields(reader: Reader): RequestHeader {
   return head;
 }
 
-/** Fast path for a standard `traceparent`, the most common field. Otherwise reads nothing, and returns undefined. */
+/** Reads a standard `traceparent` header field, as a fast path. Otherwise reads nothing, and returns undefined. */
 function readTraceparent(reader: Reader): string | undefined {
   const { bytes, pos, end } = reader;
   if (bytes[pos] !== traceparentBytes || end - pos <= traceparentBytes) return undefined;
@@ -116,7 +116,7 @@ function writeText(writer: Writer, id: number, text: string, what: string): void
   writeField(writer, id, shortText(text, what));
 }
 
-/** Checks the length first: a longer value would close the connection, and fail unrelated calls. */
+/** Encodes a text header field. Throws if it is too long, since the peer would close the whole connection. */
 function shortText(value: string, what: string): Uint8Array {
   const bytes = encodeText(value);
   if (bytes.length <= maxTextBytes) return bytes;

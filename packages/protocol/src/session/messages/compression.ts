@@ -12,7 +12,7 @@ const numbers: readonly (CompressionAlgorithm | undefined)[] = [undefined, "defl
 /** A message that is being compressed. */
 export interface PendingCompression {
   readonly body: Uint8Array;
-  /** Credit that was spent for an item. It is returned if the item's frame is never written. */
+  /** Flow-control bytes charged for this stream message. They are refunded if its frame is never written. */
   charge: number;
 }
 
@@ -23,12 +23,12 @@ export interface CompressionHeader {
   readonly bytes: number;
 }
 
-/** The preface's feature bits for the algorithms that this side can decompress. */
+/** Returns the handshake's feature bits for the compression algorithms that this side can decompress. */
 export function featuresOf(compression: Compression | undefined): number {
   return (compression?.algorithms ?? []).reduce((bits, name) => bits | (1 << (numberOf(name) - 1)), 0);
 }
 
-/** The first local algorithm that the peer can decompress. */
+/** Returns the most preferred local compression algorithm that the peer supports, if any. */
 export function sharedAlgorithm(
   compression: Compression | undefined,
   features: number,
@@ -40,7 +40,7 @@ export function numberOf(algorithm: CompressionAlgorithm): number {
   return numbers.indexOf(algorithm);
 }
 
-/** @throws ProtocolFault if this side did not offer the algorithm */
+/** Returns the compression algorithm with this wire number. @throws ProtocolFault if this side did not offer it */
 export function algorithmOf(number: number, compression: Compression | undefined): CompressionAlgorithm {
   const name = numbers[number];
   if (name === undefined || compression?.algorithms.includes(name) !== true) {

@@ -21,13 +21,13 @@ import { Flag } from "../frames/constants.ts";
 export interface MessageSink<S extends SessionStream> {
   /** Delivers a complete message: an item if its flow-control `charge` is positive, else the request or reply. */
   deliver(stream: S, message: Reader, charge: number): void;
-  /** The call's single message is too long, or exceeds the memory limit for partly received messages. */
+  /** Rejects a call whose non-streamed request or reply is too large, or exceeds the reassembly memory limit. */
   refuseMessage(stream: S, error: RpcError): void;
   /** Fails a call, which may be running: a message cannot be decompressed, or an item exceeds a memory limit. */
   rejectMessage(stream: S, error: RpcError): void;
   /** Whether the stream still accepts messages. */
   isOpen(stream: S): boolean;
-  /** The call's single message has arrived completely, but was rejected, corrupt, or for a cancelled call. */
+  /** Called once a non-streamed request or reply that was rejected, corrupt or cancelled has been fully discarded. */
   onSkipped(stream: S): void;
   /** Reports a protocol error in a frame whose processing was deferred. */
   fault(message: string): void;
@@ -145,7 +145,7 @@ export class IncomingMessages<S extends SessionStream> {
     this.#unfinishedCount--;
   }
 
-  /** The connection has ended: its memory no longer counts for the process. */
+  /** Releases the connection's reassembly memory from the process-wide limit when the connection has ended. */
   close(): void {
     this.#held.close();
   }
@@ -183,7 +183,7 @@ export class IncomingMessages<S extends SessionStream> {
     });
   }
 
-  /** Processes the frames queued during decompression, up to the next compressed one, unless the stream has ended. */
+  /** Processes a stream's frames queued during decompression, up to the next compressed one or the stream's end. */
   #catchUp(stream: S, waiting: readonly Waiting[]): void {
     try {
       for (const [at, next] of waiting.entries()) {

@@ -31,9 +31,9 @@ export interface FrameStart {
 export interface MessageOwner<S extends SessionStream> {
   readonly closed: boolean;
   stateOf(stream: S): StreamState;
-  /** The message was compressed, but its frame can no longer be written. */
+  /** Fails a call whose frame could not be written after compression, for example because its metadata grew. */
   rejectMessage(stream: S, error: RpcError): void;
-  /** The stream's long or compressed message is written, and so are the frames that waited for it. */
+  /** Called when a stream's chunked or compressed message, and the frames queued behind it, have been written. */
   onSent(stream: S): void;
 }
 
@@ -60,11 +60,11 @@ export class OutgoingMessages<S extends SessionStream> {
   readonly #source: MessageOwner<S>;
   readonly #output: Output;
   readonly #compression: Compression | undefined;
-  /** The algorithm that both sides support; undefined before the peer's preface, or if there is none. */
+  /** The compression algorithm that both sides support; undefined before the handshake, or if there is none. */
   #algorithm: CompressionAlgorithm | undefined;
   #maxMessageBytes: number;
 
-  /** @param maxMessageBytes the limit until the peer's preface announces the peer's limit */
+  /** Creates the message writer. @param maxMessageBytes the size limit until the peer's handshake announces its own */
   constructor(source: MessageOwner<S>, output: Output, maxMessageBytes: number, compression: Compression | undefined) {
     this.#source = source;
     this.#output = output;
@@ -115,7 +115,7 @@ export class OutgoingMessages<S extends SessionStream> {
     return size;
   }
 
-  /** Like {@link write}, for a message that is expected to be long: encodes it into a separate buffer. */
+  /** Encodes a message that is expected to be large into a separate buffer, then sends it as {@link write} does. */
   #writeApart(
     stream: S,
     start: number,
@@ -141,7 +141,7 @@ export class OutgoingMessages<S extends SessionStream> {
     return new RpcError("invalid_argument", error.message, { cause: error, handled: "no" });
   }
 
-  /** The second half of {@link write}, for a message already encoded at `bodyStart` in the frame, or in `apart`. */
+  /** Sends a message already encoded at `bodyStart` or in the buffer `apart`: inline, compressed or in chunks. */
   finish(
     stream: S,
     start: number,
@@ -184,7 +184,7 @@ export class OutgoingMessages<S extends SessionStream> {
     else (this.#source.stateOf(stream).afterSending ??= []).push(write);
   }
 
-  /** Drops the message in progress on an ended stream. Returns its credit if no part of it was sent. */
+  /** Drops an ended stream's outgoing message. Returns the flow-control bytes to refund if none of it was sent. */
   drop(state: StreamState): number {
     const { sending } = state;
     state.sending = undefined;

@@ -24,7 +24,7 @@ export interface Waiting {
 export interface SessionStream {
   readonly id: number;
   /**
-   * Created for the first item, or long or compressed message. Most calls are one small frame each way, and need none.
+   * The stream's flow-control and reassembly state. Created on demand, since most calls are one small frame each way.
    */
   state: StreamState | undefined;
 }
@@ -38,15 +38,15 @@ export class StreamState implements StreamCredit {
   unreleased = 0;
   unconsumed = 0;
   assembly: Assembly | undefined;
-  /** Bytes still to be skipped of the call's rejected or dropped message. The stream ends after them. */
+  /** Bytes still to be discarded of a rejected or dropped request or reply. The stream ends after them. */
   unwantedBytes = 0;
   /** The outgoing message in progress: being compressed, with its frame not yet written, or being sent in chunks. */
   sending: PendingCompression | BulkSend | undefined;
-  /** Set while an incoming message is being decompressed: the frames that arrived after it, in order. */
+  /** Frames queued behind an incoming message that is being decompressed, in order. Otherwise undefined. */
   arriving: Waiting[] | undefined;
-  /** The fields of the reply, if it has any. */
+  /** The optional fields of the reply's header (trailers and retries used), if it has any. */
   replyHeader: ReplyHeader | undefined;
-  /** Writes the frames that wait for the end of `sending`, in order. */
+  /** Callbacks that write the frames queued behind the stream's chunked or compressed message, in order. */
   afterSending: (() => void)[] | undefined;
 
   constructor(windowBytes: number) {

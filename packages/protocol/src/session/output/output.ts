@@ -8,25 +8,25 @@ import { chunkBytes, frameHeadBytes } from "../frames/constants.ts";
 
 const firstBatchBytes = { client: 16 * 1024, server: 2 * 1024 } as const;
 
-/** Chunks are written only while the socket has fewer unsent bytes, so that small frames never wait long. */
+/** Large messages pause while the socket has this many unsent bytes, so that small frames never wait long. */
 const maxUnsentBytes = 128 * 1024;
 
-/** Most slabs that await a drain for reuse. More means that the peer reads slowly; those are garbage collected. */
+/** The most write buffers held for reuse until the socket drains. With a slow reader, more are garbage collected. */
 const maxDrainingSlabs = 4;
 
 const settled = Promise.resolve();
 
 /** The session's callbacks for its {@link Output}. */
 export interface OutputHost {
-  /** Must arrange a call of {@link Output.flush} at the end of this turn. */
+  /** Must arrange a call of {@link Output.flush} at the end of this event loop turn. */
   scheduleFlush(): void;
   /** Called with all frames since the last flush, before the write. Return true to keep their memory from reuse. */
   onFlush(bytes: Uint8Array): boolean;
-  /** Called after that write. User code may run only from here, since it might close the connection. */
+  /** Called after flushed frames are written to the socket. User code, which may close it, may run only now. */
   onFlushed(): void;
   /** Called when backpressure ends, after {@link Output.behind} or {@link Output.full} was true. */
   onRoom(): void;
-  /** The current time. Read only once for many chunks. */
+  /** Returns the current time in milliseconds, for pacing. Called only once for many chunks of a large message. */
   nowMs(): number;
 }
 
@@ -35,7 +35,7 @@ export interface OutputHost {
  * robin, and only while the socket is nearly empty and few chunks are in flight ({@link Pace}).
  */
 export class Output {
-  /** Number of writes that contained chunks. */
+  /** Number of socket writes that contained chunks of large messages. Shows progress to the stall detector. */
   chunkWrites = 0;
   readonly #buffer: WriteBuffer;
   readonly #pool: SlabPool;
@@ -44,11 +44,11 @@ export class Output {
   readonly #bulk: BulkSend[] = [];
   /** Round-robin index of the long message whose chunk is sent next. */
   #nextBulk = 0;
-  /** Created with the first stream item or long message: most connections have none. */
+  /** The limiter of bulk data in flight. Created with the first stream item or large message, if there is any. */
   #pace: Pace | undefined;
-  /** Slabs that the socket has not sent yet. Created with the first. */
+  /** Write buffers that the socket has not sent yet, to be returned to the pool when it drains. Created on demand. */
   #draining: Writer[] | undefined;
-  /** Whether a call of {@link OutputHost.onRoom} is owed. */
+  /** Whether a sender met backpressure, so that {@link OutputHost.onRoom} must be called when it ends. */
   #waitsForRoom = false;
 
   constructor(pool: SlabPool, host: OutputHost, end: "client" | "server") {
@@ -57,12 +57,12 @@ export class Output {
     this.#host = host;
   }
 
-  /** The target of the frame after {@link begin}. Read it again after each message: encoding may replace it. */
+  /** The buffer to write the frame's payload to after {@link begin}. Do not cache it: encoding may replace it. */
   get writer(): Writer {
     return this.#buffer.writer;
   }
 
-  /** Whether frames go straight to the slab, because no message is being encoded. */
+  /** Whether frames go straight to the main write buffer. False while a message is being encoded. */
   get direct(): boolean {
     return !this.#buffer.isEncoding;
   }
@@ -80,7 +80,7 @@ export class Output {
     return true;
   }
 
-  /** Whether streams must wait: {@link behind}, or too much is in flight. If so, {@link OutputHost.onRoom} follows. */
+  /** Whether backpressure applies: too much is unsent or in flight. If so, {@link OutputHost.onRoom} follows. */
   get full(): boolean {
     if (this.behind) return true;
     if (this.#pace === undefined || this.#pace.roomBytes > 0) return false;
@@ -88,12 +88,12 @@ export class Output {
     return true;
   }
 
-  /** Number of the last pace mark; {@link noMark} before the first. */
+  /** Sequence number of the last pacing ping (which tracks data in flight); {@link noMark} before the first. */
   get lastMark(): number {
     return this.#pace === undefined ? noMark : this.#pace.lastMark;
   }
 
-  /** Records a single-frame request or reply for pacing. */
+  /** Records that a small request or reply was sent, so that bulk data in flight is limited to keep latency low. */
   countSmall(): void {
     if (this.#pace !== undefined) this.#countSmall(this.#pace);
   }
@@ -103,14 +103,14 @@ export class Output {
     this.#markIfDue(pace);
   }
 
-  /** Records a stream item for pacing. */
+  /** Counts a sent stream message toward the limit on bulk data in flight. */
   countItem(bytes: number): void {
     const pace = (this.#pace ??= new Pace());
     pace.sent(bytes, this.#host);
     this.#markIfDue(pace);
   }
 
-  /** Handles an acknowledged pace mark: the peer has read everything that was sent before the mark. */
+  /** Handles the pong of a pacing ping: the peer has read all data before that ping, so more may be sent. */
   onMark(number: number, nowMs: number): void {
     const pace = this.#pace;
     if (pace === undefined) return;
@@ -136,7 +136,7 @@ export class Output {
     return pos;
   }
 
-  /** Completes the frame at `start`. */
+  /** Completes the frame at `start` by filling in its length, and schedules a flush. */
   end(start: number): void {
     this.#complete(start);
     this.#buffer.schedule();
@@ -157,14 +157,14 @@ export class Output {
     this.#buffer.appendNested();
   }
 
-  /** Discards the frame at `start`. A flush is still scheduled, to free the slab. */
+  /** Discards the unfinished frame at `start`. A flush is still scheduled, to return the write buffer to the pool. */
   undo(start: number): void {
     this.#buffer.writer.pos = start;
     this.#buffer.appendNested();
     this.#buffer.schedule();
   }
 
-  /** Appends complete frames, or the preface. */
+  /** Appends already encoded frames, or the handshake, to the write buffer. */
   append(bytes: Uint8Array): void {
     this.#buffer.append(bytes);
   }
@@ -211,8 +211,8 @@ export class Output {
   }
 
   /**
-   * Call after each stream item: flushes a full slab before the turn ends, so that the peer can begin to work. If the
-   * connection carries only bulk data, later batches are larger, since a large write costs little more than a small.
+   * Flushes a full write buffer before the event loop turn ends, so that the peer can begin to work. Call it after each
+   * stream item. On a bulk-only connection later writes are larger, since their size adds little cost.
    */
   flushItemsEarly(): void {
     const buffer = this.#buffer;
@@ -225,12 +225,12 @@ export class Output {
     buffer.usesLargeSlabs = isAlone && stream.copiesWrites === true;
   }
 
-  /** Call before each request or reply: flushes a full batch before the turn ends. */
+  /** Flushes before the event loop turn ends if enough is buffered. Call it before each request or reply. */
   flushCallsEarly(): void {
     if (this.#buffer.endBatch()) this.#flushSlab(this.#buffer.stream as ByteStream);
   }
 
-  /** Writes everything to the socket. Call at the end of the turn. */
+  /** Writes the buffered frames and pending chunks to the socket. Call it at the end of the event loop turn. */
   flush(): void {
     const buffer = this.#buffer;
     // If a getter of the message being encoded has closed the connection, the incomplete frame must not be sent.
@@ -248,7 +248,7 @@ export class Output {
     if (lead !== undefined) this.#host.onFlushed();
   }
 
-  /** Call when the socket has drained. */
+  /** Handles the socket's drain event: recycles write buffers, resumes large messages and wakes blocked senders. */
   onDrain(): void {
     while (this.#draining?.[0] !== undefined) this.#pool.give(this.#draining.pop() as Writer);
     const { stream } = this.#buffer;
@@ -288,13 +288,13 @@ export class Output {
     this.#host.onFlushed();
   }
 
-  /** Returns a written slab to the pool, now or when the socket `drains`. Otherwise it is garbage collected. */
+  /** Returns a flushed write buffer to the pool, now or when the socket drains, or leaves it to garbage collection. */
   #recycleWritten(slab: Writer, stream: ByteStream, drains: boolean): void {
     if (this.#buffer.recycle(slab, stream) || !drains || stream.copiesWrites !== true) return;
     if ((this.#draining ??= []).length < maxDrainingSlabs) this.#draining.push(slab);
   }
 
-  /** Writes `lead`, then chunks for as long as the socket is nearly empty and few chunks are in flight. */
+  /** Writes the frames in `lead`, then chunks of large messages until the socket or the in-flight limit is full. */
   #sendChunks(stream: ByteStream, lead?: Uint8Array): void {
     const pace = (this.#pace ??= new Pace());
     let first = lead;
