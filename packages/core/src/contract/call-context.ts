@@ -5,7 +5,7 @@ import { asyncHooks, type AsyncStorage } from "../runtime/system-runtime.ts";
  * context, retry budget and criticality.
  */
 export interface CallContext {
-  /** The deadline, on the process's monotonic clock; Infinity if there is none. */
+  /** The call's deadline, in milliseconds on the process's monotonic clock; Infinity if there is none. */
   readonly deadlineMs: number;
   /** Aborts when the call is cancelled, times out or loses its connection. */
   readonly signal: AbortSignal;
@@ -29,7 +29,7 @@ export interface CallContext {
 
 /** A nested call: a call made inside the handler of its parent call. */
 export interface CallDependent {
-  /** The parent was cancelled, timed out or lost its connection. */
+  /** Called when the parent call is cancelled, times out or loses its connection. */
   onParentCancelled(reason: unknown): void;
 }
 
@@ -43,13 +43,13 @@ interface Slot {
 }
 
 /**
- * A global, because two copies of Pipit in one process must see the same current call. The storage is created on first
- * use, so that servers without nested calls do not pay for it.
+ * Key of the global that holds the call context storage, so that two copies of Pipit in one process see the same
+ * current call. The storage is created on first use, so that servers without nested calls do not pay for it.
  */
 const key: unique symbol = Symbol.for("pipit.context.1") as never;
 const globals = globalThis as { [key]?: Slot };
 
-/** Caches the global, since reading it on every call is measurably slow. */
+/** Cached reference to the global holder of the call context storage. Reading a global on every call is slow. */
 let known: Slot | undefined;
 
 function slot(): Slot {
@@ -103,7 +103,7 @@ export function runsForOther(own: CallContext | undefined): boolean {
   return current !== undefined && current !== own;
 }
 
-/** Whether context propagation is enabled. */
+/** Whether the current call's context is propagated to nested calls. True once a client has been created. */
 export function contextEnabled(): boolean {
   return slot().storage !== undefined;
 }

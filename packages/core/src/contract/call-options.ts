@@ -22,7 +22,7 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
   /** Cancels the call: it rejects with `cancelled` and `cause: signal.reason`. */
   readonly signal?: AbortSignal | undefined;
-  /** Sent with the call: lower-case names, at most 8 KiB in all. */
+  /** Request metadata (headers) sent with the call: lower-case names, at most 8 KiB in all. */
   readonly metadata?: MetadataInit | undefined;
   /**
    * Key of a `once` call. A later call with the same key gets the stored reply or error, if it reaches the same server
@@ -30,7 +30,7 @@ export interface CallOptions {
    * bits.
    */
   readonly idempotencyKey?: string | undefined;
-  /** For balancer policies that hash: equal keys go to the same endpoint, calls without a key to any. */
+  /** Routing key for hash-based load balancing: equal keys go to the same endpoint, calls without a key to any. */
   readonly hashKey?: string | undefined;
   /** Priority for load shedding. Default: the parent call's, or `"default"`. */
   readonly criticality?: Criticality | undefined;
@@ -48,6 +48,6 @@ export interface CallOptions {
   readonly newest?: number | undefined;
   /** Called once, with the first response headers. After a retry, `onEnd` has the headers of the final attempt. */
   readonly onMetadata?: ((metadata: Metadata) => void) | undefined;
-  /** Called once, after success or failure, however many attempts there were. Cannot change the result. */
+  /** Called once when the call succeeds or fails, however many attempts there were. Cannot change the result. */
   readonly onEnd?: ((end: CallEnd) => void) | undefined;
 }

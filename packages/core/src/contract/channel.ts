@@ -8,7 +8,7 @@ export interface Channel<T> extends AsyncIterable<T> {
    * the reader has stopped or the channel is closed.
    */
   send(value: T): Promise<void>;
-  /** Ends the stream after the values that were sent. May be called again. */
+  /** Ends the stream after the values that were sent. Calling it again has no effect. */
   close(): void;
   /** Makes the reader's loop throw `error`, after the queued values. */
   fail(error: unknown): void;
@@ -16,13 +16,13 @@ export interface Channel<T> extends AsyncIterable<T> {
 
 /** Options of {@link channel}. */
 export interface ChannelOptions {
-  /** Values held before `send` waits. Default 16; 0 means that `send` waits until the value is taken. */
+  /** How many values the channel buffers before `send` waits. Default 16; with 0, `send` waits for the reader. */
   readonly capacity?: number | undefined;
   /** Keeps only this many of the newest values for a slow reader. Older values are dropped, and `send` never waits. */
   readonly newest?: number | undefined;
 }
 
-/** Enough values for a turn of the event loop, and few enough that the sender soon notices a slow reader. */
+/** Default channel buffer size: enough for one event loop iteration, yet a slow reader soon causes backpressure. */
 const defaultCapacity = 16;
 
 /**

@@ -7,7 +7,7 @@ import type { RpcError } from "../errors/rpc-error.ts";
 
 /** The caller's connection and authenticated identity. */
 export interface Peer {
-  /** `host:port` or `unix:/path`. */
+  /** The caller's network address: `host:port` or `unix:/path`. */
   readonly address: string;
   /**
    * Whether this connection is encrypted or cannot leave the machine. Behind a proxy on the same machine it is always
@@ -18,10 +18,10 @@ export interface Peer {
   readonly identity: unknown;
 }
 
-/** Options of {@link Context.error}. */
+/** Options for creating a declared error with {@link Context.error}: its message and status code. */
 export interface DeclaredErrorOptions {
   readonly message?: string | undefined;
-  /** Default `"failed_precondition"`. */
+  /** Status code of the error. Default `"failed_precondition"`. */
   readonly code?: Code | undefined;
 }
 
@@ -34,7 +34,7 @@ export interface Context<E = {}> extends CallContext {
    * one-way calls. Created on first use.
    */
   readonly signal: AbortSignal;
-  /** The deadline, on the server's monotonic clock; Infinity if there is none. */
+  /** The call's deadline, in milliseconds on the server's monotonic clock; Infinity if there is none. */
   readonly deadlineMs: number;
   /** Milliseconds until the deadline: 0 when it has passed, Infinity if there is none. */
   remainingMs(this: void): number;
@@ -44,7 +44,7 @@ export interface Context<E = {}> extends CallContext {
   readonly hasMetadata?: boolean | undefined;
   /** Response headers, sent before the first reply. Changing them afterwards throws. */
   readonly replyMetadata: Metadata;
-  /** Sent with the end of the call. */
+  /** Response trailers: metadata that is sent to the caller when the call ends. */
   readonly trailers: Metadata;
   readonly method: Method;
   readonly peer: Peer;
@@ -56,9 +56,9 @@ export interface Context<E = {}> extends CallContext {
   readonly wireName?: string | undefined;
   /** Number of this attempt, from 1. */
   readonly attempt: number;
-  /** Key of a `once` call. */
+  /** The idempotency key that identifies retries of the same call, for methods with `idempotency: "once"`. */
   readonly idempotencyKey: string | undefined;
-  /** For `once` calls: the `ReplyStore`'s transaction, if any. Its writes are committed atomically with the reply. */
+  /** The reply store's database transaction for a `once` call, if any. Its writes commit atomically with the reply. */
   readonly transaction: unknown;
   /** Makes a declared error to throw: `throw context.error("notFound", { id })`. */
   error<N extends keyof E & string>(

@@ -32,7 +32,7 @@ export type MessageSource =
 
 /** Options of a method in a contract. */
 export interface MethodOptions<E> {
-  /** Default `"none"`. */
+  /** Whether a call may safely run twice, which decides whether it is retried. Default `"none"`. */
   readonly idempotency?: Idempotency | undefined;
   /** Errors that the handler may throw with typed data. */
   readonly errors?: E | undefined;
@@ -63,9 +63,9 @@ export interface MethodDef<K extends MethodKind, Q, S, E> {
   readonly service: string;
   /** Name in the contract; empty until the method is passed to `service`. */
   readonly name: string;
-  /** Codec or schema of a request; undefined for any value. */
+  /** Codec or schema of the request; undefined if the method accepts any value, unvalidated. */
   readonly request: Q | undefined;
-  /** Codec or schema of a reply; undefined for any value. */
+  /** Codec or schema of the reply; undefined if the method may return any value, unvalidated. */
   readonly response: S | undefined;
   readonly errors: E;
   readonly idempotency: Idempotency;
@@ -73,30 +73,30 @@ export interface MethodDef<K extends MethodKind, Q, S, E> {
   readonly compress: boolean;
 }
 
-/** Any method, for code that serves all of them. */
+/** A method definition of any kind and message types, for code that handles all methods alike. */
 export type Method = MethodDef<MethodKind, unknown, unknown, object>;
 
 /** The methods of a contract. */
 export type Methods = Readonly<Record<string, Method>>;
 
-/** A contract: plain data that both sides share. */
+/** A service contract: the service's name and method definitions, as plain data that client and server share. */
 export interface Service<M extends Methods = Methods> {
-  /** Full name, such as `helloworld.Greeter`. */
+  /** Full name of the service, such as `helloworld.Greeter`. */
   readonly name: string;
   readonly methods: M;
 }
 
-/** A unary method by the types of its values, for annotating an exported contract. */
+/** The type of a unary method with request `Req` and reply `Res`, for annotating an exported contract. */
 export type Unary<Req, Res, E = {}> = MethodDef<"unary", AnyValue<Req>, AnyValue<Res>, ErrorsOf<E>>;
-/** A server-streaming method by the types of its values. */
+/** The type of a server-streaming method with request `Req` and replies `Res`, for annotating a contract. */
 export type ServerStream<Req, Res, E = {}> = MethodDef<"server_stream", AnyValue<Req>, AnyValue<Res>, ErrorsOf<E>>;
-/** A client-streaming method by the types of its values. */
+/** The type of a client-streaming method with requests `Req` and reply `Res`, for annotating a contract. */
 export type ClientStream<Req, Res, E = {}> = MethodDef<"client_stream", AnyValue<Req>, AnyValue<Res>, ErrorsOf<E>>;
-/** A bidirectional method by the types of its values. */
+/** The type of a bidirectional streaming method with requests `Req` and replies `Res`, for annotating a contract. */
 export type Bidi<Req, Res, E = {}> = MethodDef<"bidi", AnyValue<Req>, AnyValue<Res>, ErrorsOf<E>>;
-/** A one-way method by the type of its request. */
+/** The type of a one-way (fire-and-forget) method with request `Req`, for annotating a contract. */
 export type Oneway<Req> = MethodDef<"oneway", AnyValue<Req>, AnyValue<void>, {}>;
-/** Declared errors by the types of their data. */
+/** Converts a map of error names to data types into the type of a method's declared errors. */
 export type ErrorsOf<E> = { readonly [N in keyof E]: AnyValue<E[N]> };
 
 /** A value or a promise of it. Lists `Promise` so that compiler errors name the wrong field, not `then`. */
@@ -127,7 +127,7 @@ export type Implementation<S extends Service, X = unknown> = {
   readonly [N in keyof S["methods"]]: Handler<S["methods"][N], X>;
 };
 
-/** The function that calls a method, by its kind. */
+/** The client-side call signature for each kind of method, with request type `Q` and reply type `S`. */
 export interface CallOf<Q, S> {
   unary(request: InferInput<Q>, options?: CallOptions): Promise<Infer<S>>;
   server_stream(request: InferInput<Q>, options?: CallOptions): AsyncIterableIterator<Infer<S>>;
@@ -157,17 +157,17 @@ export interface OnewayMaker {
   <Req = unknown>(options?: MethodOptions<{}>): MethodDef<"oneway", AnyValue<Req>, AnyValue<void>, {}>;
 }
 
-/** One request, one reply. */
+/** Defines a unary method: one request, one reply. */
 export const unary: MethodMaker<"unary"> = maker("unary");
-/** One request, a stream of replies. */
+/** Defines a server-streaming method: one request, a stream of replies. */
 export const serverStream: MethodMaker<"server_stream"> = maker("server_stream");
-/** A stream of requests, one reply. */
+/** Defines a client-streaming method: a stream of requests, one reply. */
 export const clientStream: MethodMaker<"client_stream"> = maker("client_stream");
-/** A stream each way. */
+/** Defines a bidirectional streaming method: a stream of requests and a stream of replies. */
 export const bidi: MethodMaker<"bidi"> = maker("bidi");
 /**
- * One request and no reply. The call settles when the request is written to the socket; whether it arrives is not
- * known.
+ * Defines a one-way method: one request and no reply. The call settles when the request is written to the socket;
+ * whether it arrives is not known.
  */
 export const oneway: OnewayMaker = (first?: unknown, options?: MethodOptions<{}>) =>
   (isMessageSource(first) ? methodOf("oneway", first, undefined, options) : untyped("oneway", first, options)) as never;
@@ -212,7 +212,7 @@ function maker<K extends MethodKind>(kind: K): MethodMaker<K> {
     isMessageSource(first) ? methodOf(kind, first, second, third) : untyped(kind, first, second)) as MethodMaker<K>;
 }
 
-/** Builds a method for unvalidated values. Rejects a first argument that was meant to be a codec. */
+/** Builds a method that has no codecs. Throws if a second argument shows that the first was meant to be a codec. */
 function untyped(kind: MethodKind, options: unknown, second: unknown): Method {
   if (second !== undefined) {
     throw new TypeError(
@@ -257,7 +257,7 @@ function methodOf(kind: MethodKind, request: unknown, response: unknown, options
   return Object.freeze(newest === undefined ? method : { ...method, newest: checkedNewest(newest) });
 }
 
-/** @throws TypeError unless `value` looks like what {@link service} returns */
+/** Checks that `value` looks like a contract made by {@link service}. @throws TypeError if it does not */
 export function assertContract(value: unknown): void {
   const { name, methods } = (value ?? {}) as Partial<Service>;
   if (typeof name === "string" && typeof methods === "object") return;

@@ -3,7 +3,7 @@ import { RpcError } from "../errors/rpc-error.ts";
 /** Longest idempotency key on any protocol, in bytes of UTF-8. */
 const maxKeyBytes = 256;
 
-/** With the `u` flag, a surrogate pair is one character and does not match. */
+/** Matches an unpaired UTF-16 surrogate. With the `u` flag, a valid pair is one character and does not match. */
 const loneSurrogate = /[\ud800-\udfff]/u;
 
 /**

@@ -21,7 +21,7 @@ export interface MessageType {
   readonly codec: Codec<unknown, unknown>;
   /** The schema that is sent to the peer; undefined if the message may be any value. */
   readonly schema: Schema | undefined;
-  /** Size of the last large message of this type that was encoded; 0 if there was none. */
+  /** Encoded size, in bytes, of the last large message of this type; 0 if there was none. */
   longBytes: number;
   /** Validates a decoded value and returns what the receiver gets. Set only if the contract has a Standard Schema. */
   readonly validate: ((value: unknown) => unknown) | undefined;
@@ -95,7 +95,7 @@ function validated(schema: StandardSchemaV1, value: unknown): unknown {
   throw new RpcError("invalid_argument", describeIssues(result.issues));
 }
 
-/** Messages shorter than this are always copied. */
+/** Smallest message, in bytes, that may be decoded as a view of the receive buffer. Shorter messages are copied. */
 const minViewBytes = 4096;
 const asView = { views: true } as const;
 

@@ -4,9 +4,9 @@ import type { MessageSource } from "./contract.ts";
 
 /** The validation of one kind of message, separated from its encoding. */
 export interface Validator {
-  /** Describes the same bytes as the contract does, but validates nothing. */
+  /** The message type without its validation: it has the same wire format as the contract's type. */
   readonly unvalidated: MessageSource;
-  /** @throws what the user's schema throws */
+  /** Runs the user's schema on `value`, and returns its output or its issues. @throws what the schema throws */
   validate(value: unknown): Validation;
 }
 
@@ -24,12 +24,12 @@ export function validatorOf(source: unknown): Validator | undefined {
   return { unvalidated: checks.codec as MessageSource, validate: (value) => runSchemas(checks.schemas, value) };
 }
 
-/** Whether a message type encodes by itself, as opposed to a Standard Schema, whose messages are CBOR. */
+/** Whether a message type is a codec with its own encoding, rather than a Standard Schema, which is sent as CBOR. */
 export function isCodec(source: MessageSource): source is Codec<unknown, unknown> & MessageSource {
   return "decodeFrom" in source && "encodeTo" in source;
 }
 
-/** The first eight issues with their paths, such as `$.lines[0].price: Too small`. */
+/** Formats the first eight validation issues with their paths, such as `$.lines[0].price: Too small`. */
 export function describeIssues(issues: readonly StandardIssue[]): string {
   return issues
     .slice(0, 8)

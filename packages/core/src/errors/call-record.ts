@@ -19,9 +19,7 @@ export interface AttemptRecord {
   readonly handled?: Handled | undefined;
 }
 
-/**
- * Why a call was not retried: retries are off, the call tree's or the service's budget is exhausted, or the deadline.
- */
+/** Why a call was not retried: retries are off, the call tree's or service's budget is exhausted, or time ran out. */
 export type NoRetryReason = "retries off" | "tree spent" | "budget spent" | "deadline";
 
 /** Something that happened to a call besides its attempts. `atMs` counts from the start of the call. */
@@ -33,7 +31,7 @@ export type CallDecision =
   /** The call was slow, and was also sent to another endpoint. */
   | { readonly type: "hedge"; readonly atMs: number }
   | { readonly type: "no hedge"; readonly atMs: number; readonly why: NoRetryReason }
-  /** The other attempt was answered first, and the call was cancelled at this endpoint. */
+  /** A hedged attempt at this endpoint was cancelled, because another attempt was answered first. */
   | { readonly type: "hedge lost"; readonly atMs: number; readonly endpoint: string }
   /** The call's failure opened the circuit breaker of this endpoint. */
   | { readonly type: "breaker opened"; readonly atMs: number; readonly endpoint: string }
@@ -51,6 +49,6 @@ export interface CallRecord {
   readonly waitedMs: number;
   /** The attempts, in order. Empty if the call was never sent. */
   readonly attempts: readonly AttemptRecord[];
-  /** Waits, hedges and the like, in order. Usually empty. */
+  /** The client's backoff, retry, hedging and queueing decisions for the call, in order. Usually empty. */
   readonly decisions: readonly CallDecision[];
 }

@@ -3,11 +3,11 @@
  * says whether a retry can help. Whether a retry is allowed depends on the method and {@link RpcError.handled}.
  */
 export const Code = {
-  /** The caller cancelled the call. No retry. */
+  /** The caller cancelled the call. A retry does not help. */
   cancelled: "cancelled",
-  /** An error of unknown kind, usually from another system. No retry. */
+  /** An error of unknown kind, usually from another system. A retry does not help. */
   unknown: "unknown",
-  /** The request is wrong whatever the state of the system. No retry. */
+  /** The request is invalid whatever the state of the system. A retry does not help. */
   invalidArgument: "invalid_argument",
   /** The deadline passed; the call may still have run. No retry: no time is left. */
   deadlineExceeded: "deadline_exceeded",
@@ -21,13 +21,13 @@ export const Code = {
   resourceExhausted: "resource_exhausted",
   /** The system is not in the state that the call needs. No retry before that has changed. */
   failedPrecondition: "failed_precondition",
-  /** A conflict with another call. Not retried as it is, but the caller can read the new state and try again. */
+  /** The call conflicted with another call. Not retried automatically; the caller can reread state and try again. */
   aborted: "aborted",
   /** The operation went past the valid range. No retry. */
   outOfRange: "out_of_range",
-  /** No such service or method here. A retry can help at another instance while a new version rolls out. */
+  /** The server has no such service or method. A retry can help at another instance while a new version rolls out. */
   unimplemented: "unimplemented",
-  /** A bug in the peer. No retry. */
+  /** An internal error, such as a bug in the peer. A retry does not help. */
   internal: "internal",
   /** The server cannot be reached, or takes no calls now. A retry can help. */
   unavailable: "unavailable",
@@ -47,12 +47,12 @@ export function isTemporary(code: Code): boolean {
 
 const wireOrder: readonly Code[] = /* @__PURE__ */ Object.values(Code);
 
-/** The number of a code on the wire, 1 … 16 (wire protocol, section "Codes"). */
+/** Converts a status code to its gRPC number, 1 … 16 (wire protocol, section "Codes"). */
 export function codeToNumber(code: Code): number {
   return wireOrder.indexOf(code) + 1;
 }
 
-/** The code for a number on the wire; `unknown` for an unknown number. */
+/** Converts a gRPC status number to its status code; `unknown` for an unknown number. */
 export function codeFromNumber(number: number): Code {
   return wireOrder[number - 1] ?? "unknown";
 }

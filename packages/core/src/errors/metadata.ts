@@ -4,14 +4,14 @@ export type MetadataInit = Metadata | Readonly<Record<string, string | Uint8Arra
 /** Maximum size of metadata on the wire, in bytes. Limited because it stays in memory for the whole call. */
 export const maxMetadataBytes = 8192;
 
-/** Characters that header names of other systems accept too; lower case, so that there is only one spelling. */
+/** Matches a valid metadata name: characters that other systems' headers accept too, in lower case only. */
 const namePattern = /^[a-z0-9_.-]{1,128}$/;
 
 const utf8 = new TextEncoder();
 
 type MetadataState = "own" | "shared" | "sealed";
 
-/** Accessors that give this file's functions the private `#state`. */
+/** Reads the private copy-on-write state of a `Metadata` object, for this file's functions. `setState` writes it. */
 let stateOf: (metadata: Metadata) => MetadataState;
 let setState: (metadata: Metadata, state: MetadataState) => void;
 
@@ -20,12 +20,12 @@ let setState: (metadata: Metadata, state: MetadataState) => void;
  * string or bytes; one value per name. At most {@link maxMetadataBytes} together, checked when it is sent.
  */
 export class Metadata implements Iterable<[string, string | Uint8Array]> {
-  /** Allocated on first use, since most `Metadata` objects stay empty. */
+  /** The metadata values by name. Allocated on first use, since most `Metadata` objects stay empty. */
   #entries: Map<string, string | Uint8Array> | undefined = undefined;
-  /** `shared` entries are copied on write. `sealed` metadata was sent, and is immutable. */
+  /** Whether the entries are this object's `own`, `shared` (copied on write), or `sealed` (sent, and immutable). */
   #state: MetadataState = "own";
 
-  /** @throws TypeError for a bad name or value */
+  /** Creates metadata with the entries of `init`, if given. @throws TypeError for an invalid name or value */
   constructor(init?: MetadataInit) {
     // A separate method, so that V8 inlines the constructor where empty metadata is created.
     if (init !== undefined) this.#take(init);
@@ -96,7 +96,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     setState = (metadata, state) => void (metadata.#state = state);
   }
 
-  /** How many names there are. */
+  /** Number of metadata entries. */
   get size(): number {
     return this.#entries?.size ?? 0;
   }
@@ -115,7 +115,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     return (this.#entries ??= new Map()).entries();
   }
 
-  /** Names only: values may be secrets. */
+  /** Returns the metadata's names for JSON output. Values are left out, since they may be secrets. */
   toJSON(): { readonly names: readonly string[] } {
     return { names: [...this].map(([name]) => name) };
   }
@@ -137,7 +137,7 @@ export function seal(metadata: Metadata): void {
   setState(metadata, "sealed");
 }
 
-/** Whether {@link seal} was called. */
+/** Whether the metadata was marked as sent by {@link seal}, and so can no longer be changed. */
 export function isSealed(metadata: Metadata): boolean {
   return stateOf(metadata) === "sealed";
 }

@@ -10,7 +10,7 @@ export type Handled = "no" | "maybe" | "yes";
 /** What an {@link RpcError} can carry beside its code and message. */
 export interface RpcErrorOptions {
   readonly cause?: unknown;
-  /** Name of the declared error, when it is one. */
+  /** Name of the error in the method's contract, if this is one of the method's declared errors. */
   readonly error?: string | undefined;
   /** Data of the declared error. */
   readonly data?: unknown;
@@ -26,7 +26,7 @@ export interface RpcErrorOptions {
   readonly retryAfterMs?: number | undefined;
 }
 
-/** Properties that are set only if known, since loggers print every property. */
+/** The optional properties of an `RpcError`. Each is set only if it has a value, since loggers print them all. */
 const details = [
   "error",
   "data",

@@ -15,13 +15,13 @@ interface RequestBase {
   readonly user?: unknown;
 }
 
-/** A call with one request message. */
+/** The request that an interceptor gets for a call with a single request message. */
 export interface UnaryInterceptorRequest extends RequestBase {
   readonly streaming: false;
   readonly message: unknown;
 }
 
-/** A call with a stream of request messages. */
+/** The request that an interceptor gets for a call with a stream of request messages. */
 export interface StreamInterceptorRequest extends RequestBase {
   readonly streaming: true;
   readonly messages: AsyncIterable<unknown>;
@@ -41,13 +41,13 @@ interface ReplyBase {
   readonly end?: CallEnd | undefined;
 }
 
-/** One reply message. */
+/** An interceptor's result for a call that has a single reply message. */
 export interface UnaryInterceptorReply extends ReplyBase {
   readonly streaming: false;
   readonly message: unknown;
 }
 
-/** A stream of reply messages. */
+/** An interceptor's result for a call that has a stream of reply messages. */
 export interface StreamInterceptorReply extends ReplyBase {
   readonly streaming: true;
   readonly messages: AsyncIterable<unknown>;
@@ -87,7 +87,7 @@ export type Next = (request: InterceptorRequest) => Promise<InterceptorReply>;
  */
 export type Interceptor<X = unknown> = (request: InterceptorRequest & X, next: Next) => Promise<InterceptorReply>;
 
-/** Appends to a copy, so that running calls keep their list. @throws TypeError if `interceptor` is not a function */
+/** Appends an interceptor to a copy of `list`, which running calls still use. @throws TypeError if not a function */
 export function addInterceptor(list: readonly Interceptor[], interceptor: Interceptor): readonly Interceptor[] {
   if (typeof interceptor === "function") return [...list, interceptor];
   throw new TypeError(`Interceptor: expected a function, got ${typeof interceptor}`);

@@ -19,7 +19,7 @@ export function guardSource(source: unknown, onError: (error: unknown) => void =
   if (isNodeStream(source)) source.on("error", onError);
 }
 
-/** @throws TypeError with the message prefix `wanted` if `source` is not iterable */
+/** Checks that `source` is a sync or async iterable. @throws TypeError whose message starts with `wanted` */
 export function assertIterable(source: unknown, wanted: string): asserts source is Items<unknown> {
   const items = source as Partial<AsyncIterable<unknown> & Iterable<unknown>> | null | undefined;
   if (typeof items?.[Symbol.asyncIterator] === "function" || typeof items?.[Symbol.iterator] === "function") return;
@@ -35,7 +35,7 @@ export function iterateSource(source: Items<unknown>): AnyIterator {
   return isNodeStream(source) ? new ClosingIterator(source, iterator) : iterator;
 }
 
-/** A Node stream's iterator is a generator, whose `return()` does nothing before the first `next()`. */
+/** Wraps a Node stream's iterator so that `return()` destroys the stream, even before the first `next()`. */
 class ClosingIterator implements AsyncIterator<unknown> {
   readonly #stream: NodeStream;
   readonly #items: AsyncIterator<unknown>;

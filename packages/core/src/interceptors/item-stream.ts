@@ -3,13 +3,13 @@ import { rejectCall } from "../errors/reject-call.ts";
 
 /** Receives the events of an {@link ItemStream}. Implemented by the stream's call. */
 export interface ItemStreamOwner {
-  /** The reader asked for the first item. */
+  /** Called when the stream's reader asks for the first item. */
   onStarted?(): void;
-  /** The reader asked for an item while the queue is empty. */
+  /** Called when the stream's reader asks for an item while the queue is empty. */
   onWanted?(): void;
   /** An item was read or dropped, so its bytes can be returned to the flow control window. */
   onConsumed(bytes: number): void;
-  /** The reader stopped before the end. Called at most once, and not after the end. */
+  /** Called when the reader stops before the end of the stream. Called at most once, and never after the end. */
   onLeft(): void;
 }
 
@@ -17,7 +17,7 @@ type Taker<T> = (result: IteratorResult<T, undefined> | Promise<never>) => void;
 
 type End = { readonly type: "closed" } | { readonly type: "failed"; readonly error: unknown };
 
-/** The queue is compacted when this many items, and at least half of it, are read. Compacting copies the rest. */
+/** Consumed items are removed from the queue's array once they number this many and fill at least half of it. */
 const cutAfter = 64;
 
 /**
@@ -28,7 +28,7 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
   readonly #owner: ItemStreamOwner;
   #items: T[] = [];
   #sizes: number[] = [];
-  /** How many items at the front were read. */
+  /** How many items at the front of the queue's array have already been read. */
   #taken = 0;
   /** Calls of `next()` that wait for an item. */
   readonly #takers: Taker<T>[] = [];
@@ -42,6 +42,7 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
   whenRead: (() => void) | undefined = undefined;
 
   /**
+   * Creates an empty stream that reports its reader's progress to `owner`.
    * @param newest most items queued for a slow reader; older items are dropped
    * @throws RangeError unless `newest` is a positive integer or Infinity
    */

@@ -37,11 +37,11 @@ export interface ObservedCall {
   readonly wireName: string | undefined;
   /** Address of the latest attempt, as `host:port`; undefined before the first attempt. */
   readonly endpoint: string | undefined;
-  /** Number of its latest attempt or hedge, from 1; 0 before the first. */
+  /** Number of the call's latest attempt, hedged attempts included, from 1; 0 before the first. */
   readonly attempt: number;
   /** Milliseconds since the call started. */
   readonly elapsedMs: number;
-  /** All attempts, waits and hedges. Built on each read, which costs a tenth of a small call. */
+  /** The call's history of attempts, waits and hedges. Built on each read, which costs a tenth of a small call. */
   readonly record: CallRecord;
 }
 
@@ -64,7 +64,7 @@ export interface ServerCallWatch {
    * and return its result.
    */
   run?<T>(fn: () => T): T;
-  /** The handler failed unexpectedly, with `error`. The caller gets only the `id`. */
+  /** Called when the handler fails unexpectedly with `error`. The caller gets only the correlation `id`. */
   onError?(error: unknown, id: string): void;
   /**
    * Called last, when the call was answered, rejected or cancelled. A cancelled handler may still be running. `code` is

@@ -9,7 +9,7 @@ import { processWide } from "./process-wide.ts";
 export class Observers {
   readonly #own: Observer | undefined;
   readonly #shared = processWide();
-  /** `#shared.observers` when {@link #all} was made. */
+  /** The list of process-wide observers that the combined observer was built from, to detect when it changes. */
   #seen: readonly Observer[] | undefined = undefined;
   #all: Observer | undefined = undefined;
 
@@ -46,7 +46,7 @@ export function watchServerCall(observer: Observer, call: Context): ServerCallWa
   }
 }
 
-/** Rejects a promise, since the hooks of an async observer method would never be called. */
+/** Returns an observer's per-call hooks. Throws if they are a promise, whose hooks would never be called. */
 function checked<T extends object>(watch: T | undefined): T | undefined {
   if (!isThenable(watch)) return watch;
   warnIfRejected(watch);
@@ -100,7 +100,7 @@ export function tellWatchEnd<C, E>(
   }
 }
 
-/** Most distinct warnings that {@link warn} emits. */
+/** Maximum number of distinct observer errors that {@link warn} emits as process warnings. */
 const maxWarnings = 100;
 const warnings = new Set<string>();
 

@@ -10,14 +10,14 @@ interface ProcessWide {
   observers: readonly Observer[];
   /** Open clients. Held weakly, since closing a client is optional. */
   readonly clients: Set<WeakRef<StatsSource>>;
-  /** Servers that listen. */
+  /** The servers of this process that are currently listening. */
   readonly servers: Set<StatsSource>;
 }
 
 const key: unique symbol = Symbol.for("pipit.process.1") as never;
 const globals = globalThis as { [key]?: ProcessWide };
 
-/** The global's value, read once, since reading a global is slow. */
+/** Cached reference to the process-wide observability state, since reading a global is slow. */
 let known: ProcessWide | undefined;
 
 /** The process-wide observers, clients and servers. Created on first use. */

@@ -35,7 +35,7 @@ function runFrom(
   return runOne(interceptors[index] as Interceptor, request, next);
 }
 
-/** Always returns a promise, even if the interceptor throws synchronously or returns a plain value. */
+/** Runs one interceptor. Always returns a promise, even if it throws synchronously or returns a plain value. */
 const runPlain: RunOne = (interceptor, request, next) => {
   try {
     return Promise.resolve(interceptor(request, next));

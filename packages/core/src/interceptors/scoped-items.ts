@@ -7,7 +7,7 @@ export class ScopedItems implements AsyncIterable<unknown> {
   readonly #open: () => AnyIterator;
   readonly #scope: AsyncScope;
 
-  /** @param open gives the source's iterator */
+  /** Creates an iterable that calls `open` for the source's iterator, and runs each of its steps in `scope`. */
   constructor(open: () => AnyIterator, scope: AsyncScope = keepScope()) {
     this.#open = open;
     this.#scope = scope;

@@ -2,7 +2,7 @@
 export interface Instance {
   /** Id of the process that serves. Unique within a service. A process uses the same id for all its services. */
   readonly id: string;
-  /** Rises with each start of the process, which keeps its id. */
+  /** Start counter of the instance's process: it rises with each restart, while the id stays the same. */
   readonly generation: number;
   /** Full service name, such as `helloworld.Greeter`. */
   readonly service: string;
@@ -12,37 +12,37 @@ export interface Instance {
   readonly port: number;
   /** Share of the calls, relative to other instances. At least 0, usually 1; with 0 it gets no calls. */
   readonly weight: number;
-  /** The zone that it runs in, such as `eu-1a`; the empty string if not given. */
+  /** The availability zone that the instance runs in, such as `eu-1a`; the empty string if not given. */
   readonly zone: string;
   /** Version of the program that serves, in any form; the empty string if not given. */
   readonly version: string;
-  /** Other information for callers. Not secret. */
+  /** Key-value pairs that the instance publishes to its callers. Must not contain secrets. */
   readonly metadata: Readonly<Record<string, string>>;
-  /** The protocols of its port, such as `pipit` and `grpc`. If absent, clients try the instance with any protocol. */
+  /** The protocols that the instance serves, such as `pipit` and `grpc`. If absent, clients try any protocol. */
   readonly protocols?: readonly string[] | undefined;
 }
 
 /** An {@link Instance} for {@link Registry.register}. Fields that have a default may be absent. */
 export interface Registration {
-  /** See {@link Instance.id}. */
+  /** Id of the serving process, unique within the service. See {@link Instance.id}. */
   readonly id: string;
-  /** See {@link Instance.service}. */
+  /** Full service name, such as `helloworld.Greeter`. */
   readonly service: string;
-  /** See {@link Instance.host}. */
+  /** Host name or IP address (IPv6 without brackets), or a whole address such as `unix:/run/a.sock` with port 0. */
   readonly host: string;
-  /** See {@link Instance.port}. */
+  /** TCP port of the instance, or 0 when `host` is a whole address. */
   readonly port: number;
-  /** See {@link Instance.generation}. Default: newer than any that this registry knows for the id. */
+  /** A number that rises with each restart of the process. Default: newer than any this registry knows for the id. */
   readonly generation?: number | undefined;
-  /** See {@link Instance.weight}. Default 1. */
+  /** Load balancing weight, relative to other instances; with 0 the instance gets no calls. Default 1. */
   readonly weight?: number | undefined;
-  /** See {@link Instance.zone}. Default `""`. */
+  /** The availability zone that the instance runs in, such as `eu-1a`. Default `""`. */
   readonly zone?: string | undefined;
-  /** See {@link Instance.version}. Default `""`. */
+  /** Version of the serving program, in any form. Default `""`. */
   readonly version?: string | undefined;
-  /** See {@link Instance.metadata}. Default `{}`. */
+  /** Key-value pairs that the instance publishes to its callers. Must not contain secrets. Default `{}`. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
-  /** See {@link Instance.protocols}. */
+  /** The protocols that the instance serves, such as `pipit` and `grpc`. If absent, clients try any protocol. */
   readonly protocols?: readonly string[] | undefined;
 }
 
@@ -51,13 +51,13 @@ export interface Registration {
  * whole.
  */
 export interface InstanceUpdate {
-  /** See {@link Instance.weight}. */
+  /** New load balancing weight, relative to other instances; with 0 the instance gets no calls. */
   readonly weight?: number | undefined;
-  /** See {@link Instance.zone}. */
+  /** New availability zone of the instance, such as `eu-1a`. */
   readonly zone?: string | undefined;
-  /** See {@link Instance.version}. */
+  /** New version of the serving program, in any form. */
   readonly version?: string | undefined;
-  /** See {@link Instance.metadata}. */
+  /** New key-value pairs that the instance publishes to its callers. They replace all earlier pairs. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
 
@@ -82,7 +82,7 @@ export interface InstanceView extends Instance {
 
 /** The known instances of a service at one moment. Frozen, and shared by all readers. */
 export interface Snapshot {
-  /** Rises with each change of the service. Revisions of two registry objects cannot be compared. */
+  /** Version number of the snapshot, which rises with each change. Not comparable between two registry objects. */
   readonly revision: number;
   /** The instances, ordered by id. */
   readonly instances: readonly InstanceView[];
@@ -154,7 +154,7 @@ export interface Registry {
    * @throws Error if the registry is closed, or if DNS or a registry server fails and no snapshot is cached.
    */
   list(service: string): Promise<Snapshot>;
-  /** Ends all leases and iterators. May be called again. */
+  /** Closes the registry, which ends all its registrations and `watch` iterators. Safe to call more than once. */
   close(): Promise<void>;
   /**
    * Reports a failed connection to an instance, as a hint. A gossip registry then probes the member, and a DNS registry

@@ -52,7 +52,7 @@ interface AsyncHooks {
   readonly AsyncLocalStorage: new <T>() => AsyncStorage<T>;
 }
 
-/** `node:async_hooks`. In the fallback, a store lasts only until the first `await`. */
+/** The `node:async_hooks` module, or a fallback for other runtimes whose stores last only until the first `await`. */
 export const asyncHooks: AsyncHooks = (findBuiltin("node:async_hooks") as AsyncHooks | undefined) ?? {
   AsyncResource: class implements AsyncScope {
     runInAsyncScope<Result>(fn: (...args: never[]) => Result, self?: unknown, ...args: unknown[]): Result {
@@ -102,8 +102,9 @@ interface EventLoop {
 }
 
 /**
- * The real timers. Test tools can install fake globals at any time, and a dropped callback would stall a connection's
- * flush forever. So these come from Node's own modules (Jest gives each test file a copy of `process`), read once.
+ * The runtime's real timer functions and clock. Test tools can install fake globals at any time, and a dropped callback
+ * would stall a connection's flush forever. So the functions are read once, from Node's own modules (Jest gives each
+ * test file a copy of `process`).
  */
 export const eventLoop: EventLoop = nodeEventLoop() ?? {
   setTimeout: (fn, delayMs) => setTimeout(fn, delayMs),

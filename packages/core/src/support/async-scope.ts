@@ -22,8 +22,9 @@ export function scopesFrom(home: AsyncScope): () => AsyncScope {
 }
 
 /**
- * Before Node 24, `enterWith` stores a property on the running `AsyncResource`, so each scope must be a separate object
- * that inherits from `home`. Later versions, Bun and Deno discard the store when `runInAsyncScope` returns.
+ * Whether `AsyncLocalStorage.enterWith` keeps its store on the running `AsyncResource`, as before Node 24. Each scope
+ * must then be a separate object that inherits from its parent. Later versions, Bun and Deno discard the store when
+ * `runInAsyncScope` returns.
  */
 const storesInResource =
   Number.parseInt(runtimeVersions["node"] ?? "", 10) < 24 && !("bun" in runtimeVersions || "deno" in runtimeVersions);

@@ -43,7 +43,7 @@ export function assertHas(method: string, option: string, wanted: string, value:
   throw new TypeError(`Option ${option}: expected ${wanted}, got ${describeValue(value)}`);
 }
 
-/** @throws RangeError unless `value` is an integer in the range */
+/** Returns the value of option `name`. @throws RangeError unless it is an integer from `least` to `most` */
 export function checkedInteger(
   name: string,
   value: number,
@@ -56,7 +56,7 @@ export function checkedInteger(
 }
 
 /**
- * Converts to a number, since untyped programs pass strings from the environment.
+ * Returns the value of option `name` as a number, since untyped programs pass strings from the environment.
  *
  * @throws RangeError unless the number is positive
  */

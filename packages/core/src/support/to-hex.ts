@@ -1,4 +1,4 @@
-/** Two lower-case hexadecimal digits for each byte. */
+/** Formats bytes as a hexadecimal string, with two lower-case digits per byte. */
 export function toHex(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

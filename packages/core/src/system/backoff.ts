@@ -4,7 +4,7 @@ import { type Random, uniform } from "./random.ts";
 export interface BackoffOptions {
   /** Wait after the first failure, in milliseconds. Default 1,000. */
   readonly baseMs?: number | undefined;
-  /** Growth per further failure. Default 1.6. */
+  /** Multiplier applied to the backoff delay after each further failure. Default 1.6. */
   readonly factor?: number | undefined;
   /**
    * Random variation of each delay, as a fraction either way, so that clients do not reconnect in step. Default 0.2.
@@ -22,7 +22,7 @@ export const defaultBackoff: Required<{ [K in keyof BackoffOptions]: number }> =
   maxMs: 120_000,
 };
 
-/** Wait before try number `failures` + 1: `base · factor^(failures − 1)`, at most `max`, then ± `jitter`. */
+/** Backoff delay after `failures` failed attempts: `base · factor^(failures − 1)`, at most `max`, then ± `jitter`. */
 export function backoffMs(failures: number, options: Required<BackoffOptions>, random: Random): number {
   const { baseMs, factor, jitter, maxMs } = options as typeof defaultBackoff;
   let waitMs = baseMs;

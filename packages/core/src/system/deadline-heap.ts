@@ -1,9 +1,9 @@
 /** An entry of a {@link DeadlineHeap}. Only the heap writes these fields. */
 export interface HeapEntry {
   atMs: number;
-  /** Tie-breaker for deadlines with the same time. */
+  /** Insertion sequence number, which orders entries that have the same deadline. */
   order: number;
-  /** Index in the heap; −1 when not set. */
+  /** The entry's index in the heap's array; −1 while the entry is not in the heap. */
   slot: number;
 }
 
@@ -24,7 +24,7 @@ export class DeadlineHeap<T extends HeapEntry> {
     return this.#heap.length;
   }
 
-  /** Sets a deadline, or moves it if it is set. */
+  /** Adds an entry to the heap with the deadline `atMs`, or reschedules it if it is already in the heap. */
   set(deadline: T, atMs: number): void {
     deadline.atMs = atMs;
     deadline.order = this.#order++;
@@ -35,7 +35,7 @@ export class DeadlineHeap<T extends HeapEntry> {
     this.#settle(deadline);
   }
 
-  /** Does nothing if the deadline is not set. */
+  /** Removes a deadline from the heap. Does nothing if it is not in the heap. */
   cancel(deadline: T): void {
     const slot = deadline.slot;
     if (slot < 0) return;

@@ -10,19 +10,19 @@ import type { Clock } from "./clock.ts";
  * under load thousands of calls begin and end between two firings.
  */
 
-/** Something with a deadline, such as a call. The `wheel…` fields belong to the wheel while the entry is in it. */
+/** An object with a deadline, such as a call, in a timer wheel. Only the wheel may change the `wheel…` fields. */
 export interface WheelEntry {
-  /** When {@link onDeadline} is due, on the wheel's clock. */
+  /** The time at which {@link onDeadline} is due, in milliseconds on the timer wheel's clock. */
   readonly deadlineMs: number;
-  /** The entry's current slot; undefined while it is not in the wheel. */
+  /** The timer wheel bucket that holds this entry; undefined while the entry is not in the wheel. */
   wheelSlot: WheelSlot | undefined;
   wheelNext: WheelEntry | undefined;
   wheelPrevious: WheelEntry | undefined;
-  /** The deadline passed; the entry is out of the wheel. Must not throw. */
+  /** Called when the deadline has passed, after the entry was removed from the timer wheel. Must not throw. */
   onDeadline(): void;
 }
 
-/** The list of entries of one slot. */
+/** One bucket of a timer wheel: a linked list of the entries that are due in the same time interval. */
 export interface WheelSlot {
   first: WheelEntry | undefined;
 }
@@ -30,26 +30,27 @@ export interface WheelSlot {
 const slotCount = 256;
 const slotMask = slotCount - 1;
 /**
- * Ticks (milliseconds) per slot, by ring. Ticks are divided by these and not shifted, since after 25 days they have
- * more than 31 bits.
+ * Milliseconds (ticks) that one bucket covers, for each level of the hierarchical timer wheel. Ticks are divided by
+ * these values and not shifted, since after 25 days they have more than 31 bits.
  */
 const slotTicks = [1, slotCount, slotCount * slotCount] as const;
 const outermost = slotTicks.length - 1;
 /**
- * How far the outermost ring reaches, in ticks: about 4.6 hours. Entries with later deadlines wait in its last slot.
+ * How far ahead the timer wheel reaches, in milliseconds: about 4.6 hours. Entries with later deadlines wait in the
+ * last bucket of the coarsest level.
  */
 const horizonTicks = (slotCount - 1) * slotTicks[2];
 /** Longest delay of a timer, in milliseconds: the 32-bit limit of most systems. */
 const maxDelayMs = 0x7fff_ffff;
-/** If the timer is later than this, in milliseconds, the process was stalled. */
+/** A timer that fires more than this many milliseconds late means that the process was stalled. */
 const stallMs = 10;
 /**
- * Wait after a stall, in milliseconds, since on a busy machine the kernel needs time too to deliver what came
- * meanwhile.
+ * Extra delay before deadlines expire after a process stall, in milliseconds. On a busy machine the kernel needs time
+ * to deliver the replies that arrived during the stall.
  */
 const stallGraceMs = 5;
 
-/** Most entries that expire per event loop turn. Thousands may share a deadline, and each takes microseconds. */
+/** Most deadlines that expire per event loop iteration. Thousands may be due at once, and each takes microseconds. */
 const maxPerTurn = 128;
 
 /** Options of {@link DeadlineWheel}. */
@@ -67,21 +68,21 @@ export interface DeadlineWheelOptions {
 export class DeadlineWheel {
   readonly #clock: Clock;
   readonly #originMs: number;
-  /** Slots are made when they are first used: a client with few calls needs few of the 768. */
+  /** The timer wheel's three levels of 256 buckets. Buckets are created on first use, since few are usually needed. */
   readonly #rings: readonly (WheelSlot | undefined)[][] = [[], [], []];
-  /** The wheel's present: all entries due up to this tick have expired. */
+  /** The timer wheel's current time, in milliseconds since its creation. All entries due by then have expired. */
   #tick = 0;
-  /** How many entries may still expire in this turn of the event loop. */
+  /** How many more deadlines may expire in the current event loop iteration. */
   #expiring = 0;
-  /** The tick that the timer is set for; Infinity if none is set. */
+  /** The wheel time, in milliseconds since its creation, that the timer is set for; Infinity if none is set. */
   #armedTick = Number.POSITIVE_INFINITY;
-  /** When the timer should fire, on the clock. */
+  /** The clock time at which the timer should fire, to measure how late it fires. */
   #dueMs = 0;
   #disarm: (() => void) | undefined;
   #size = 0;
   /**
-   * Deadline, slot and tick of the newest entry. The next one often has the same deadline, and then goes to the same
-   * slot.
+   * Deadline of the entry that was last placed in the timer wheel, cached with its bucket and tick. The next entry
+   * often has the same deadline, and then goes to the same bucket.
    */
   #lastMs = Number.NaN;
   #lastSlot: WheelSlot = { first: undefined };
@@ -93,15 +94,15 @@ export class DeadlineWheel {
     this.#originMs = Math.floor(options.clock.now());
   }
 
-  /** Entries in the wheel. */
+  /** Number of entries in the timer wheel. */
   get size(): number {
     return this.#size;
   }
 
   /**
-   * Adds an entry. Does nothing for a deadline of Infinity; one in the past expires soon, but not before this returns.
-   * Reads the clock only if the timer must be set. So the wheel may be behind the real time, and put the entry into an
-   * outer ring, from where it moves inwards.
+   * Adds an entry to the timer wheel. A deadline of Infinity is ignored; a past deadline expires soon, but not
+   * synchronously. The clock is read only if the timer must be set, so the wheel's time may lag. The entry may then go
+   * to a coarser level of the wheel, and moves to a finer level later.
    */
   add(entry: WheelEntry): void {
     if (entry.wheelSlot !== undefined) this.remove(entry);
@@ -126,7 +127,7 @@ export class DeadlineWheel {
     this.#size--;
   }
 
-  /** All entries, in no order. Takes time for each. */
+  /** Returns all entries of the timer wheel, in no particular order. Takes linear time. */
   entries(): WheelEntry[] {
     const entries: WheelEntry[] = [];
     for (const slot of this.#rings.flat()) {
@@ -151,7 +152,7 @@ export class DeadlineWheel {
     }
   }
 
-  /** Puts the entry into a slot. Returns the tick at which that slot must be visited. */
+  /** Puts the entry into the timer wheel bucket for its deadline. Returns the tick at which that bucket is due. */
   #place(entry: WheelEntry): number {
     const now = this.#tick;
     const due = Math.max(Math.ceil(entry.deadlineMs - this.#originMs), now + 1);
@@ -175,7 +176,7 @@ export class DeadlineWheel {
     this.#disarm = this.#clock.after(delayMs, () => this.#fired(), { background: true });
   }
 
-  /** The timer fired. Lets sockets be read before any entry expires. */
+  /** Handles the timer: schedules the expiry of due entries for after the next socket reads, so replies win. */
   #fired(): void {
     const lateMs = this.#clock.now() - this.#dueMs;
     // So that `add` sets no timer until then.
@@ -216,7 +217,7 @@ export class DeadlineWheel {
     this.#lastMs = Number.NaN;
   }
 
-  /** Moves the entries of outer slots that begin at this tick inwards, then expires those that are due. */
+  /** Processes one tick of the timer wheel: moves entries from coarser levels to finer, then expires those due. */
   #visit(tick: number): void {
     for (let level = outermost; level > 0; level--) {
       if (tick % (slotTicks[level] as number) === 0) this.#cascade(this.#slot(level, slotIndex(level, tick)));
@@ -224,7 +225,7 @@ export class DeadlineWheel {
     this.#expire();
   }
 
-  /** Expires the entries of the present tick, or as many as this turn may. */
+  /** Expires the entries that are due at the current tick, up to the limit per event loop iteration. */
   #expire(): void {
     const slot = this.#slot(0, this.#tick);
     for (let entry = slot.first; entry !== undefined && this.#expiring > 0; entry = slot.first) {
@@ -247,7 +248,7 @@ export class DeadlineWheel {
     }
   }
 
-  /** The next tick at which a slot with entries must be visited; Infinity if there is none. */
+  /** The next tick at which a non-empty bucket of the timer wheel is due; Infinity if there is none. */
   #nextTick(): number {
     let earliest = Number.POSITIVE_INFINITY;
     for (let level = 0; level <= outermost; level++) {
@@ -272,8 +273,8 @@ function slotIndex(level: number, tick: number): number {
 }
 
 /**
- * Adds the entry as the second of the list. As the first it would be stored in the slot, an old object, and V8's write
- * barrier has extra work for each old object that gets a reference to a young one.
+ * Inserts an entry into a timer wheel bucket's linked list, in second place. The first entry is stored in the
+ * long-lived bucket, and V8's write barrier has extra work for each old object that gets a reference to a young object.
  */
 function link(slot: WheelSlot, entry: WheelEntry): void {
   const { first } = slot;

@@ -3,13 +3,13 @@
  * run can be repeated with its seed. The default is {@link systemRandom}.
  */
 export interface Random {
-  /** A whole number, uniform in 0 … 2^32 − 1. */
+  /** Returns a uniformly distributed random integer from 0 to 2^32 − 1. */
   u32(): number;
-  /** `count` fresh random bytes. The default gives cryptographic ones. */
+  /** Returns `count` new random bytes. With the default generator they are cryptographically secure. */
   bytes(count: number): Uint8Array;
 }
 
-/** A number, uniform in [0, 1), from one draw. */
+/** Returns a uniformly distributed random number in [0, 1), using one 32-bit value of `random`. */
 export function uniform(random: Random): number {
   return random.u32() / 0x1_0000_0000;
 }

@@ -2,7 +2,7 @@ import type { Clock } from "../system/clock.ts";
 
 /** The remote end of a byte stream. */
 export interface StreamPeer {
-  /** `host:port`, `[v6]:port` or `unix:/path`. */
+  /** The peer's network address: `host:port`, `[v6]:port` or `unix:/path`. */
   readonly address: string;
   /** Whether only the two ends can read or change the bytes: TLS, a Unix socket, memory. */
   readonly secure: boolean;
@@ -39,7 +39,7 @@ export interface ByteStreamHandler {
    * without it gets every read through `onData`, as a copy if necessary.
    */
   onBorrowed?(chunk: Uint8Array): void;
-  /** Unsent bytes fell to zero after {@link ByteStream.write} had returned false. */
+  /** Called when all buffered bytes have been sent, after {@link ByteStream.write} had returned false. */
   onDrain(): void;
   /** The peer has ended its half of the stream: no more data will come. We can still write. */
   onEnd(): void;
@@ -55,9 +55,9 @@ export interface ByteStream {
   readonly peer: StreamPeer;
   /** Bytes taken by {@link write} that the operating system has not taken yet. */
   readonly unsentBytes: number;
-  /** True if arrays can be reused once their bytes are no longer counted in `unsentBytes`. */
+  /** Whether the writer may reuse an array passed to `write` once its bytes no longer count in `unsentBytes`. */
   readonly copiesWrites?: boolean | undefined;
-  /** Attaches the one owner and lets data flow. Called exactly once. */
+  /** Attaches the handler for the stream's events, and starts reading. Must be called exactly once. */
   start(handler: ByteStreamHandler): void;
   /**
    * Sends bytes in order. The stream owns the array from now on: do not change it (but see {@link copiesWrites}), and
@@ -65,7 +65,7 @@ export interface ByteStream {
    * follow. After `end`, `destroy` or close the bytes are dropped.
    */
   write(bytes: Uint8Array): boolean;
-  /** As {@link write}, for several arrays in one system call. */
+  /** Sends several arrays in order, in one system call. Ownership and result are the same as for {@link write}. */
   writeAll(parts: readonly Uint8Array[]): boolean;
   /** Ends our half of the stream when everything written is sent. */
   end(): void;
@@ -93,9 +93,9 @@ export interface ByteConnectOptions {
 
 /** Where to listen. */
 export interface ListenAddress {
-  /** Default `127.0.0.1`: open to this machine only. */
+  /** Host or IP address to listen on. Default `127.0.0.1`: reachable from this machine only. */
   readonly host?: string | undefined;
-  /** Default 0: the system chooses. */
+  /** Port to listen on. Default 0: the system chooses a free port. */
   readonly port?: number | undefined;
   /** A Unix socket's path instead of host and port. */
   readonly path?: string | undefined;
@@ -125,9 +125,9 @@ export interface ByteListener {
 /** Opens and accepts byte streams. TCP, Unix sockets, memory and the simulated network implement it. */
 export interface ByteTransport {
   readonly name: string;
-  /** Whether it has TLS options. Of several transports that share a port at most one may. */
+  /** Whether this transport was given TLS options. Of several transports that share a port, at most one may be. */
   readonly isSecured?: boolean | undefined;
-  /** Rejects with an `RpcError` `unavailable` that names the address and the cause. */
+  /** Opens a byte stream to `address`. Rejects with an `RpcError` `unavailable` that names the address and cause. */
   connect(address: string, options: ByteConnectOptions): Promise<ByteStream>;
   listen(
     where: ListenAddress,

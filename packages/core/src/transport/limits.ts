@@ -2,9 +2,9 @@ import { checkOptions, describeValue } from "../support/check-options.ts";
 
 /** Connection limits that every protocol has. Brackets show the consequence of exceeding a limit. */
 export interface ConnectionLimits {
-  /** Largest message, encoded, in bytes [resource_exhausted]. Default 4 MiB. */
+  /** Largest encoded message, in bytes; a larger message fails with `resource_exhausted`. Default 4 MiB. */
   readonly maxMessageBytes: number;
-  /** Calls open at once on a connection [refused: resource_exhausted]. Default 4,096; at most 1,048,576. */
+  /** Most concurrent calls per connection; more fail with `resource_exhausted`. Default 4,096; at most 1,048,576. */
   readonly maxStreams: number;
   /**
    * Longest wait for the peer's preface, for `authenticate`, and for the rest of a frame that has begun, in
@@ -22,9 +22,9 @@ export interface ConnectionLimits {
  * those that apply to them, and have their own options for the rest.
  */
 export interface SessionLimits extends ConnectionLimits {
-  /** Bytes of partly received messages per connection [refused: resource_exhausted]. Default 16 MiB. */
+  /** Most bytes of partly received messages per connection [refused: resource_exhausted]. Default 16 MiB. */
   readonly maxReassemblyBytes: number;
-  /** Bytes of partly received messages in the whole process [refused: resource_exhausted]. Default 256 MiB. */
+  /** Most bytes of partly received messages in the whole process [refused: resource_exhausted]. Default 256 MiB. */
   readonly maxProcessReassemblyBytes: number;
   /** Initial flow control window of a stream, in bytes. Default 256 KiB, and never less. */
   readonly streamWindowBytes: number;
@@ -37,25 +37,25 @@ export interface SessionLimits extends ConnectionLimits {
    * its stream if its connection holds more than `streamWindowBytes` [resource_exhausted]. Default 256 MiB.
    */
   readonly maxProcessUnreadBytes: number;
-  /** Unsent bytes for a slow peer; beyond it, reading from that peer pauses. Default 16 MiB, at least 64 KiB. */
+  /** Most bytes buffered for a slow peer before reading from that peer pauses. Default 16 MiB, at least 64 KiB. */
   readonly maxUnsentBytes: number;
-  /** Methods bound on a connection [connection closed]. Default 1,024. */
+  /** Most distinct methods that a peer may register on one connection; more close the connection. Default 1,024. */
   readonly maxBindings: number;
   /**
-   * Bytes of distinct peer schemas per connection that differ from the local ones [binding refused:
-   * resource_exhausted]. Default 1 MiB.
+   * Most bytes, per connection, of distinct peer schemas that differ from the local schemas. Beyond it, calls of a
+   * method with a further such schema are refused with `resource_exhausted`. Default 1 MiB.
    */
   readonly maxForeignSchemaBytes: number;
-  /** Cancellations that the server has not acknowledged with a terminal frame [connection closed]. Default 16,384. */
+  /** Most cancelled calls whose end the server has not yet acknowledged; more close the connection. Default 16,384. */
   readonly maxOwedEnds: number;
   /**
-   * Control frames (ping, cancel, window, bind) read for each call received, each item received or sent, and each
-   * second, beyond 10,000 [connection closed]. Default 100.
+   * Flood limit: control frames (ping, cancel, window, bind) that a peer may send per call, per stream item in either
+   * direction, and per second, after the first 10,000. More close the connection. Default 100.
    */
   readonly maxControlFramesPerCall: number;
 }
 
-/** The defaults; `docs/limits.md` gives the reasons. */
+/** The default connection limits; `docs/limits.md` gives the reasons. */
 export const defaultLimits: SessionLimits = {
   maxMessageBytes: 4 * 1024 * 1024,
   maxStreams: 4096,

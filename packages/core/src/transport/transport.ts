@@ -19,7 +19,7 @@ import type { Wire } from "./wire.ts";
 /** Connects to servers, and listens for clients. */
 export interface Transport {
   readonly name: string;
-  /** For port sharing: the underlying byte transport, such as TCP. `wire` is the server side of the protocol. */
+  /** The underlying byte transport, such as TCP. With `wire`, the protocol's server side, it enables port sharing. */
   readonly streams?: ByteTransport | undefined;
   readonly wire?: Wire | undefined;
   /**
@@ -41,7 +41,7 @@ export interface Transport {
    * `baggage`, and leaves out what cannot be sent. Default: every entry can be sent.
    */
   canSendMetadata?(name: string, value: string): boolean;
-  /** Rejects with an `RpcError` that names the address when it cannot listen. */
+  /** Starts a server socket at `where`. Rejects with an `RpcError` that names the address if it cannot listen. */
   listen(where: ListenAddress, options: ListenOptions): Promise<Listener>;
 }
 
@@ -63,16 +63,16 @@ export interface ConnectOptions extends EndOptions {
 
 /** Events of a connection, for its owner, the client's channel. */
 export interface ConnectionHandler {
-  /** The connection is open, and calls are sent. */
+  /** Called when the connection is established and can send calls. */
   onReady(): void;
-  /** The server reports its load. At most every 100 ms. */
+  /** Called when the server reports its load, at most every 100 ms. */
   onLoad(load: LoadReport): void;
   /**
    * Called when a full connection has capacity again although no call ended, as when the server acknowledges a
    * cancellation. Also called when {@link ClientConnection.isNarrow} becomes true.
    */
   onRoom?(): void;
-  /** The server drains: start no more calls here. Those that it did not accept fail with `handled: "no"`. */
+  /** Called when the server starts draining: start no more calls. Unaccepted calls fail with `handled: "no"`. */
   onDraining(): void;
   /**
    * The connection is closed, and every call on it has ended. Called exactly once, last. `error` is undefined if we
@@ -83,9 +83,9 @@ export interface ConnectionHandler {
 
 /** The load that a server reports. */
 export interface LoadReport {
-  /** Mean delay of its event loop in the last second, in milliseconds. */
+  /** Mean delay of the server's event loop in the last second, in milliseconds. */
   readonly eventLoopDelayMs: number;
-  /** Calls running or queued. */
+  /** Number of calls that are running or queued on the server. */
   readonly inFlight: number;
 }
 
@@ -101,7 +101,7 @@ export interface ClientConnection {
   readonly state: "connecting" | "ready" | "draining" | "closed";
   /** The server's identity, once it is received. If the protocol has none, `once` calls are never resent. */
   readonly server: ServerIdentity | undefined;
-  /** Undefined until it is known. Credentials are only sent to a peer that is `secure` or `local`. */
+  /** The remote end of the connection, once known. Credentials are sent only to a peer that is `secure` or `local`. */
   readonly peer: StreamPeer | undefined;
   /** Whether the server has sent any data. Needed only if the protocol has no server identity. */
   readonly heard?: boolean | undefined;
@@ -112,7 +112,7 @@ export interface ClientConnection {
    * be sent now. Without this method, the client takes longer to detect a stall and hedge idempotent calls.
    */
   ping?(): boolean;
-  /** Calls that have not ended. */
+  /** Number of calls on this connection that have not ended. */
   readonly openCalls: number;
   /** Whether one more call may be started now. */
   readonly available: boolean;
@@ -140,7 +140,7 @@ export interface ClientConnection {
  */
 export interface OutgoingCall {
   readonly method: Method;
-  /** The one request message; unused by streams of requests. */
+  /** The request message of a call with a single request; unused if the call streams its requests. */
   readonly request: unknown;
   /**
    * The encoded request, from `encodeRequest` or `takeRequestBytes` of the same transport, which is sent instead of
@@ -155,7 +155,7 @@ export interface OutgoingCall {
   readonly attempt: number;
   /** Retry budget delegated to the server for its nested calls. */
   readonly retriesLent: number;
-  /** 0 sheddable, 1 default, 2 critical. */
+  /** The call's priority for load shedding: 0 sheddable, 1 default, 2 critical. */
   readonly criticality: 0 | 1 | 2;
   readonly traceparent: string | undefined;
   /**
@@ -186,18 +186,19 @@ export interface OutgoingCall {
 
 /** A failed attempt, as reported by the connection. */
 export interface CallFailure {
-  /** Code, message, declared error, data, trailers; `handled` says whether it may have run. */
+  /** The attempt's error, with its status code, message, trailers, and any declared error name and data. */
   readonly error: RpcError;
   /**
-   * `"no"` needs proof that no application can produce, such as a refused stream. A status code alone is `"maybe"`,
-   * also `unimplemented`: the client then tries other servers for `safe` and `idempotent` methods.
+   * Whether the server's handler ran. `"no"` needs proof that no application can produce, such as a refused stream. A
+   * status code alone, even `unimplemented`, is `"maybe"`: the client then tries other servers for `safe` and
+   * `idempotent` methods.
    */
   readonly handled: Handled;
   /** The server rejected the call before any interceptor or handler saw it, so it can be retried transparently. */
   readonly refused: boolean;
   /** The server rejected the call only because it lacked the method's schemas, which a retry there will include. */
   readonly rebinds?: boolean | undefined;
-  /** The unused part of `retriesLent`. Pass all of it if the protocol does not report the remaining retry budget. */
+  /** The unused part of the retry budget given to the server; the whole budget if the protocol does not report it. */
   readonly retriesReturned: number;
 }
 
@@ -255,11 +256,11 @@ export interface CallAcceptor {
 
 /** A listening server socket and its connections. */
 export interface Listener {
-  /** `host:port`, `[v6]:port` or `unix:/path`. */
+  /** The address that the server listens on: `host:port`, `[v6]:port` or `unix:/path`. */
   readonly address: string;
   readonly host: string;
   readonly port: number;
-  /** Open connections. */
+  /** Number of open connections. */
   readonly connections: number;
   /**
    * Accepts no more connections, sends a go-away on the open ones, and refuses later calls. Resolves when all are
@@ -270,9 +271,9 @@ export interface Listener {
   destroy(): void;
 }
 
-/** Per-connection state shared by its calls, in which the acceptor counts them without a lookup. */
+/** State shared by the calls of one connection, so that the server can count them without a map lookup. */
 export interface CallSource {
-  /** How many of its calls are running. Only the acceptor changes it. */
+  /** Number of running calls on the connection. Only the server's {@link CallAcceptor} changes it. */
   running: number;
 }
 
@@ -292,7 +293,7 @@ export interface IncomingHandler {
  * its limits, access checks, interceptors, deadline and error handling.
  */
 export interface BuiltInMethod {
-  /** A handler for the kind of {@link IncomingCall.method}. */
+  /** The function that serves the method, with the handler signature for its kind (unary or streaming). */
   readonly handler: (input: unknown, context: Context) => unknown;
   /** The method that `identify` and `authorize` are asked about. Default: the method of the call. */
   readonly authorizeAs?: Method | undefined;
@@ -303,12 +304,12 @@ export interface BuiltInMethod {
 /** A call at the server. Exactly one of `reply`, `end`, `fail`, `refuse` ends it; later ones are dropped. */
 export interface IncomingCall {
   readonly method: Method;
-  /** Set if the method belongs to the protocol, and did not come from {@link CallAcceptor.lookup}. */
+  /** The method's implementation, if the protocol provides it (such as gRPC reflection) rather than a user service. */
   readonly builtIn?: BuiltInMethod | undefined;
   readonly peer: StreamPeer;
   readonly source: CallSource;
   readonly identity: unknown;
-  /** The deadline, on the server's clock; Infinity if there is none. */
+  /** The call's deadline, in milliseconds on the server's clock; Infinity if there is none. */
   readonly deadlineMs: number;
   readonly metadata: Metadata | undefined;
   readonly idempotencyKey: string | undefined;
@@ -319,7 +320,7 @@ export interface IncomingCall {
   readonly traceparent: string | undefined;
   /** Name of the call's protocol, as in {@link Wire.protocol}. Default: `pipit`. */
   readonly protocol?: string | undefined;
-  /** As {@link Transport.wireName}. */
+  /** The protocol's full method name, if it differs from the contract's: `shop.Shop/GetPrice` for `getPrice`. */
   readonly wireName?: string | undefined;
   /**
    * The one request message, encoded; empty for streams of requests, and after `decodeRequest`. The server may read or
@@ -345,9 +346,9 @@ export interface IncomingCall {
    * that value before it sends the message. Default: a round trip through the native encoding.
    */
   roundTrip?(part: "response" | { readonly error: string }, message: unknown): unknown;
-  /** Gets the later events of the call. Set it before `onCall` returns, if there can be any. */
+  /** Receives the call's request items and cancellation. If any can arrive, set it before `onCall` returns. */
   handler: IncomingHandler | undefined;
-  /** Notifies the caller of a stream that the handler starts. The caller sends its first item only afterwards. */
+  /** Notifies the client that a streaming call's handler is starting. The client sends no request item before this. */
   accept(): void;
   sendMetadata(metadata: Metadata): void;
   /** Whether flow control allows another reply item. If not, `onWritable` follows. */

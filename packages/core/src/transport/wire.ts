@@ -10,7 +10,7 @@ export interface Wire {
    * The protocol's ALPN names. A TLS client that negotiates one of them gets this protocol, whatever it sends first.
    */
   readonly alpn?: readonly string[] | undefined;
-  /** Whether this protocol itself answers unknown protocols and HTTP health probes. Default: the port does. */
+  /** Whether this protocol answers HTTP health probes and unknown protocols. Default: the shared listener does. */
   readonly answersStrangers?: boolean | undefined;
   /**
    * How long a new connection may stay idle before its first byte, in milliseconds. For protocols whose clients connect
@@ -36,7 +36,7 @@ export interface Wire {
 export interface ServeOptions extends ListenOptions {
   /** What `authenticate` returned for the peer. */
   readonly caller: unknown;
-  /** The stream is closed, and every call on it has ended. */
+  /** Must be called when the connection's stream is closed and every call on it has ended. */
   onGone(): void;
 }
 
