@@ -55,7 +55,7 @@ export interface ServerView {
   stats(): ServerStats;
 }
 
-/** Adds the built-in services to a server's table. */
+/** Adds the health and reflection services to a server's handler table, if the options enable them. */
 export function addBuiltIns(table: HandlerTable, options: ServerOptions, server: ServerView): void {
   const { health = true, reflection = false } = options;
   if (health) addHealth(table, server);

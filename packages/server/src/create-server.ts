@@ -92,7 +92,7 @@ class PipitServer implements Server {
   readonly #table = new HandlerTable();
   readonly #core: ServerCore;
   readonly #identity: ServerIdentity;
-  /** Keyed by listener index, which is part of the instance id in the registry. */
+  /** The server's listening sockets, keyed by an index that is part of their instance id in the registry. */
   readonly #listeners = new Map<number, Listener>();
   readonly #leases: Lease[] = [];
   #state: "open" | "draining" | "closed" = "open";

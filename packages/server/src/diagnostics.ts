@@ -27,9 +27,9 @@ export interface ServerConnectionRefused {
   readonly error: unknown;
 }
 
-/** Call start events. Publish only if `hasSubscribers`. */
+/** The diagnostics channel for the start of server calls. Publish only if `hasSubscribers`. */
 export const callStart: DiagnosticsChannel = diagnosticsChannel("pipit:server:call:start");
-/** Call end events. Publish only if `hasSubscribers`. */
+/** The diagnostics channel for the end of server calls. Publish only if `hasSubscribers`. */
 export const callEnd: DiagnosticsChannel = diagnosticsChannel("pipit:server:call:end");
-/** Rejected connections. Publish only if `hasSubscribers`. */
+/** The diagnostics channel for connections that `authenticate` rejected. Publish only if `hasSubscribers`. */
 export const connectionRefused: DiagnosticsChannel = diagnosticsChannel("pipit:server:connection:refused");

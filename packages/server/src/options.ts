@@ -18,11 +18,11 @@ import type { ReplyStore } from "./once/reply-store.ts";
 
 /** Default concurrency limit: about as many calls as asynchronous handlers can run before memory runs short. */
 const defaultMaxConcurrentCalls = 8192;
-/** A short queue: under overload a long queue would only turn rejections into timeouts. */
+/** Default queue length. Short, since under overload a long queue would only turn rejections into timeouts. */
 const defaultMaxQueuedCalls = 1024;
-/** In milliseconds. A call that has waited longer is better sent elsewhere. */
+/** Default limit on a call's time in the queue, in milliseconds. After that, it is better sent to another server. */
 const defaultMaxQueueWaitMs = 500;
-/** Enough for many clients, and below the number of open files that systems commonly allow a process. */
+/** Default connection limit: enough for many clients, and below common limits on a process's open files. */
 const defaultMaxConnections = 10_000;
 /** Default grace period for running calls when the server closes, in milliseconds. */
 export const defaultGraceMs = 10_000;
@@ -64,8 +64,9 @@ export interface ServerOptions<U = unknown> {
    */
   readonly authorize?: Authorize | undefined;
   /**
-   * Names the connection's scope for `once` keys, in addition to the user of `identify`. Default: none with `identify`;
-   * otherwise the result of `authenticate` if that is a non-empty string, else the certificate's fingerprint, else "".
+   * Returns a caller name for a connection, which scopes the idempotency keys of `once` calls together with the user of
+   * `identify`. Default: none with `identify`; otherwise the result of `authenticate` if that is a non-empty string,
+   * else the certificate's fingerprint, else "".
    */
   readonly callerKey?: ((peer: Peer) => string) | undefined;
   /** Where replies of `once` methods are kept. Default: {@link memoryReplyStore}. */
@@ -74,7 +75,7 @@ export interface ServerOptions<U = unknown> {
   readonly onError?: ((error: unknown, failure: HandlerFailure) => void) | undefined;
   /** Observes calls, for tracing and metrics. */
   readonly observer?: Observer | undefined;
-  /** Serves `pipit.Health`. Default true. */
+  /** Whether to serve the health check service `pipit.Health`. Default true. */
   readonly health?: boolean | undefined;
   /**
    * Serves `pipit.Reflection`: the services, methods, schemas and statistics of this server, for tools. Default false.
@@ -100,18 +101,18 @@ export interface ServerOptions<U = unknown> {
 
 /** Options of `server.listen`. */
 export interface ServerListenOptions {
-  /** Default `127.0.0.1`: this machine only. Use `0.0.0.0` or `::` to be reachable from others. */
+  /** Host to listen on. Default `127.0.0.1`: this machine only. Use `0.0.0.0` or `::` to be reachable from others. */
   readonly host?: string | undefined;
   /**
-   * Default 0: an ephemeral port, also for each worker of `node:cluster` or PM2. If workers share a fixed port, all
-   * calls of a client go to one worker, since a client opens one connection per address.
+   * Port to listen on. Default 0: an ephemeral port, also for each worker of `node:cluster` or PM2. If workers share a
+   * fixed port, all calls of a client go to one worker, since a client opens one connection per address.
    */
   readonly port?: number | undefined;
-  /** A Unix socket instead of host and port. */
+  /** Path of a Unix socket to listen on, instead of host and port. */
   readonly path?: string | undefined;
   /**
-   * Default `tcp()`. Several transports share the port, and each connection goes to the transport of its protocol. TLS
-   * then applies to the whole port: set its options on one of the transports.
+   * The transports to serve. Default `tcp()`. Several transports share the port, and each connection goes to the
+   * transport of its protocol. TLS then applies to the whole port: set its options on one of the transports.
    */
   readonly transport?: Transport | readonly Transport[] | undefined;
   /** Address to register if it differs from the bound address, as behind a port mapping or on `0.0.0.0`. */
@@ -172,12 +173,12 @@ const listenOptionNames = {
 
 const givenToTransport = new Map([["tls", "transport: tcp({ tls })"]]);
 
-/** @throws TypeError for an unknown option */
+/** Checks the option names of `server.listen`. @throws TypeError for an unknown option */
 export function checkListenOptions(options: unknown): void {
   checkOptions("server.listen", options, listenOptionNames, givenToTransport);
 }
 
-/** @throws TypeError or RangeError that names the option, its value, and what was expected */
+/** Validates server options and applies the defaults. @throws TypeError or RangeError that names the bad option */
 export function resolveServerOptions(options: ServerOptions): ResolvedServerOptions {
   checkOptions("createServer", options, serverOptionNames, givenElsewhere);
   if (options.registry !== undefined)

@@ -33,42 +33,42 @@ export interface PostgresReplyStoreOptions {
 }
 
 const defaultTtlMs = 86_400_000;
-/** A hundred years, since PostgreSQL intervals are finite. */
+/** Longest time that a reply is kept, in milliseconds: a hundred years, since PostgreSQL intervals are finite. */
 const maxTtlMs = 3_155_760_000_000;
 /** An entry outlives its call's deadline by this much, in milliseconds, since clocks differ and packets take time. */
 const marginMs = 60_000;
-/** Longest wait for the same call at another server, in milliseconds, if the call has no deadline. */
+/** Longest wait for the row lock while another server runs the same call, in ms. Also applies without a deadline. */
 const maxWaitMs = 60_000;
-/** Longest time without a query of the handler, in milliseconds, if the call has no deadline. */
+/** Longest time that a handler's transaction may stay idle, in milliseconds, even if the call has no deadline. */
 const maxIdleMs = 3_600_000;
 /** Expired replies are deleted on the first call and then every this many calls, at most ten times as many at once. */
 const pruneEvery = 1000;
 
 /** Arbitrary key of the advisory lock for creating the table, since several servers may start at once. */
 const schemaLock = 7_263_513;
-/** The id is a hash of the call, since index keys have a size limit. A row without error and body has no reply. */
+/** SQL to create the reply table. `id` is a hash, as index keys have a size limit. A row may have no reply yet. */
 const createTable = `BEGIN; SELECT pg_advisory_xact_lock(${schemaLock});
 CREATE TABLE IF NOT EXISTS pipit_reply (id text PRIMARY KEY, call text NOT NULL, digest text NOT NULL,
     expires timestamptz NOT NULL, error text, body bytea);
 CREATE INDEX IF NOT EXISTS pipit_reply_expires ON pipit_reply (expires); COMMIT`;
-/** The table's name with its schema, since handlers may change the search path. */
+/** SQL that finds the reply table's schema-qualified name, since handlers may change the search path. */
 const findTable = `SELECT format('%I.%I', nspname, relname) AS name
   FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
 WHERE pg_class.oid = to_regclass('pipit_reply')`;
 
 interface Row {
   /**
-   * JSON of `[caller, method, key, valueDigest?]`. The value digest is here because older servers that share the table
-   * never read this column, and compare `digest` with the hash of the request's bytes.
+   * The call's identity, as JSON of `[caller, method, key, valueDigest?]`. The value digest is here because older
+   * servers that share the table never read this column, and compare `digest` with the hash of the request's bytes.
    */
   readonly call: string;
   readonly digest: string;
-  /** JSON, which escapes NUL, the one character that PostgreSQL cannot store. */
+  /** The call's error as JSON, or null. JSON escapes NUL, the one character that PostgreSQL cannot store. */
   readonly error: string | null;
   readonly body: Uint8Array | null;
 }
 
-/** The column `error`. */
+/** A failed call's error, as stored in JSON in the reply table's `error` column. */
 interface StoredError {
   readonly code: Code;
   readonly message: string;
@@ -176,7 +176,7 @@ class PostgresReplyStore implements ReplyStore {
   }
 }
 
-/** Creates the table if it is missing. Servers need no CREATE privilege if it exists. */
+/** Returns the reply table's qualified name, creating the table if needed. Only that needs the CREATE privilege. */
 async function tableOf(connection: PostgresConnection): Promise<string> {
   const find = async (): Promise<string | undefined> =>
     ((await connection.query(findTable)).rows[0] as { readonly name: string } | undefined)?.name;
@@ -259,7 +259,7 @@ function isConflict(thrown: unknown): boolean {
   return conflict.test(String(code)) || conflict.test(String(cause?.code));
 }
 
-/** Under stricter isolation than the default, the row of a call that has just committed causes a conflict. */
+/** Returns false for a transaction conflict, which strict isolation raises for a duplicate call. Rethrows others. */
 function unlessConflict(error: unknown): false {
   if (isConflict(error)) return false;
   throw error;

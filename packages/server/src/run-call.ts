@@ -21,6 +21,7 @@ export function runCall(call: Call, host: OnceHost): void {
 }
 
 /**
+ * Decodes and validates a call's request, then runs its interceptors and handler.
  * @param once for `once` calls: stores the reply before it is sent
  * @param takeRequest for `once` calls, whose request is decoded already
  */

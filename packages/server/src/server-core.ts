@@ -55,7 +55,7 @@ export interface ServerCounts {
 /** One call in this many is timed, for {@link OverloadDetector}. A power of two. */
 const timedEvery = 64;
 
-/** How long a rejection error is reused for other calls, in milliseconds. */
+/** How long one load shedding error object is reused for other rejected calls, in milliseconds. */
 const refusalLifeMs = 100;
 
 /** Accepts the calls of all listeners of a server, and runs them: admission, authorization, handler, end. */
@@ -242,7 +242,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     else this.#refuse(call, decision === "full" ? "the queue is full" : "the predicted queue time is too long");
   }
 
-  /** A queued call was cancelled, or has waited too long. */
+  /** Removes a call that was cancelled or waited too long from the admission queue, and rejects it if still open. */
   #leaveQueue(queued: QueuedCall): void {
     this.#admission.leave(queued);
     if (queued.call.open) this.#refuse(queued.call, "timed out in the server's queue (maxQueueWaitMs)");

@@ -4,12 +4,12 @@ export interface ServerStats {
   readonly state: "open" | "draining" | "closed";
   readonly addresses: readonly string[];
   readonly connections: number;
-  /** Running calls. */
+  /** Number of calls that are running. */
   readonly inFlight: number;
-  /** Calls that wait because too many are running. */
+  /** Number of calls that are queued because the server is at its concurrency limit. */
   readonly queued: number;
   readonly eventLoopDelayMs: number;
-  /** Totals since the server was created. */
+  /** Counts of calls by outcome since the server was created. */
   readonly calls: {
     readonly started: number;
     readonly failed: number;

@@ -8,7 +8,7 @@ type Signal = "SIGTERM" | "SIGINT";
 
 /** Options of {@link shutdownOnSignals}. */
 export interface ShutdownOptions extends CloseOptions {
-  /** Default SIGTERM and SIGINT. */
+  /** The signals that start the graceful shutdown. Default SIGTERM and SIGINT. */
   readonly signals?: readonly Signal[] | undefined;
   /** Called when the server has closed. Close everything else here, such as a registry, so that the process can end. */
   readonly onClosed?: (() => void | Promise<void>) | undefined;
@@ -76,7 +76,7 @@ function printRunningCalls(server: Server, graceMs: number): void {
   );
 }
 
-/** Runs on a background timer, so only if something else keeps the process alive. */
+/** Prints the resources that keep the process alive after the server has closed. Runs on an unref'd timer. */
 function printOpenResources(): void {
   const open = [...new Set(process.getActiveResourcesInfo())].join(", ");
   process.stderr.write(

@@ -9,7 +9,7 @@ import { type Authorize, type Identify, type IdentifyRequest, userId } from "./u
 /** One access check: calls a hook, and interprets its result. */
 interface Check {
   ask(call: Call, method: Method): unknown;
-  /** @throws when the result rejects the call */
+  /** Applies the hook's result to the call. @throws if the result denies the call */
   accept(call: Call, result: unknown, method: Method): void;
   /** The error that the caller gets when `ask` or `accept` has failed. */
   toError(call: Call, thrown: unknown): RpcError;
@@ -22,14 +22,14 @@ export class AccessControl {
   readonly #publicChecks: readonly Check[];
   readonly #run: (call: Call) => void;
 
-  /** @param run runs an accepted call, or releases the slot of a call that has ended */
+  /** Creates the checks. `run` is called to run an accepted call, or to free the concurrency slot of an ended call. */
   constructor(identify: Identify<unknown> | undefined, authorize: Authorize | undefined, run: (call: Call) => void) {
     this.#publicChecks = identify === undefined ? [] : [identifyCheck(identify)];
     this.#checks = authorize === undefined ? this.#publicChecks : [...this.#publicChecks, authorizeCheck(authorize)];
     this.#run = run;
   }
 
-  /** Runs the call, or rejects it and releases its slot. Synchronous if the hooks are. */
+  /** Applies the access checks, then runs or rejects the call. Synchronous if `identify` and `authorize` are. */
   check(call: Call, index: number = 0): void {
     const { builtIn, method: own } = call.entry;
     const check = (builtIn?.isPublic === true ? this.#publicChecks : this.#checks)[index];
@@ -93,7 +93,7 @@ function authorizeCheck(authorize: Authorize): Check {
   };
 }
 
-/** A class, so that the abort signal is created only if the hook reads it. */
+/** The argument of the `identify` hook. A class, so that the abort signal is created only if the hook reads it. */
 class CallToIdentify implements IdentifyRequest {
   readonly method: Method;
   readonly metadata: IdentifyRequest["metadata"];

@@ -5,7 +5,7 @@ import type { Metadata, Method, Peer } from "@pipit/core";
  */
 export type User = string | { readonly id: string | number | bigint };
 
-/** The argument of {@link Identify}. The request message has not been decoded yet. */
+/** The call information that the server's `identify` hook gets. The request message has not been decoded yet. */
 export interface IdentifyRequest {
   readonly method: Method;
   readonly metadata: Metadata;
@@ -18,12 +18,12 @@ export interface IdentifyRequest {
 /** The server's `identify` option. Returns the user, or a falsy value to reject the call. */
 export type Identify<U> = Returning<U> & Returning<User>;
 
-/** Two signatures, because TypeScript does not infer a union for `U` from a result of type `U & User`. */
+/** A hook that returns a `U` or no user. Intersected, since TypeScript cannot infer a union `U` from `U & User`. */
 type Returning<U> = (request: IdentifyRequest) => U | NoUser | PromiseLike<U | NoUser>;
 
 type NoUser = undefined | null | false | "";
 
-/** The server's `authorize` option. */
+/** The server's `authorize` hook, which decides whether a caller may call a method. `false` denies the call. */
 export type Authorize = (
   method: Method,
   identity: unknown,

@@ -24,7 +24,7 @@ export interface Waiting {
   readonly answerByMs: number;
 }
 
-/** Result of {@link Admission.enter}. `full` and `too late` reject the call. */
+/** The admission decision for a call: run, queue, or reject since the queue is `full` or the wait is too long. */
 export type Decision = "run" | "wait" | "full" | "too late";
 
 /** Options of {@link Admission}. */
@@ -39,11 +39,11 @@ export interface AdmissionOptions<W extends Waiting> {
   readonly onEvicted: (waiting: W) => void;
 }
 
-/** Smallest weight of a new sample in the moving average of the interval: it then covers about the last 50. */
+/** Smallest weight of a new sample in the moving average of the time between call completions: about 50 samples. */
 const minWeight = 0.02;
-/** Minimum weight of the next sample after the queue was empty, since the average may be stale. */
+/** Minimum weight of the next sample in the queue's wait time estimate after an idle period, when it may be stale. */
 const freshWeight = 0.1;
-/** Assumed running time, as a multiple of the mean. With the mean itself, about half of the calls would be late. */
+/** Safety factor on the mean handler time when predicting a missed deadline. With 1, half the calls would be late. */
 const serviceMargin = 2;
 
 /** The concurrency limit and its queue. Has no timers and no I/O. */
@@ -57,9 +57,9 @@ export class Admission<W extends Waiting> {
   #queued = 0;
   /** When a slot was last freed while calls were queued. */
   #lastFreeMs: number | undefined;
-  /** Moving average of the interval between freed slots. */
+  /** Moving average of the time between two releases of a concurrency slot, used to predict queue waits. */
   #intervalMs = 0;
-  /** Weight of the next sample in the moving average. */
+  /** Weight of the next sample in the moving average of the time between releases of a concurrency slot. */
   #weight = 1;
 
   constructor(options: AdmissionOptions<W>) {
@@ -76,7 +76,7 @@ export class Admission<W extends Waiting> {
     return this.#queued;
   }
 
-  /** Fast path: takes a slot if one is free and the connection is within its fair share. */
+  /** Takes a concurrency slot if one is free and the connection is within its fair share. Returns whether it did. */
   tryRun(source: CallSource): boolean {
     if (!this.#mayRun(source)) return false;
     source.running++;
@@ -106,8 +106,8 @@ export class Admission<W extends Waiting> {
   }
 
   /**
-   * Frees a slot of this connection. It goes to the most critical lane, the next connection in turn, and that
-   * connection's oldest call. Connections over their fair share are skipped.
+   * Frees a concurrency slot of this connection, and admits queued calls: highest criticality first, round-robin across
+   * connections, oldest first within a connection. Connections over their fair share are skipped.
    */
   free(source: CallSource): void {
     source.running--;
@@ -140,8 +140,9 @@ export class Admission<W extends Waiting> {
   }
 
   /**
-   * Tries to evict a call from the full queue: the newest call of the connection with the most calls, in the lowest
-   * non-empty lane. In the new call's own lane, that connection must have more calls than the new call's will have.
+   * Tries to evict a call from the full queue: the newest call of the connection with the most calls, at the lowest
+   * criticality that has any. At the new call's own criticality, that connection must have more queued calls than the
+   * new call's connection will have.
    */
   #evictFor({ criticality, source }: W): boolean {
     for (let lane = 0; lane <= criticality; lane++) {
@@ -165,7 +166,7 @@ export class Admission<W extends Waiting> {
     return undefined;
   }
 
-  /** Samples the interval since a slot was last freed. */
+  /** Adds the time since a concurrency slot was last freed to the moving average that predicts queue waits. */
   #measure(): void {
     const now = this.#options.now();
     if (this.#lastFreeMs !== undefined) {

@@ -13,10 +13,10 @@
  * The fourth power would serve 79 holders, but is too coarse for small totals: four that share 200 would hold 36 to 53.
  */
 
-/** While 1/`freeParts` of the total is free, a holder is not limited. A larger number keeps less in reserve. */
+/** Fair sharing limits nobody while at least 1/`freeParts` of a resource is free. A larger number reserves less. */
 const freeParts = 16;
 
-/** Whether a holder that has `held` of `total` may take `size` more, when `free` are free. */
+/** Fair share check: whether a user of `held` out of `total` units may take `size` more while `free` are unused. */
 export function mayTake(held: number, free: number, total: number, size: number = 1): boolean {
   return size <= free && (held === 0 || (held + size) * total <= (freeParts * free) ** 2);
 }

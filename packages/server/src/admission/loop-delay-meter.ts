@@ -1,9 +1,9 @@
 import type { Clock } from "@pipit/core";
 
-/** Time between two samples, in milliseconds. Ten of them cover the reported second. */
+/** Time between two samples of the event loop delay, in milliseconds. Ten samples cover the reported second. */
 const sampleEveryMs = 100;
 const sampleCount = 10;
-/** Samples taken after the last read. Then the timer stops, so that an idle server has no timer. */
+/** How many event loop delay samples follow the last read. Sampling then stops, so an idle server has no timer. */
 const samplesAfterAsked = 30;
 
 /**
@@ -20,7 +20,7 @@ export class LoopDelayMeter {
     this.#clock = clock;
   }
 
-  /** Mean over the last second, in milliseconds; 0 before the first sample. */
+  /** Returns the mean event loop delay over the last second, in milliseconds; 0 before the first sample. */
   meanMs(): number {
     this.#remaining = samplesAfterAsked;
     if (!this.#running) this.#schedule();

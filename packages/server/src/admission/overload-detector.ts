@@ -1,10 +1,10 @@
-/** Time over which calls are counted, in milliseconds. */
+/** Length of the window in which timed-out calls are counted to detect overload, in milliseconds. */
 const windowMs = 5_000;
-/** Fewer expired calls per window do not count as overload. */
+/** Minimum number of timed-out calls in one measurement window for the server to count as overloaded. */
 const minExpired = 20;
-/** Minimum time between two warnings, in milliseconds. */
+/** Minimum time between two overload warnings, in milliseconds. */
 const quietMs = 600_000;
-/** Number of handler durations averaged per block. */
+/** How many consecutive handler durations are averaged to estimate a handler's time without contention. */
 const blockSize = 16;
 
 /** An overload that {@link OverloadDetector} has detected. */
@@ -20,7 +20,7 @@ export interface Overload {
  * Suggests a concurrency limit by Little's law: the completion rate times the duration of an uncontended handler.
  */
 export class OverloadDetector {
-  /** Mean time of a handler in the fastest block so far. */
+  /** Estimated handler duration without contention: the lowest mean of any batch of consecutive samples so far. */
   #uncontendedMs = Number.POSITIVE_INFINITY;
   #blockMs = 0;
   #blockCount = 0;

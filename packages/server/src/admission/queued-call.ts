@@ -16,7 +16,7 @@ export class QueuedCall implements Waiting, WheelEntry {
   wheelPrevious: WheelEntry | undefined = undefined;
   readonly #onGone: (queued: QueuedCall) => void;
 
-  /** @param onGone called when the wait timed out or the call was cancelled */
+  /** Wraps a call for the admission queue. `onGone` is called if the wait times out or the call is cancelled. */
   constructor(call: Call, maxWaitMs: number, onGone: (queued: QueuedCall) => void) {
     this.call = call;
     this.source = call.incoming.source;

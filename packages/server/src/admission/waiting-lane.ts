@@ -1,13 +1,13 @@
 import type { CallSource } from "@pipit/core";
 
-/** An entry of a {@link WaitingLane}. */
+/** A queued call, reduced to the connection that it came from, which round-robin queueing needs. */
 export interface FromSource {
   readonly source: CallSource;
 }
 
 /** Queued calls of one criticality: round-robin across connections, FIFO within each. */
 export class WaitingLane<W extends FromSource> {
-  /** The queued calls of each connection, in round-robin order. No set is empty. */
+  /** The queued calls of each connection, in round-robin order. A connection without queued calls is removed. */
   readonly #bySource = new Map<CallSource, Set<W>>();
   #size = 0;
 
@@ -19,7 +19,7 @@ export class WaitingLane<W extends FromSource> {
     return this.#bySource.get(source)?.size ?? 0;
   }
 
-  /** Upper bound of the calls ahead of a new call from this source: its own, and as many from each other source. */
+  /** Estimates how many queued calls precede a new call of this connection: its own, and as many from each other. */
   aheadOf(source: CallSource): number {
     return Math.min(this.#size, this.countOf(source) * this.#bySource.size);
   }
@@ -31,7 +31,7 @@ export class WaitingLane<W extends FromSource> {
     this.#size++;
   }
 
-  /** Removes a call. Returns whether it was in the lane. */
+  /** Removes a call from the queue. Returns whether it was queued. */
   delete(call: W): boolean {
     const calls = this.#bySource.get(call.source);
     if (calls === undefined || !calls.delete(call)) return false;
@@ -40,7 +40,7 @@ export class WaitingLane<W extends FromSource> {
     return true;
   }
 
-  /** Removes and returns the next call whose source passes `may`. That source then goes to the end of the order. */
+  /** Dequeues the next call, round-robin, of a connection that `may` accepts. That connection then goes last. */
   take(may: (source: CallSource) => boolean): W | undefined {
     for (const [source, calls] of this.#bySource) {
       if (!may(source)) continue;
@@ -56,7 +56,7 @@ export class WaitingLane<W extends FromSource> {
     return undefined;
   }
 
-  /** The newest call of the source with the most calls, if that source has at least `minCount`. */
+  /** The newest call of the connection with the most queued calls, if that connection has at least `minCount`. */
   newestOfLargest(minCount: number): W | undefined {
     // Each source has at least one call, which bounds the largest count and often avoids the scan.
     if (this.#size - this.#bySource.size + 1 < minCount) return undefined;

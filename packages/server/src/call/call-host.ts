@@ -7,14 +7,11 @@ export interface CallHost {
   readonly clock: Clock;
   readonly wheel: DeadlineWheel;
   readonly interceptors: readonly Interceptor[];
-  /**
-   * `once` and one-way calls that outlive their connection. Tracked here, since the wheel has only those with
-   * deadlines.
-   */
+  /** `once` and one-way calls that outlive their connection. Tracked so shutdown finds those without a deadline. */
   readonly outlived: Set<Call>;
   /** Whether the server accepts calls. False once it drains or closes. */
   readonly accepting: boolean;
-  /** How long a pending hook keeps its concurrency slot after its call has ended, in milliseconds. */
+  /** How long a pending hook, such as `identify`, keeps its call's concurrency slot after the call ends, in ms. */
   readonly hookGraceMs: number;
   createId(): string;
   countDeadline(): void;

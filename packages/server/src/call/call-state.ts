@@ -4,14 +4,14 @@ import type { Metadata, Peer, RpcError } from "@pipit/core";
 import type { CallDependent, ItemStream, RetryPurse } from "@pipit/core/internal";
 import type { ClaimedCall } from "./claimed-call.ts";
 
-/** The members of the handler's `Context` that have been read or set. */
+/** The lazily created members of a handler's `Context`, such as metadata and trailers, which most calls never use. */
 export class ContextState {
   metadata: Metadata | undefined = undefined;
   replyMetadata: Metadata | undefined = undefined;
   trailers: Metadata | undefined = undefined;
   retries: RetryPurse | undefined = undefined;
   peer: Peer | undefined = undefined;
-  /** The result of `identify`; `userId` is its id. */
+  /** The authenticated user that the `identify` hook returned; `userId` is that user's id. */
   user: unknown = undefined;
   userId: string | undefined = undefined;
 }
@@ -22,13 +22,13 @@ export class CancelState {
   reason: RpcError | undefined = undefined;
   /** Controls the handler's `signal`. */
   controller: AbortController | undefined = undefined;
-  /** Nested calls and pending validators. */
+  /** The nested calls and pending validators that must be notified when this call is cancelled. */
   dependents: Set<CallDependent> | undefined = undefined;
   /** Whether the handler has returned since the cancellation. */
   handlerEnded = false;
 }
 
-/** State of a call that streams, waits, is a `once` call, or is timed. The fields are documented in `Call`. */
+/** Extra state of a call that streams, queues, runs `once` or is timed, allocated on demand. See `Call`. */
 export class RunState {
   requests: ItemStream<unknown> | undefined = undefined;
   wake: (() => void) | undefined = undefined;

@@ -43,7 +43,7 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
   set claimed(claimed: ClaimedCall);
   /** When the call arrived. Set only if the call is timed, for diagnostics or overload detection. */
   readonly arrivedAtMs: number | undefined;
-  /** Whether the concurrency slot was released while a hook was still pending. Later releases do nothing. */
+  /** Whether the concurrency slot was freed while a hook such as `identify` was pending, so it is not freed twice. */
   releasedEarly: boolean;
   /** Sets the callback for when the call ends for its caller. Replaces the previous callback. */
   set whenEnded(callback: (() => void) | undefined);
@@ -71,6 +71,6 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
   refuse(error: RpcError): void;
   /** Cancels the call: notifies the caller, aborts the handler's signal, and cancels nested calls. */
   cancel(reason: RpcError): void;
-  /** Records that the handler, if any, has ended. */
+  /** Records that the call's handler has finished, or that the call ended without running a handler. */
   onHandlerEnd(): void;
 }

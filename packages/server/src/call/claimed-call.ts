@@ -1,13 +1,13 @@
 import { RpcError } from "@pipit/core";
 
-/** A `once` call's claim in the reply store: `new` until its handler starts, then `handled`, or else `released`. */
+/** A `once` call's claim on its idempotency key: `new`, then `handled` once the handler starts, or `released`. */
 export interface ClaimedCall {
   readonly transaction: unknown;
   state: "new" | "handled" | "released";
 }
 
 /**
- * Must be called before the handler of a `once` call.
+ * Marks a `once` call's claim on its idempotency key as handled. Must be called before the handler runs.
  *
  * @throws RpcError when the claim was released, since another attempt may be running by now
  */

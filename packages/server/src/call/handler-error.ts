@@ -1,7 +1,7 @@
 import { isRpcError, type Method, type Peer, RpcError } from "@pipit/core";
 import { isFromCall, isPrintableError, printWarning, messageOf, untraced } from "@pipit/core/internal";
 
-/** The second argument of the server's `onError`. */
+/** Details of a failed call that the server's `onError` hook gets beside the error. */
 export interface HandlerFailure {
   readonly method: Method;
   /** Correlation id, which also appears in the caller's error message. */

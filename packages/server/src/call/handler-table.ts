@@ -30,7 +30,7 @@ export class HandlerTable {
     { readonly contract: Service; readonly entries: ReadonlyMap<string, HandlerEntry> }
   >();
   readonly #byMethod = new Map<Method, HandlerEntry>();
-  /** Cache of the last lookup, since consecutive calls often use the same method. */
+  /** The handler entry that was last looked up, cached because consecutive calls often use the same method. */
   #last: HandlerEntry | undefined;
   #lastMethod: Method | undefined;
 
@@ -79,7 +79,7 @@ export class HandlerTable {
     }
   }
 
-  /** The method as transports get it, without validators; undefined if it has no handler. */
+  /** Finds a method by name, without its validators, as transports need it; undefined if it has no handler. */
   lookup(service: string, method: string): Method | undefined {
     const entry = this.#services.get(service)?.entries.get(method);
     return entry?.validators?.unvalidated ?? entry?.method;
@@ -93,7 +93,7 @@ export class HandlerTable {
     return this.#last;
   }
 
-  /** The contracts handled, in order. */
+  /** The contracts of the services that this server handles, in the order in which they were added. */
   get contracts(): readonly Service[] {
     return [...this.#services.values()].map(({ contract }) => contract);
   }

@@ -76,7 +76,7 @@ function getSignal(this: CallRequest): AbortSignal {
   return this[signalOf]();
 }
 
-/** The legacy `__defineGetter__` is twice as fast as `Object.defineProperty`, which reads six descriptor fields. */
+/** Defines a getter on an object. The legacy `__defineGetter__` is twice as fast as `Object.defineProperty`. */
 const { __defineGetter__: defineGetter } = Object.prototype as unknown as {
   __defineGetter__(this: object, name: string, get: (this: CallRequest) => AbortSignal): void;
 };
@@ -85,7 +85,7 @@ function callInContext(call: Call, request: InterceptorRequest): Promise<Interce
   return runInContext(call, () => callHandler(call, request));
 }
 
-/** The `next` of the last interceptor. */
+/** Calls the method's handler at the end of the interceptor chain, as the last interceptor's `next`. */
 function callHandler(call: Call, request: InterceptorRequest): Promise<InterceptorReply> {
   try {
     assertInterceptor("request", request);

@@ -23,10 +23,10 @@ export class ReplyPump {
   readonly #end: ReplyPumpEnd;
   readonly #iterator: AsyncIterator<unknown> | Iterator<unknown>;
   #state: "idle" | "asking" | "over" = "idle";
-  /** An item that arrived asynchronously. `#pull` sends it, since the stream may have become full meanwhile. */
+  /** A reply item that the handler produced asynchronously, held until flow control allows it to be sent. */
   #held: IteratorResult<unknown> | undefined = undefined;
 
-  /** @throws TypeError if the handler's result is not iterable */
+  /** Prepares to send `items`, a streaming handler's result. @throws TypeError if `items` is not iterable */
   constructor(call: Call, items: unknown, end: ReplyPumpEnd) {
     this.#call = call;
     this.#end = end;

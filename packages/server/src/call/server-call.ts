@@ -182,7 +182,7 @@ export class ServerCall implements Call {
     return !this.#ended;
   }
 
-  /** A cancelled handler's nested calls fail while it runs. Work that it leaves behind has no parent call. */
+  /** Whether new calls no longer count as nested in this call: it has ended and, if cancelled, so has its handler. */
   get ended(): boolean {
     return this.#ended && (this.#cancel?.reason === undefined || this.#cancel.handlerEnded);
   }

@@ -9,13 +9,13 @@ export class InvalidReplyError extends Error {
   override readonly name: string = "InvalidReplyError";
 }
 
-/** A reply or stream item without the fields that its schema strips. @throws InvalidReplyError */
+/** Validates a reply or stream item, and removes the fields that its schema strips. @throws InvalidReplyError */
 export function replyToSend(call: Call, reply: unknown): unknown {
   const validator = call.entry.validators?.response;
   return validator === undefined ? reply : messageToSend(call, validator, "response", reply);
 }
 
-/** An error whose declared data lack the fields that their schema strips. @throws InvalidReplyError */
+/** Validates a declared error's data, and removes the fields that its schema strips. @throws InvalidReplyError */
 export function errorToSend(call: Call, failure: RpcError): RpcError {
   const { code, message, error, metadata, handled, retryAfterMs } = failure;
   if (error === undefined || failure.data === undefined) return failure;

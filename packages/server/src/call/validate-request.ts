@@ -52,7 +52,7 @@ function requireValid(result: Awaited<Validation>): ValidRequest {
   throw new RpcError("invalid_argument", `Request ${describeIssues(result.issues)}`);
 }
 
-/** As with handlers, an `RpcError` is meant for the caller. Anything else may be confidential, and is only logged. */
+/** Converts a validator's exception to the caller's error. Only an `RpcError` is exposed; others are just logged. */
 function validatorFailure(call: Call, thrown: unknown): RpcError {
   if (isRpcError(thrown)) return call.core.judge(call, thrown);
   const id = call.core.createId();
@@ -68,7 +68,7 @@ export class ValidatedRequests implements AsyncIterableIterator<unknown> {
   readonly #call: Call;
   readonly #validator: Validator;
   readonly #items: ItemStream<unknown>;
-  /** The previous `next()`, so that concurrent ones settle in order. */
+  /** The promise of the previous `next()` call, which the next one awaits so that concurrent reads settle in order. */
   #previous: Promise<unknown> = Promise.resolve();
 
   constructor(call: Call, validator: Validator, items: ItemStream<unknown>) {

@@ -5,7 +5,7 @@ export interface Expiring {
 
 /** A priority queue by time of expiry, the earliest first: a binary heap. */
 export class ExpiryQueue<T extends Expiring> {
-  /** No entry expires before its parent, which is at half its index. The root is at index 1. */
+  /** The entries as a binary min-heap by expiry time: the root is at index 1, the parent of `i` at `i >> 1`. */
   readonly #heap: (T | undefined)[] = [undefined];
 
   /** The entry that expires first. */
@@ -27,7 +27,7 @@ export class ExpiryQueue<T extends Expiring> {
     heap[at] = entry;
   }
 
-  /** Removes {@link first}. */
+  /** Removes and returns the entry that expires first; undefined if the queue is empty. */
   takeFirst(): T | undefined {
     const heap = this.#heap;
     const { first } = this;

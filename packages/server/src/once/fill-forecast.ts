@@ -1,11 +1,11 @@
 import { printWarning } from "@pipit/core/internal";
 import { mayTake } from "../admission/fair-share.ts";
 
-/** The rate is measured over at most this long, in milliseconds. A shorter burst counts as spread over it. */
+/** Longest window for measuring the rate of stored replies, in milliseconds. A shorter burst is averaged over it. */
 const maxWindowMs = 10_000;
-/** A single call with a distant deadline must not look like a steady load, so it counts for at most this long. */
+/** Cap on a reply's lifetime in the store size forecast, so one distant deadline does not look like steady load. */
 const maxLifetimeMs = 3_600_000;
-/** The advice has this much headroom, since one caller may use only 94 % of a limit. */
+/** Safety factor on the store limits that the warning suggests, since one caller may use only 94 % of a limit. */
 const headroom = 1.25;
 
 /** The limits of a memory reply store. */
@@ -25,7 +25,7 @@ export class FillForecast {
   #hasWarned = false;
   #startMs = Number.NEGATIVE_INFINITY;
   #calls = 0;
-  /** Projected size of the store if every window had as many calls as the current window so far. */
+  /** Projected number of entries in the reply store, if every time window had as many calls as the current one. */
   #entries = 0;
   #bytes = 0;
 
@@ -34,7 +34,7 @@ export class FillForecast {
     this.#windowMs = Math.min(maxWindowMs, limits.ttlMs);
   }
 
-  /** Counts a stored reply. */
+  /** Adds a stored reply to the forecast, and warns if the store would fill up at the current rate. */
   add(nowMs: number, lifetimeMs: number, bytes: number): void {
     if (this.#hasWarned) return;
     if (nowMs - this.#startMs >= this.#windowMs) {
@@ -68,7 +68,7 @@ export class FillForecast {
   }
 }
 
-/** Whether a single caller may hold this much of a limit. */
+/** Whether `held` entries or bytes are within a single caller's fair share of the reply store's `limit`. */
 function fits(held: number, limit: number): boolean {
   return limit === Number.POSITIVE_INFINITY || mayTake(held, limit - held, limit, 0);
 }

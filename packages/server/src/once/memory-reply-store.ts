@@ -31,9 +31,9 @@ export interface MemoryReplyStoreOptions {
 
 const defaultTtlMs = 600_000;
 const defaultMaxEntries = 150_000;
-/** Keys, errors and small replies are on the heap, so this must fit into a heap of 256 MB beside the application. */
+/** Default memory limit of the reply store. Its entries must fit into a heap of 256 MB beside the application. */
 const defaultMaxBytes = 160 * 1024 * 1024;
-/** Memory of an entry without its key and reply: objects, digests, map and queue slots. Measured on Node 20. */
+/** Bytes that a reply store entry takes besides its key and reply: objects, digests, indexes. Measured on Node 20. */
 const entryOverheadBytes = 560;
 /** Memory of a reply besides its content: the object, a `Uint8Array` and its `ArrayBuffer`. */
 const replyOverheadBytes = 280;
@@ -42,7 +42,7 @@ const deadlineMarginMs = 60_000;
 
 /** Most retries that wait for one running call. Needed because the store does not learn when a retry is cancelled. */
 const maxWaiting = 64;
-/** Pushback for a displaced retry, in milliseconds. Long, since it displaces another waiting retry when it returns. */
+/** Retry delay for an attempt evicted from a running call's wait list. Long, since on return it evicts another. */
 const waitAgainMs = 1000;
 
 /** One caller's usage of the store. */
@@ -52,18 +52,18 @@ interface Share {
   bytes: number;
 }
 
-/** A running call. */
+/** The reply store's entry for a call whose handler is still running, with the retries that wait for its reply. */
 interface Running extends RequestDigests {
   readonly share: Share;
   readonly weightBytes: number;
   readonly waiting: Waiting[];
 }
 
-/** A finished call with its reply, or with {@link droppedReply} instead. */
+/** The reply store's entry for a finished call, with its reply, or {@link droppedReply} if the reply was evicted. */
 interface Finished extends RequestDigests {
   readonly key: string;
   readonly share: Share;
-  /** Memory of the entry without its reply. */
+  /** Estimated memory of the store entry without its reply, in bytes. */
   readonly weightBytes: number;
   reply: StoredReply;
   readonly replyBytes: number;
@@ -107,7 +107,7 @@ class MemoryReplyStore implements ReplyStore {
   readonly #finished = new Map<string, Finished>();
   /** Finished calls by expiry time, which depends on each call's deadline. */
   readonly #expiring = new ExpiryQueue<Finished>();
-  /** The replies by the deadline of their call, after which they may be dropped. */
+  /** The stored replies, ordered by their call's deadline, after which they may be evicted to free memory. */
   readonly #replies = new ExpiryQueue<Unread>();
   readonly #forecast: FillForecast;
   /** Each caller's usage of the store. Callers without entries are removed. */
@@ -228,7 +228,7 @@ class MemoryReplyStore implements ReplyStore {
   }
 }
 
-/** Encoded messages are views of a shared buffer of 64 KiB or more, which a stored view would keep in memory. */
+/** Copies a reply's bytes for storage. The original is a view that would keep a buffer of 64 KiB or more alive. */
 function ownCopy(reply: StoredReply): StoredReply {
   if (reply.type === "reply") return { type: "reply", bytes: new Uint8Array(reply.bytes) };
   return reply.data === undefined ? reply : { ...reply, data: new Uint8Array(reply.data) };

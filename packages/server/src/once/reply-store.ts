@@ -7,7 +7,7 @@ export type StoredReply =
       readonly type: "error";
       readonly code: Code;
       readonly message: string;
-      /** Name of a declared error, and its data. */
+      /** Name of the declared error, if the call failed with one; `data` holds its encoded data. */
       readonly error?: string | undefined;
       readonly data?: Uint8Array | undefined;
     };
@@ -53,7 +53,7 @@ export type ReplyClaim =
       readonly type: "claimed";
       /** The handler's `context.transaction`. Its writes are committed atomically with the reply. */
       readonly transaction?: unknown;
-      /** @param thrown the handler's error, if any. A store may then undo the claim and throw `unavailable` */
+      /** Stores the reply. For `thrown`, a handler's error, a store may undo the claim and throw `unavailable`. */
       commit(reply: StoredReply, thrown?: unknown): Awaitable<void>;
       /**
        * Undoes the claim and rolls back its transaction, so that a retry can claim the call. Called if the call was

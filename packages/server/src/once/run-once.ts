@@ -15,18 +15,18 @@ import { isObject } from "../validation/same-value.ts";
 /** The parts of a server that `once` calls use. */
 export interface OnceHost {
   readonly replyStore: ReplyStore;
-  /** The name that scopes the idempotency keys of a call's caller. */
+  /** Returns the name of a call's caller, which scopes its idempotency keys. */
   readonly callerOf: (call: Call) => string;
 }
 
-/** Ends a claimed call: stores the reply or error, then sends it. */
+/** Ends a `once` call that holds its idempotency key: stores the reply or error, then sends it. */
 export interface OnceEnd {
   reply(value: unknown): void;
-  /** @param thrown the original value that the handler threw, if any */
+  /** Stores `error` unless a retry may run, and fails the call. `thrown` is what the handler threw, if anything. */
   fail(error: RpcError, thrown?: unknown): void;
 }
 
-/** Runs the handler of a claimed call. `takeRequest` returns the decoded request, or throws the decoding error. */
+/** Runs the handler of a new `once` call. `takeRequest` returns the decoded request, or throws the decoding error. */
 type RunHandler = (end: OnceEnd, takeRequest: () => unknown) => void;
 
 /** Claims a `once` call in the reply store, and runs it only if it is new. A duplicate gets the stored reply. */
@@ -73,13 +73,13 @@ export function runOnce(call: Call, host: OnceHost, runHandler: RunHandler): voi
   );
 }
 
-/** A request that was decoded before its claim. */
+/** A `once` call's request and its digest, decoded before the idempotency key is claimed in the reply store. */
 interface DecodedRequest {
   readonly take: () => unknown;
   readonly digest: string | undefined;
 }
 
-/** Defers a decoding error until the call is claimed: a retry gets its stored reply even if it no longer validates. */
+/** Decodes a `once` request, but defers any error, so a retry gets its stored reply even if it is now invalid. */
 function decode(incoming: IncomingCall): DecodedRequest {
   try {
     const value = incoming.decodeRequest();
@@ -100,7 +100,7 @@ function endWithStoreError(call: Call, error: unknown): void {
   endWithThrown(call, error);
 }
 
-/** Acts on the result of the claim. */
+/** Acts on the reply store's answer for a `once` call: runs the handler, replays or awaits a reply, or fails. */
 function followClaim(call: Call, claim: ReplyClaim, run: (end: OnceEnd) => void): void {
   if (!isObject(claim)) return endWithThrown(call, noClaim(claim));
   switch (claim.type) {
@@ -154,12 +154,12 @@ function followClaim(call: Call, claim: ReplyClaim, run: (end: OnceEnd) => void)
   }
 }
 
-/** An untyped store may return anything. That must fail the call without crashing the server or leaking its slot. */
+/** The error for a reply store whose `claim()` returned an invalid value. It fails the call, not the server. */
 function noClaim(answer: unknown): TypeError {
   return new TypeError(`Option replyStore: claim() returned ${describeValue(answer)}, expected a ReplyClaim`);
 }
 
-/** Creates the {@link OnceEnd} of a claim. If storing the reply fails, the caller gets that error instead. */
+/** Creates the callbacks that store and then send a `once` call's result. If storing fails, so does the call. */
 function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>, claimed: ClaimedCall): OnceEnd {
   const settle = (write: () => unknown, give: () => void): void => {
     let kept: unknown;
@@ -209,7 +209,7 @@ function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>,
   };
 }
 
-/** @throws RpcError if the data of a declared error cannot be encoded */
+/** Converts an error to its form in the reply store. @throws RpcError if its declared data cannot be encoded */
 function storedError(call: Call, { code, message, error, data }: RpcError): StoredReply {
   // An error that is not declared is sent without its name and data, so they need not be stored.
   if (error === undefined || !Object.hasOwn(call.method.errors, error)) return { type: "error", code, message };

@@ -1,9 +1,9 @@
 import { sha256Hex } from "./digest.ts";
 
-/** A longer canonical text is replaced by its hash, so that the work is linear in the size of a deeply nested value. */
+/** Longest canonical text of an object that is kept unhashed. Hashing longer texts keeps deep nesting linear-time. */
 const maxTextLength = 512;
 
-/** The hashes of large objects. A Hessian2 message can refer to one object many times. */
+/** A cache of the hashes of large objects, since a Hessian2 message can refer to one object many times. */
 type Hashes = Map<object, string>;
 
 /**
@@ -21,7 +21,7 @@ export function valueDigest(value: unknown): string | undefined {
   }
 }
 
-/** Text that is equal only for equal values. JSON escapes lone surrogates, so its UTF-8 is unambiguous too. */
+/** Serializes a value for hashing, so that only equal values give equal text. Lone surrogates are escaped. */
 function canonicalText(value: unknown, hashes: Hashes): string {
   if (typeof value === "string") return JSON.stringify(value);
   if (typeof value === "number") return Object.is(value, -0) ? "-0" : String(value);

@@ -1,8 +1,8 @@
-/** Allows a field of two results to differ if it is a default that changes from run to run, such as an id or a time. */
+/** A repeated validation of one input, used to ignore generated defaults (ids, times) when comparing two results. */
 export interface Rerun {
-  /** The first value again, from a later run with the same input. */
+  /** The output of validating the same input a second time. Fields that differ from the first run are generated. */
   readonly value: unknown;
-  /** The names of the fields that can have got a default. */
+  /** The names of the fields that the schema may have filled with a default value. */
   readonly defaults: ReadonlySet<string>;
 }
 

@@ -9,7 +9,7 @@ export interface Receiver {
   validate(received: unknown): unknown;
 }
 
-/** A search may validate this many times, or more often until it has visited `searchValues` values. */
+/** Trial validations always allowed in a search for removable fields. Small messages get more (`searchValues`). */
 const searchTrials = 32;
 const searchValues = 32_768;
 
@@ -33,7 +33,7 @@ export function stripFields(message: unknown, receiver: Receiver): unknown {
   return searchFields(message, output, receiver);
 }
 
-/** The values of `sent` under the keys that `output` has, in arrays and objects at any depth. */
+/** Copies `sent` with only the keys that the schema's `output` also has, in arrays and objects at any depth. */
 function project(sent: unknown, output: unknown): unknown {
   if (Array.isArray(sent) && Array.isArray(output)) return sent.map((item, i) => project(item, output[i]));
   if (!isPlainObject(output) || !isSentAsFields(sent)) return sent;
@@ -42,9 +42,9 @@ function project(sent: unknown, output: unknown): unknown {
 }
 
 /**
- * A field that the validator never reads cannot matter. One that it reads and leaves out of its output may have been
- * renamed, or only probed by another member of a union: trial validations decide. Their number is bounded, so the cost
- * is linear in the size of the message; undecided fields are kept.
+ * Returns the message without the fields that do not affect its validated output. A field that the validator never
+ * reads cannot matter. A field that it reads but omits may have been renamed, or only probed by a union member: trial
+ * validations decide. Their number is bounded, so the cost is linear in the message size; undecided fields are kept.
  */
 function searchFields(message: unknown, output: unknown, receiver: Receiver): unknown {
   const accept = (value: unknown): unknown => receiver.validate(receiver.receive(value));
@@ -95,16 +95,16 @@ function trackReads({ root }: TrackedMessage, receiver: Receiver): IsRead {
 
 type IsRead = (object: Part, key: string) => boolean;
 
-/** Fields that are tried together, such as the same column of all rows. */
+/** Message fields whose removal is tested together, such as the same column of all rows. */
 type Groups = Map<string, Part[]>;
 
-/** The fields of a message that may be unnecessary. */
+/** The fields of a message that its schema may strip, and that may therefore be removed before sending. */
 class Candidates {
   /** Fields that the validator never read. */
   readonly unread: Groups = new Map();
-  /** Fields that were read, but are absent from their object in the output. */
+  /** Fields that the validator read, but left out of the corresponding object in its output. */
   readonly omitted: Groups = new Map();
-  /** Fields that were read, of objects that a transform has moved or replaced. */
+  /** Fields that the validator read, in objects that a schema transform has moved or replaced. */
   readonly moved: Groups = new Map();
   readonly #isRead: IsRead;
   readonly #shapes = new Map<string, number>();
@@ -113,7 +113,7 @@ class Candidates {
     this.#isRead = isRead;
   }
 
-  /** @param output the value at the position of `part` in the schema's output */
+  /** Collects the possibly removable fields under `part`, by comparing it with `output`, its validated value. */
   add(part: Part, output: unknown): void {
     const content = isObject(output) && !ArrayBuffer.isView(output) ? contentOf(output) : undefined;
     part.items?.forEach((item, i) => this.add(item, content?.[i]));
@@ -133,7 +133,7 @@ class Candidates {
     }
   }
 
-  /** Distinguishes objects of different schemas, since one schema may need a field that another strips. */
+  /** Returns an id for an object's set of keys, to tell schemas apart: one may need a field that another strips. */
   #shapeOf(output: Fields | undefined): number {
     const keys = Object.keys(output ?? {}).join();
     if (!this.#shapes.has(keys)) this.#shapes.set(keys, this.#shapes.size);
@@ -141,7 +141,7 @@ class Candidates {
   }
 }
 
-/** Tries to drop all groups at once, and halves every list of groups that cannot be dropped. */
+/** Finds removable fields by bisection: tries to drop all groups of fields, and halves each list that fails. */
 function bisect(groups: readonly Part[][], maxTrials: number, tryDrop: (parts: readonly Part[]) => boolean): void {
   const pending = groups.length === 0 ? [] : [groups];
   for (let trial = 0; trial < maxTrials; trial++) {

@@ -1,23 +1,23 @@
 import { contentOf, type Fields, isObject, isOpaque, isPlainObject } from "./same-value.ts";
 
-/** One value inside a message. */
+/** A node in the tree of a reply message: one value, its children, and which of its fields a validator has read. */
 export interface Part {
   /** The value as the handler gave it. */
   readonly sent: unknown;
   /** The value as the receiver would decode it, with proxies that record which fields are read. */
   readonly view: unknown;
-  /** The parts of an object. */
+  /** The tracked child values by field name, if this value is an object. */
   readonly fields?: ReadonlyMap<string, Part>;
-  /** The parts of an array or a `Set`; for a `Map`, keys and values in turn. */
+  /** The tracked elements, if this value is an array or a `Set`; for a `Map`, alternating keys and values. */
   readonly items?: readonly Part[];
-  /** The names that were looked up in an object. */
+  /** The property names that the validator looked up, if this value is an object. */
   readonly read?: ReadonlySet<string | symbol>;
 }
 
 /** A message that records which fields a validator reads. Standard Schema has no way to list the fields of a schema. */
 export class TrackedMessage {
   readonly root: Part;
-  /** Names that the validator looked up and did not find: the fields that can have got a default. */
+  /** Field names that the validator looked up and did not find, and may therefore have filled with a default. */
   readonly missing: Set<string> = new Set();
   /** The number of values in the message. */
   size = 0;
@@ -85,7 +85,7 @@ export function readAll(output: unknown, seen: Set<object> = new Set()): boolean
   return hasOpaque;
 }
 
-/** The handler's value without some fields. Copies the objects that change, and shares the others. */
+/** Returns the handler's value without the `dropped` fields. Copies only the objects that change. */
 export function without(part: Part, dropped: ReadonlySet<Part>): unknown {
   const { sent, view, fields, items } = part;
   let isChanged = false;
@@ -104,12 +104,12 @@ export function without(part: Part, dropped: ReadonlySet<Part>): unknown {
   return isChanged ? result : sent;
 }
 
-/** Whether the fields that arrive are those of this value, and not those of its `toJSON` or the entries of a `Map`. */
+/** Whether a value is encoded as its own fields, rather than through `toJSON` or as the entries of a collection. */
 export function isSentAsFields(sent: unknown): sent is Fields {
   return isObject(sent) && contentOf(sent) === sent && typeof (sent as Fields)["toJSON"] !== "function";
 }
 
-/** The handler's values for the items of a received collection. Where they cannot be matched, the received ones. */
+/** Returns the handler's original value for each item of a decoded collection, or the decoded item if unmatched. */
 function itemsOf(sent: unknown, received: object): Fields {
   if (received instanceof Map) {
     // Deterministic CBOR sorts the entries.
@@ -122,7 +122,7 @@ function itemsOf(sent: unknown, received: object): Fields {
   return contentOf(Array.isArray(sent) || sent instanceof Set ? sent : received);
 }
 
-/** Makes a collection of the same kind as `kind`. */
+/** Builds an array, `Set` or `Map`, whichever `kind` is, from the values that `valueOf` returns for `items`. */
 function collect(kind: unknown, items: readonly Part[], valueOf: (part: Part) => unknown): unknown {
   const values = items.map(valueOf);
   if (!(kind instanceof Map)) return kind instanceof Set ? new Set(values) : values;
