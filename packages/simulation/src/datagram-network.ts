@@ -45,7 +45,7 @@ export interface DatagramNetwork {
   cut(from: string, to: string): void;
   /** Partitions the network: an address reaches only its own group. Unlisted addresses form one more group. */
   partition(parts: readonly (readonly string[])[]): void;
-  /** Ends all cuts and partitions. */
+  /** Restores full connectivity: ends all one-way blocks and partitions. */
   heal(): void;
 }
 

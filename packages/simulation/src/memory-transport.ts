@@ -18,8 +18,8 @@ export interface MemoryTransport extends ByteTransport {
 }
 
 /**
- * Creates in-memory byte streams without latency, for testing a real protocol without sockets. Each delivery runs in
- * its own turn: on the connecting side's clock if that is a {@link VirtualClock}, otherwise on the real event loop.
+ * Creates in-memory byte streams without latency, for testing a real protocol without sockets. Each delivery is a
+ * separate event: on the connecting side's clock if that is a {@link VirtualClock}, otherwise on the real event loop.
  */
 export function memoryTransport(): MemoryTransport {
   const ports = new PortTable(hostName, firstPort);
@@ -77,7 +77,7 @@ function createLink(id: number, timeline: Timeline, address: string): SimulatedL
 
 const alwaysRunning = { run: (fn: () => void): void => fn(), isFrozen: (): boolean => false };
 
-/** A timeline on the real event loop. The time is always 0, because there is no latency. */
+/** An event scheduler that uses the real event loop. Its time is always 0, because there is no latency. */
 const realTurns: Timeline = { now: () => 0, at: (_atMs, fn) => nextTurn(fn) };
 
 function timelineOf(clock: Clock): Timeline {

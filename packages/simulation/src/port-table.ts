@@ -13,7 +13,7 @@ export class PortTable {
   readonly #accepts = new Map<number, Accept>();
   #nextPort: number;
 
-  /** @param firstPort First port chosen for a listener on port 0. */
+  /** Creates an empty port table for `host`. Automatic port allocation (port 0) starts at `firstPort`. */
   constructor(host: string, firstPort: number = firstDynamicPort) {
     this.#host = host;
     this.#nextPort = firstPort;

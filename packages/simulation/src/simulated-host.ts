@@ -28,7 +28,7 @@ export class SimulatedHost implements ByteTransport {
   #state: "running" | "frozen" | "gone" = "running";
   #isRefusing = false;
 
-  /** @internal Hosts come from `network.host(name)`. */
+  /** @internal Creates a simulated process. Tests get hosts from `network.host(name)` instead. */
   constructor(hostName: string, time: VirtualClock, network: HostNetwork) {
     this.hostName = hostName;
     this.#time = time;
@@ -95,13 +95,13 @@ export class SimulatedHost implements ByteTransport {
     return this.#network.listen(this, where, accept);
   }
 
-  /** @internal */
+  /** @internal Calls `fn` now if the process runs, defers it while frozen, and drops it after termination. */
   readonly run = (fn: () => void): void => {
     if (this.#state === "running") fn();
     else if (this.#state === "frozen") this.#pendingInput.push(fn);
   };
 
-  /** @internal */
+  /** @internal Whether the process is not running: it is frozen or has terminated. */
   readonly isFrozen = (): boolean => this.#state !== "running";
 
   #runTimer(fn: () => void): void {

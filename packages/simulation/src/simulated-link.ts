@@ -16,14 +16,14 @@ export interface LinkHost {
   readonly isFrozen: () => boolean;
 }
 
-/** Options of a connection. */
+/** Options of a simulated TCP connection: its two ends, latency, bandwidth and packet sizes. */
 export interface LinkOptions {
   readonly id: number;
   readonly timeline: Timeline;
   readonly random: Random;
   readonly client: LinkHost;
   readonly server: LinkHost;
-  /** The client as the server sees it, and the server as the client sees it. */
+  /** The client's address and security as the server sees them. `serverPeer` is the reverse. */
   readonly clientPeer: StreamPeer;
   readonly serverPeer: StreamPeer;
   readonly latencyMs: number;
@@ -45,9 +45,9 @@ export class SimulatedLink {
   readonly clientAddress: string;
   /** Address that the client connected to. */
   readonly serverAddress: string;
-  /** @internal */
+  /** @internal The client's end of the simulated connection. */
   readonly clientStream: SimulatedStream;
-  /** @internal */
+  /** @internal The server's end of the simulated connection. */
   readonly serverStream: SimulatedStream;
   readonly #wires: Readonly<Record<Direction, SimulatedWire>>;
   readonly #sentBytes: Record<Direction, number> = { toServer: 0, toClient: 0 };
@@ -56,7 +56,7 @@ export class SimulatedLink {
     toClient: Number.POSITIVE_INFINITY,
   };
 
-  /** @internal Created with each connection. */
+  /** @internal Creates both ends of a simulated connection. The network calls it for each new connection. */
   constructor(options: LinkOptions) {
     const { timeline, onPacket } = options;
     this.id = options.id;

@@ -41,7 +41,7 @@ export interface SimulatedNetworkOptions {
    * receives the writer's arrays, which exposes writers that reuse their buffers.
    */
   readonly copiesWrites?: boolean | undefined;
-  /** Value of `secure` in the streams' `peer`. Default false. */
+  /** Whether simulated connections report themselves as encrypted, in `peer.secure`. Default false. */
   readonly secure?: boolean | undefined;
   /** Called for each new connection before any byte is sent. Use it to inject faults. */
   readonly onLink?: ((link: SimulatedLink) => void) | undefined;
@@ -52,7 +52,7 @@ export interface SimulatedNetworkOptions {
 /** The arrival of a packet, as passed to `onPacket`. */
 export interface PacketEvent {
   readonly atMs: number;
-  /** {@link SimulatedLink.id} of its connection. */
+  /** The {@link SimulatedLink.id} of the connection that carried the packet. */
   readonly linkId: number;
   readonly direction: Direction;
   readonly type: Packet["type"];

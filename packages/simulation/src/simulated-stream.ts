@@ -7,18 +7,18 @@ const highWaterMarkBytes = 65_536;
 /** Maximum size of one read, as in Node. */
 const maxReadBytes = 65_536;
 
-/** What a stream needs from its host and link. */
+/** The functions and settings that a simulated socket needs from its process and its connection. */
 export interface StreamEnvironment {
   /** Sends a packet to the peer. */
   readonly send: (packet: Packet) => void;
   /** Drops the packets that were sent and have not arrived. */
   readonly dropSent: () => void;
-  /** Calls the application in a new event loop turn. Deferred while the host is frozen. */
+  /** Runs the application callback `fn` in a new event loop iteration. Deferred while the process is frozen. */
   readonly turn: (fn: () => void) => void;
-  /** Calls the application synchronously. Deferred while the host is frozen. */
+  /** Runs the application callback `fn` synchronously. Deferred while the process is frozen. */
   readonly run: (fn: () => void) => void;
   readonly isFrozen: () => boolean;
-  /** Size of the next packet of data. */
+  /** Returns the maximum size of the next data packet, in bytes. */
   readonly pieceBytes: () => number;
   /** Whether several received packets may be read as one chunk. */
   readonly joinsReads: boolean;

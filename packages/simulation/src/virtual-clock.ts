@@ -7,7 +7,7 @@ const defaultWithinMs = 600_000;
 
 /** Options of {@link VirtualClock.runUntil}. */
 export interface RunUntilOptions {
-  /** Rejects after this much virtual time. Default 600,000: longer than any default timeout of Pipit. */
+  /** Virtual time after which `runUntil` rejects, in ms. Default 600,000: longer than any default timeout of Pipit. */
   readonly withinMs?: number | undefined;
 }
 
@@ -46,7 +46,7 @@ interface Event {
 /** The `advance`, `run` or `runUntil` in progress, with its stop conditions. */
 interface Run {
   readonly untilMs: number;
-  /** Checked before each event. The run stops if it returns true. */
+  /** The stop condition, checked before each event: the virtual clock stops advancing when it returns true. */
   readonly isDone: () => boolean;
   /** Called when no event is left up to `untilMs`, or `isDone` returned true. */
   readonly finish: () => void;
