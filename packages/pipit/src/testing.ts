@@ -16,7 +16,7 @@ export {
 } from "@pipit/simulation";
 export { createTransport } from "@pipit/protocol";
 
-/** A transport within this process. */
+/** A transport that connects clients and servers within one process, without sockets, for tests. */
 export interface MemoryLink extends Transport {
   /** Address of the first server, as a client's target. Known before it listens. */
   readonly address: string;
