@@ -1,4 +1,4 @@
-/** Shared by the Protobuf and Thrift packages and the command line. Not a public API: any release may change it. */
+/** IDL parsing and matching helpers for the Protobuf, Thrift and CLI packages. Not a public API: it may change. */
 export { type Contract, type ContractMethod, matchMethods } from "./match/contract.ts";
 export { isConflict, type Language, type MatchResult, Mismatches } from "./match/mismatches.ts";
 export {

@@ -3,7 +3,7 @@ import { ambiguous, findByName, listNames, type Named } from "./names.ts";
 
 /** The parts of a contract, as `service(…)` returns it, that are matched against an IDL file. */
 export interface Contract {
-  /** Full name, such as `helloworld.Greeter`. */
+  /** Full name of the service, such as `helloworld.Greeter`. */
   readonly name: string;
   readonly methods: Readonly<Record<string, ContractMethod>>;
 }
@@ -12,7 +12,7 @@ export interface Contract {
 export interface ContractMethod {
   readonly kind: "unary" | "server_stream" | "client_stream" | "bidi" | "oneway";
   readonly name: string;
-  /** A codec, a Standard Schema, or `undefined` for any value. */
+  /** The request's type: a codec, a Standard Schema, or `undefined` if any value is allowed. */
   readonly request: unknown;
   readonly response: unknown;
   readonly errors: object;
@@ -20,8 +20,8 @@ export interface ContractMethod {
 }
 
 /**
- * Finds each method of a contract in an IDL service, and returns the plans from `match` by the method's key.
- * An ambiguous name is reported, and `match` receives all candidates.
+ * Finds each method of a contract in an IDL service, and returns the encoding plans that `match` builds, keyed by
+ * method. An ambiguous name is reported, and `match` receives all candidates.
  */
 export function matchMethods<Method extends Named, Plan>(
   contract: Contract,

@@ -1,7 +1,7 @@
 import type { Schema } from "@pipit/codec";
 import { childrenOf } from "@pipit/codec/internal";
 
-/** The words that messages use for an IDL. */
+/** The terms that error messages use for an IDL: its name, its file extension, and its word for a method. */
 export interface Language {
   readonly name: "Protobuf" | "Thrift";
   readonly extension: ".proto" | ".thrift";
@@ -10,7 +10,7 @@ export interface Language {
 
 /** The result of matching a contract, or one of its types, against an IDL file. */
 export interface MatchResult<Plan> {
-  /** How values are encoded. Valid only if there are no mismatches. */
+  /** The instructions for encoding and decoding the matched values. Valid only if there are no mismatches. */
   readonly plan: Plan;
   /** Every incompatibility, with its path: `request.age: HelloRequest has no field of this name`. Not enumerable. */
   readonly mismatches: readonly string[];
@@ -23,7 +23,7 @@ export class Mismatches {
   readonly language: Language;
   readonly #messages: string[] = [];
   readonly #conflicts = new Set<string>();
-  /** A type can be used in many places, but each of its mismatches is reported only at the first. */
+  /** Keys of the mismatches already reported, so that a type used in many places reports each mismatch only once. */
   readonly #reported = new Set<string>();
   /** The field that is being matched: its path in the contract, and its name in the IDL. */
   #field = { path: "", name: "" };
@@ -48,7 +48,7 @@ export class Mismatches {
     this.add(path, hinted);
   }
 
-  /** Runs `match` with the IDL field `name` as the current field. */
+  /** Runs `match`, and attributes the mismatches that it reports to the IDL field `name`. */
   inField<T>(path: string, name: string, match: () => T): T {
     const outer = this.#field;
     this.#field = { path, name };
@@ -57,7 +57,7 @@ export class Mismatches {
     return result;
   }
 
-  /** Pairs `plan` with the mismatches. `mismatches` is not enumerable, so results deep-equal `{ plan, misfits }`. */
+  /** Builds the match result. Its `mismatches` is not enumerable, so that results deep-equal `{ plan, misfits }`. */
   result<Plan>(plan: Plan): MatchResult<Plan> {
     const hidden = { mismatches: { value: this.#messages }, conflicts: { value: this.#conflicts } };
     return Object.defineProperties({ plan, misfits: this.#messages }, hidden) as unknown as MatchResult<Plan>;

@@ -5,7 +5,7 @@ export interface Named {
   readonly name: string;
 }
 
-/** An enum of any IDL. */
+/** An enum declaration in a Protobuf or Thrift file. */
 export interface AnyEnum<Value = Named & { readonly number: number }> extends Named {
   readonly values: readonly Value[];
 }
@@ -67,7 +67,7 @@ export function findValues<V extends Named>(type: AnyEnum<V>, choice: string): r
   return type.values.filter(({ name }) => nameKey(name) === key || nameKey(name) === prefix + key);
 }
 
-/** The contract strings for an enum's values: `paid` for `ORDER_STATUS_PAID`. */
+/** Converts an IDL enum's value names to the strings that a contract uses: `paid` for `ORDER_STATUS_PAID`. */
 export function choicesOf(type: AnyEnum): readonly string[] {
   const prefix = prefixOf(type);
   const names = type.values.map(({ name }) => name);
@@ -76,7 +76,7 @@ export function choicesOf(type: AnyEnum): readonly string[] {
   return new Set(choices).size === choices.length ? choices : names;
 }
 
-/** The string for unknown enum numbers: that of value 0, if it has a name like `UNSPECIFIED` or `UNKNOWN`. */
+/** The string that unknown enum numbers decode to: value 0's, if it has a name like `UNSPECIFIED` or `UNKNOWN`. */
 export function fallbackOf(type: AnyEnum): string | undefined {
   const zero = choicesOf(type)[type.values.findIndex(({ number }) => number === 0)];
   return zero !== undefined && /(?:^|_)(?:unspecified|unknown|undefined|unrecognized)$/i.test(zero) ? zero : undefined;

@@ -1,11 +1,11 @@
-/** The parts of an encoding plan that are the same for every IDL. */
+/** Types that describe how contract values are encoded as IDL scalars and enums, shared by Protobuf and Thrift. */
 
-/** A scalar. Integers are checked against the ranges of both types, when encoding and when decoding. */
+/** How a contract's scalar is encoded as an IDL scalar. Integers are range-checked against both types, both ways. */
 export interface ScalarPlan<Wire, Type> {
   readonly kind: "scalar";
-  /** The type in the IDL file. */
+  /** The scalar's type in the IDL file, which determines its wire format. */
   readonly wire: Wire;
-  /** The type in the contract. */
+  /** The scalar's type in the contract, which determines its JavaScript value. */
   readonly type: Type;
 }
 

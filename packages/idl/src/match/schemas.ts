@@ -54,7 +54,7 @@ export function fieldsOf(schema: Schema): { form: "object" | "tuple"; fields: re
   return { form: "tuple", fields: schema.of.map((of, i) => ({ name: `item${i + 1}`, of })) };
 }
 
-/** Whether unwrapping single-field structs loops forever. `unwrap` returns the type of the only field, if any. */
+/** Whether a chain of single-field structs is circular. `unwrap` returns the type of a struct's only field. */
 export function wrapsItself<Type>(start: Type, unwrap: (type: Type) => Type | undefined): boolean {
   const seen = new Set<Type>();
   for (let type: Type | undefined = start; type !== undefined; type = unwrap(type)) {

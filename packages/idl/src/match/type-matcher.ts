@@ -11,24 +11,24 @@ export interface FieldOwner<Field> {
   readonly fields: readonly Field[];
   /** The fields that a contract must have. */
   readonly required: readonly Field[];
-  /** A more specific message for a contract field that matches none of `fields`. */
+  /** Returns a more specific error message, if there is one, for a contract field that this IDL declaration lacks. */
   readonly explainMissing?: (given: FieldSchema) => string | undefined;
 }
 
 /** Matches one contract type against a `Type` of an IDL, by name, and builds the `Plan` for encoding its values. */
 export abstract class TypeMatcher<Type, Plan> {
-  /** The contract type. */
+  /** The schema of the contract type that is being matched against the IDL type. */
   readonly schema: Schema;
   protected readonly mismatches: Mismatches;
   /** Whether the schema was inferred from the IDL file, because the contract has no codec. */
   protected readonly isInferred: boolean;
-  /** Placeholder for a type that does not match, so that matching continues and finds all mismatches. */
+  /** Stand-in result for a type that does not match, so that matching continues and finds all mismatches. */
   protected abstract readonly placeholder: Plan;
   /** The factories of the contract's default values, by field. */
   readonly #defaults: ReadonlyMap<FieldSchema, () => unknown>;
   readonly #plans = new Map<Schema, Map<Type, Plan>>();
 
-  /** @param source a codec. For anything else, such as a Standard Schema, `infer` provides the schema */
+  /** Takes the schema from `source` if it is a codec. Otherwise, as for a Standard Schema, calls `infer` for it. */
   constructor(source: unknown, mismatches: Mismatches, infer: () => Schema) {
     const graph = typeGraphOf(source);
     this.schema = graph?.schema ?? infer();
@@ -37,7 +37,7 @@ export abstract class TypeMatcher<Type, Plan> {
     this.#defaults = graph?.defaults ?? new Map();
   }
 
-  /** Reports that `schema` is incompatible with the IDL type that is written `type`, and returns the placeholder. */
+  /** Reports that `schema` is incompatible with the IDL type named `type`. Returns a stand-in so matching goes on. */
   protected mismatch(path: string, schema: Schema, type: string, hint = ""): Plan {
     this.mismatches.addConflict(path, describeSchema(schema), type, hint);
     return this.placeholder;
@@ -48,14 +48,14 @@ export abstract class TypeMatcher<Type, Plan> {
     return this.mismatch(path, schema, type, isKind(schema, "record") ? "Use map(…): the keys are not strings" : "");
   }
 
-  /** The struct plans of `schema`, by IDL type. Add a plan before matching its fields, as types can be recursive. */
+  /** The cache of a struct's encoding plans, by IDL type. Add a plan before matching its fields: types can recurse. */
   protected plansOf(schema: Schema): Map<Type, Plan> {
     const plans = this.#plans.get(schema) ?? new Map<Type, Plan>();
     this.#plans.set(schema, plans);
     return plans;
   }
 
-  /** Matches the IDL scalar `wire`, which is compatible with the contract types in `allowed`. Undefined otherwise. */
+  /** Returns how to encode `schema` as the IDL scalar `wire`, or undefined if `schema` is not a type in `allowed`. */
   protected scalarPlan<W, T>(schema: Schema, wire: W, allowed: readonly T[]): ScalarPlan<W, T | "integer"> | undefined {
     const name = isKind(schema, "typedArray") && schema.of === "Uint8Array" ? "bytes" : schema;
     const type = allowed.find((candidate) => candidate === name);

@@ -4,7 +4,7 @@ export type ReadFile = (path: string) => Uint8Array | undefined;
 /** The size limit for a file together with all files that it imports, in characters. */
 const maxChars = 32 * 2 ** 20;
 
-/** @throws RangeError if `chars`, the size of `file` and its imports so far, exceeds the limit */
+/** Checks `chars`, the size of an IDL file and its imports so far. @throws RangeError if it exceeds the limit */
 export function assertSize(chars: number, file: string): void {
   if (chars > maxChars) throw new RangeError(`${file} and its imports have more than ${maxChars} characters`);
 }

@@ -1,6 +1,6 @@
 /** The path and text of an IDL file. */
 export interface Source {
-  /** The path by which other files import it. Empty for text that was passed without a path. */
+  /** The path by which other files import this file. Empty for text that was passed without a path. */
   readonly path: string;
   readonly text: string;
 }

@@ -23,7 +23,7 @@ export class TokenReader {
     return this.#tokens[Math.min(this.position + count, this.#tokens.length - 1)] as Token;
   }
 
-  /** The end of the last token that was read. */
+  /** The offset in the file just after the last token that was read. */
   get end(): number {
     return this.#tokens[this.position - 1]?.end ?? 0;
   }

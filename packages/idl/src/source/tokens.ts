@@ -2,7 +2,7 @@ import { failAt, type Source, type Span } from "./source.ts";
 
 /** A token of an IDL file. */
 export interface Token extends Span {
-  /** `text` is a string literal, `mark` a punctuation character such as `{`, and `end` the end of the file. */
+  /** The token's kind: `text` is a string literal, `mark` a punctuation character, and `end` the end of the file. */
   readonly kind: "name" | "number" | "text" | "mark" | "end";
   /** The source text, including the quotes of a string literal. */
   readonly text: string;
@@ -12,7 +12,7 @@ export interface Token extends Span {
 export interface Lexicon {
   /** Matches whitespace or one comment. Must be sticky. */
   readonly gap: RegExp;
-  /** Match an identifier and a number literal. Neither may have capturing groups. */
+  /** Matches an identifier. Like the `number` pattern, it must not have capturing groups. */
   readonly name: RegExp;
   readonly number: RegExp;
   /** Matches the valid punctuation characters. */
