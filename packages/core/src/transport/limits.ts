@@ -1,6 +1,6 @@
 import { checkOptions, describeValue } from "../support/check-options.ts";
 
-/** Connection limits that every protocol has. Brackets show the consequence of exceeding a limit. */
+/** Connection limits that every protocol has. */
 export interface ConnectionLimits {
   /** Largest encoded message, in bytes; a larger message fails with `resource_exhausted`. Default 4 MiB. */
   readonly maxMessageBytes: number;
@@ -22,9 +22,9 @@ export interface ConnectionLimits {
  * those that apply to them, and have their own options for the rest.
  */
 export interface SessionLimits extends ConnectionLimits {
-  /** Most bytes of partly received messages per connection [refused: resource_exhausted]. Default 16 MiB. */
+  /** Most bytes of partly received messages per connection; beyond it, `resource_exhausted`. Default 16 MiB. */
   readonly maxReassemblyBytes: number;
-  /** Most bytes of partly received messages in the whole process [refused: resource_exhausted]. Default 256 MiB. */
+  /** Most bytes of partly received messages in the whole process; beyond it, `resource_exhausted`. Default 256 MiB. */
   readonly maxProcessReassemblyBytes: number;
   /** Initial flow control window of a stream, in bytes. Default 256 KiB, and never less. */
   readonly streamWindowBytes: number;
@@ -34,7 +34,7 @@ export interface SessionLimits extends ConnectionLimits {
   readonly connectionWindowBytes: number;
   /**
    * Bytes of unread stream items in the whole process. Windows stop growing at half of it. Beyond it, a new item fails
-   * its stream if its connection holds more than `streamWindowBytes` [resource_exhausted]. Default 256 MiB.
+   * its stream if its connection holds more than `streamWindowBytes`, with `resource_exhausted`. Default 256 MiB.
    */
   readonly maxProcessUnreadBytes: number;
   /** Most bytes buffered for a slow peer before reading from that peer pauses. Default 16 MiB, at least 64 KiB. */
