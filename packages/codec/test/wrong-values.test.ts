@@ -204,7 +204,7 @@ for (const engine of engines) {
         assert.deepEqual(elements.decode(elements.encode(new Set([b]))).size, 1);
         const refusal = {
           code: "type",
-          message: "$: distinct keys or elements would be equal after decoding",
+          message: "$: two distinct map keys or set elements would be equal after decoding",
         };
         assert.throws(() => elements.encode(new Set([a, b])), refusal);
         assert.throws(

@@ -71,7 +71,7 @@ test("Java interfaces, plain gRPC and Pipit's own protocol share a port", async 
     await client.close();
   }
   const other = createClient({ target, transport: dubbo({ version: "2.0.0" }) });
-  await assert.rejects(other.service(Numbers).add([1, 2]), { code: "unimplemented", message: /has the version 1.0.0/ });
+  await assert.rejects(other.service(Numbers).add([1, 2]), { code: "unimplemented", message: /has version 1.0.0 of / });
   await other.close();
   await server.close();
 });

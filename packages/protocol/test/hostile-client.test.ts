@@ -147,13 +147,13 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "the same stream id twice",
     [bindAny(0, "any.Any", "items", 1), frame(0x01, 3, [0, 1, 0x60]), frame(0x01, 3, [0, 1, 0x60])],
-    /slot that is in use/,
+    /slot of a stream that is still open/,
   ],
   ["a slot past the limit", [bindAny(0, "any.Any", "echo"), frame(0x01, 0xfffff, [0, 1, 0x60])], /Stream slot 1048575/],
   [
     "a binding made twice",
     [bindAny(0, "any.Any", "echo"), bindAny(0, "any.Any", "echo")],
-    /Duplicate binding number 0/,
+    /Two bind frames use the method id 0/,
   ],
   ["a method of unknown kind", [bindAny(0, "any.Any", "echo", 9)], /Unknown method kind/],
   ["a unary call without its message", [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 0])], /without its message/],
@@ -186,14 +186,14 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "a chunk larger than its message",
     [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 3, 4, 0, 0, 0]), frame(0x09, 0, [1, 2, 3, 4, 5])],
-    /does not fit/,
+    /does not match the announced/,
   ],
   [
     "a long message with a part in its head",
     [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 3, 4, 0, 0, 0, 9])],
-    /has data in its header frame/,
+    /must not carry payload/,
   ],
-  ["a ping of the wrong size", [frame(0x0d, 0, [1, 2, 3])], /Ping of 3 bytes/],
+  ["a ping of the wrong size", [frame(0x0d, 0, [1, 2, 3])], /Ping payload of 3 bytes/],
   [
     "credit beyond all bounds",
     [frame(0x0c, 0, [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f])],
@@ -208,7 +208,7 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "metadata far above the limit",
     [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 5, 6, 0x80, 0x80, 4], Buffer.alloc(65536), [0, 0x60])],
-    /Block of 65536 bytes/,
+    /Length-prefixed field of 65536 bytes/,
   ],
   [
     "an idempotency key above the limit",
@@ -223,12 +223,12 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "an invalid attempt number",
     [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 5, 2, 2, 1, 1, 0, 0x60])],
-    /Field of 2 bytes is not a valid varint/,
+    /Numeric frame field of 2 bytes is not a valid varint/,
   ],
   [
     "an unknown criticality",
     [bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 5, 4, 1, 9, 0, 0x60])],
-    /Request header field is 9, expected 0 to 2/,
+    /request header field is out of range: 9, expected 0 to 2/,
   ],
   [
     "metadata with an invalid name",
@@ -238,7 +238,7 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "a schema above the limit",
     [frame(0x11, 0, [0], text("any.Any"), text("echo"), [0, 2, 0x81, 0x80, 4], Buffer.alloc(65_537))],
-    /Block of 65537 bytes exceeds the limit of 65536/,
+    /Length-prefixed field of 65537 bytes exceeds the limit of 65536/,
   ],
   ["text that is not UTF-8", [frame(0x11, 0, [0, 2, 0xff, 0xfe], text("echo"), [0, 0, 0, 0])], /not UTF-8/],
   [
@@ -442,7 +442,10 @@ test("large schemas that differ from the server's are accepted up to a limit", a
   assert.equal(kinds.length, 21);
   const taken = kinds.filter((kind) => kind === 1).length;
   assert.ok(taken >= 8 && taken <= 13, `${taken} of 20 kB each are taken`);
-  assert.match(String(results[19]?.payload), /Differing peer schemas take \d+ bytes; the limit is 262144/);
+  assert.match(
+    String(results[19]?.payload),
+    /Client schemas that differ from the server's take \d+ bytes; the limit is 262144/,
+  );
   assert.equal(kinds[20], 0, "the server's own is always taken");
 });
 

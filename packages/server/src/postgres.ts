@@ -167,7 +167,7 @@ class PostgresReplyStore implements ReplyStore {
     const { rows } = await connection.query(`SELECT call, digest, error, body FROM ${table} WHERE id = $1`, [id]);
     transaction.end();
     const row = rows[0] as Row | undefined;
-    if (row === undefined) throw unavailable("An earlier attempt has just ended without a reply");
+    if (row === undefined) throw unavailable("An earlier attempt with this idempotency key ended without a reply");
     const stored = { requestDigest: row.digest, valueDigest: (JSON.parse(row.call) as string[])[3] };
     if (!isSameRequest(stored, { requestDigest, valueDigest })) return { type: "mismatch" };
     const reply = replyOf(row);
@@ -275,7 +275,7 @@ const transient = /^(08|40|53|55|57|25006|25P0[34])/;
 function explained(error: unknown): unknown {
   if (isRpcError(error) || error instanceof TypeError) return error;
   const { severity, code = "" } = error as { readonly severity?: string; readonly code?: string };
-  if (code === "55P03") return unavailable("The same call is still running elsewhere");
+  if (code === "55P03") return unavailable("A call with the same idempotency key is still running elsewhere");
   if (severity !== undefined && !transient.test(code)) return error;
   return unavailable("The database of the reply store does not answer", error);
 }

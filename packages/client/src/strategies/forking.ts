@@ -25,7 +25,7 @@ export async function forking<Q, S, E>(
 ): Promise<ReplyOf<Q, S>> {
   const { forks = 2, ...callOptions } = options;
   if (!isRepeatable(method.idempotency)) {
-    throw new TypeError(`Cannot send ${method.service}/${method.name} in parallel: neither safe nor idempotent`);
+    throw new TypeError(`Cannot send ${method.service}/${method.name} in parallel: it is neither safe nor idempotent`);
   }
   const sender = senderOf(client, method, request, callOptions);
   const { signal } = sender;

@@ -78,5 +78,5 @@ function toFault(error: unknown): Fault {
 
 /** Checks that the head bits of an absent value are zero. */
 export function checkAbsent(head: number): void {
-  if (head !== 0) fail("malformed", "an absent optional or null value has data bits set");
+  if (head !== 0) fail("malformed", "non-zero header bits for an absent or null value");
 }

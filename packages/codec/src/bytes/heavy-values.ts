@@ -19,7 +19,7 @@ function heavyValuesIn(size: number): number {
 }
 
 function reject(): never {
-  fail("limit", "too many byte strings, typed arrays, Maps and Sets for the message size");
+  fail("limit", "memory limit: too many byte strings, typed arrays, Maps and Sets for the message size");
 }
 
 /** Counts a heavy value. Call it before the value is created or written. */

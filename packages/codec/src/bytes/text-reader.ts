@@ -72,7 +72,8 @@ export class TextReader {
       const wide = this.#readLengthBackwards(start, this.#lengthStart);
       const size = Math.floor(wide / 2);
       this.#utf16 = wide % 2 === 1;
-      if (size === 0 || (this.#utf16 && size % 2 === 1)) fail("malformed", "invalid wide text section size");
+      if (size === 0 || (this.#utf16 && size % 2 === 1))
+        fail("malformed", "invalid size of the message's non-ASCII text section");
       this.#wideEnd = this.#lengthStart;
       this.#wideStart = this.#lengthStart - size;
     }
@@ -90,12 +91,12 @@ export class TextReader {
       const byte = this.#bytes[--pos] as number;
       value += (byte & 127) * scale;
       if (byte < 128) {
-        if (byte === 0 && count > 0) fail("malformed", "over-long text length");
+        if (byte === 0 && count > 0) fail("malformed", "string length is an over-long varint");
         this.#lengthStart = pos;
         return value;
       }
     }
-    fail("malformed", "text length too large");
+    fail("malformed", "encoded string length too large");
   }
 
   /** Takes the next string, of `units` UTF-16 units, from the narrow or the wide text. */
@@ -123,7 +124,7 @@ export class TextReader {
     if (end > this.#wide.length || this.#wideStart === this.#wideEnd) failTruncated();
     // The text has no lone surrogates, so a string splits a pair only if a low surrogate follows it.
     if (units === 0 || (end < this.#wide.length && (this.#wide.charCodeAt(end) & 0xfc00) === 0xdc00)) {
-      fail("malformed", "wide string that is empty or splits a surrogate pair");
+      fail("malformed", "non-ASCII string is empty or splits a surrogate pair");
     }
     const start = this.#wideTaken;
     this.#wideTaken = end;
@@ -155,7 +156,7 @@ export class TextReader {
 
   /** Finishes the message. Throws if any text is unconsumed. */
   close(): void {
-    if (this.start !== this.end) fail("trailing", "unused bytes in the text section");
+    if (this.start !== this.end) fail("trailing", "bytes left over after the message's last string");
     this.closeWide();
   }
 
@@ -165,7 +166,7 @@ export class TextReader {
     // Compiled code reuses its reader, which would otherwise keep the message in memory.
     this.#bytes = this.#view = this.#wide = undefined as never;
     if (this.#wideStart !== this.#wideEnd && taken !== this.#wideTaken) {
-      fail("trailing", "unused bytes in the wide text section");
+      fail("trailing", "bytes left over after the message's last non-ASCII string");
     }
   }
 }

@@ -264,7 +264,8 @@ function writeEntries(entries: readonly (readonly unknown[])[], value: object, d
   } catch (error) {
     throw addToPath(error, typeof key === "string" ? fieldSegment(key) : `[${describeValue(key)}]`, value);
   }
-  if (new Set(written.map(({ id }) => id)).size < written.length) fail("type", "distinct keys would be equal in CBOR");
+  if (new Set(written.map(({ id }) => id)).size < written.length)
+    fail("type", "two distinct map keys have the same CBOR encoding");
   if (!deterministic) return;
   const copy = new Uint8Array(writer.bytes.subarray(first, writer.pos));
   written.sort((a, b) => (a.id < b.id ? -1 : 1));

@@ -372,5 +372,5 @@ function readTagContent(majors: number, what: string, place: Place): unknown {
 /** Checks that the next item is of one of the major types in the set `majors`. */
 function checkMajorType(majors: number, what: string): void {
   positionAfter(1);
-  if (((majors >> (bytes[pos]! >> 5)) & 1) === 0) expected(`${what} inside this tag`, pos);
+  if (((majors >> (bytes[pos]! >> 5)) & 1) === 0) expected(`${what} as the content of the CBOR tag`, pos);
 }

@@ -43,7 +43,7 @@ export function skipHeadBits(from: DecodeState, bits: number): number {
   const size = Math.ceil(bits / 8);
   const start = from.skip(size);
   if ((bits & 7) !== 0 && (from.bytes[start + size - 1] as number) >> (bits & 7) !== 0) {
-    fail("malformed", "unused bits are not zero");
+    fail("malformed", "padding bits of a bitmap are not zero");
   }
   return start;
 }

@@ -38,7 +38,7 @@ export function interpretEncode(plan: Plan, writer: Writer, value: unknown, requ
       }
       if (end >= 0) checkHeavyValues(before, end - start);
       if (end >= 0 && out.freeValues > freeValuesIn(end - start)) {
-        fail("limit", `${out.freeValues} zero-size elements exceed the limit for ${end - start} bytes`);
+        fail("limit", `${out.freeValues} zero-size elements exceed the limit for a ${end - start}-byte message`);
       }
     }
   } catch (error) {

@@ -30,7 +30,7 @@ export function runSchema(schema: StandardSchemaV1, value: unknown): Validation 
 export function requireSync(result: Validation): StandardResult<unknown> {
   if (!(result instanceof Promise)) return result;
   result.catch(() => undefined);
-  throw new AsyncSchemaError("The schema returned a promise: only servers validate asynchronously, and only requests");
+  throw new AsyncSchemaError("The schema returned a promise: async validation works only for requests on a server");
 }
 
 interface ZodPayload {

@@ -183,7 +183,7 @@ export class DecodeState {
       const byte = this.byte();
       value += (byte & 127) * scale;
       if (byte < 128) {
-        if (byte === 0 && count > 0) fail("malformed", "over-long integer");
+        if (byte === 0 && count > 0) fail("malformed", "over-long integer encoding (non-minimal varint)");
         if (value > Number.MAX_SAFE_INTEGER) fail("range", "integer exceeds 2^53 - 1");
         return value;
       }
@@ -204,7 +204,7 @@ export class DecodeState {
   /** Counts `count` values that take no bytes, such as defaults, against the message's limit. Throws if exceeded. */
   charge(count: number): void {
     this.freeValues -= count;
-    if (this.freeValues < 0) fail("limit", "too many zero-size values for the message size");
+    if (this.freeValues < 0) fail("limit", "too many zero-size values (such as empty structs) for the message size");
   }
 
   /** Reads the next string: its length at the current position, and its characters from the end of the message. */

@@ -28,7 +28,7 @@ export function writeZigzag(bytes: Uint8Array, start: number, value: number): nu
 
 /** Decodes a zigzag-encoded signed integer from its first byte and the varint after it (0 if there is none). */
 export function joinZigzag(first: number, rest: number): number {
-  if (first > 127 && rest === 0) fail("malformed", "over-long integer");
+  if (first > 127 && rest === 0) fail("malformed", "over-long integer encoding (non-minimal varint)");
   const size = ((first & 127) >> 1) + rest * 64;
   const value = (first & 1) === 1 ? -1 - size : size;
   if (!Number.isSafeInteger(value)) fail("range", "integer exceeds 2^53 - 1");
@@ -109,7 +109,7 @@ export function rejectCollisions(
   if (sent === undefined || values.every((value) => sent(value) === value)) return;
   if (areKeys) for (const key of values) if (typeof key === "string") rejectLoneSurrogates(key);
   if (new Set(values.map(sent)).size < values.length) {
-    fail("type", "distinct keys or elements would be equal after decoding");
+    fail("type", "two distinct map keys or set elements would be equal after decoding");
   }
 }
 

@@ -44,7 +44,7 @@ export abstract class MessageInput {
   /** Deducts `words` machine words from the memory budget. */
   charge(words: number): void {
     this.#budget -= words;
-    if (this.#budget < 0) fail("limit", "the message would take much more memory than its size");
+    if (this.#budget < 0) fail("limit", "the decoded message would take much more memory than its size on the wire");
   }
 
   /** Skips `count` bytes and returns their start position. */

@@ -24,7 +24,7 @@ export function lazy<C extends AnyCodec>(get: () => C): LazyCodec<C> {
   let busy = false;
   const resolve = (): Def => {
     if (busy) fail("schema", "lazy codecs form a cycle with no concrete type");
-    target ??= childDef(syncResult("The function of lazy", get()), "lazy");
+    target ??= childDef(syncResult("The function passed to lazy", get()), "lazy");
     return target;
   };
   const guarded = <T>(work: (def: Def) => T): T => {

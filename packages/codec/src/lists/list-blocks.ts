@@ -138,7 +138,7 @@ function readBlock(from: ListInput, values: number[], start: number, stop: numbe
   if (from.pos >= from.end) failTruncated();
   const width = from.bytes[from.pos++] as number;
   let { pos } = from;
-  if (width === 0 || width > 7) fail("malformed", `invalid list block width ${width}`);
+  if (width === 0 || width > 7) fail("malformed", `invalid integer width in list: ${width} bytes, expected 1 to 7`);
   if ((stop - start) * width > from.end - pos) failTruncated();
   let mayBeInvalid = lowest === 0;
   if (width === 7) mayBeInvalid = readWidest(view, pos, values, start, stop) || mayBeInvalid;

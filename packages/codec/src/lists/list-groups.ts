@@ -128,7 +128,7 @@ function readGroups(from: ListInput, values: number[], start: number, stop: numb
   }
   // Each missing value of the last group was read as one byte, so rewind.
   if (i > stop) {
-    if (widths >> (2 * (stop & 3)) !== 0) fail("malformed", "unused bits are not zero");
+    if (widths >> (2 * (stop & 3)) !== 0) fail("malformed", "padding bits of an integer list are not zero");
     pos += stop - i;
   }
   from.pos = pos;

@@ -45,7 +45,8 @@ function readPairs(from: ListInput, values: bigint[], start: number, stop: numbe
     const widthA = widths & 15;
     const widthB = widths >> 4;
     const isAlone = i + 1 === stop;
-    if (widthA > 8 || widthB > (isAlone ? 0 : 8)) fail("malformed", "invalid integer width in list");
+    if (widthA > 8 || widthB > (isAlone ? 0 : 8))
+      fail("malformed", "invalid byte width of an integer in a packed list");
     const second = pos + widthA;
     halves[0] = view.getInt32(pos, true) & (lowMasks[widthA] as number);
     halves[1] = view.getInt32(pos + 4, true) & (highMasks[widthA] as number);

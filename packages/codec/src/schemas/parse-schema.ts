@@ -119,7 +119,7 @@ export function parseSchema(schema: unknown, leaves: Readonly<Record<string, Any
       case "typedArray":
         return Object.hasOwn(elementBytes, asText(of))
           ? typedArray((globalThis as never)[of as string])
-          : failSchema("unknown typed array");
+          : failSchema("unknown typed array type in schema");
       case "union": {
         const cases = asList(of).map((item) => {
           const { tag, of } = Object(item) as { tag: unknown; of: unknown };

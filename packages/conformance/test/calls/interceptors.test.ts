@@ -222,7 +222,10 @@ holdsEverywhere((it) => {
     const options = { timeoutMs: world.span(100) };
     const error = await world.run(failure(client.call(Probe.methods.plain, { text: "" }, options)));
     assert.deepEqual([error.code, error.handled, error.attempt], ["deadline_exceeded", "yes", 1]);
-    assert.match(error.message, /^No time was left to send the call \(laws\.Probe\/plain at \S+, attempt 1, [^(]+\)$/);
+    assert.match(
+      error.message,
+      /^The deadline passed before the call was sent \(laws\.Probe\/plain at \S+, attempt 1, [^(]+\)$/,
+    );
     assert.match(String(error.stack), /\n +at /);
   });
 

@@ -211,7 +211,7 @@ const mistakes: readonly (readonly [what: string, make: () => unknown, told: Reg
   ["an option of tcp", () => js.tcp({ tsl: {} }), /^tcp has no option "tsl"; it has tls, /],
   ["a check switched off", () => js.tcp({ tls: { rejectUnauthorized: false } }), /no option "rejectUnauthorized"/],
   ["an option of gossip", () => js.gossipRegistry({ seed: [] }), /^gossipRegistry has no option "seed"; it has seeds/],
-  ["a seed, not a list", () => js.gossipRegistry({ seeds: "a:1" }), /^Cannot join through "a:1": expected a list/],
+  ["a seed, not a list", () => js.gossipRegistry({ seeds: "a:1" }), /^Option seeds is "a:1": expected a list/],
   ["gossip's port as text", () => js.gossipRegistry({ port: "7946" }), /gossip to port "7946": expected an integer/],
   ["an option of DNS", () => js.dnsRegistry({ name: {} }), /^dnsRegistry has no option "name"; it has names/],
   ["an address, not a list", () => js.staticRegistry({ a: "b:1" }), /"a" has no list of addresses$/],
@@ -248,9 +248,9 @@ test("an interceptor that returns nothing or only the message, or calls next() w
     [async (request: never, next: (passed: never) => unknown) => void (await next(request)), /returned no reply/],
     [
       async (request: never, next: (passed: never) => Promise<{ message: unknown }>) => (await next(request)).message,
-      /returned no reply; it must return what next\(\) gave/,
+      /returned no reply; it must return the result of next\(\)/,
     ],
-    [(_: never, next: () => unknown) => next(), /called next\(\) with no request; it must pass on the one it got/],
+    [(_: never, next: () => unknown) => next(), /called next\(\) with no request; it must pass the incoming request/],
   ];
   for (const [interceptor, text] of wrong) {
     for (const side of ["client", "server"]) {

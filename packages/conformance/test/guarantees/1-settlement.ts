@@ -242,7 +242,7 @@ export const settlementGuarantee: Guarantee = (it) => {
     const error = await world.run(failure(client.call(Probe.methods.sum, broken())));
     assert.equal(error.code, "cancelled");
     assert.equal(error.cause, mishap);
-    assert.match(error.message, /^The stream of requests threw: no more paper /);
+    assert.match(error.message, /^The iterable of request messages threw: no more paper /);
     assert.equal(await world.run(aborted.promise), "cancelled");
   });
 

@@ -443,9 +443,13 @@ test("an algorithm that was not offered, or a compressed message that is not sma
   const message = cborText(5000);
   const packed = deflateSync(message);
   const cases: [Partial<WirePairOptions>, Buffer, RegExp][] = [
-    [{ serverCompression: undefined }, packedRequest(0, message.length, packed), /Compression 1 was not offered/],
-    [{}, frame(0x01, 0, [0, 0x11, 2], u32le(5000), packed), /Compression 2 was not offered/],
-    [{}, frame(0x01, 0, [0, 0x11, 0], u32le(5000), packed), /Compression 0 was not offered/],
+    [
+      { serverCompression: undefined },
+      packedRequest(0, message.length, packed),
+      /Compression algorithm 1 was not offered/,
+    ],
+    [{}, frame(0x01, 0, [0, 0x11, 2], u32le(5000), packed), /Compression algorithm 2 was not offered/],
+    [{}, frame(0x01, 0, [0, 0x11, 0], u32le(5000), packed), /Compression algorithm 0 was not offered/],
     [{}, packedRequest(0, packed.length, packed), /no smaller/],
     [{}, packedRequest(0, 0, packed), /no smaller/],
     [{}, packedRequest(0, 5000, new Uint8Array(0)), /has a length of 0/],

@@ -113,7 +113,7 @@ const scripts: readonly (readonly [
   ["two ends of one stream", "echo", [serverPreface, frame(4, 0, [1, 0x60]), frame(4, 0, [1, 0x60])], /^$/],
   ["an oversize frame", "echo", [serverPreface, Buffer.from("ffffff7f0400000000", "hex")], /Frame length/],
   ["a frame of length zero", "echo", [serverPreface, Buffer.alloc(9)], /Frame length 0/],
-  ["a reply without its message", "echo", [serverPreface, frame(4, 0, [0])], /Reply without its message/],
+  ["a reply without its message", "echo", [serverPreface, frame(4, 0, [0])], /Missing response message/],
   [
     "metadata above the limit",
     "echo",
@@ -124,44 +124,44 @@ const scripts: readonly (readonly [
     "trailers far above the limit",
     "echo",
     [serverPreface, frame(4, 0, [5, 1, 0x80, 0x80, 4], Buffer.alloc(65_536), [0, 0x60])],
-    /Block of 65536 bytes/,
+    /Length-prefixed field of 65536 bytes/,
   ],
   [
     "an invalid number of used retries",
     "echo",
     [serverPreface, frame(4, 0, [5, 2, 2, 1, 1, 0, 0x60])],
-    /Field of 2 bytes is not a valid varint/,
+    /Numeric frame field of 2 bytes is not a valid varint/,
   ],
   [
     "an invalid time for the next try",
     "echo",
     [serverPreface, frame(5, 0, [14, 7, 9, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f, 0])],
-    /Field of 9 bytes is not a valid varint/,
+    /Numeric frame field of 9 bytes is not a valid varint/,
   ],
   [
     "a schema above the limit",
     "echo",
     [serverPreface, frame(0x12, 0, [0, 1, 2, 0x81, 0x80, 4], Buffer.alloc(65_537))],
-    /Block of 65537 bytes/,
+    /Length-prefixed field of 65537 bytes/,
   ],
   ["too many declared errors", "echo", [serverPreface, frame(0x12, 0, [0, 1, 0, 0x81, 2])], /257 declared errors/],
   [
     "an item to a call that has one reply",
     "echo",
     [serverPreface, frame(2, 0, [0, 0x60])],
-    /Streamed item from the server on a unary call/,
+    /Unexpected streamed response message on a unary call/,
   ],
   [
     "a reply with a message to a call that has a stream of them",
     "items",
     [serverPreface, frame(4, 0, [1, 0x60])],
-    /Reply with a message on a server_stream call/,
+    /Unexpected message in the final response frame on a server_stream call/,
   ],
   [
     "a long reply to a call that has a stream of them",
     "chat",
     [serverPreface, frame(4, 0, [3, 0, 0, 2, 0])],
-    /Reply with a message on a bidi call/,
+    /Unexpected message in the final response frame on a bidi call/,
   ],
   [
     "endless pings",
@@ -256,7 +256,7 @@ test("a client resolves schemas from a server only up to its limit", async () =>
   await world.clock.advance(20);
   assert.match(
     world.call.end?.type === "failure" ? world.call.end.failure.error.message : "",
-    /^Differing peer schemas take 101 bytes; the limit is 100 per connection \(limits\.maxForeignSchemaBytes\)/,
+    /^Client schemas that differ from the server's take 101 bytes; the limit is 100 per connection \(limits\.maxForeignSchemaBytes\)/,
   );
 });
 

@@ -64,8 +64,8 @@ export function assertInterceptor(part: "request" | "reply", given: InterceptorR
   if (typeof given === "object" && given !== null && typeof given.streaming === "boolean") return;
   const text =
     part === "reply"
-      ? "An interceptor returned no reply; it must return what next() gave, or its own"
-      : "An interceptor called next() with no request; it must pass on the one it got, or its own";
+      ? "An interceptor returned no reply; it must return the result of next(), or its own reply"
+      : "An interceptor called next() with no request; it must pass the incoming request, or a replacement";
   throw new RpcError("internal", text);
 }
 

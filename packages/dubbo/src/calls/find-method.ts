@@ -64,7 +64,7 @@ export function assertVersionAndGroup({ version, group }: DubboContext, service:
 /** Throws `unimplemented` if the requested version or group differs from the server's. An unset value matches any. */
 function assertSame(what: string, service: string, here: string | undefined, asked: string | undefined): void {
   if (here === undefined || asked === undefined || asked === "" || asked === "0.0.0" || asked === here) return;
-  throw new RpcError("unimplemented", `${service} has the ${what} ${here} here, not ${asked.slice(0, 100)}`, {
+  throw new RpcError("unimplemented", `This server has ${what} ${here} of ${service}, not ${asked.slice(0, 100)}`, {
     handled: "no",
   });
 }

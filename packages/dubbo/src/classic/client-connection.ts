@@ -88,7 +88,7 @@ export class ClassicClientConnection
       this.markReady();
     }
     if ((frame.flags & Flag.event) !== 0) return this.#onEvent(receiveEvent(this, frame));
-    if ((frame.flags & Flag.request) !== 0) return this.onFault("the server sent a request");
+    if ((frame.flags & Flag.request) !== 0) return this.onFault("the server sent a request instead of a response");
     // The call may have been cancelled while its reply was in flight.
     this.calls.take(Number(frame.id))?.onResponse(frame);
   }

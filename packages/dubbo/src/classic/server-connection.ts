@@ -81,7 +81,7 @@ export class ClassicServerConnection
       if (receiveEvent(this, frame) === cancelEvent) this.cancel(id);
       return;
     }
-    if ((flags & Flag.request) === 0) return this.onFault("expected a request");
+    if ((flags & Flag.request) === 0) return this.onFault("expected a request frame, got a response");
     const hasReply = (flags & Flag.twoWay) !== 0;
     try {
       this.#onRequest(frame, hasReply);

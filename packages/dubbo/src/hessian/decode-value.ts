@@ -63,7 +63,8 @@ export class ValueDecoder {
 
   #add(count: number): void {
     this.#count += count;
-    if (this.#count > this.#maxValues) fail("limit", "references expand the value far beyond the message size");
+    if (this.#count > this.#maxValues)
+      fail("limit", "Hessian back-references expand the value far beyond the message size");
   }
 
   #convert(schema: Schema, sent: unknown): unknown {
@@ -94,7 +95,7 @@ export class ValueDecoder {
       case "map":
         return this.#map(schema.key, schema.of, sent);
       case "ref":
-        return fail("schema", "unexpected schema reference");
+        return fail("schema", "cannot decode Hessian with an unresolved schema reference");
     }
   }
 

@@ -124,7 +124,7 @@ export class ValueEncoder {
         return this.#pairs(keys, values, schema.key, schema.of);
       }
       default:
-        return fail("schema", `unexpected ${schema.type}`);
+        return fail("schema", `cannot encode the schema type ${schema.type} as Hessian`);
     }
   }
 

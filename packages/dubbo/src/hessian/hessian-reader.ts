@@ -76,7 +76,7 @@ export class HessianReader {
   readText(): string | undefined {
     const value = this.#plain();
     if (value === null) return undefined;
-    return typeof value === "string" ? value : fail("malformed", "expected text");
+    return typeof value === "string" ? value : fail("malformed", "expected a Hessian string");
   }
 
   /**
@@ -86,7 +86,7 @@ export class HessianReader {
   #plain(): unknown {
     const tag = this.#bytes[this.pos] as number;
     const isPlain = tag < 0x20 || (tag >= 0x30 && tag < 0x34) || (tag >= 0x80 && tag < 0xd8) || plainTags.has(tag);
-    return isPlain ? this.read() : fail("malformed", "expected text or an integer");
+    return isPlain ? this.read() : fail("malformed", "expected a Hessian string or integer");
   }
 
   // Reads a value whose tag is in the ASCII range "A" to "_".
@@ -187,7 +187,7 @@ export class HessianReader {
       if (tag < 0x20) text += this.#text(tag);
       else if (tag >= 0x30 && tag < 0x34) text += this.#text(((tag - 0x30) << 8) | this.#byte());
       else if (tag === 0x52 || tag === 0x53) text += this.#text(this.#u16());
-      else fail("malformed", "expected another string chunk");
+      else fail("malformed", "expected the next chunk of a Hessian string");
     }
     return text;
   }
@@ -202,7 +202,7 @@ export class HessianReader {
       if (tag >= 0x20 && tag < 0x30) add(tag - 0x20);
       else if (tag >= 0x34 && tag < 0x38) add(((tag - 0x34) << 8) | this.#byte());
       else if (tag === 0x41 || tag === 0x42) add(this.#u16());
-      else fail("malformed", "expected another binary chunk");
+      else fail("malformed", "expected the next chunk of a Hessian binary value");
     }
     return joined(this.#bytes, bounds);
   }
@@ -211,13 +211,13 @@ export class HessianReader {
   #natural(): number {
     const value = this.#plain();
     const isNatural = typeof value === "number" && Number.isInteger(value) && value >= 0;
-    return isNatural ? value : fail("malformed", "expected a non-negative count");
+    return isNatural ? value : fail("malformed", "expected a non-negative count of elements or fields");
   }
 
   /** Reads a count of elements of at least one byte each, and rejects an impossible count before allocating. */
   #count(): number {
     const count = this.#natural();
-    return count > this.#end - this.pos ? fail("limit", `count ${count} exceeds the remaining bytes`) : count;
+    return count > this.#end - this.pos ? fail("limit", `element count ${count} exceeds the remaining bytes`) : count;
   }
 
   /** Reads the Java type name of a list or map, which is sent as a string or as the index of an earlier type name. */
@@ -227,7 +227,7 @@ export class HessianReader {
       this.#types.push(type);
       return type;
     }
-    return this.#types[type as number] ?? fail("malformed", "expected the name of a type");
+    return this.#types[type as number] ?? fail("malformed", "expected the type name of a Hessian list or map");
   }
 
   #defineClass(): void {
@@ -238,8 +238,11 @@ export class HessianReader {
       this.#classes.push(known.type);
       return;
     }
-    const name = this.readText() ?? fail("malformed", "expected the name of a class");
-    const fields = Array.from({ length: this.#count() }, () => this.readText() ?? fail("malformed", "expected a name"));
+    const name = this.readText() ?? fail("malformed", "expected a class name in a Hessian class definition");
+    const fields = Array.from(
+      { length: this.#count() },
+      () => this.readText() ?? fail("malformed", "expected a field name in a Hessian class"),
+    );
     const type = new JavaClass(name, fields);
     cacheClass(this.#bytes, start, this.pos, type);
     this.#classes.push(type);
@@ -263,7 +266,7 @@ export class HessianReader {
   }
 
   #object(index: number): JavaObject {
-    const type = this.#classes[index] ?? fail("malformed", "object of a class that was not defined");
+    const type = this.#classes[index] ?? fail("malformed", "Hessian object of an undefined class");
     const object = this.#enter(new JavaObject(type));
     const { values } = object;
     const { fields } = type;

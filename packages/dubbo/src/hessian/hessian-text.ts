@@ -50,10 +50,10 @@ function readUnit(bytes: Uint8Array, start: number, end: number): number {
   let code = first & (0xff >> (size + 1));
   for (let i = 1; i < size; i++) {
     const byte = bytes[start + i] as number;
-    if ((byte & 0xc0) !== 0x80) fail("text", "expected UTF-8");
+    if ((byte & 0xc0) !== 0x80) fail("text", "expected UTF-8 in a Hessian string");
     code = (code << 6) | (byte & 0x3f);
   }
-  if (first < 0xc0 || first > 0xf7 || code > 0x10ffff) fail("text", "expected UTF-8");
+  if (first < 0xc0 || first > 0xf7 || code > 0x10ffff) fail("text", "expected UTF-8 in a Hessian string");
   if (code > 0xffff) units.push(0xd7c0 + (code >> 10), 0xdc00 | (code & 0x3ff));
   else units.push(code);
   return start + size;

@@ -189,7 +189,7 @@ function format(name: string, partOf: (field: string, type: PartType) => unknown
     const part = partOf(field, type);
     const isNumber = type === "int" || type === "long";
     const isValid = isNumber ? Number.isSafeInteger(part) : typeof part === "string";
-    return isValid ? part : fail("malformed", `java.time.${name} without ${field}`);
+    return isValid ? part : fail("malformed", `java.time.${name} has no valid field ${field}`);
   });
   return formatParts(...(parts as never[]));
 }

@@ -58,7 +58,7 @@ function readValues(reader: Reader): JavaRequest {
 }
 
 function onlyDecodes(): never {
-  throw new TypeError("This message format can only decode");
+  throw new TypeError("Cannot encode with a decode-only Triple message format");
 }
 
 /** Decode-only format for Triple requests whose path does not identify the method, such as `$invoke` calls. */

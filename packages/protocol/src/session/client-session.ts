@@ -263,10 +263,10 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     if ((flags & Flag.fields) !== 0) this.stateOf(stream).replyHeader = readReplyFields(reader);
     const { hasOneReply, method } = stream.binding;
     if ((flags & Flag.message) === 0) {
-      if (hasOneReply) throw misplaced("Reply without its message", method);
+      if (hasOneReply) throw misplaced("Missing response message", method);
       this.#settleReply(stream, undefined);
     } else if (hasOneReply) this.readMessage(stream, flags, 0);
-    else throw misplaced("Reply with a message", method);
+    else throw misplaced("Unexpected message in the final response frame", method);
   }
 
   #onReplyLater(arriving: Waiting[], stream: StreamAtClient): void {
@@ -307,7 +307,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   #onItem(stream: StreamAtClient | undefined): void {
     if (stream === undefined) return this.dropItem();
     const { method } = stream.binding;
-    if (!streamsOutput(method)) throw misplaced("Streamed item from the server", method);
+    if (!streamsOutput(method)) throw misplaced("Unexpected streamed response message", method);
     if (stream.call === undefined) return this.dropItem();
     this.readItem(stream);
   }

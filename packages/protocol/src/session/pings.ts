@@ -21,7 +21,7 @@ export class Pings {
 
   /** Answers the ping at `bytes[from … end)`. @throws ProtocolFault */
   answer(bytes: Uint8Array, from: number, end: number): void {
-    if (end - from !== pingBytes) throw new ProtocolFault(`Ping of ${end - from} bytes, expected ${pingBytes}`);
+    if (end - from !== pingBytes) throw new ProtocolFault(`Ping payload of ${end - from} bytes, expected ${pingBytes}`);
     const output = this.#output;
     // Pongs must not pile up for a peer that pings but does not read: only the last ping is answered, later.
     if (output.behind) {

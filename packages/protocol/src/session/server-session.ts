@@ -406,7 +406,7 @@ function badSlot(streamId: number, maxStreams: number): ProtocolFault {
   return new ProtocolFault(
     slot >= maxStreams
       ? `Stream slot ${slot} exceeds the limit of ${maxStreams} concurrent streams`
-      : `Stream ${streamId} was opened in a slot that is in use`,
+      : `Stream id ${streamId} maps to the concurrency slot of a stream that is still open`,
   );
 }
 

@@ -338,7 +338,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.#flow.take(this.stateOf(stream), charge);
     if (this.#flow.holdsTooMuch) {
       const held = `more than ${this.limits.maxProcessUnreadBytes} bytes of unread stream items`;
-      const text = `Item of ${charge} bytes: the process holds ${held} (limits.maxProcessUnreadBytes)`;
+      const text = `Rejected ${charge} streamed bytes: the process holds ${held} (limits.maxProcessUnreadBytes)`;
       return this.rejectMessage(stream, new RpcError("resource_exhausted", text));
     }
     this.readMessage(stream, flags, charge);

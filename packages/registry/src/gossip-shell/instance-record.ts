@@ -97,7 +97,7 @@ export function decodeInstance(key: string, value: Uint8Array, ownerGeneration: 
     const instance = createInstance(registration as unknown as Instance, ownerGeneration);
     return { instance, draining: draining === true };
   } catch (error) {
-    throw new InstanceRecordError(`Cannot read record ${JSON.stringify(key)}: ${(error as Error).message}`, {
+    throw new InstanceRecordError(`Cannot read gossip record ${JSON.stringify(key)}: ${(error as Error).message}`, {
       cause: error,
     });
   }

@@ -105,9 +105,9 @@ export function namedSeeds(seeds: readonly string[]): readonly string[] {
 export function assertSeeds(seeds: Seeds): void {
   if (typeof seeds === "function") return;
   if (!Array.isArray(seeds)) {
-    throw new TypeError(`Cannot join through ${JSON.stringify(seeds)}: expected a list of host:port, or a function`);
+    throw new TypeError(`Option seeds is ${JSON.stringify(seeds)}: expected a list of host:port, or a function`);
   }
   for (const seed of seeds) {
-    if (parseAddress(seed).port === 0) throw new TypeError(`Cannot join through "${seed}": expected host:port`);
+    if (parseAddress(seed).port === 0) throw new TypeError(`Invalid gossip seed "${seed}": expected host:port`);
   }
 }

@@ -42,7 +42,9 @@ export class FrameReader {
       const head = this.#joined(frameHeaderBytes);
       const length = new DataView(head.buffer, head.byteOffset).getUint32(0, true);
       if (length > this.#maxFrameBytes) {
-        throw new FrameTooLargeError(`Cannot read a frame of ${length} bytes: the limit is ${this.#maxFrameBytes}`);
+        throw new FrameTooLargeError(
+          `Cannot read a gossip frame of ${length} bytes: the limit is ${this.#maxFrameBytes}`,
+        );
       }
       const frameBytes = frameHeaderBytes + length;
       if (this.#incompleteBytes < frameBytes) break;

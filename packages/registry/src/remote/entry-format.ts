@@ -24,7 +24,8 @@ export function encodeEntry({ instance, draining, owner }: RemoteEntry): string 
  */
 export function decodeEntry(text: string, service: string): RemoteEntry {
   const fields = JSON.parse(text) as Instance & Partial<Omit<RemoteEntry, "instance">>;
-  if (typeof fields !== "object" || fields === null) throw new TypeError("Expected a JSON object");
+  if (typeof fields !== "object" || fields === null)
+    throw new TypeError("Expected a JSON object as the registry entry");
   return {
     instance: createInstance({ ...fields, service }, 0),
     draining: fields.draining === true,

@@ -51,7 +51,7 @@ export class EntryReconciler {
    */
   add(key: string, entry: RemoteEntry, timeoutMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
-      let lastError: unknown = new Error(`No answer within ${timeoutMs / 1_000} s`);
+      let lastError: unknown = new Error(`No answer within ${timeoutMs / 1_000} s from the registry`);
       const giveUp = (error: unknown): void => {
         cancel();
         if (this.#slots.get(key)?.wanted === entry) void this.set(key, undefined);

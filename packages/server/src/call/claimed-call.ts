@@ -13,7 +13,7 @@ export interface ClaimedCall {
  */
 export function beginHandler(claimed: ClaimedCall): void {
   if (claimed.state === "released") {
-    throw new RpcError("cancelled", "The once call was already rejected, so its handler cannot run");
+    throw new RpcError("cancelled", "Cannot run the handler: the call was already rejected and its key released");
   }
   claimed.state = "handled";
 }

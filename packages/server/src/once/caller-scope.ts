@@ -16,7 +16,7 @@ export function callerScope(callerKey: ((peer: Peer) => string) | undefined): (c
     if (!hasWarned && call.hasMetadata === true && call.metadata.has("authorization")) {
       hasWarned = true;
       printWarning(
-        `A call of the once method ${methodPath(call.method)} has authorization metadata, but the server ` +
+        `A call of the at-most-once method ${methodPath(call.method)} has authorization metadata, but the server ` +
           "does not know its user. Users who send the same idempotency key get the same reply. Set the identify option",
         "PipitWarning",
       );
@@ -36,7 +36,7 @@ function connectionScope({ peer, incoming }: Call): string {
   if (peer.identity === undefined || peer.identity === "") return "";
   throw new RpcError(
     "failed_precondition",
-    "Cannot scope the once call's key: the peer identity is not a string. Set the server option callerKey",
+    "Cannot scope the idempotency key: the peer identity is not a string. Set the server option callerKey",
   );
 }
 

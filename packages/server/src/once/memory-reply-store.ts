@@ -180,7 +180,10 @@ class MemoryReplyStore implements ReplyStore {
   #release(key: string, { share, weightBytes, waiting }: Running): void {
     this.#running.delete(key);
     this.#charge(share, -1, -weightBytes);
-    const error = new RpcError("unavailable", "An earlier attempt with this key was rejected before its handler ran");
+    const error = new RpcError(
+      "unavailable",
+      "An earlier attempt with this idempotency key was rejected before its handler ran",
+    );
     for (const { reject } of waiting.splice(0)) reject(error);
   }
 
@@ -237,7 +240,7 @@ function ownCopy(reply: StoredReply): StoredReply {
 function waitFor({ waiting }: Running): ReplyClaim {
   // Rejects the oldest, which is the most likely to have ended already.
   if (waiting.length >= maxWaiting) {
-    const text = `More than ${maxWaiting} attempts are waiting for the same once call`;
+    const text = `More than ${maxWaiting} attempts are waiting for the call with this idempotency key`;
     waiting.shift()?.reject(new RpcError("resource_exhausted", text, { retryAfterMs: waitAgainMs }));
   }
   return { type: "running", reply: new Promise((resolve, reject) => waiting.push({ resolve, reject })) };

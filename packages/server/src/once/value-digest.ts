@@ -27,7 +27,7 @@ function canonicalText(value: unknown, hashes: Hashes): string {
   if (typeof value === "number") return Object.is(value, -0) ? "-0" : String(value);
   if (typeof value === "bigint") return `${value}n`;
   if (typeof value === "boolean" || value === undefined || value === null) return String(value);
-  if (typeof value !== "object") throw new TypeError("Cannot hash a non-plain value");
+  if (typeof value !== "object") throw new TypeError("Cannot hash the request for deduplication: it is not plain data");
   const known = hashes.get(value);
   if (known !== undefined) return known;
   const text = objectText(value, hashes);
@@ -60,7 +60,7 @@ function objectText(value: object, hashes: Hashes): string {
     case null:
       return `{${unordered(Reflect.ownKeys(value).map((key) => entry([key, Reflect.get(value, key)])))}}`;
     default:
-      throw new TypeError("Cannot hash a non-plain value");
+      throw new TypeError("Cannot hash the request for deduplication: it is not plain data");
   }
 }
 

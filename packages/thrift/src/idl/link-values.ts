@@ -55,7 +55,8 @@ export class ValueLinker {
     return new Map(
       entries.map(([key, value]) => {
         const field = key.kind === "text" ? this.#member(type, key.text) : undefined;
-        if (field === undefined) failAt(scope.parsed.source, key.at, `${type.name} has no such field`);
+        if (field === undefined)
+          failAt(scope.parsed.source, key.at, `the constant sets a field that ${type.name} does not have`);
         return [field.name, this.valueOf(scope, value, field.type)];
       }),
     );

@@ -36,7 +36,7 @@ export abstract class Input extends MessageInput {
 
   /** Throws if there are trailing bytes. */
   finish(): void {
-    if (this.pos !== this.end) fail("trailing", `${this.end - this.pos} bytes are left over`);
+    if (this.pos !== this.end) fail("trailing", `${this.end - this.pos} bytes are left over after the Thrift value`);
   }
 
   /** Throws if the rest of the input is too short for the container. An empty container may declare any types. */

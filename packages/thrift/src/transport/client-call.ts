@@ -59,7 +59,7 @@ export class ThriftClientCall extends UnaryClientCall implements MessageOwner {
       return this.fail(RpcError.with(error, error.message, { error: name, data }), handled);
     }
     const { message } = (data ?? {}) as { readonly message?: unknown };
-    const text = typeof message === "string" && message !== "" ? message : `The server answered with ${name}`;
+    const text = typeof message === "string" && message !== "" ? message : `The server threw the exception ${name}`;
     this.fail(new RpcError("failed_precondition", text, { error: name, data }), "yes");
   }
 }

@@ -57,7 +57,8 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
   onMessage(bytes: Uint8Array, start: number, end: number): void {
     const head = this.#head;
     if (head.read(this.style.protocol, bytes, start, end) !== "ok") return this.onFault("malformed message header");
-    if (head.type !== MessageType.call && head.type !== MessageType.oneway) return this.onFault("expected a call");
+    if (head.type !== MessageType.call && head.type !== MessageType.oneway)
+      return this.onFault("expected a call or oneway message");
     const route = this.refusal() ?? this.#routeOf(bytes);
     if (route instanceof RpcError) return this.#refuse(route, bytes);
     const call = new ThriftServerCall(this, ++this.#lastId, route.method, route.format, head, bytes, end);

@@ -62,7 +62,7 @@ export function callerCancelled(reason: unknown): RpcError {
 export function notStarted(isClosed: boolean): RpcError {
   return isClosed
     ? new RpcError("unavailable", "The client is closed", { handled: "no" })
-    : new RpcError("deadline_exceeded", "No time was left to send the call", { handled: "no" });
+    : new RpcError("deadline_exceeded", "The deadline passed before the call was sent", { handled: "no" });
 }
 
 /** Formats a duration in whole milliseconds, with one decimal below 10 ms. */

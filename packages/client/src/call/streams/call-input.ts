@@ -32,7 +32,7 @@ export class CallInput implements InputSink {
 
   onInputError(error: unknown): void {
     const text = isPrintableError(error) ? `: ${error.message}` : "";
-    this.#call.cancel(new RpcError("cancelled", `The stream of requests threw${text}`, { cause: error }));
+    this.#call.cancel(new RpcError("cancelled", `The iterable of request messages threw${text}`, { cause: error }));
   }
 
   onUnsendable(error: unknown): void {

@@ -94,7 +94,7 @@ function durationAs(type: "f64" | "int" | "uint"): Conversion {
     },
     receive(value) {
       const ms = checkDuration(toMilliseconds(value as [number, number]));
-      if (type === "uint" && ms < 0) fail("range", `expected uint, got ${ms} ms`);
+      if (type === "uint" && ms < 0) fail("range", `expected uint, got a negative Duration of ${ms} ms`);
       return isWhole ? Math.trunc(ms) : ms;
     },
   };

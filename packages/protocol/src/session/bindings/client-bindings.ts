@@ -103,7 +103,7 @@ export class ClientBindings {
   /** Reads the server's answer to a method registration (bind frame). @throws ProtocolFault */
   onBound(reader: Reader): void {
     const sent = this.#byNumber[readVarint(reader)];
-    if (sent === undefined) throw new ProtocolFault("Response to a bind frame that was never sent");
+    if (sent === undefined) throw new ProtocolFault("The server acknowledged a method binding that was never sent");
     const result = readByte(reader);
     if (result === BindResult.schemas) this.#onSchemas(sent, readReplyDescriptions(reader));
     else if (result === BindResult.same) this.#server?.methods.add(sent.wire);

@@ -20,7 +20,7 @@ export class SchemaPool {
   add(schemas: Iterable<KnownSchema>): void {
     const total = this.#bytes + totalBytes([...schemas].filter((schema) => !this.#holders.has(schema)));
     if (total > maxProcessBytes) {
-      const text = `Differing peer schemas of all connections take ${total} bytes; the limit is ${maxProcessBytes}`;
+      const text = `Stored client schemas of all connections take ${total} bytes; the limit is ${maxProcessBytes}`;
       throw new RpcError("resource_exhausted", text, { handled: "no" });
     }
     this.#bytes = total;
@@ -57,7 +57,7 @@ export class ForeignSchemas {
     const total = this.#bytes + totalBytes(fresh);
     if (total > this.#maxBytes) {
       const bound = `the limit is ${this.#maxBytes} per connection (limits.maxForeignSchemaBytes)`;
-      const text = `Differing peer schemas take ${total} bytes; ${bound}`;
+      const text = `Client schemas that differ from the server's take ${total} bytes; ${bound}`;
       throw new RpcError("resource_exhausted", text, { handled: "no" });
     }
     this.#pool.add(fresh);

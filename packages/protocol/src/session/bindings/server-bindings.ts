@@ -72,8 +72,8 @@ export class ServerBindings {
     const frame = readBind(reader);
     const { number } = frame;
     if (this.#byNumber.size >= this.#maxBindings)
-      throw new ProtocolFault(`More than ${this.#maxBindings} methods bound`);
-    if (this.#byNumber.has(number)) throw new ProtocolFault(`Duplicate binding number ${number}`);
+      throw new ProtocolFault(`More than ${this.#maxBindings} methods bound on one connection (limits.maxBindings)`);
+    if (this.#byNumber.has(number)) throw new ProtocolFault(`Two bind frames use the method id ${number}`);
     const start = this.#output.begin(FrameType.bound, 0);
     const { writer } = this.#output;
     writeVarint(writer, number);

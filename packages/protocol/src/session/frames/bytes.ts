@@ -100,8 +100,9 @@ export function writeBlock(writer: Writer, block: Uint8Array): void {
 /** Reads a length-prefixed byte string. Returns a view: copy it if it must outlive the frame. */
 export function readBlock(reader: Reader, maxBytes: number): Uint8Array {
   const length = readVarint(reader);
-  if (length > maxBytes) throw new ProtocolFault(`Block of ${length} bytes exceeds the limit of ${maxBytes}`);
-  if (length > reader.end - reader.pos) throw new ProtocolFault("Frame ends inside a block");
+  if (length > maxBytes)
+    throw new ProtocolFault(`Length-prefixed field of ${length} bytes exceeds the limit of ${maxBytes}`);
+  if (length > reader.end - reader.pos) throw new ProtocolFault("Frame ends inside a length-prefixed field");
   const block = reader.bytes.subarray(reader.pos, reader.pos + length);
   reader.pos += length;
   return block;
@@ -123,7 +124,7 @@ export function decodeText(block: Uint8Array): string {
   try {
     return utf8Decoder.decode(block);
   } catch {
-    throw new ProtocolFault("Text is not UTF-8");
+    throw new ProtocolFault("String field in a frame is not UTF-8");
   }
 }
 

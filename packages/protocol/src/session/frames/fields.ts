@@ -47,5 +47,5 @@ export function fieldNumber(value: Uint8Array): number {
   } catch {
     // `readVarint` would report that the frame ends early, which would mislead.
   }
-  throw new ProtocolFault(`Field of ${value.length} bytes is not a valid varint`);
+  throw new ProtocolFault(`Numeric frame field of ${value.length} bytes is not a valid varint`);
 }

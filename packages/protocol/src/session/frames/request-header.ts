@@ -132,6 +132,6 @@ function text(value: Uint8Array, what: string): string {
 function bounded(value: Uint8Array, least: number, most: number): number {
   const number = fieldNumber(value);
   if (!(number >= least && number <= most))
-    throw new ProtocolFault(`Request header field is ${number}, expected ${least} to ${most}`);
+    throw new ProtocolFault(`Numeric request header field is out of range: ${number}, expected ${least} to ${most}`);
   return number;
 }

@@ -44,7 +44,7 @@ export function numberOf(algorithm: CompressionAlgorithm): number {
 export function algorithmOf(number: number, compression: Compression | undefined): CompressionAlgorithm {
   const name = numbers[number];
   if (name === undefined || compression?.algorithms.includes(name) !== true) {
-    throw new ProtocolFault(`Compression ${number} was not offered in the handshake`);
+    throw new ProtocolFault(`Compression algorithm ${number} was not offered in the handshake`);
   }
   return name;
 }

@@ -75,12 +75,13 @@ export class IncomingMessages<S extends SessionStream> {
     const packed = (flags & Flag.compressed) === 0 ? undefined : this.#readCompressionHeader(reader);
     const isChunked = (flags & Flag.chunked) !== 0;
     const size = isChunked ? readU32(reader) : reader.end - reader.pos;
-    if (isChunked && reader.pos !== reader.end) throw new ProtocolFault("Chunked message has data in its header frame");
+    if (isChunked && reader.pos !== reader.end)
+      throw new ProtocolFault("The frame that announces a chunked message must not carry payload");
     if (state.assembly !== undefined)
       throw new ProtocolFault("A chunked message started before the previous one on its stream was complete");
     if (size === 0) throw new ProtocolFault("Chunked message has a length of 0");
     if (packed !== undefined && size >= packed.bytes)
-      throw new ProtocolFault("Compressed message is no smaller than its content");
+      throw new ProtocolFault("Compressed message is no smaller than its declared uncompressed size");
     const held = (isChunked ? size : 0) + (packed?.bytes ?? 0);
     const excess = reassemblyExcess(this.#held, this.#limits, packed?.bytes ?? size, held);
     if (excess !== undefined) {
@@ -105,7 +106,7 @@ export class IncomingMessages<S extends SessionStream> {
     const { bytes, packed, charge } = assembly;
     const filled = assembly.filled + part.length;
     if (part.length === 0 || filled > bytes.length)
-      throw new ProtocolFault("Chunk does not fit the announced message size");
+      throw new ProtocolFault("Message chunk does not match the announced message size");
     bytes.set(part, assembly.filled);
     assembly.filled = filled;
     if (filled < bytes.length) return;
@@ -122,7 +123,7 @@ export class IncomingMessages<S extends SessionStream> {
   /** Skips a chunk of a rejected or dropped message. @throws ProtocolFault if it exceeds the announced size */
   skipChunk(stream: S, state: StreamState, bytes: number): void {
     if (state.unwantedBytes === 0) return; // an item's: only the one message of a call is followed to its end
-    if (bytes > state.unwantedBytes) throw new ProtocolFault("Chunk does not fit the announced message size");
+    if (bytes > state.unwantedBytes) throw new ProtocolFault("Message chunk does not match the announced message size");
     state.unwantedBytes -= bytes;
     if (state.unwantedBytes === 0) this.#sink.onSkipped(stream);
   }

@@ -221,7 +221,7 @@ export function resolveTiming(config: GossipConfig): Readonly<GossipTiming> {
     throw new RangeError(`Cannot start gossip: generation is ${config.generation}, expected an integer in [0, 2^48)`);
   if (config.keys !== undefined) checkKeys(config.keys);
   if (config.keys !== undefined && config.aead === undefined)
-    throw new TypeError("Cannot start gossip: keys need the option aead");
+    throw new TypeError("Cannot start gossip: option keys requires option aead, the cipher implementation");
   if (config.timing === undefined) return defaultTiming;
   const timing: GossipTiming = { ...defaultTiming, ...config.timing };
   for (const [name, value] of Object.entries(timing)) {

@@ -35,7 +35,7 @@ export function readStruct(from: Input, plan: StructPlan): unknown {
     else {
       try {
         parts[index] = fieldType === WireType.bool ? from.boolField() : readValue(from, member.value);
-        if (form === "union" && last >= 0) fail("malformed", "a union with more than one field");
+        if (form === "union" && last >= 0) fail("malformed", "a union with more than one field set");
         last = index;
       } catch (error) {
         throw withSegment(error, layoutOf(plan).segmentOf(index));

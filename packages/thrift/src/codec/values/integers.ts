@@ -40,5 +40,7 @@ const joinMs = /* @__PURE__ */ integerJoiner("integer", true);
 
 function joinDate(low: number, high: number): Date {
   const ms = joinMs(low, high);
-  return Math.abs(Number(ms)) <= maxDateMs ? new Date(Number(ms)) : fail("range", `expected date, got ${ms}`);
+  return Math.abs(Number(ms)) <= maxDateMs
+    ? new Date(Number(ms))
+    : fail("range", `expected date, got ${ms} ms, out of range for Date`);
 }
