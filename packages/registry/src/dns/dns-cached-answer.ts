@@ -1,7 +1,7 @@
 /** Consecutive negative answers before cached records are dropped. A single one may be a transient zone failure. */
 const negativesBeforeEmpty = 3;
 
-/** Outcome of one DNS query. A failure describes the resolver, not the name. */
+/** Outcome of one DNS query. A `failure` means that the resolver failed, not that the name is missing. */
 export type DnsOutcome<T> =
   | { readonly type: "answer"; readonly records: readonly T[]; readonly ttlMs: number | undefined }
   /** A negative answer: the name does not exist (NXDOMAIN), or has no such records. */
@@ -13,13 +13,13 @@ export type DnsOutcome<T> =
 export interface CachedAnswer<T> {
   /** Records of the last answer; empty after negative answers; `undefined` before the first answer. */
   readonly records: readonly T[] | undefined;
-  /** Number of consecutive negative answers. */
+  /** Number of consecutive negative DNS answers (NXDOMAIN, or no records of the type). */
   readonly negativeCount: number;
-  /** Number of consecutive failures. */
+  /** Number of consecutive DNS queries that got no answer (timeout, SERVFAIL and the like). */
   readonly failureCount: number;
 }
 
-/** The initial state of a query. */
+/** The cached state of a DNS query that has not run yet. */
 export const nothingCached: CachedAnswer<never> = { records: undefined, negativeCount: 0, failureCount: 0 };
 
 /**

@@ -21,7 +21,7 @@ export interface SrvRecord {
   readonly name: string;
   /** TCP port. */
   readonly port: number;
-  /** Targets with the lowest number are preferred. */
+  /** Priority of the SRV target. Targets with the lowest number are preferred. */
   readonly priority: number;
   /** Relative weight among targets with the same priority. */
   readonly weight: number;
@@ -52,7 +52,7 @@ export type DnsQuery =
 
 /** An address of a service. */
 export interface DnsEndpoint {
-  /** `ip:port`, IPv6 in brackets. */
+  /** Id of the endpoint: `ip:port`, with an IPv6 address in brackets. */
   readonly id: string;
   /** IP address. */
   readonly host: string;
@@ -62,7 +62,7 @@ export interface DnsEndpoint {
   readonly weight: number;
   /** The host name for certificate verification: the configured name, or the SRV target. */
   readonly name: string;
-  /** Dense rank of the SRV priority among targets that have an address, starting at 0. */
+  /** Position of the SRV priority among those of targets with an address: 0 for the preferred, then 1, and so on. */
   readonly rank: number;
 }
 
@@ -99,7 +99,7 @@ export class DnsLookup {
   /** Cached address answers, keyed by `4` or `6`, a space and the fully qualified host name. */
   #knownAddresses = new Map<string, CachedAnswer<AddressRecord>>();
 
-  /** @param options `timeoutMs` is the timeout per query. Late answers are ignored. */
+  /** Creates the lookup. `options.timeoutMs` is the timeout per DNS query; later answers are ignored. */
   constructor(query: DnsQuery, options: { resolver: DnsResolver; clock: Clock; timeoutMs: number }) {
     this.#query = query;
     this.#resolver = options.resolver;
@@ -107,7 +107,7 @@ export class DnsLookup {
     this.#timeoutMs = options.timeoutMs;
   }
 
-  /** Runs all queries once. Never rejects. Calls must not overlap. */
+  /** Runs the service's DNS queries once and returns its addresses. Never rejects. Calls must not overlap. */
   async run(): Promise<DnsRound> {
     const round = new Round();
     const query = this.#query;
@@ -142,7 +142,7 @@ export class DnsLookup {
     return undefined;
   }
 
-  /** Expands the name with the search domains. If the resolver throws, returns no names and fails the round. */
+  /** Expands the DNS name with the search domains. If the resolver throws, records a failure and returns no names. */
   #fullNames(round: Round): readonly string[] {
     const { name } = this.#query;
     if (ipVersion(name) !== 0) return [name];
@@ -229,7 +229,7 @@ export class DnsLookup {
     return [...found.values()].sort((a, b) => a.rank - b.rank || (a.id < b.id ? -1 : 1));
   }
 }
-/** Collects the outcomes of one round. */
+/** Collects the failures and the shortest TTL of the DNS queries that resolve one service once. */
 class Round {
   readonly #failures: { name: string; error: unknown }[] = [];
   #ttlMs: number | undefined;
@@ -245,7 +245,7 @@ class Round {
     }
   }
 
-  /** @param servedStale whether known records were kept although the answer was negative. */
+  /** Builds the lookup's result. `servedStale`: cached records were kept despite a negative DNS answer. */
   finish(endpoints: readonly DnsEndpoint[] | undefined, servedStale: boolean): DnsRound {
     const failures = this.#failures;
     return { endpoints, ttlMs: this.#ttlMs, failures, retrySoon: servedStale || failures.length > 0 };
@@ -272,7 +272,7 @@ async function outcomeOf<T extends object>(ask: () => Promise<readonly T[]>): Pr
   }
 }
 
-/** The error codes of c-ares for NXDOMAIN, and for a name without records of this type. */
+/** Whether a resolver error is c-ares's code for NXDOMAIN, or for a name without records of the queried type. */
 function isNegative(error: unknown): boolean {
   try {
     const { code } = error as { readonly code?: unknown };
@@ -282,7 +282,7 @@ function isNegative(error: unknown): boolean {
   }
 }
 
-/** The outcome for a name that is an IP address. */
+/** Answers an A or AAAA query for an IP literal without DNS: the address itself, or negative for the other family. */
 function literal(family: "4" | "6", address: string): DnsOutcome<AddressRecord> {
   if (ipVersion(address) !== Number(family)) return { type: "negative" };
   return { type: "answer", records: [{ address, ttl: 0 }], ttlMs: undefined };

@@ -168,7 +168,7 @@ interface Settings {
   readonly clock: Clock;
 }
 
-/** @throws TypeError if the service has no DNS name, or the name is malformed. */
+/** Returns the DNS query for a service. @throws TypeError if the service's DNS name is missing or malformed. */
 function queryOf(service: string, settings: Settings): ReturnType<typeof parseDnsQuery> {
   return parseDnsQuery(settings.nameOf(service));
 }
@@ -176,7 +176,7 @@ function queryOf(service: string, settings: Settings): ReturnType<typeof parseDn
 /** Looks up one service periodically, while it is watched. */
 class ServicePoller {
   readonly #service: string;
-  /** The DNS name. Read once, because option `names` may throw and only `watch` or `list` can report that. */
+  /** The service's DNS name. Read once, because option `names` may throw and only `watch` or `list` can report it. */
   readonly #name: string;
   readonly #settings: Settings;
   readonly #publish: (views: InstanceView[]) => void;
@@ -187,7 +187,7 @@ class ServicePoller {
   #failedRounds = 0;
   /** Start time of the last lookup. */
   #startedAtMs = 0;
-  /** Why the last lookup returned no address. */
+  /** Explanation, for error messages, of why the last DNS lookup found no address; undefined if it found any. */
   obstacle: string | undefined;
   /** Whether a broken connection was reported since the last lookup began, so its answer may be outdated. */
   #isReported = false;
@@ -289,7 +289,7 @@ function obstacleOf({ endpoints, failures: [failure] }: DnsRound, name: string):
   return `looking up "${failure.name}" failed: ${messageOf(failure.error)}`;
 }
 
-/** Instance states by SRV rank. Clients use a later state only while all earlier instances are unreachable. */
+/** Instance states by SRV priority. Clients use a later state only if all earlier instances are unreachable. */
 const statesByRank: readonly InstanceState[] = ["up", "suspect", "stale"];
 
 function createView(service: string, { id, host, port, weight, name, rank }: DnsEndpoint): InstanceView {
@@ -297,7 +297,7 @@ function createView(service: string, { id, host, port, weight, name, rank }: Dns
   return Object.freeze({ ...instance, state: statesByRank[rank] ?? "stale" });
 }
 
-/** The default `onEvent`. Without it, a misspelled name would surface only as calls that find no instance. */
+/** The default `onEvent`: warns of a DNS name without an address, whose only other symptom is failing calls. */
 function warnOfMissingAddress(event: DnsEvent): void {
   if (event.type !== "noAddress") return;
   process.emitWarning(`DNS has no address for ${JSON.stringify(event.name)}, the name of service "${event.service}"`);

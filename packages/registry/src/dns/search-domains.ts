@@ -6,16 +6,17 @@ export interface SearchDomains {
   readonly ndots: number;
 }
 
-/** The limit that Kubernetes allows. */
+/** Maximum number of DNS search domains used, which is the limit that Kubernetes allows. */
 const maxDomains = 32;
 
 /**
- * A name with two or more dots is usually fully qualified. Kubernetes sets `ndots:5`, which tries `db.example.com` in
- * every search domain first: four wasted queries, and a wrong answer from any wildcard domain.
+ * Upper bound on the `ndots` setting of `resolv.conf`, since a name with two or more dots is usually fully qualified.
+ * Kubernetes sets `ndots:5`, which tries `db.example.com` in every search domain first: four wasted queries, and a
+ * wrong answer from any wildcard domain.
  */
 const maxNdots = 2;
 
-/** Reads the text of a `resolv.conf`. The last `search` or `domain` line counts. */
+/** Parses the search domains and `ndots` from the text of a `resolv.conf`. The last `search` or `domain` line wins. */
 export function parseSearchDomains(text: string): SearchDomains {
   let domains: string[] = [];
   let ndots = 1;

@@ -2,7 +2,7 @@ import { builtin } from "../system/builtin.ts";
 import type { DnsResolver } from "./dns-lookup.ts";
 import { fullNames, parseSearchDomains, type SearchDomains } from "./search-domains.ts";
 
-/** Timeout per attempt and server, doubled for the second attempt. A local name server answers in milliseconds. */
+/** DNS timeout per attempt and server, doubled for the second attempt. A local name server answers in milliseconds. */
 const timeoutMs = 1_000;
 const tries = 2;
 
@@ -25,7 +25,7 @@ export function systemResolver(): DnsResolver {
   };
 }
 
-/** Windows and some containers have no such file. Then there are no search domains. */
+/** Returns the text of `/etc/resolv.conf`, or "" if it cannot be read, as on Windows and in some containers. */
 function readResolvConf(): string {
   try {
     return builtin("node:fs").readFileSync("/etc/resolv.conf", "utf8");

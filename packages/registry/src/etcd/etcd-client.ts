@@ -12,7 +12,7 @@ export interface EtcdClientOptions {
   readonly clock: Clock;
 }
 
-/** Makes a watch fail, rather than stall, when its server loses contact with the cluster's majority. */
+/** Request header that makes an etcd watch fail, rather than stall, when its server loses the cluster's majority. */
 const hasLeader = { "grpc-metadata-hasleader": "true" };
 
 /** Maximum characters of a non-JSON response quoted in an error. */
@@ -27,7 +27,7 @@ export const etcdCodes = {
   unauthenticated: 16,
 };
 
-/** Status codes for a stale token: it expired; users or roles changed, or auth was enabled; auth was disabled. */
+/** Status codes by which etcd rejects an auth token: it expired, users or roles changed, or auth was toggled. */
 const staleTokenCodes: readonly number[] = [
   etcdCodes.unauthenticated,
   etcdCodes.invalidArgument,
@@ -59,7 +59,7 @@ export class EtcdClient {
     this.#credentials = credentials;
   }
 
-  /** @throws RegistryRefusal if permission is denied, EtcdError for other error responses, Error for no response */
+  /** Makes a unary etcd call. @throws RegistryRefusal (access denied), EtcdError (other errors), Error (no reply) */
   async call<T>(path: string, body: object): Promise<T> {
     const headers = await this.#authorization();
     const token = this.#token;
@@ -126,7 +126,7 @@ interface Failure {
   readonly error?: string | Failure | undefined;
   readonly message?: string;
   readonly code?: number;
-  /** The name of `code` in streams before 3.6. */
+  /** The gRPC status code in streaming responses of etcd before 3.6. Other responses call it `code`. */
   readonly grpc_code?: number;
 }
 

@@ -14,7 +14,7 @@ export type { RemoteRegistryEvent, RemoteRegistryOptions } from "../remote/optio
 export type { Renewable } from "../remote/secrets.ts";
 export type { RegistryTlsOptions } from "../remote/tls.ts";
 
-/** A shorter lease would not survive a leader election. */
+/** Minimum TTL of an etcd lease, in milliseconds. A shorter lease would not survive a leader election. */
 const minTtlMs = 2_000;
 
 /** Options of {@link etcdRegistry}. */

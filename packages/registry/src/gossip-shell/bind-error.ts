@@ -1,6 +1,6 @@
 import { joinHostPort } from "../support/address.ts";
 
-/** Cause and remedy for each system error code. */
+/** Text with the cause and remedy for each system error code that binding a port can produce. */
 const reasons: Readonly<Record<string, string>> = {
   EADDRINUSE: "the UDP or TCP port is already in use; choose another port, or 0 for any free port",
   EADDRNOTAVAIL: "the address is not local; bind a local address, or 0.0.0.0 with the reachable address in `advertise`",

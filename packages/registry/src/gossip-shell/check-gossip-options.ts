@@ -4,7 +4,7 @@ import { checkTimes } from "../support/check-options.ts";
 import type { GossipRegistryOptions } from "./gossip-options.ts";
 import { assertSeeds } from "./seed-resolver.ts";
 
-/** @throws TypeError or RangeError that names the option, before any socket opens. */
+/** Validates the gossip options before any socket opens. @throws TypeError or RangeError that names the option. */
 export function checkGossipOptions(
   { seeds, port = 0, keys, cluster, member, timing, ...options }: GossipRegistryOptions,
   { host, ...self }: { id: string; host: string; address: string; generation: number },

@@ -8,7 +8,7 @@ const receiveBufferBytes = 1 << 20;
 
 /** A bound UDP socket, with addresses as `host:port`. */
 export interface DatagramSocket {
-  /** Sends a copy of the bytes. Does nothing if `to` is not an IP address with a port. */
+  /** Sends a copy of the bytes as one UDP datagram. Does nothing if `to` is not an IP address with a port. */
   send(to: string, bytes: Uint8Array): void;
   /** Closes the socket. Idempotent. */
   close(): void;

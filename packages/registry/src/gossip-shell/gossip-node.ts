@@ -12,7 +12,7 @@ import { GossipStreams } from "./gossip-streams.ts";
 
 /** With port 0, the maximum number of attempts to find a port that is free for both TCP and UDP. */
 const maxPortTries = 16;
-/** A timer this late indicates an event loop stall, so the sockets may hold many unread packets. */
+/** Timer delay, in ms, that indicates an event loop stall, after which the sockets may hold many unread packets. */
 const stallMs = 50;
 /** Minimum interval between `onStall` calls. Stalls are frequent on a busy machine. */
 const stallReportPeriodMs = 1_000;
@@ -35,21 +35,21 @@ export interface GossipNodeOptions {
   readonly timing: Partial<GossipTiming> | undefined;
   readonly clock: Clock;
   readonly random: Random;
-  /** Receives core events synchronously. Must not re-enter the core. */
+  /** Receives the gossip state machine's events synchronously. Must not call back into the state machine. */
   readonly onEvent: (event: GossipEvent) => void;
   /** Reports an event loop stall longer than the ack timeout. Called at most once per second. */
   readonly onStall: (lateMs: number) => void;
-  /** Called after each call into the core, once its events are delivered and re-entry is safe. */
+  /** Called after each call into the gossip state machine, once its events are delivered and it may be called again. */
   readonly onSettled: () => void;
 }
 
-/** The driver of a gossip core (see `GossipEffects`): UDP and TCP sockets and a timer. */
+/** Runs the gossip state machine (`GossipCore`) on real UDP and TCP sockets and a timer. See `GossipEffects`. */
 export interface GossipNode {
   /** The port that was bound. */
   readonly port: number;
-  /** Calls the core. Its events have been delivered when `run` returns. */
+  /** Calls `use` with the gossip state machine and the time. Resulting events are delivered before `run` returns. */
   run<T>(use: (core: GossipCore, nowMs: number) => T): T;
-  /** Number of open gossip streams. */
+  /** Number of open TCP connections to and from gossip peers. */
   readonly connectionCount: number;
   /** Closes the sockets immediately, without a leave message. Idempotent. */
   close(): Promise<void>;
@@ -132,7 +132,7 @@ class Node implements GossipNode {
     await this.#streams.close();
   }
 
-  /** Replaces the core's key for an inbound stream, such as "#7", with the remote address. */
+  /** Replaces the connection key (such as "#7") in a key or cluster mismatch event with the peer's `host:port`. */
   #withAddress(event: GossipEvent): GossipEvent {
     if (event.type !== "keyMismatch" && event.type !== "clusterMismatch") return event;
     const from = this.#streams.remoteAddress(event.from);
@@ -180,8 +180,8 @@ class Node implements GossipNode {
   }
 
   /**
-   * Schedules the core's next `tick`. The core moves its wake time on nearly every packet, so a timer that is set too
-   * early is left running and rescheduled when it fires.
+   * Sets the timer for the gossip state machine's next `tick`. The requested time changes on nearly every packet, so a
+   * timer that is set too early is left running and rescheduled when it fires.
    */
   #setTimer(): void {
     if (this.#closed || this.#reading || this.#wakeAtMs >= this.#timerAtMs) return;

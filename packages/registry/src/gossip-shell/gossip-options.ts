@@ -56,7 +56,7 @@ export interface GossipRegistryOptions {
   readonly joinTimeoutMs?: number | undefined;
   /** How long `close` waits at most for the leave message to spread, in ms. Default 1,000. */
   readonly leaveTimeoutMs?: number | undefined;
-  /** When to keep failed instances as `stale`. */
+  /** Settings for keeping failed instances listed as `stale` when most of a service appears to fail at once. */
   readonly emptyProtection?: EmptyProtectionOptions | undefined;
   /** Overrides the protocol's timeouts and limits. Should be the same on all members. */
   readonly timing?: Partial<GossipTiming> | undefined;
@@ -75,7 +75,7 @@ export interface GossipRegistryOptions {
   readonly random?: Random | undefined;
 }
 
-/** Every name of {@link GossipRegistryOptions}. */
+/** The option names of {@link GossipRegistryOptions}, used to reject unknown options. */
 export const gossipOptionNames: OptionNames<GossipRegistryOptions> = {
   seeds: 1,
   port: 1,
@@ -105,7 +105,7 @@ export interface GossipRegistryStats extends Readonly<GossipStats> {
   readonly memberCount: number;
   /** Number of known members that are dead or have left. */
   readonly tombstoneCount: number;
-  /** Open gossip streams. */
+  /** Number of open TCP connections to and from gossip peers. */
   readonly connectionCount: number;
 }
 
@@ -128,9 +128,9 @@ export interface GossipRegistry extends Registry, AsyncDisposable {
    * members, then remove the old key.
    */
   setKeys(keys: readonly Uint8Array[]): Promise<void>;
-  /** Number of live members by the id of the key they last used. An old key can be removed once it is unused. */
+  /** Counts live members by the id of the encryption key they last used. An old key can be removed once unused. */
   keyUsage(): ReadonlyMap<number, number>;
-  /** Counters and current values; `undefined` before `open`. */
+  /** Returns the gossip protocol's counters and gauges, or `undefined` before `open`. */
   stats(): GossipRegistryStats | undefined;
   /** Starts an immediate probe of the member that owns the instance. At most once per instance per second. */
   report(instanceId: string, evidence: Evidence): void;

@@ -36,9 +36,9 @@ import { assertService } from "../instances/instance.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
 
-/** Joining takes a few round trips, and is retried in the background after this timeout. */
+/** Default wait for a seed to respond. Joining takes a few round trips, and is retried in the background afterwards. */
 const defaultJoinTimeoutMs = 3_000;
-/** A leave message reaches enough members within a few gossip rounds of 200 ms. */
+/** Default wait in `close` for the leave message to spread, which takes a few gossip rounds of 200 ms. */
 const defaultLeaveTimeoutMs = 1_000;
 
 /**
@@ -80,7 +80,7 @@ class SocketGossipRegistry implements GossipRegistry {
   #seedResolver: SeedResolver | undefined;
   /** The resolved addresses of the seeds. */
   #seeds: readonly string[] = [];
-  /** Description of the most recent fault event. */
+  /** Description of the latest gossip problem, such as a key mismatch, used to explain why joining fails. */
   #fault: string | undefined;
   #onLeft: (() => void) | undefined;
 
@@ -392,7 +392,7 @@ class SocketGossipRegistry implements GossipRegistry {
   }
 }
 
-/** The machine's host name and random digits. */
+/** Generates the default gossip member id: the machine's host name followed by random hex digits. */
 function defaultMemberId(random: Random): string {
   const host = builtin("node:os").hostname();
   return `${host.replace(/[^\x21-\x7e]/g, "").slice(0, 40)}-${toHex(random.bytes(6))}`;
@@ -402,7 +402,7 @@ async function lookupAll(host: string): Promise<readonly string[]> {
   return (await builtin("node:dns").promises.lookup(host, { all: true })).map(({ address }) => address);
 }
 
-/** Copies keys so that the caller may zero its own. Validates first: `new Uint8Array("32")` would be all zeros. */
+/** Validates and copies encryption keys, so the caller may zero its own. Unchecked, a string could become all zeros. */
 function copyKeys(keys: readonly Uint8Array[]): Uint8Array[] {
   checkKeys(keys);
   return keys.map((key) => new Uint8Array(key));

@@ -5,17 +5,17 @@ import type { Clock } from "../system/clock.ts";
 import type { StreamFailure } from "../gossip/interface/types.ts";
 import { encodeFrame, FrameReader } from "./stream-frames.ts";
 
-/** Connect timeout. Longer than any timeout of the core that depends on the connection. */
+/** TCP connect timeout. Longer than any gossip protocol timeout that depends on the connection. */
 const connectTimeoutMs = 2_000;
 /** Maximum outbound connections; the least recently used is evicted. Gossip needs only a few at a time. */
 const maxOutgoing = 128;
 /** Maximum inbound connections. */
 const maxIncoming = 512;
-/** Shorter than the inbound timeout, so the initiator closes first and a close by the peer signals a failure. */
+/** Idle timeout of outbound connections. Shorter than the inbound timeout, so a close by the peer signals a failure. */
 const outgoingIdleMs = 60_000;
 const incomingIdleMs = 300_000;
 const idleCheckPeriodMs = 15_000;
-/** A connection with more buffered output is treated as broken. Holds four messages of the maximum size. */
+/** Maximum buffered output of a connection before it is treated as broken: four messages of the maximum size. */
 const maxUnsentBytes = 4 << 20;
 /** Maximum bytes of partly received messages, across all peers. */
 const maxIncompleteBytes = 16 << 20;
@@ -27,7 +27,7 @@ export interface GossipStreamsOptions {
   readonly clock: Clock;
   /** Receives a message, valid only during the call. `from` is `host:port`, or the key of an inbound connection. */
   onMessage(from: string, bytes: Uint8Array): void;
-  /** The peer's kernel has accepted a new connection that was opened with `fresh`. */
+  /** Called when a forced new connection (`send` with `fresh`) to the address `to` has been established. */
   onOpened(to: string): void;
   /** A connection attempt failed, or the cached connection to the address broke. */
   onFailed(to: string, reason: StreamFailure): void;
@@ -50,7 +50,7 @@ interface Connection {
 export class GossipStreams {
   readonly #options: GossipStreamsOptions;
   readonly #server: Server;
-  /** The connection to use for each address. */
+  /** The cached outbound TCP connection to each peer, by `host:port`. */
   readonly #kept = new Map<string, Connection>();
   readonly #incoming = new Map<string, Connection>();
   readonly #connections = new Set<Connection>();
@@ -81,7 +81,7 @@ export class GossipStreams {
     });
   }
 
-  /** Sends one message; see `GossipEffects.stream` for `to` and `fresh`. The bytes are copied. */
+  /** Sends a copy of one message over TCP. `to` is a `host:port` or an inbound connection's key; `fresh` reconnects. */
   send(to: string, bytes: Uint8Array, fresh: boolean): void {
     if (this.#closed) return;
     const known = to.startsWith("#") ? this.#incoming.get(to) : this.#kept.get(to);
@@ -193,7 +193,7 @@ export class GossipStreams {
     if (!incoming && (kept || state === "connecting")) this.#reportFailure(peer, reason);
   }
 
-  /** Defers `onFailed`, because the core calls `send` and is not re-entrant. */
+  /** Reports a failed connection later, because the gossip state machine calls `send` and is not re-entrant. */
   #reportFailure(to: string, reason: StreamFailure): void {
     this.#options.clock.soon(() => {
       if (!this.#closed) this.#options.onFailed(to, reason);

@@ -1,12 +1,13 @@
 import type { Instance } from "@pipit/core";
 import { createInstance } from "../instances/instance.ts";
 
-/** Longest key that the gossip core accepts. */
+/** Maximum length of a gossip record's key, which consists of the service name and the instance id. */
 const maxKeyChars = 255;
 
 /**
- * The protocol assumed when a record has no `protocols`. Older members ignore that field but send no calls to weight 0,
- * so an instance without the native protocol is encoded with weight 0 and its real weight in `share`.
+ * Name of the native protocol, assumed when a gossiped instance lists no `protocols`. Older members ignore that field
+ * but send no calls to weight 0, so an instance without the native protocol is encoded with weight 0 and its real
+ * weight in the JSON field `share`.
  */
 const pipit = "pipit";
 
@@ -18,7 +19,7 @@ export interface InstanceRecord {
   readonly draining: boolean;
 }
 
-/** A record that is not a valid instance. The message says why. */
+/** Error for a gossiped record that does not describe a valid service instance. The message says why. */
 export class InstanceRecordError extends Error {
   override readonly name: string = "InstanceRecordError";
 }

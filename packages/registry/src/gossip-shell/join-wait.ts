@@ -1,12 +1,12 @@
 import type { Clock } from "../system/clock.ts";
 
-/** Records arrive one round trip after the member list. An earlier snapshot would be empty. */
+/** Delay between joining and the first snapshot, which would be empty earlier: instances arrive a round trip later. */
 const settleMs = 100;
 
 /** Options of {@link JoinWait}. */
 export interface JoinWaitOptions {
   readonly clock: Clock;
-  /** Called once, when the first snapshots may be published. */
+  /** Called once, when the wait to join the cluster is over and instance lists may be published to watchers. */
   readonly onReady: () => void;
   /** Called before `onReady` if no seed responds in time. */
   readonly onTimeout: () => void;
@@ -20,7 +20,7 @@ export class JoinWait {
   #stopped = false;
   /** Resolves when `register` may continue: after a seed responds, on timeout, or when the registry closes. */
   readonly answered: Promise<void>;
-  /** Whether snapshots may be published. */
+  /** Whether the wait to join the cluster is over, so that instance lists may be published to watchers. */
   isReady = false;
   /** Whether a seed has answered. */
   hasJoined = false;
@@ -40,14 +40,14 @@ export class JoinWait {
     });
   }
 
-  /** Called when a seed has answered. */
+  /** Records that a seed member has answered: `register` calls resume, and instance lists are published shortly. */
   joined(): void {
     this.hasJoined = true;
     this.#resolve();
     if (!this.isReady && !this.#stopped) this.#arm(settleMs, () => this.end());
   }
 
-  /** Allows snapshots to be published. Also called if there are no seeds to wait for. */
+  /** Ends the wait to join the cluster, so instance lists may be published. Also called if there are no seeds. */
   end(): void {
     if (this.isReady || this.#stopped) return;
     this.isReady = true;
@@ -56,7 +56,7 @@ export class JoinWait {
     this.#options.onReady();
   }
 
-  /** Called when the registry closes: `register` continues, and nothing is published. */
+  /** Abandons the wait to join because the registry is closing: `register` calls resume, and nothing is published. */
   stop(): void {
     this.#stopped = true;
     this.#cancelTimer?.();

@@ -7,15 +7,15 @@ import { encodeInstance, instanceKey } from "./instance-record.ts";
 
 /** Options of {@link LocalInstances}. */
 export interface LocalInstancesOptions {
-  /** Default generation of a newly registered instance. */
+  /** Default generation (a number that increases with each restart) of a newly registered instance. */
   readonly generation: number;
-  /** False for an observer, which cannot register instances. */
+  /** Whether this process is a full cluster member. False for an observer, which cannot register instances. */
   readonly member: boolean;
   /** IP address advertised to other members. */
   readonly advertise: string;
   /** Throws if the registry is closed. `action`, such as `drain "a"`, is part of the message. */
   readonly assertOpen: (action: string) => void;
-  /** Calls the gossip core, if it is open. */
+  /** Calls `use` with the gossip state machine and the time. Does nothing unless the registry is open. */
   readonly run: (use: (core: GossipCore, nowMs: number) => unknown) => void;
 }
 
@@ -36,7 +36,7 @@ export class LocalInstances {
     this.#options = options;
   }
 
-  /** @throws TypeError or RangeError if a field is malformed, or the instance is unregistrable or unreachable. */
+  /** Validates a registration. @throws TypeError or RangeError if it is malformed, unreachable or on an observer. */
   check(registration: Registration): void {
     const { member, advertise, generation } = this.#options;
     const instance = createInstance(registration, generation);
@@ -48,7 +48,7 @@ export class LocalInstances {
     if (!isLoopback(advertise)) assertReachable(instance);
   }
 
-  /** See `Registry.register`. */
+  /** Registers an instance, announces it to the cluster and returns its lease. Implements `Registry.register`. */
   register(registration: Registration): Lease {
     const key = instanceKey(registration.service, registration.id);
     const known = this.#entries.get(key);
@@ -61,17 +61,17 @@ export class LocalInstances {
     return createLease(entry, this.#leasePort);
   }
 
-  /** Called after losing a member id conflict. Later registrations and changes throw. */
+  /** Records that another process with the same member id has displaced this one. Later writes then throw. */
   loseConflict(winner: MemberView): void {
     this.#winner = winner;
   }
 
-  /** Whether {@link LocalInstances.loseConflict} was called. */
+  /** Whether another process with the same member id has displaced this process from the cluster. */
   get hasLostConflict(): boolean {
     return this.#winner !== undefined;
   }
 
-  /** Whether the instance is an additional local-only endpoint (as for health probes) of a reachable service. */
+  /** Whether the instance is a loopback or Unix endpoint (as for health probes) of an otherwise reachable service. */
   #isLocalOnly({ service, host }: Instance): boolean {
     if (!isLocal(host) || isLoopback(this.#options.advertise)) return false;
     return [...this.#entries.values()].some(({ instance }) => instance.service === service && !isLocal(instance.host));

@@ -1,4 +1,4 @@
-/** Maximum number of ids tracked per period. */
+/** Maximum number of instance ids that the failure report throttle remembers per one-second period. */
 const maxIds = 1_024;
 const periodMs = 1_000;
 

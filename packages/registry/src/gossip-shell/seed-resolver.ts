@@ -2,9 +2,9 @@ import { ipVersion, joinHostPort, parseAddress } from "../support/address.ts";
 import { callWithTimeout } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
 
-/** Resolution interval before joining. Short, because the first member may still be starting. */
+/** Interval between lookups of the seed addresses before joining. Short: the first member may still be starting. */
 const notJoinedPeriodMs = 2_000;
-/** Resolution interval after joining, when seeds matter only after a partition or a move of the cluster. */
+/** Interval between lookups of the seed addresses after joining, when they matter only after a partition or a move. */
 const joinedPeriodMs = 60_000;
 /** Maximum number of seed addresses used. One reachable seed is enough. */
 const maxSeeds = 256;
@@ -20,7 +20,7 @@ export interface SeedResolverOptions {
   readonly clock: Clock;
   /** Whether any other member is known. */
   readonly isJoined: () => boolean;
-  /** Receives the addresses, as `ip:port` without duplicates. */
+  /** Receives the resolved addresses of the seed members, as `ip:port` without duplicates. */
   readonly onSeeds: (seeds: readonly string[]) => void;
   /** Called when a seed fails to resolve, once per seed until it resolves again. */
   readonly onFailed: (seed: string, error: unknown) => void;
@@ -96,12 +96,12 @@ export class SeedResolver {
   }
 }
 
-/** Drops empty strings, which `"".split(" ")` produces for an unset environment variable. */
+/** Returns the seed addresses without empty strings, which `"".split(" ")` yields for an unset environment variable. */
 export function namedSeeds(seeds: readonly string[]): readonly string[] {
   return seeds.filter((seed) => seed !== "");
 }
 
-/** @throws TypeError if a seed is not a `host:port`. */
+/** Validates the `seeds` option. @throws TypeError if a seed is not a `host:port`. */
 export function assertSeeds(seeds: Seeds): void {
   if (typeof seeds === "function") return;
   if (!Array.isArray(seeds)) {

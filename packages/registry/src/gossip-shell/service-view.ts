@@ -7,7 +7,7 @@ import { decodeInstance, type InstanceRecord, InstanceRecordError } from "./inst
 interface Entry {
   readonly owner: string;
   readonly record: InstanceRecord;
-  /** Cached view, reused while the state is unchanged so that the snapshot hub sees no change. */
+  /** The instance as given to watchers. Reused while its state is unchanged, since changes are detected by identity. */
   view: InstanceView | undefined;
 }
 
@@ -61,7 +61,7 @@ export class ServiceView {
     this.#onChanged(service, protection);
   }
 
-  /** Removes a record. */
+  /** Removes the instance that member `owner` announced under `key`. After a failure it may be kept as `stale`. */
   remove(owner: string, key: string, change: Exclude<RecordChange, "put">, nowMs: number): void {
     const keys = this.#servicesByOwner.get(owner);
     // A failed owner may recover and then release the record, which is no longer in `keys`.
@@ -87,13 +87,13 @@ export class ServiceView {
     for (const service of this.#servicesByOwner.get(owner)?.values() ?? []) this.#changed.add(service);
   }
 
-  /** Marks all instances as stale permanently, because the core has stopped. */
+  /** Marks all instances as `stale` permanently, because this process has stopped taking part in gossip. */
   markAllStale(): void {
     this.#allStale = true;
     for (const service of this.#services.keys()) this.#changed.add(service);
   }
 
-  /** Drops stale instances whose hold time has expired. */
+  /** Drops the failed instances that have been kept as `stale` for the maximum time (`holdMs`). */
   expire(nowMs: number): void {
     for (const service of this.#expiring) {
       const protection = this.#services.get(service);
@@ -102,7 +102,7 @@ export class ServiceView {
     }
   }
 
-  /** When to call {@link ServiceView.expire} next; `undefined` for never. */
+  /** The time at which the next failed instance expires and `expire` must be called; `undefined` if there is none. */
   get nextExpiryMs(): number | undefined {
     let firstMs: number | undefined;
     for (const service of this.#expiring) {
@@ -112,7 +112,7 @@ export class ServiceView {
     return firstMs;
   }
 
-  /** The services that have changed since the last call. */
+  /** Returns the names of the services whose instances have changed since the last call. */
   takeChanged(): string[] {
     const changed = [...this.#changed];
     this.#changed.clear();
@@ -175,7 +175,7 @@ function keepNewest(found: Map<string, InstanceView>, view: InstanceView): void 
   if (known === undefined || known.state === "stale" || known.generation <= view.generation) found.set(view.id, view);
 }
 
-/** Returns a unique record id. Member ids and keys are printable ASCII, so neither contains the separator. */
+/** Joins a member id and a record key into a unique id. Both are printable ASCII, so neither contains the separator. */
 function entryId(owner: string, key: string): string {
   return `${owner}\n${key}`;
 }

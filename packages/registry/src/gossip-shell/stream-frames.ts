@@ -56,7 +56,7 @@ export class FrameReader {
     return frames;
   }
 
-  /** Returns the first chunk, concatenating all chunks if it is shorter than `bytes` (at most twice per frame). */
+  /** Returns the buffered input as an array of at least `bytes`, joining chunks if needed (at most twice per frame). */
   #joined(bytes: number): Uint8Array {
     const [first] = this.#chunks as [Uint8Array];
     if (first.length >= bytes) return first;

@@ -2,7 +2,7 @@ import type { SnapshotHub } from "../instances/snapshot-hub.ts";
 import type { Clock } from "../system/clock.ts";
 import type { ServiceView } from "./service-view.ts";
 
-/** Publishes the service view to the snapshot hub, after changes and when stale instances expire. */
+/** Publishes each service's gossiped instances to its watchers, after changes and when stale instances expire. */
 export class ViewPublisher {
   readonly #view: ServiceView;
   readonly #hub: SnapshotHub;

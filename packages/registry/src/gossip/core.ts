@@ -154,7 +154,7 @@ class Core implements GossipCore {
     this.#updateWake();
   }
 
-  /** Asks the driver for a `tick` at the earliest deadline. */
+  /** Asks the I/O layer to call `tick` when the earliest protocol timer is due. */
   #updateWake(): void {
     const first = this.#node.heap.first;
     if (first === undefined || first.atMs === this.#wakeAtMs) return;

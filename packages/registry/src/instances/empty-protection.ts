@@ -1,11 +1,11 @@
-/** When a registry keeps failed instances as `stale`. */
+/** Options for keeping failed instances listed as `stale` when most of a service appears to fail at once. */
 export interface EmptyProtectionOptions {
   /**
    * Window in which failures are counted together. Default 15,000 ms: a cluster of 1,000 members can take 10 s to
    * detect all simultaneous failures.
    */
   readonly windowMs?: number | undefined;
-  /** Protection starts when more than this fraction of a service fails within the window. Default 0.5; 1 disables. */
+  /** Failed instances are kept if more than this fraction of a service fails in `windowMs`. Default 0.5; 1 disables. */
   readonly share?: number | undefined;
   /** How long a failed instance is kept at most. Default 600,000 ms: longer than most partitions. */
   readonly holdMs?: number | undefined;
@@ -68,7 +68,7 @@ export class EmptyProtection<T> {
     this.expire(nowMs);
   }
 
-  /** Records that the instance's owner failed. */
+  /** Records that an instance vanished without deregistering. It is kept as `stale` if most of the service fails. */
   fail(id: string, nowMs: number): void {
     const known = this.#live.get(id);
     if (known === undefined) return;
@@ -91,7 +91,7 @@ export class EmptyProtection<T> {
     return before !== this.#isProtecting || (before && count !== lostCount);
   }
 
-  /** When to call {@link EmptyProtection.expire} next; `undefined` for never. */
+  /** The time at which the next failed instance expires and `expire` must be called; `undefined` if there is none. */
   get nextExpiryMs(): number | undefined {
     const keepMs = this.#isProtecting ? this.#holdMs : this.#windowMs;
     let firstMs: number | undefined;

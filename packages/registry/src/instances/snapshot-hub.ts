@@ -1,7 +1,7 @@
 import type { InstanceView, Snapshot, WatchOptions } from "@pipit/core";
 import { assertService } from "./instance.ts";
 
-/** More open iterators than this probably indicate a leak. */
+/** Default limit on open `watch` iterators. A higher number probably indicates a leak. */
 const defaultMaxWatchers = 100_000;
 
 /** Options of {@link SnapshotHub}. */
@@ -53,7 +53,7 @@ export class SnapshotHub {
     return this.#closed;
   }
 
-  /** Publishes a snapshot, sorting and freezing `instances` in place. Does nothing if all elements are identical. */
+  /** Sends a service's new instance list to its watchers, unless unchanged. Sorts and freezes `instances` in place. */
   publish(service: string, instances: InstanceView[]): void {
     if (this.#closed) return;
     let topic = this.#topics.get(service);
@@ -83,13 +83,13 @@ export class SnapshotHub {
     if (topic !== undefined && topic.watchers.size === 0) this.#topics.delete(service);
   }
 
-  /** The current snapshot; `undefined` if nothing is known yet. */
+  /** Returns the service's current list of instances, or `undefined` if nothing is known about it yet. */
   current(service: string): Snapshot | undefined {
     const known = this.#topics.get(service)?.snapshot;
     return known ?? (this.#unpublishedIsEmpty ? createSnapshot(this.#revision, []) : undefined);
   }
 
-  /** See `Registry.watch`. */
+  /** Implements `Registry.watch`: yields the service's current list of instances, then the newest after each change. */
   watch(service: string, options: WatchOptions = {}): AsyncIterable<Snapshot> {
     assertService(service);
     this.#assertService?.(service);
@@ -98,8 +98,8 @@ export class SnapshotHub {
   }
 
   /**
-   * See `Registry.list`. Without a current snapshot, it watches the service until the first snapshot, and calls
-   * `onWait` with a function that fails the wait.
+   * Implements `Registry.list`: returns the service's current list of instances. If none is known yet, it waits for the
+   * first, and calls `onWait` with a function that fails the wait.
    */
   async list(service: string, onWait?: (fail: (error: Error) => void) => void): Promise<Snapshot> {
     assertService(service);
@@ -118,7 +118,7 @@ export class SnapshotHub {
     throw abort.signal.reason;
   }
 
-  /** @throws Error if the hub is closed. Its message begins with "Cannot" and the `action`. */
+  /** Checks that the registry is open. @throws Error "Cannot <action>: the registry is closed" otherwise. */
   assertOpen(action: string): void {
     if (this.#closed) throw new Error(`Cannot ${action}: the registry is closed`);
   }
@@ -169,7 +169,7 @@ export class SnapshotHub {
   }
 }
 
-/** The hub operations that a {@link Watcher} uses. */
+/** The operations by which a `watch` iterator subscribes to one service, unsubscribes and reads its instances. */
 interface WatchPort {
   open(watcher: Watcher): boolean;
   close(watcher: Watcher): void;
@@ -191,7 +191,7 @@ class Watcher implements AsyncIterator<Snapshot, undefined> {
     this.#signal = signal;
   }
 
-  /** Not an async function, which would add a promise and delay each reader by three microtasks per change. */
+  /** Resolves with the next unseen snapshot. Not `async`, which would delay readers by three microtasks per change. */
   next(): Promise<IteratorResult<Snapshot, undefined>> {
     return new Promise((resolve) => {
       if (this.#state === "new") this.#open();

@@ -11,7 +11,7 @@ const watchSeconds = 300;
  * balancer, while other requests to the same address still succeed.
  */
 const longestWatchMs = (watchSeconds + 10) * 1_000;
-/** A watch that ends within this many milliseconds was cut off, for example by a proxy. */
+/** Minimum duration of a healthy Kubernetes watch, in ms. A shorter watch was cut off, for example by a proxy. */
 const shortWatchMs = 1_000;
 /** HTTP 410 Gone: the `resourceVersion` is too old, so the client must list again. */
 const goneCode = 410;
@@ -21,7 +21,7 @@ const permissionDeniedCodes: readonly (number | undefined)[] = [401, 403];
 export interface KubernetesDriverOptions {
   readonly http: Pick<HttpClient, "request" | "lines" | "close">;
   readonly server: string;
-  /** @throws TypeError if the options have no name for the service */
+  /** Maps a service to its Kubernetes Service. @throws TypeError if option `names` has no entry for the service */
   readonly resolve: (service: string) => KubernetesService;
   /** Returns the default namespace. */
   readonly namespace: () => Promise<string>;
@@ -140,7 +140,7 @@ class SliceWatcher {
   }
 }
 
-/** @throws Error if the text is not JSON, such as a proxy's error page */
+/** Parses a Kubernetes API response. @throws Error if the text is not JSON, such as a proxy's error page */
 function parse<T>(text: string): T {
   try {
     return JSON.parse(text) as T;

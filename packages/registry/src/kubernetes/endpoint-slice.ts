@@ -58,7 +58,7 @@ export function mergeSlices(slices: Iterable<readonly RemoteEntry[]>): RemoteEnt
   return [...merged.values()];
 }
 
-/** Prefers non-draining entries, then IPv4, so that the result does not depend on slice order. */
+/** Whether `entry` should replace `known` for one pod. Non-draining wins, then IPv4, whatever the slice order. */
 function isBetter(entry: RemoteEntry, known: RemoteEntry): boolean {
   if (entry.draining !== known.draining) return known.draining;
   return known.instance.host.includes(":") && !entry.instance.host.includes(":");

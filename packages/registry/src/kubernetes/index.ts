@@ -78,7 +78,7 @@ export function kubernetesRegistry(options: KubernetesRegistryOptions = {}): Reg
   return remoteRegistry(driver, options);
 }
 
-/** @throws TypeError if the process is not running in a pod */
+/** Returns the URL of the in-cluster Kubernetes API server. @throws TypeError if the process is not in a pod */
 function podServer(): string {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = "443" } = process.env;
   if (host !== undefined && host !== "") return `https://${joinHostPort(host, Number(port))}`;

@@ -3,7 +3,7 @@ import { createInstance } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 
-/** Far above the needs of a single process. */
+/** Default limit on instances in an in-memory registry, far above the needs of a single process. */
 const defaultMaxInstances = 100_000;
 
 /** Options of {@link memoryRegistry}. */

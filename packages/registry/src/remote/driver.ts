@@ -5,7 +5,7 @@ export interface RemoteEntry {
   readonly instance: Instance;
   /** Whether the instance is shutting down and accepts no new calls. */
   readonly draining: boolean;
-  /** The registry object that wrote the entry; the empty string if it was another program. */
+  /** Random id of the Pipit registry object that wrote the entry; the empty string if another program wrote it. */
   readonly owner: string;
 }
 
@@ -26,7 +26,7 @@ export interface RegistryDriver {
    * @throws RegistryRefusal if the failure is not retryable
    */
   openSession?(): Promise<EntrySession>;
-  /** @throws TypeError if the options do not cover this service */
+  /** Checks that the driver can look up the service. @throws TypeError if its options do not cover the service */
   assertService?(service: string): void;
   /** Watches a service until `signal` aborts. Rejects if the connection is lost, and is then called again. */
   follow(service: string, listener: WatchListener, signal: AbortSignal): Promise<void>;
@@ -42,7 +42,7 @@ export interface WatchListener {
   onIgnored(name: string, error: unknown): void;
 }
 
-/** Entries that live as long as the process that wrote them. */
+/** A session with a registry server (an etcd lease, a ZooKeeper session). Its entries vanish if the process dies. */
 export interface EntrySession {
   /** Resolves when the session, and with it all its entries, has expired on the server. */
   readonly ended: Promise<void>;

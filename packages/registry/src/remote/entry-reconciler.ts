@@ -19,7 +19,7 @@ export interface EntryReconcilerOptions {
   readonly onRecovered: () => void;
 }
 
-/** The desired and the written state of one entry. */
+/** One registration's desired value, and the value last written to the registry server. */
 interface Slot {
   wanted: RemoteEntry | undefined;
   written: RemoteEntry | undefined;
@@ -100,7 +100,7 @@ export class EntryReconciler {
     void this.#run();
   }
 
-  /** Writes until the server is up to date. Restarted by the next change or by the end of the session. */
+  /** Writes pending registrations to the server until none is left. Runs again after a change or a session expiry. */
   async #run(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -139,7 +139,7 @@ export class EntryReconciler {
     void this.#run();
   }
 
-  /** Writes each outdated entry. Returns the error if a write failed. */
+  /** Writes each registration that differs from the server's copy. Returns the error if a write failed. */
   async #writeAll(): Promise<unknown> {
     let refusal: unknown;
     for (const [key, slot] of this.#slots) {

@@ -22,7 +22,7 @@ export interface HttpClientOptions {
   readonly check: HttpRequest;
 }
 
-/** A request to any of the endpoints. */
+/** An HTTP request without a host, which the client can send to any of its equivalent servers. */
 export interface HttpRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   readonly path: string;
@@ -59,7 +59,7 @@ export class HttpClient {
     this.#tls = tlsSettings(options.tls ?? {}, options.clock);
   }
 
-  /** @throws Error if the server does not respond. An HTTP error status does not throw. */
+  /** Sends a request and reads the response. @throws Error if there is none; an HTTP error status does not throw. */
   async request(request: HttpRequest): Promise<HttpResponse> {
     return this.#read(await this.#send(request));
   }
@@ -189,7 +189,7 @@ export class HttpClient {
   }
 }
 
-/** @throws TypeError without quoting the URL, which may contain a password */
+/** Parses a server's HTTP(S) URL. @throws TypeError if invalid, without quoting it, since it may contain a password */
 export function parseEndpoint(option: string, text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol) || url.hostname === "") {

@@ -18,7 +18,7 @@ export interface InstanceCacheOptions {
 export class InstanceCache {
   readonly #settleMs: number;
   readonly #protection: EmptyProtection<InstanceView>;
-  /** Instances missing from the list since an outage. */
+  /** Ids of instances that are absent from the server's list but kept for now, after an outage or a mass removal. */
   readonly #missing = new Set<string>();
   readonly #staleViews = new WeakMap<InstanceView, InstanceView>();
   #settledAtMs = 0;
@@ -29,12 +29,12 @@ export class InstanceCache {
     this.#protection = new EmptyProtection(protection);
   }
 
-  /** The connection to the server was lost. */
+  /** Records that the connection to the registry server was lost, so its next instance list may be incomplete. */
   interrupt(): void {
     this.#isInterrupted = true;
   }
 
-  /** The server has sent the whole list. Ids must be unique in it. */
+  /** Updates the cache from the registry server's complete list of the service's instances. Ids must be unique. */
   update(instances: readonly InstanceView[], nowMs: number): void {
     if (this.#isInterrupted) this.#settledAtMs = nowMs + this.#settleMs;
     this.#isInterrupted = false;
@@ -68,7 +68,7 @@ export class InstanceCache {
     this.#protection.expire(nowMs);
   }
 
-  /** When to call {@link InstanceCache.expire} next; `undefined` for never. */
+  /** The time at which a missing or stale instance next expires and `expire` must be called; `undefined` for never. */
   get nextExpiryMs(): number | undefined {
     const protectedMs = this.#protection.nextExpiryMs;
     if (this.#missing.size === 0) return protectedMs;

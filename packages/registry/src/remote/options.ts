@@ -24,7 +24,7 @@ export interface RemoteRegistryOptions {
    * entry of each service, emit process warnings.
    */
   readonly onEvent?: ((event: RemoteRegistryEvent) => void) | undefined;
-  /** When to keep instances as `stale` that disappear without draining. */
+  /** Settings for keeping instances listed as `stale` when most of a service disappears at once without draining. */
   readonly emptyProtection?: EmptyProtectionOptions | undefined;
   /** Maximum number of instances per service. Default 10,000. */
   readonly maxInstances?: number | undefined;

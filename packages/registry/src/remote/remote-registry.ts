@@ -47,13 +47,13 @@ class RemoteRegistry implements Registry {
   readonly #hub: SnapshotHub;
   readonly #onEvent: (event: RemoteRegistryEvent) => void;
   readonly #watchers = new Map<string, ServiceWatcher>();
-  /** Services without watchers, each with a function that cancels its pending shutdown. */
+  /** Services still watched on the server after their last reader left, each with a function to cancel the stop. */
   readonly #lingering = new Map<string, () => void>();
   /** Locally registered instances, by service and id. */
   readonly #own = new Map<string, LeaseEntry>();
   readonly #views = new WeakMap<LeaseEntry["instance"], InstanceView>();
   readonly #reconciler: EntryReconciler | undefined;
-  /** Identifies this registry's entries in the server's lists, where local state takes precedence. */
+  /** Random id stored in this registry's entries, so it can skip them in the server's lists and use its local state. */
   readonly #owner: string;
   readonly #leasePort: LeasePort = {
     change: (entry, next, action) => this.#change(entry, next, action),

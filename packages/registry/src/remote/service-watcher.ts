@@ -19,14 +19,14 @@ const returnMs = 10_000;
 export interface ServiceWatcherOptions {
   readonly service: string;
   readonly driver: RegistryDriver;
-  /** Entries with this owner are skipped, because the registry tracks its own instances locally. */
+  /** Id of the local registry. Entries that it wrote are skipped, because it tracks its own instances locally. */
   readonly owner: string;
   readonly clock: Clock;
   readonly random: Random;
   readonly maxInstances: number;
   readonly emptyProtection: EmptyProtectionOptions | undefined;
   readonly onEvent: (event: RemoteRegistryEvent) => void;
-  /** {@link ServiceWatcher.instances} may have changed. */
+  /** Called when the cached instances of the watched service may have changed. */
   readonly onChange: () => void;
 }
 
@@ -150,7 +150,7 @@ function newestById(entries: readonly RemoteEntry[], owner: string): InstanceVie
   return Array.from(newest.values(), viewOf);
 }
 
-/** View cache. Drivers reuse the object of an unchanged entry, so one change in a large service is cheap. */
+/** The `InstanceView` for each server entry. Drivers reuse unchanged entries, so a change in a big service is cheap. */
 const views = new WeakMap<RemoteEntry, InstanceView>();
 
 function viewOf(entry: RemoteEntry): InstanceView {

@@ -28,7 +28,7 @@ export function parseIpPort(text: string): { host: string; port: number } | unde
   return { host, port };
 }
 
-/** The inverse of {@link parseAddress} for hosts with ports: brackets IPv6. */
+/** Formats a host and port as `host:port`, with an IPv6 address in brackets. The inverse of {@link parseAddress}. */
 export function joinHostPort(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

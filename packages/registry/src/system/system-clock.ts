@@ -2,7 +2,7 @@ import { systemClock as coreClock } from "@pipit/core";
 import { eventLoop } from "@pipit/core/internal";
 import type { Clock } from "./clock.ts";
 
-/** Read on first use, which loads a dozen Node modules. */
+/** The `performance` object that supplies the time. Fetched on first use, because it loads a dozen Node modules. */
 let time: { readonly timeOrigin: number; now(): number } | undefined;
 
 /**

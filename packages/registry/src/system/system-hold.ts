@@ -1,4 +1,4 @@
-/** Longest interval that Node allows. */
+/** Longest timer interval that Node allows, in milliseconds. */
 const longestMs = 2 ** 31 - 1;
 
 /**

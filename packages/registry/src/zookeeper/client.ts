@@ -79,7 +79,7 @@ export class ZooKeeperClient {
     await unless(zooKeeperCodes.nodeExists, this.createWithParents(path, data, { isEphemeral: false }));
   }
 
-  /** Like {@link create}, but creates missing ancestors, bottom-up since the user may lack permissions above. */
+  /** Creates a znode and its missing ancestors, working upwards since the user may lack permissions near the root. */
   async createWithParents(path: string, data: string, options: { readonly isEphemeral: boolean }): Promise<void> {
     try {
       await this.create(path, data, options);

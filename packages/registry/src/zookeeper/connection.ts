@@ -27,13 +27,13 @@ export interface ConnectionOptions {
   readonly digest: string | undefined;
   readonly session: ZooKeeperSession;
   readonly clock: Clock;
-  /** A watched node was created, deleted or changed. */
+  /** Called with the path of a watched znode that was created, deleted or changed. */
   readonly onEvent: (path: string) => void;
   /** Called when the connection ends, after all pending requests have been rejected. */
   readonly onClosed: (error: Error) => void;
 }
 
-/** Reserved xids, for messages that are not responses to ordinary requests. */
+/** ZooKeeper's reserved request ids (xids), which mark watch events, pings and authentication replies. */
 const xids = { event: -1, ping: -2, auth: -4 };
 const operations = { ping: 11, auth: 100 };
 /** ZooKeeper's AUTHFAILED error code. */
@@ -66,7 +66,7 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
-/** One connection to one server, for one session. */
+/** A TCP connection to one ZooKeeper server, which carries the requests and watch events of one session. */
 export class ZooKeeperConnection {
   /** The session as negotiated with the server. */
   readonly session: ZooKeeperSession;

@@ -78,7 +78,7 @@ export class JuteReader {
   }
 }
 
-/** Longest message that is accepted. A list of a service with 100,000 instances has 8 MB. */
+/** Maximum size of a received ZooKeeper message. The list of a service with 100,000 instances takes 8 MB. */
 const maxFrameBytes = 16 * 1024 * 1024;
 
 /** Splits a byte stream into length-prefixed messages. */

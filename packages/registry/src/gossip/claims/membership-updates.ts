@@ -22,7 +22,7 @@ import type { Refuter } from "./refuter.ts";
 import type { Prober } from "../probes/prober.ts";
 import { type RecordStore, rumorSubject } from "./record-store.ts";
 
-/** Bounds of the interval at which dead members and tombstones are reaped. */
+/** Minimum interval between cleanups that remove long-dead members and the tombstones of deleted records. */
 const minCleanupPeriodMs = 1_000;
 const maxCleanupPeriodMs = 60_000;
 
@@ -51,7 +51,7 @@ export class MembershipUpdates {
     this.#node.heap.set(this.#cleanup, nowMs + this.#cleanupPeriodMs());
   }
 
-  /** Called for an update that arrived by gossip. */
+  /** Decodes a gossiped update of a member's state, and applies and rebroadcasts it unless it is outdated. */
   onUpdate(reader: Reader, nowMs: number): void {
     const node = this.#node;
     const update = this.#update;
@@ -117,7 +117,7 @@ export class MembershipUpdates {
     return true;
   }
 
-  /** Notifies components and emits events after a member changed. The other arguments are its previous values. */
+  /** Notifies components and emits events after a member changed. `was`, `generation` and `records` are old values. */
   changed(
     member: Member,
     was: number | undefined,

@@ -22,9 +22,9 @@ import {
 import { type Node, streamChunkBytes } from "../node/node.ts";
 import type { OwnedRecord, RecordChange } from "../interface/types.ts";
 
-/** How long to wait for a pull response before asking another member. */
+/** How long to wait for a peer to send requested service records before asking another member. */
 const pullTimeoutMs = 2_000;
-/** Maximum number of owners per pull request. */
+/** Maximum number of members whose service records are requested from a peer in one message. */
 const maxPulls = 2_048;
 // Flags of a `records` message: it replaces all known records of the owner; it is the last chunk.
 const resetFlag = 1;
@@ -32,20 +32,20 @@ const lastFlag = 2;
 const scratch = new Writer(2_048, 65_536);
 
 interface StoredRecord extends RecordEntry {
-  /** Time of the local write or receipt, used to expire tombstones. */
+  /** Time at which the record was written or received, used to expire the tombstones of deleted records. */
   readonly sinceMs: number;
 }
 
 export class RecordStore {
   readonly #node: Node;
-  /** Records inlined in the current rumor about local changes; undefined if they are too large. */
+  /** Changed local records that the pending broadcast carries in full; undefined if too large, so peers fetch them. */
   #inline: RecordEntry[] | undefined = [];
-  /** The version preceding the first inlined record. */
+  /** This member's record version before the first change that the pending broadcast carries. */
   #inlineBase = 0;
   #inlineBytes = 0;
-  /** Previous records of owners whose full resync is in progress. */
+  /** The previous records of each member whose records are being fetched anew, used to detect deletions afterwards. */
   readonly #beforeReset = new Map<Member, Map<string, RecordEntry>>();
-  /** Owners whose rumor is forwarded once their records have been pulled. */
+  /** Members whose record change is to be rebroadcast once this node has fetched the changed records. */
   readonly #rumorsToForward = new Set<Member>();
 
   constructor(node: Node) {
@@ -113,7 +113,7 @@ export class RecordStore {
     this.#gossipRumor(self, this.#inline === undefined ? self.recordVersion : this.#inlineBase, this.#inline ?? []);
   }
 
-  /** Rebroadcasts all local records, after startup or a generation change. */
+  /** Announces this member's record version so that peers fetch its records, after startup or a generation change. */
   gossipAll(nowMs: number): void {
     const self = this.#node.self;
     if (self.recordVersion === 0) return;
@@ -138,7 +138,7 @@ export class RecordStore {
     );
   }
 
-  /** Called for a rumor. `body` is the whole message. */
+  /** Handles a broadcast about changed records: applies or fetches them, then forwards `body`, the whole message. */
   onRumor(reader: Reader, body: Uint8Array, from: string, salt: Uint8Array | undefined, nowMs: number): void {
     const node = this.#node;
     const owner = node.table.byTag(reader.i32(), reader.i32());
@@ -208,7 +208,7 @@ export class RecordStore {
     });
   }
 
-  /** Emits the loss of each record of an owner that is gone or has restarted. */
+  /** Emits a `left` or `failed` event for each service record of a member that has left, died or restarted. */
   onOwnerGone(
     owner: Member,
     generation: number,
@@ -223,12 +223,12 @@ export class RecordStore {
     }
   }
 
-  /** Emits each record of an owner that is live again without a restart. */
+  /** Emits a `put` event for each service record of a member that was presumed dead but is live, without a restart. */
   onOwnerBack(owner: Member): void {
     for (const entry of owner.records?.values() ?? []) if (entry.value !== undefined) this.#emit(owner, entry);
   }
 
-  /** Requests newer records of `owners` from a peer. */
+  /** Asks the peer at `from` for the service records of the members `owners` that are newer than the local copies. */
   pull(owners: readonly Member[], from: string, salt: Uint8Array | undefined, nowMs: number): void {
     const node = this.#node;
     const wanted = owners.filter((member) => nowMs >= member.pullingUntilMs).slice(0, maxPulls);
@@ -256,7 +256,7 @@ export class RecordStore {
     }
   }
 
-  /** Sends an owner's records newer than `version`, or all records if newer tombstones were already dropped. */
+  /** Sends a member's records newer than `version` to a peer, or all of them if later deletions were forgotten. */
   #sendSince(owner: Member, version: number, to: string, salt: Uint8Array | undefined): void {
     const reset = version < owner.forgottenVersion;
     const since = reset ? 0 : version;
@@ -337,7 +337,7 @@ export class RecordStore {
         this.#emit(owner, { ...entry, value: undefined });
   }
 
-  /** Called when the member is removed from the table. */
+  /** Discards the pending record transfers for a member that is being removed from the member table. */
   forget(owner: Member): void {
     this.#beforeReset.delete(owner);
     this.#rumorsToForward.delete(owner);
@@ -347,7 +347,7 @@ export class RecordStore {
     return (owner.records?.size ?? 0) >= this.#node.timing.maxRecords;
   }
 
-  /** Drops tombstones that are older than `leftTtlMs`. */
+  /** Drops a member's tombstones (markers of deleted records) that are older than `leftTtlMs`. */
   dropTombstones(owner: Member, nowMs: number): void {
     const ttlMs = this.#node.timing.leftTtlMs;
     for (const [key, entry] of owner.records ?? []) {
@@ -358,7 +358,7 @@ export class RecordStore {
   }
 }
 
-/** The subject of the rumors about a member's records in the `BroadcastQueue`. */
+/** Returns the `BroadcastQueue` key for changes to a member's records. The queue keeps one broadcast per key. */
 export function rumorSubject(owner: Member): string {
   return `\n${owner.id}`;
 }

@@ -14,14 +14,14 @@ import { Rank, type Update } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";
 import type { Pinger } from "../probes/pinger.ts";
 
-/** Minimum interval between refutations or generation changes, so that an address conflict cannot flood the cluster. */
+/** Minimum interval between broadcasts that correct claims about this node, so an id conflict cannot flood peers. */
 const refuteIntervalMs = 100;
 /**
- * Time within which peers report earlier runs of this node. Shorter than `refuteIntervalMs`, the earliest that a live
- * process can react to a new generation.
+ * Time after a generation change within which reports of this member's id are attributed to its previous processes.
+ * Shorter than `refuteIntervalMs`, the earliest that a live duplicate process can react to the new generation.
  */
 const earlierRunsMs = 50;
-/** Any failure is detected within this multiple of `frozenTimeoutMs`. */
+/** Upper bound on the time that the cluster takes to detect any dead member, as a multiple of `frozenTimeoutMs`. */
 const deathNoticedFactor = 3;
 
 /** Another process that appears to have this node's id and would win the conflict. */
@@ -29,14 +29,14 @@ interface ConflictingProcess {
   readonly member: Member;
   readonly sinceMs: number;
   readonly sequence: number;
-  /** Stops this node once the other process proves alive. Deferred so that the current message is fully handled. */
+  /** Timer that stops this node if the process with the same id proves alive, after the current message is done. */
   readonly defeat: Deadline;
 }
 
 export interface RefuterEvents {
-  /** This node has a new generation: its records must be announced again. */
+  /** Called when this node has raised its generation (restart counter), so its records must be announced again. */
   generationChanged(nowMs: number): void;
-  /** This node lost an id conflict and must stop. */
+  /** Called when another live process with the same member id takes precedence, so this node must stop. */
   conflictLost(): void;
 }
 
@@ -46,13 +46,13 @@ export class Refuter {
   readonly #events: RefuterEvents;
   readonly #timer: Deadline;
   #lastRefuteMs = Number.NEGATIVE_INFINITY;
-  /** Highest generation of an earlier run of this member, if it is not below the current generation. */
+  /** Highest generation (restart counter) that peers report for a previous process with this member id; −1 if none. */
   #earlierGeneration = -1;
-  /** When this node first superseded an earlier run. */
+  /** Time at which this node first raised its generation to supersede a previous process with the same member id. */
   #supersededMs = Number.POSITIVE_INFINITY;
   #conflicting: ConflictingProcess | undefined;
   #conflictPingMs = Number.NEGATIVE_INFINITY;
-  /** Fires if a conflicting process at this node's own address does not respond, which marks it as an earlier run. */
+  /** Timeout for pinging a process with this node's id and address. With no reply, it counts as a dead predecessor. */
   readonly #conflictTimeout: Deadline;
 
   constructor(node: Node, pinger: Pinger, events: RefuterEvents) {
@@ -66,7 +66,7 @@ export class Refuter {
     );
   }
 
-  /** Called for an update about a member with this node's id. */
+  /** Handles a gossiped update about this node's own id: refutes a suspicion or death, or resolves an id conflict. */
   onClaim(update: Update, nowMs: number): void {
     const node = this.#node;
     const self = node.self;
@@ -83,8 +83,8 @@ export class Refuter {
   }
 
   /**
-   * Handles an earlier run with the same or a higher generation by moving to a higher generation. Otherwise peers would
-   * treat the new records as outdated versions of the old records.
+   * Raises this node's generation (restart counter) above that of a previous process with the same member id. Otherwise
+   * peers would treat the new records as outdated versions of the old records.
    */
   onEarlierRun(earlierGeneration: number, nowMs: number): void {
     if (earlierGeneration >= maxGeneration) return;
@@ -165,7 +165,7 @@ export class Refuter {
   }
 }
 
-/** Whether `one` wins the id conflict against `other`. */
+/** Of two processes with the same member id, whether the first keeps the id: newer generation, then higher address. */
 function beats(one: Update | Member, other: Member): boolean {
   return one.generation === other.generation ? one.address > other.address : one.generation > other.generation;
 }

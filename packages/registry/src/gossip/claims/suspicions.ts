@@ -23,39 +23,39 @@ import type { Pinger } from "../probes/pinger.ts";
 
 /** Peer responses required before a member is declared dead, if the cluster is large enough. */
 const wantedAnswers = 2;
-/** Fraction of the confirmation timeout after which a queried peer reports the member as unreachable. */
+/** Fraction of `confirmTimeoutMs` after which a peer asked to check a suspect member reports it as unreachable. */
 const answerFraction = 0.6;
-/** Fraction of the confirmation timeout after which a queried peer sends a second ping. */
+/** Fraction of `confirmTimeoutMs` after which a peer that was asked to check a suspect member pings it again. */
 const secondPingFraction = 0.2;
-/** Maximum number of concurrent checks on behalf of peers. */
+/** Maximum number of suspect members that this node pings concurrently at the request of peers. */
 const maxChecksForPeers = 256;
 
 /** The result of a peer's check of a suspect member. */
 const CheckResult = { unreached: 0, reached: 1, refused: 2 } as const;
 
-/** State of a confirmation, in which this node pings the suspect and queries peers about it. */
+/** State of the last check before a suspect member is declared dead: this node pings it and asks peers to do so too. */
 interface Confirmation {
   readonly sequence: number;
   readonly generation: number;
-  /** Whether a refused connection, rather than the suspicion timeout, started the confirmation. */
+  /** Whether a refused TCP connection, rather than the suspicion timeout, started this check of the suspect member. */
   readonly urgent: boolean;
-  /** Ids of the peers asked. */
+  /** Ids of the peers that were asked to ping the suspect member. */
   readonly asked: Set<string>;
   readonly deadline: Deadline;
   readonly startMs: number;
   round: number;
   pendingAnswers: number;
   answers: number;
-  /** Number of peers whose connection the member's host refused. */
+  /** Number of peers that reported that the suspect member's host refused their TCP connection. */
   refusals: number;
   /** Whether the member's host refused a connection from this node. */
   refusedHere: boolean;
-  /** Whether the member's host accepted a new stream from this node. */
+  /** Whether the suspect's host accepted a new TCP connection from this node, so the process may only be paused. */
   streamAccepted: boolean;
 }
 
 export interface SuspicionEvents {
-  /** This node changed the member's state. `was` is the previous rank. */
+  /** Called after this node marked a member suspect or dead. `was` is the previous state, as a `Rank` value. */
   changed(member: Member, was: number): void;
 }
 
@@ -73,7 +73,7 @@ export class Suspicions {
     this.#events = events;
   }
 
-  /** Called when this node's own probe failed. `refused`: the member's host refused a stream. */
+  /** Marks a member as suspect after this node's probe failed. `refused`: its host refused a TCP connection. */
   accuse(member: Member, refused: boolean, nowMs: number): void {
     const node = this.#node;
     if (member.rank === Rank.alive) {
@@ -101,7 +101,7 @@ export class Suspicions {
     this.#schedule(member, nowMs);
   }
 
-  /** Records an independent accuser of a suspect. Calls `shouldBroadcast` if the accusation should be rebroadcast. */
+  /** Records that another member (id hash `accuser`) suspects `member`. Calls `shouldBroadcast` to spread the news. */
   addAccuser(member: Member, accuser: number, nowMs: number, shouldBroadcast: () => void): void {
     const suspicion = member.suspicion;
     if (suspicion === undefined || suspicion.accusers.includes(accuser)) return;
@@ -179,7 +179,7 @@ export class Suspicions {
     this.#queryPeers(member, confirmation);
   }
 
-  /** Asks more peers, over streams, to check the member. */
+  /** Asks peers that were not asked yet, over TCP, to ping the suspect member and report the result. */
   #queryPeers(member: Member, confirmation: Confirmation): void {
     const node = this.#node;
     const peers = node.pickMembers(
@@ -201,7 +201,7 @@ export class Suspicions {
     }
   }
 
-  /** Handles a peer's response. Any newer state preceded it in the same packet and is already applied. */
+  /** Handles a peer's report on whether it reached a suspect. Newer state in the same packet is already applied. */
   onConfirmReply(reader: Reader, nowMs: number): void {
     const sequence = reader.u32();
     const finding = reader.u8();
@@ -261,7 +261,7 @@ export class Suspicions {
     this.#declareDead(member, nowMs);
   }
 
-  /** Whether this node has received nothing, not even a refusal, during the confirmation: it is probably isolated. */
+  /** Whether this node is probably cut off: it received nothing, not even a refusal, while checking a suspect. */
   #isIsolated({ refusedHere, startMs, round }: Confirmation): boolean {
     const { lastReceivedMs, table, timing } = this.#node;
     return !refusedHere && lastReceivedMs < startMs && table.live.length > 2 && round >= timing.confirmRounds;
@@ -297,7 +297,7 @@ export class Suspicions {
     node.gossipMember(member);
   }
 
-  /** Handles a peer's confirmation request: pings the member and replies with the result and its known state. */
+  /** Handles a peer's request to check a suspect member: pings it, and replies with the result and its known state. */
   onConfirm(reader: Reader, from: string, salt: Uint8Array | undefined, nowMs: number): void {
     const node = this.#node;
     const sequence = reader.u32();
@@ -316,7 +316,7 @@ export class Suspicions {
     );
   }
 
-  /** Pings the member up to twice and passes a {@link CheckResult} to `answer`. If `urgent`, also opens a stream. */
+  /** Pings a suspect up to twice for a peer, and passes a {@link CheckResult} to `answer`. `urgent` adds a TCP ping. */
   #checkForPeer(
     member: Member,
     urgent: boolean,

@@ -15,23 +15,23 @@ export interface UntrustedPacket {
   readonly addressed: boolean;
   readonly from: string;
   readonly byStream: boolean;
-  /** Size of the packet. */
+  /** Size of the received packet. A UDP reply must not be larger, to prevent amplification attacks. */
   readonly receivedBytes: number;
 }
 
 export interface TrustEvents {
-  /** The sender echoed a fresh challenge, so the rest of its packet can be handled. */
+  /** Called when a sender has proved it is no replay by echoing a fresh nonce. Handles the rest of its packet. */
   trusted(reader: Reader, packet: UntrustedPacket, nowMs: number): void;
-  /** Rewrites the pending stream request, which the receiver ignored because it did not yet trust this node. */
+  /** Writes the pending TCP request again, because the receiver ignored it until this node passed the replay check. */
   resume(writer: Writer, to: string): void;
-  /** Rewrites the pending probe's ping to the member with this salt, after a challenge by datagram. */
+  /** Writes the pending UDP ping again for the member identified by `salt`, which first required a replay check. */
   pingAgain(writer: Writer, salt: Uint8Array): void;
 }
 
 export class Trust {
   readonly #node: Node;
   readonly #events: TrustEvents;
-  /** The latest challenge to a receiver whose salt was not known. Its echo may come from any sender. */
+  /** The latest anti-replay nonce sent to a peer whose identity was unknown. Any sender may echo it to be trusted. */
   #openChallenge: Uint8Array | undefined;
 
   constructor(node: Node, events: TrustEvents) {
@@ -39,7 +39,7 @@ export class Trust {
     this.#events = events;
   }
 
-  /** Reads only challenges and echoes. Handles the rest of the packet after a valid echo, else sends a challenge. */
+  /** Handles a possibly replayed packet: processes it if it echoes this node's nonce, else sends a nonce to echo. */
   onUntrusted(reader: Reader, packet: UntrustedPacket, nowMs: number): void {
     let theirChallenge: Uint8Array | undefined;
     while (reader.left > 0) {
@@ -79,7 +79,7 @@ export class Trust {
       node.endDatagramWithoutBroadcasts(from, peer.salt);
   }
 
-  /** Writes a challenge before the first request to a peer with an unknown salt, so its response can be trusted. */
+  /** Writes an anti-replay nonce for a peer whose encryption salt is unknown. Echoing it makes the response trusted. */
   writeChallenge(writer: Writer, salt: Uint8Array | undefined): void {
     const node = this.#node;
     if (node.envelope.salt === undefined || salt !== undefined) return;
@@ -87,7 +87,7 @@ export class Trust {
     writeBlob(writer, MessageType.challenge, this.#openChallenge);
   }
 
-  /** Answers a challenge from a trusted peer that does not yet trust this node. */
+  /** Echoes the anti-replay nonce of a trusted peer that does not yet trust this node. */
   onChallenge(reader: Reader, from: string, byStream: boolean, peer: Peer | undefined): void {
     if (peer === undefined || reader.left !== saltBytes) return;
     this.#answer(new Uint8Array(reader.view(saltBytes)), { from, byStream, peer });

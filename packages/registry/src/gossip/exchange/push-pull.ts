@@ -15,22 +15,22 @@ import { Rank, MessageType, beginMessage, endMessage, writeEntry } from "../wire
 import { type Node, streamChunkBytes } from "../node/node.ts";
 import { type Comparison, emptyComparison, ViewMerger, type ViewMergerEvents } from "./view-merger.ts";
 
-/** Flags of `syncStart`: the sender is joining, is an observer, or only compares hashes (first-release observers). */
+/** Flags of a membership sync request: the sender is joining, is an observer, or only compares hashes (legacy). */
 export const StartFlag = { join: 1, observer: 2, hashOnly: 4 } as const;
 // Flags of `syncEntries`: the last or the first message of several.
 const lastFlag = 1;
 const firstFlag = 2;
-/** Flag of `syncPush`: do not answer with another push. */
+/** Flag of a `syncPush` message, which carries newer member states: the receiver must not reply with its own. */
 const finalFlag = 1;
-/** Timeout after which an unfinished sync is abandoned and another may start. */
+/** Timeout after which an unfinished membership sync with a peer is abandoned and another may start. */
 const exchangeTimeoutMs = 2_000;
-/** Maximum syncs served per `syncIntervalMs`, excluding joins. */
+/** Maximum number of membership sync requests that this node answers per `syncIntervalMs`, excluding joins. */
 const maxServed = 4;
 const maxBuckets = 1_024;
-/** Maximum tombstones sent to a joining member, newest first, so that it can recognise stale updates. */
+/** Maximum number of dead or departed members sent to a joining member, newest first, to detect stale updates. */
 const maxTombstones = 4_096;
 
-/** State of a push/pull sync that this node started. */
+/** State of a push/pull sync (an exchange of member lists with one peer) that this node started. */
 export interface Exchange {
   readonly to: string;
   readonly sequence: number;
@@ -38,17 +38,17 @@ export interface Exchange {
   readonly flags: number;
   readonly untilMs: number;
   readonly comparison: Comparison;
-  /** Buckets that differ. */
+  /** Indexes of the hash buckets (members grouped by id hash) in which the peer's member list differs from this one. */
   buckets: Set<number> | undefined;
-  /** Number of buckets − 1; −1 if the whole view was sent. */
+  /** Mask that maps a member's id hash to its hash bucket (bucket count − 1); −1 if the peer sent its whole list. */
   bucketMask: number;
 }
 
 export interface PushPullEvents extends ViewMergerEvents {
   pull(owners: readonly Member[], from: string, salt: Uint8Array | undefined, nowMs: number): void;
-  /** If there are keys, writes a challenge for a receiver whose salt is unknown. */
+  /** If gossip is encrypted and the receiver's salt is unknown, writes an anti-replay nonce for it to echo. */
   writeChallenge(writer: Writer, salt: Uint8Array | undefined): void;
-  /** Called when a locally started sync completes. `same` is true if the views already matched. */
+  /** Called when a membership sync started by this node completes. `same`: both member lists already matched. */
   ended(peer: string, same: boolean, nowMs: number): void;
 }
 
@@ -57,7 +57,7 @@ export class PushPull {
   readonly #events: PushPullEvents;
   readonly #merger: ViewMerger;
   #current: Exchange | undefined;
-  /** When this node last started a sync. */
+  /** Time at which this node last started a membership sync with a peer. */
   lastStartMs: number = Number.NEGATIVE_INFINITY;
   #servedSinceMs = Number.NEGATIVE_INFINITY;
   #served = 0;
@@ -68,17 +68,17 @@ export class PushPull {
     this.#merger = new ViewMerger(node, events);
   }
 
-  /** The most recent locally started sync, unless it has completed. It may have timed out. */
+  /** The latest membership sync that this node started, or undefined if it has completed. It may have timed out. */
   get current(): Exchange | undefined {
     return this.#current;
   }
 
-  /** Abandons the current sync. */
+  /** Abandons the membership sync in progress, so that another can start at once. */
   giveUp(): void {
     this.#current = undefined;
   }
 
-  /** Starts a sync with the given {@link StartFlag} bits. Returns false if a sync is in progress. */
+  /** Starts a membership sync with the peer at `to`, with {@link StartFlag} bits. Returns false if one is running. */
   start(to: string, salt: Uint8Array | undefined, flags: number, nowMs: number): boolean {
     if (this.#current !== undefined && nowMs < this.#current.untilMs) return false;
     const node = this.#node;
@@ -100,7 +100,7 @@ export class PushPull {
     return true;
   }
 
-  /** Rewrites the start message after a challenge. Returns false if no sync with that peer is in progress. */
+  /** Writes the sync request again after the peer's replay check. Returns false if no sync with the peer is open. */
   resume(writer: Writer, from: string): boolean {
     if (this.#current === undefined || this.#current.to !== from) return false;
     this.#writeStart(writer, this.#current);
@@ -159,7 +159,7 @@ export class PushPull {
     this.#send(MessageType.syncEntries, sequence, members, 0, { count, differing }, from, salt);
   }
 
-  /** Whether the rate limit allows serving another sync in this interval. */
+  /** Counts a peer's membership sync request, and returns whether the rate limit allows answering it. */
   #mayServe(nowMs: number): boolean {
     if (nowMs - this.#servedSinceMs >= this.#node.timing.syncIntervalMs) {
       this.#servedSinceMs = nowMs;
@@ -176,7 +176,7 @@ export class PushPull {
     for (const member of dead) members.push(member);
   }
 
-  /** Sends the members, in several messages if there are many. */
+  /** Sends the states of `members` to a peer over TCP as part of a sync, split into several messages if needed. */
   #send(
     type: number,
     sequence: number,
@@ -258,7 +258,7 @@ export class PushPull {
     if (toPush.size > 0) this.#send(MessageType.syncPush, exchange.sequence, [...toPush], 0, undefined, from, salt);
   }
 
-  /** Returns the live members of the differing buckets that the peer did not list. */
+  /** Returns the live members that the peer omitted from a sync, although it sent their part of the member list. */
   #unlisted({ comparison, buckets, bucketMask }: Exchange): Member[] {
     return this.#node.table.live.filter(
       (member) => !comparison.seen.has(member) && (bucketMask < 0 || buckets?.has(member.idHash & bucketMask) === true),

@@ -29,12 +29,12 @@ export class Reconciler {
   #joined = false;
   /** Seeds that failed to connect, which are skipped until all seeds have failed. */
   readonly #unreachable = new Set<string>();
-  /** When a peer's view hash last matched, or an overdue sync last started. */
+  /** Time at which a peer's member list last matched this node's, or a sync was last forced by a long mismatch. */
   #agreedMs = 0;
-  /** The last sync started because no peer's hash matched for too long. Cleared by a match. */
+  /** The latest sync that was forced because no peer's member list had matched for too long. Cleared by a match. */
   #overdue: Exchange | undefined;
 
-  /** The member whose identity check is pending. */
+  /** The pending ping that checks whether the process at a member's address is still that member. */
   #asked: { readonly member: Member; readonly sequence: number } | undefined;
 
   constructor(node: Node, exchange: PushPull, pinger: Pinger) {
@@ -68,7 +68,7 @@ export class Reconciler {
     else this.#node.heap.set(this.#timer, nowMs);
   }
 
-  /** Makes an observer poll for updates immediately. */
+  /** Makes an observer (a process that only watches the cluster) poll for updates now, unless it has just synced. */
   observeNow(nowMs: number): void {
     if (nowMs - this.#exchange.lastStartMs >= this.#node.timing.syncIntervalMs) this.#node.heap.set(this.#timer, nowMs);
   }
@@ -133,13 +133,13 @@ export class Reconciler {
     this.#asked = undefined;
   }
 
-  /** Rewrites the pending identity check after a challenge from that address. */
+  /** Writes the pending identity-check ping again, after the peer at `to` demanded an anti-replay handshake. */
   verifyAgain(writer: Writer, to: string): void {
     if (this.#asked === undefined || this.#asked.member.address !== to) return;
     this.#pinger.writePing(writer, MessageType.streamPing, this.#asked.member, this.#asked.sequence);
   }
 
-  /** Starts a sync with a random dead member or non-live seed. Runs periodically. */
+  /** Starts a membership sync with a random dead member or non-live seed. Runs periodically, to heal partitions. */
   #reconnect(nowMs: number): void {
     const node = this.#node;
     const table = node.table;
@@ -168,7 +168,7 @@ export class Reconciler {
     return found !== undefined;
   }
 
-  /** Compares the view hash in an ack with the local hash, and starts a sync if needed. */
+  /** Compares the hash of a peer's member list, from its ack, with the local hash, and starts a sync if needed. */
   onPeerView(member: Member, hashHigh: number, hashLow: number, quietRounds: number, nowMs: number): void {
     const node = this.#node;
     const timing = node.timing;
@@ -199,12 +199,12 @@ export class Reconciler {
     this.#overdue = this.#exchange.current;
   }
 
-  /** Whether the overdue sync timed out. The next peer is then tried at once: the views have long diverged. */
+  /** Whether the sync forced by a long mismatch of member lists has timed out. The next peer is then tried at once. */
   #hasOverdueTimedOut(nowMs: number): boolean {
     return this.#overdue !== undefined && this.#overdue === this.#exchange.current && nowMs >= this.#overdue.untilMs;
   }
 
-  /** Called when a locally started sync completes. `same` is true if the views already matched. */
+  /** Handles the completion of a sync that this node started; the first emits `joined`. `same`: the lists matched. */
   onExchanged(peer: string, same: boolean, nowMs: number): void {
     if (same) this.#agreedMs = nowMs;
     if (this.#joined) return;

@@ -13,12 +13,12 @@ import {
 } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";
 
-/** Maximum probes triggered by dead entries in one message. Later syncs handle the remainder. */
+/** Maximum number of members probed because one sync message lists them as dead. Later syncs handle the remainder. */
 const maxDeathChecks = 32;
-/** Maximum number of changes rebroadcast per sync. */
+/** Maximum number of member state changes learned from one sync that are rebroadcast to the cluster. */
 const maxGossiped = 16;
 
-/** How the peer's view differs from this node's, as far as the peer has listed it. */
+/** The differences between a peer's member list and this node's, collected while a sync receives the peer's list. */
 export interface Comparison {
   /** Members that the peer has listed. */
   readonly seen: Set<Member>;
@@ -35,10 +35,10 @@ export function emptyComparison(): Comparison {
 }
 
 export interface ViewMergerEvents {
-  /** Applies an update from a sync. Returns whether it changed the view. */
+  /** Applies a member's state from a peer's list, rebroadcasting it if `gossip`. Returns whether anything changed. */
   apply(update: Update, gossip: boolean, nowMs: number): boolean;
   probeNow(member: Member, nowMs: number): void;
-  /** A peer knows records of this node's generation that this process never wrote. */
+  /** Called when a peer has records that this process never wrote: a previous process had its id and generation. */
   earlierRunFound(nowMs: number): void;
 }
 
@@ -52,7 +52,7 @@ export class ViewMerger {
     this.#events = events;
   }
 
-  /** Merges the remaining entries into `comparison`. If `shouldBroadcast`, the first few changes are rebroadcast. */
+  /** Applies a peer's member list, noting differences in `comparison`. `shouldBroadcast` gossips the first changes. */
   merge(reader: Reader, comparison: Comparison, shouldBroadcast: boolean, nowMs: number): void {
     const node = this.#node;
     let deathChecks = 0;
@@ -86,7 +86,7 @@ export class ViewMerger {
     }
   }
 
-  /** Forwards a dead claim to the member so that it can refute, and probes the member. */
+  /** Notifies a member that a peer lists it as dead, so that it can refute the claim, and probes the member. */
   #checkDeath(member: Member, update: Update, nowMs: number): void {
     const node = this.#node;
     const writer = node.beginDatagram();
@@ -98,14 +98,14 @@ export class ViewMerger {
   }
 }
 
-/** Whether the update is older than the known state. Alive and suspect rank equally; gossip resolves those. */
+/** Whether the update predates the member's known state. Alive and suspect count as equal; gossip resolves them. */
 function isOlder(update: Update, known: Member): boolean {
   if (update.generation !== known.generation) return update.generation < known.generation;
   if (update.incarnation !== known.incarnation) return update.incarnation < known.incarnation;
   return rankIgnoringSuspicion(update.rank) < rankIgnoringSuspicion(known.rank);
 }
 
-/** Whether the update has this member's address and generation, as an earlier run of it also could. */
+/** Whether the update has the member's address and generation. A previous process of the member can match too. */
 function hasSameIdentity(update: Update, member: Member): boolean {
   return update.generation === member.generation && update.address === member.address;
 }

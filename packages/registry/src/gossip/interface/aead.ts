@@ -3,7 +3,7 @@
  * (`node-aead.ts`) so that the core imports nothing from `node:`.
  */
 
-/** Bytes that encryption adds to a packet. */
+/** Size of the authentication tag that encryption adds to each gossip packet, in bytes. */
 export const aeadTagBytes = 16;
 
 /** A key derived for the packets of one sender. `node-aead.ts` implements it with AES-256-GCM. */
@@ -19,7 +19,7 @@ export interface PacketKey {
 
 /** Key derivation for packet encryption. */
 export interface Aead {
-  /** HKDF-SHA-256 of the cluster key with the sender's 128-bit salt. */
+  /** Derives a sender's packet encryption key: HKDF-SHA-256 of the cluster key with the sender's 128-bit salt. */
   derive(clusterKey: Uint8Array, salt: Uint8Array): PacketKey;
   /** A 32-bit id of a cluster key, the same on every node. It travels in the clear and does not reveal the key. */
   keyId(clusterKey: Uint8Array): number;

@@ -1,12 +1,12 @@
 /** Gossip protocol parameters and defaults. Derived values, such as the suspicion timeout, are functions. */
 import type { Aead } from "./aead.ts";
 
-/** Maximum bytes that future versions may append to an update. The largest update then fills half a datagram. */
+/** Maximum bytes that future versions may add to a membership update. The largest then fills half a datagram. */
 export const maxExtraBytes = 256;
 /** Maximum encoded size of a received record. `maxRecordBytes` may set a lower limit for local records. */
 export const recordBytesLimit = 1_024;
 
-/** Maximum generation. Updates above it are ignored, because the real member could never supersede them. */
+/** Maximum generation (restart counter). Updates above it are ignored, since the member could never supersede them. */
 export const maxGeneration: number = 2 ** 48 - 1;
 
 /** Configuration of a gossip core. */
@@ -15,13 +15,13 @@ export interface GossipConfig {
   readonly id: string;
   /** `host:port` at which peers reach this node's gossip sockets. */
   readonly address: string;
-  /** A number below 2^48 that increases with each restart, such as the start time in ms since 1970. */
+  /** The member's restart counter: below 2^48 and higher after each restart, such as the start time in Unix ms. */
   readonly generation: number;
-  /** Nodes of other clusters are ignored, with an event. Default "pipit". */
+  /** Name of the cluster. Packets from other clusters are ignored and emit `clusterMismatch`. Default "pipit". */
   readonly cluster?: string | undefined;
   /** `host:port` of members to join through. Unreachable seeds are retried indefinitely at a low rate. */
   readonly seeds?: readonly string[] | undefined;
-  /** False makes an observer: it is not probed, owns no records, and no member knows of it. Default true. */
+  /** Whether to be a full member. Default true. Otherwise the node only observes: unknown to peers, without records. */
   readonly member?: boolean | undefined;
   /** Cluster keys of 32 bytes. The first key encrypts; all keys decrypt. Needs `aead`. Default: no encryption. */
   readonly keys?: readonly Uint8Array[] | undefined;
@@ -37,7 +37,7 @@ export interface GossipTiming {
    * nearly proportional to it, and it costs only 4 packets/s.
    */
   probePeriodMs: number;
-  /** Wait for a direct ack before indirect and TCP pings start. Exceeds any normal round trip within a region. */
+  /** Time to wait for a ping's ack before indirect and TCP pings start. Exceeds a normal round trip within a region. */
   ackTimeoutMs: number;
   /** Time after which an unanswered probe fails. Allows two TCP retransmissions (the first after 200 ms). */
   probeTimeoutMs: number;
@@ -46,47 +46,47 @@ export interface GossipTiming {
   /** Number of members asked for an indirect ping (SWIM's k). */
   indirectCount: number;
   /**
-   * Minimum suspicion timeout = suspicionMult × max(1, log10 N) × probePeriodMs. Half of memberlist's 4, because a
-   * suspicion is confirmed before the member is declared dead.
+   * Scales the minimum time that a member stays suspect: suspicionMult × max(1, log10 N) × probePeriodMs for N members.
+   * Half of memberlist's 4, because peers check a suspect once more before it is declared dead.
    */
   suspicionMult: number;
-  /** Ratio of the maximum suspicion timeout (a single accuser) to the minimum. */
+  /** Ratio of the maximum suspicion timeout, used while only one member suspects the target, to the minimum. */
   suspicionMaxFactor: number;
   /** Number of independent suspicions that reduce the timeout to its minimum (Lifeguard's K). */
   suspicionConfirmations: number;
-  /** Extra suspicion time on members whose own probe did not fail, so that an accuser usually confirms first. */
+  /** Extra time before a member acts on a suspicion it only heard of, so that one whose probe failed acts first. */
   witnessGraceMs: number;
-  /** False: a member is declared dead when the suspicion times out, as in SWIM. Only for control experiments. */
+  /** Whether peers check a suspect before it is declared dead. False (plain SWIM) is only for control experiments. */
   confirmBeforeKill: boolean;
-  /** Number of peers queried per confirmation round, before a member is declared dead. */
+  /** Number of peers that are asked at a time to ping a suspect member, before it is declared dead. */
   confirmPeers: number;
-  /** How long to wait for the queried peers, each of which pings the suspect. */
+  /** How long to wait for the reports of peers that were asked to ping a suspect member. */
   confirmTimeoutMs: number;
-  /** Maximum confirmation rounds, each with different peers, if too few peers respond. */
+  /** Maximum number of times that new peers are asked to ping a suspect member, if too few peers respond. */
   confirmRounds: number;
   /** Minimum time before a frozen member (its kernel accepts connections, but it does not ack) is declared dead. */
   frozenTimeoutMs: number;
   /** How long to wait for a UDP ack before a refused TCP connection counts as a failed probe. */
   refusedWaitMs: number;
-  /** False: members are never pinged by stream. Only for control experiments. */
+  /** Whether members are pinged over TCP as well as UDP. False is only for control experiments. */
   streamPing: boolean;
-  /** False: the local health score stays 0. Only for control experiments. */
+  /** Whether a slow node extends its own timeouts (Lifeguard's local health). False is only for control experiments. */
   localHealth: boolean;
-  /** Highest local health score. Timeouts and the probe period are multiplied by score + 1. */
+  /** Maximum of Lifeguard's score for this node's own slowness. Probe timeouts and period are scaled by score + 1. */
   localHealthMax: number;
   /** Interval between gossip rounds. Rounds run only while broadcasts are queued. */
   gossipIntervalMs: number;
   /** Number of members that receive broadcasts in each round. */
   gossipFanout: number;
-  /** Each broadcast is transmitted retransmitMult × ceil(log10(N + 1)) times per member. */
+  /** Retransmission multiplier: in a cluster of N, a member sends a broadcast this × ceil(log10(N + 1)) times. */
   retransmitMult: number;
-  /** Two members with different views sync once both views have been stable for more than this many gossip rounds. */
+  /** Number of gossip rounds to exceed without changes before two members with differing member lists sync them. */
   syncQuietRounds: number;
-  /** A member also syncs once no peer's view has matched its own for this long. */
+  /** How long a member's list of members may differ from every peer's before it forces a sync with a peer. */
   syncDisagreeMs: number;
-  /** Minimum interval between syncs started by one member. */
+  /** Minimum interval between the syncs (exchanges of member lists with a peer) that one member starts. */
   syncIntervalMs: number;
-  /** False: members sync their full views periodically, even if they match. Only for control experiments. */
+  /** Whether member lists sync only if their hashes differ. False (periodic full sync) is only for experiments. */
   syncGate: boolean;
   /** Interval between attempts to reach a dead member or a seed. */
   reconnectPeriodMs: number;
@@ -100,11 +100,11 @@ export interface GossipTiming {
   leftTtlMs: number;
   /** Minimum interval between probes of a member that are triggered by failure reports. */
   reportIntervalMs: number;
-  /** False: members keep no streams open to their neighbours on the ring. Only for control experiments. */
+  /** Whether members keep TCP connections to two neighbours, to detect exits at once. False is only for experiments. */
   ringWatch: boolean;
-  /** Interval at which a member recomputes its neighbours on the ring. */
+  /** Interval at which a member reselects the two neighbours that it monitors through open TCP connections. */
   ringPeriodMs: number;
-  /** Keepalive interval for streams to ring neighbours, so that neither end closes them as idle. */
+  /** Keepalive interval of the TCP connections that monitor neighbouring members, so they are not closed as idle. */
   ringTouchMs: number;
   /** Maximum datagram size. Larger datagrams risk IP fragmentation, which increases loss. */
   maxDatagramBytes: number;
@@ -123,7 +123,7 @@ export interface GossipTiming {
   maxMembers: number;
 }
 
-/** The defaults. `docs/membership.md` has the reasons for them. */
+/** The default timeouts and limits of the gossip protocol. `docs/membership.md` has the reasons for them. */
 export const defaultTiming: Readonly<GossipTiming> = {
   probePeriodMs: 500,
   ackTimeoutMs: 200,
@@ -167,7 +167,7 @@ export const defaultTiming: Readonly<GossipTiming> = {
   maxMembers: 32_768,
 };
 
-/** Intervals of recurring timers. A value of 0 would starve the event loop. */
+/** Names of the timing options that set recurring timers. They must be at least 1: 0 would starve the event loop. */
 const periods = ["probePeriodMs", "reconnectPeriodMs", "joinRetryMs", "observePeriodMs", "ringPeriodMs"] as const;
 
 /** Maximum UDP payload over IPv4. */
@@ -201,7 +201,7 @@ export function retransmitLimit(timing: GossipTiming, n: number): number {
   return timing.retransmitMult * Math.max(1, Math.ceil(roundedLog10(n + 1)));
 }
 
-/** Number of sync buckets: a power of two near n / 8, from 16 to 1,024, for about 8 members per bucket. */
+/** Number of hash buckets for comparing lists of `n` members: a power of two near n / 8, from 16 to 1,024. */
 export function bucketCount(n: number): number {
   let buckets = 16;
   while (buckets < 1_024 && buckets * 8 < n) buckets *= 2;
@@ -243,7 +243,7 @@ export function resolveTiming(config: GossipConfig): Readonly<GossipTiming> {
   return timing;
 }
 
-/** @throws TypeError or RangeError unless every key is 32 bytes and there are 1 to 8 of them. */
+/** Validates gossip encryption keys. @throws TypeError or RangeError unless there are 1 to 8 keys of 32 bytes. */
 export function checkKeys(keys: readonly Uint8Array[]): void {
   if (keys.length < 1 || keys.length > 8)
     throw new RangeError(`Cannot use ${keys.length} gossip keys: expected 1 to 8`);

@@ -34,11 +34,11 @@ export type MemberState = "alive" | "suspect" | "dead" | "left";
 /** An immutable snapshot of a member's state, as seen by this node. */
 export interface MemberView {
   readonly id: string;
-  /** `host:port` of its gossip sockets, for datagrams and streams. */
+  /** The `host:port` of the member's gossip sockets, for both UDP and TCP. */
   readonly address: string;
   /** A number that increases with each restart, by default the start time in ms. Compared before `incarnation`. */
   readonly generation: number;
-  /** Raised only by the member itself, to refute a suspicion. */
+  /** SWIM's incarnation number: the version of the member's state. Only the member raises it, to refute a suspicion. */
   readonly incarnation: number;
   readonly state: MemberState;
 }
@@ -46,7 +46,7 @@ export interface MemberView {
 /** How a record changed: written, deleted, or dropped because its owner left or failed. */
 export type RecordChange = "put" | "removed" | "left" | "failed";
 
-/** Events for the application. */
+/** Events that the gossip protocol reports to the application: membership changes, record changes and faults. */
 export type GossipEvent =
   /** A member appeared (`was` undefined) or changed state, incarnation or generation. */
   | { readonly type: "member"; readonly member: MemberView; readonly was: MemberState | undefined }
@@ -59,11 +59,11 @@ export type GossipEvent =
       readonly value: Uint8Array | undefined;
       readonly change: RecordChange;
     }
-  /** The first push/pull sync completed, so this node has the peer's full view. */
+  /** The first exchange of member lists, with the peer at `via`, has completed: this node has joined the cluster. */
   | { readonly type: "joined"; readonly via: string }
   /** A live process with the same id won the conflict (newer generation, else higher address). The core stopped. */
   | { readonly type: "conflict"; readonly winner: MemberView }
-  /** The cluster knew this member under a later generation (the clock went back), so it moved to `generation`. */
+  /** Peers knew a higher generation (restart counter) for this member, as after a clock reset, so it raised its own. */
   | { readonly type: "generation"; readonly generation: number }
   /** A packet used an unknown key (`keyId` 0: unencrypted), or a peer lacks this node's key. At most once a second. */
   | { readonly type: "keyMismatch"; readonly from: string; readonly keyId: number }
@@ -71,13 +71,13 @@ export type GossipEvent =
   | { readonly type: "clusterMismatch"; readonly from: string }
   /** The member acks over TCP but not UDP, so UDP is blocked or lossy. At most once per member per minute. */
   | { readonly type: "datagramsLost"; readonly member: MemberView }
-  /** The leave message has spread far enough for the process to exit. */
+  /** The announcement that this node is leaving the cluster has spread far enough for the process to exit. */
   | { readonly type: "left" };
 
 /** Why a stream failed: connection refused, an open connection broke, or the peer was unreachable. */
 export type StreamFailure = "refused" | "reset" | "unreachable";
 
-/** Counters since the start. */
+/** Counters of the gossip protocol's traffic and failure detection since this node started. */
 export interface GossipStats {
   datagramsSent: number;
   datagramBytesSent: number;
@@ -94,13 +94,13 @@ export interface GossipStats {
   syncs: number;
 }
 
-/** A record in the core: bytes under a key, which only the owner writes. */
+/** A gossiped key-value record, such as a service instance. Only the member that owns the record writes it. */
 export interface OwnedRecord {
   readonly owner: string;
   readonly generation: number;
   readonly key: string;
   readonly value: Uint8Array;
-  /** State of the owner, as this node knows it. */
+  /** State of the member that owns the record, as this node knows it. */
   readonly state: MemberState;
 }
 
@@ -112,11 +112,11 @@ export interface GossipCore {
   receive(from: string, bytes: Uint8Array, nowMs: number): void;
   /** Handles a stream message. `from` is a `host:port`, or the key of an inbound connection, such as "#7". */
   receiveStream(from: string, bytes: Uint8Array, nowMs: number): void;
-  /** The peer's kernel has accepted a `fresh` stream to this address. */
+  /** Notifies the protocol that a new TCP connection, requested with `fresh`, to the address `to` was established. */
   streamOpened(to: string, nowMs: number): void;
-  /** A stream to this address has failed. */
+  /** Notifies the protocol that a TCP connection to the address `to` broke or could not be established. */
   streamFailed(to: string, reason: StreamFailure, nowMs: number): void;
-  /** Runs all deadlines up to now. */
+  /** Runs all protocol timers that are due at `nowMs`. */
   tick(nowMs: number): void;
   /** Probes a member now after a sign of failure, such as a reset connection. At most once per member per second. */
   report(memberId: string, nowMs: number): void;
@@ -132,7 +132,7 @@ export interface GossipCore {
   remove(key: string, nowMs: number): boolean;
   /** Broadcasts a leave message. The "left" event signals when the process may exit. */
   leave(nowMs: number): void;
-  /** Replaces the seeds, each a `host:port`. */
+  /** Replaces the seeds: the `host:port` addresses of the members through which this node joins the cluster. */
   setSeeds(seeds: readonly string[]): void;
   /**
    * Replaces the keys. The first key encrypts; all keys decrypt.

@@ -11,23 +11,23 @@
 import type { Writer } from "../wire/bytes.ts";
 import { messageHeaderBytes } from "../wire/messages.ts";
 
-/** A packet counts as full once this many broadcasts of one row did not fit. */
+/** Number of queued broadcasts with one send count that may be skipped as too large before a packet counts as full. */
 const maxSkipped = 8;
-/** Invalidated broadcasts are swept once they outnumber the valid broadcasts by this many. */
+/** Superseded broadcasts are purged from the queue once they outnumber the valid broadcasts by this many. */
 const sweepSlack = 256;
 
 interface Broadcast {
   readonly subject: string;
   readonly type: number;
   readonly body: Uint8Array;
-  /** `#urgent` or `#ordinary` of the queue. */
+  /** The priority queue (urgent or ordinary) that holds this broadcast, as lists indexed by transmission count. */
   readonly lane: Broadcast[][];
   sent: number;
   replaced: boolean;
 }
 
 export class BroadcastQueue {
-  /** Row t holds the broadcasts that were transmitted t times. */
+  /** Queued high-priority broadcasts (joins, deaths, leaves, records). List t holds those already sent t times. */
   readonly #urgent: Broadcast[][] = [];
   readonly #ordinary: Broadcast[][] = [];
   readonly #bySubject = new Map<string, Broadcast>();
@@ -42,7 +42,7 @@ export class BroadcastQueue {
     return this.#bySubject.size;
   }
 
-  /** Adds a message. `body` is not copied. */
+  /** Queues a message for broadcast, replacing any queued message with the same `subject`. `body` is not copied. */
   add(subject: string, type: number, body: Uint8Array, urgent: boolean): void {
     const old = this.#bySubject.get(subject);
     if (old !== undefined) old.replaced = true;
@@ -90,7 +90,7 @@ export class BroadcastQueue {
     taken.length = 0;
   }
 
-  /** Writes a row's broadcasts, newest first. Returns false if the packet is full. */
+  /** Writes the broadcasts of one list (all sent equally often) to the packet, newest first. False if it is full. */
   #take(row: Broadcast[], writer: Writer, maxBytes: number): boolean {
     const skipped = this.#skipped;
     let i = row.length - 1;
@@ -113,7 +113,7 @@ export class BroadcastQueue {
     return !full;
   }
 
-  /** Removes invalidated broadcasts. */
+  /** Removes the broadcasts that were superseded or dropped but still occupy the queue. */
   #sweep(): void {
     this.#entryCount = this.#bySubject.size;
     for (const lane of [this.#urgent, this.#ordinary])

@@ -18,7 +18,7 @@ export interface Suspicion {
   readonly deadline: Deadline;
 }
 
-/** One member. Only the table changes its state, generation and hashes. */
+/** The locally known state of one cluster member. Only `MemberTable` changes its state, generation and hashes. */
 export class Member {
   // Fields read by every probe come first for cache locality, which dominates probe cost in large clusters.
   rank: number;
@@ -35,23 +35,23 @@ export class Member {
   extra: Uint8Array = noBytes;
   /** Highest record version of this member that has been applied locally. */
   recordVersion = 0;
-  /** Highest version of a tombstone that was dropped here. A peer with an older version needs all records. */
+  /** Highest version of a deleted record that this node has forgotten. A peer at an older version needs all records. */
   forgottenVersion = 0;
   records: Map<string, RecordEntry> | undefined = undefined;
   suspicion: Suspicion | undefined = undefined;
-  /** When the state last changed. */
+  /** Time at which the member's state (alive, suspect, dead or left) last changed. */
   changedMs = 0;
-  /** Timestamps that few members need, allocated lazily to save memory. */
+  /** Times of the member's last on-demand probe and last UDP loss warning, for rate limits. Allocated lazily. */
   rareTimes: { reportProbeMs: number; datagramsLostMs: number } | undefined = undefined;
-  /** Until this time a pull of the member's records is in flight and is not repeated. */
+  /** Time until which a request for this member's service records counts as in flight and is not repeated. */
   pullingUntilMs = 0;
-  /** The member's contribution to the view hash; 0 unless live. */
+  /** High 32 bits of this member's term in the XOR hash of the member list; 0 unless it is alive or suspect. */
   hashHigh = 0;
   hashLow = 0;
   /** Index in {@link MemberTable.live}; −1 unless live. */
   liveIndex = -1;
   inProbeOrder = false;
-  /** Next member with the same `tagLow`. */
+  /** Next member in the hash table's collision chain: one whose hash of id and generation has the same low 32 bits. */
   nextWithTagLow: Member | undefined = undefined;
 
   constructor(update: Update) {
@@ -72,7 +72,7 @@ export class Member {
     return this.rank <= Rank.suspect;
   }
 
-  /** {@link Member.rareTimes}, created if needed. */
+  /** Returns the member's timestamps for rate-limiting probes and UDP loss warnings, allocating them on first use. */
   getRareTimes(): { reportProbeMs: number; datagramsLostMs: number } {
     this.rareTimes ??= { reportProbeMs: Number.NEGATIVE_INFINITY, datagramsLostMs: Number.NEGATIVE_INFINITY };
     return this.rareTimes;
@@ -95,7 +95,7 @@ export class MemberTable {
   readonly live: Member[] = [];
   hashHigh = 0;
   hashLow = 0;
-  /** When the hash last changed. */
+  /** Time at which the hash of the member list last changed. */
   changedMs: number = Number.NEGATIVE_INFINITY;
   readonly #byTag = new Map<number, Member>();
 
@@ -144,7 +144,7 @@ export class MemberTable {
     this.rehash(member, nowMs);
   }
 
-  /** Gives the member another generation but keeps its records. Only for this node itself. */
+  /** Changes the local member's generation (restart counter) but keeps its records. Not for remote members. */
   changeGeneration(member: Member, generation: number, incarnation: number, nowMs: number): void {
     this.#removeTag(member);
     member.generation = generation;
@@ -161,7 +161,7 @@ export class MemberTable {
     this.byId.delete(member.id);
   }
 
-  /** Updates the view hash. Call after any change of generation, incarnation, liveness or record version. */
+  /** Updates the member list's hash. Call after any change of generation, incarnation, liveness or record version. */
   rehash(member: Member, nowMs: number): void {
     let high = 0;
     let low = 0;
@@ -177,7 +177,7 @@ export class MemberTable {
     this.changedMs = nowMs;
   }
 
-  /** The live members in `count` buckets by id hash: the XOR of the hashes in each. `count` is a power of two. */
+  /** Splits the live members into `count` buckets (a power of two) by id hash, and returns each bucket's XOR hash. */
   bucketHashes(count: number): Int32Array {
     const hashes = new Int32Array(count);
     for (const member of this.live) hashes[member.idHash & (count - 1)]! ^= member.hashLow;
@@ -223,7 +223,7 @@ export function isNewer(update: Update, member: Member): boolean {
   return update.rank > member.rank;
 }
 
-/** Converts a member to an update. `accuser` is the id hash of the accusing member, unused if the member is alive. */
+/** Returns a member's state as an update to gossip. `accuser`: id hash of the member that suspects it, if not alive. */
 export function updateOf(member: Member, accuser: number): Update {
   return {
     tagHigh: member.tagHigh,

@@ -25,7 +25,7 @@ import { BroadcastQueue } from "./broadcast-queue.ts";
 import { shuffle } from "../../support/shuffle.ts";
 import type { GossipEffects, GossipStats } from "../interface/types.ts";
 
-/** Long lists are sent by stream as several messages of about this size. */
+/** Approximate size, in bytes, of the TCP messages into which long lists of members or records are split. */
 export const streamChunkBytes = 32_768;
 
 /** The shared state and send functions of the local gossip node. */
@@ -56,9 +56,9 @@ export class Node {
   };
   /** Lifeguard's local health multiplier; 0 is healthy. See {@link Node.adjustHealth}. */
   localHealth = 0;
-  /** "leaving" after `leave`; "stopped" after losing an id conflict. */
+  /** Lifecycle state of the gossip node: "leaving" after `leave`, "stopped" after losing a member id conflict. */
   phase: "new" | "running" | "leaving" | "stopped" = "new";
-  /** Time of the latest call from the driver. */
+  /** The current time, as passed in by the latest call from the I/O layer. The protocol has no clock of its own. */
   nowMs = 0;
   /** When a valid packet last arrived, from any member. */
   lastReceivedMs: number = Number.NEGATIVE_INFINITY;
@@ -101,7 +101,7 @@ export class Node {
     return this.#sequence;
   }
 
-  /** An integer in [0, n). */
+  /** Returns a random integer in [0, n). */
   randomBelow(n: number): number {
     return Math.floor((this.random.u32() / 2 ** 32) * n);
   }
@@ -111,7 +111,7 @@ export class Node {
     return ms * (this.localHealth + 1);
   }
 
-  /** Adds to the local health score, within its bounds. Positive is worse. */
+  /** Adds `change` to Lifeguard's score for this node's own slowness, within its bounds. Higher is slower. */
   adjustHealth(change: number): void {
     if (!this.timing.localHealth) return;
     this.localHealth = Math.min(this.timing.localHealthMax, Math.max(0, this.localHealth + change));
@@ -139,7 +139,7 @@ export class Node {
     return this.#datagram;
   }
 
-  /** Piggybacks broadcasts up to a packet size of `maxBytes`, and sends. `salt` is the receiver's, if known. */
+  /** Fills the datagram with queued broadcasts up to `maxBytes` and sends it. `salt`: the peer's encryption salt. */
   endDatagram(to: string, salt: Uint8Array | undefined, maxBytes: number = this.timing.maxDatagramBytes): void {
     const writer = this.#datagram;
     if (this.broadcasts.size > 0)
@@ -180,7 +180,7 @@ export class Node {
     return retransmitLimit(this.timing, this.table.live.length);
   }
 
-  /** Writes the member's known state as an update, with this node as the accuser unless the member is alive. */
+  /** Writes a message with the member's known state. Unless it is alive, this node is named as suspecting it. */
   writeMember(writer: Writer, member: Member): void {
     const start = beginMessage(writer, MessageType.update);
     writeUpdate(writer, updateOf(member, this.self.idHash));
@@ -205,9 +205,9 @@ export class Node {
     );
   }
 
-  /** Queues a broadcast (see `BroadcastQueue`). Assigned by `GossipRounds`, which must also start a round. */
+  /** Queues a message for broadcast, replacing any with that `subject`. Set by `GossipRounds`, which sends them. */
   gossip: (subject: string, type: number, body: Uint8Array, urgent: boolean) => void = () => {};
 }
 
-/** Buffer for one update. */
+/** Reusable buffer in which one membership update is encoded before it is queued for broadcast. */
 const scratch = new Writer(2_048, 65_536);

@@ -25,9 +25,9 @@ export interface StreamListener {
 }
 
 export interface PingerEvents {
-  /** An ack carried the member's view hash. `quietRounds` counts the gossip rounds since that view changed. */
+  /** Called with the hash of a peer's member list, from its ack. `quietRounds`: gossip rounds since it changed. */
   viewReceived(member: Member, hashHigh: number, hashLow: number, quietRounds: number, nowMs: number): void;
-  /** Another process with this node's id and generation pinged this node, and will yield the id. */
+  /** Called when another process with this node's id and generation pings this node. That process will yield the id. */
   duplicateFound(): void;
 }
 
@@ -61,7 +61,7 @@ export class Pinger {
     node.endDatagram(member.address, member.salt);
   }
 
-  /** Pings over a stream. `fresh` forces a new connection. */
+  /** Pings a member over TCP. `fresh` forces a new connection. */
   streamPing(member: Member, sequence: number, fresh: boolean): void {
     const node = this.#node;
     const writer = node.beginStream();
@@ -93,7 +93,7 @@ export class Pinger {
     endMessage(writer, start);
   }
 
-  /** Writes the trailer of pings and acks: the sender's tag, view hash, and gossip rounds since the view changed. */
+  /** Writes the trailer of pings and acks: this node's identity, its member list's hash, and that hash's age. */
   #writeOwnView(writer: Writer): void {
     const node = this.#node;
     const table = node.table;
@@ -103,7 +103,7 @@ export class Pinger {
     writer.u8(Math.min(255, Math.floor((node.nowMs - table.changedMs) / node.timing.gossipIntervalMs)));
   }
 
-  /** Acks a ping for this id and generation. Returns false if it targets a previous process at this address. */
+  /** Acknowledges a received ping. Returns false if the ping is meant for a previous process at this address. */
   onPing(
     reader: Reader,
     from: string,
@@ -224,7 +224,7 @@ export class Pinger {
     for (const listener of waiting ?? []) listener.onOpened(nowMs);
   }
 
-  /** Returns whether a {@link StreamListener} waited for this stream. */
+  /** Notifies the listeners of a TCP connection to `address` that it failed. Returns whether there were any. */
   onStreamFailed(address: string, reason: StreamFailure, nowMs: number): boolean {
     const waiting = this.#streamListeners.get(address);
     this.#streamListeners.delete(address);

@@ -9,12 +9,12 @@ const goneSlack = 16;
  * bounds the time between two probes of a member (SWIM, section 4.3).
  */
 export class ProbeOrder {
-  /** Members before `#next` were probed in this pass. Dead members remain for a while and are skipped. */
+  /** The members in probing order; those before `#next` were probed in this pass. Dead members are skipped. */
   readonly #order: Member[] = [];
   #next = 0;
-  /** Number of probes in the current pass. */
+  /** Number of probes made in the current round-robin pass over the members. */
   #turns = 0;
-  /** A uniform integer in [0, n). */
+  /** Returns a uniformly distributed random integer in [0, n). */
   readonly #randomBelow: (n: number) => number;
 
   constructor(randomBelow: (n: number) => number) {
@@ -41,7 +41,7 @@ export class ProbeOrder {
     else swap(order, this.#next++, order.length - 1);
   }
 
-  /** The next live member; undefined if there is none. */
+  /** Returns the next member to probe, or undefined if there is none. `live` is the number of live members. */
   next(live: number): Member | undefined {
     const order = this.#order;
     if (order.length > 2 * live + goneSlack) this.#dropGone();

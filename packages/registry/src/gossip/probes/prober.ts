@@ -12,7 +12,7 @@ import type { Pinger, StreamListener } from "./pinger.ts";
 import { ProbeOrder } from "./probe-order.ts";
 import type { StreamFailure } from "../interface/types.ts";
 
-/** Fraction of the probe's remaining time that an indirect ping waits, so that its nack arrives in time. */
+/** Fraction of a probe's remaining time that a relaying peer waits for an ack, so that its nack arrives in time. */
 const nackFraction = 0.8;
 /** Number of consecutive probes acked only over TCP that triggers the `datagramsLost` event. */
 const streamOnlyLimit = 3;
@@ -31,7 +31,7 @@ interface Probe {
   readonly endMs: number;
   /** Whether a failure report triggered the probe, which then pings over UDP and TCP simultaneously. */
   readonly isReported: boolean;
-  /** Repeats a failed probe, on a lossy network. */
+  /** Whether this probe is the single retry of a failed probe, which is made on a lossy network. */
   readonly isRetry: boolean;
   readonly deadline: Deadline;
   /** Number of members asked for an indirect ping. */
@@ -39,7 +39,7 @@ interface Probe {
   nacks: number;
   /** Whether the first ping was not answered in time. */
   indirect: boolean;
-  /** When the member's host refused a stream; −1 if it has not. */
+  /** Time at which the probed member's host refused a TCP connection; −1 if it has not. */
   refusedMs: number;
   streamListener: StreamListener | undefined;
 }
@@ -231,7 +231,7 @@ export class Prober {
     if (reader.ok && probe !== undefined) probe.nacks++;
   }
 
-  /** Rewrites the pending probe's ping to the member with this salt, after a challenge. */
+  /** Writes the pending ping again for the member with this encryption salt, after its anti-replay handshake. */
   writePingAgain(writer: Writer, salt: Uint8Array): void {
     for (const { member, sequence } of this.#probes.values())
       if (member.salt === salt) return this.#pinger.writePing(writer, MessageType.ping, member, sequence);

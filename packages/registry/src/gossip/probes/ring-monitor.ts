@@ -12,7 +12,7 @@ import type { Node } from "../node/node.ts";
 
 const neverUsed = { usedMs: Number.NEGATIVE_INFINITY, generation: -1 };
 
-/** Successors monitored per member. With only one, two neighbours exiting together could go unnoticed. */
+/** Number of neighbours that a member monitors over TCP. With only one, two exiting together could go unnoticed. */
 const monitoredCount = 2;
 
 export class RingMonitor {
@@ -59,7 +59,7 @@ export class RingMonitor {
     for (const member of next) if (!this.#watched.has(member)) this.#watched.set(member, neverUsed);
   }
 
-  /** The members that follow this node on the ring, nearest first. */
+  /** Returns the members to monitor: this node's successors on a ring ordered by id hash, nearest first. */
   #nextOnRing(): Member[] {
     const { table, self } = this.#node;
     const next: Member[] = [];
@@ -74,7 +74,7 @@ export class RingMonitor {
   }
 }
 
-/** Steps on the ring from one member to another. */
+/** Returns the clockwise distance from one member to another on the ring of 32-bit id hashes. */
 function distance(from: Member, to: Member): number {
   return (to.idHash - from.idHash) >>> 0;
 }

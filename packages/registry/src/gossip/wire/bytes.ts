@@ -13,7 +13,7 @@ export class Reader {
   bytes: Uint8Array = noBytes;
   pos = 0;
   end = 0;
-  /** False after a read past `end`, or of a name that is not printable ASCII. */
+  /** Whether all reads succeeded. False after a read past `end`, or of a string that is not printable ASCII. */
   ok = true;
 
   reset(bytes: Uint8Array, pos: number, end: number): this {
@@ -28,7 +28,7 @@ export class Reader {
     return this.end - this.pos;
   }
 
-  /** Moves past `n` bytes and returns where they begin, or −1 if there are fewer. */
+  /** Consumes `n` bytes of input and returns their offset. If fewer remain, clears `ok` and returns −1. */
   #take(n: number): number {
     const at = this.pos;
     if (n > this.end - at) {
@@ -52,7 +52,7 @@ export class Reader {
     return (b[at] as number) | ((b[at + 1] as number) << 8);
   }
 
-  /** A signed 32-bit integer. For hashes and tags: the engine keeps these as small integers, without allocating. */
+  /** Reads a signed 32-bit integer. Used for hashes, which the engine can then hold without allocating. */
   i32(): number {
     const at = this.#take(4);
     if (at < 0) return 0;
@@ -71,7 +71,7 @@ export class Reader {
     return low + this.u16() * 2 ** 32;
   }
 
-  /** The next `n` bytes as a view, or an empty array if there are fewer. */
+  /** Reads the next `n` bytes without copying them. Returns an empty array if fewer remain. */
   view(n: number): Uint8Array {
     const at = this.#take(n);
     return at < 0 ? noBytes : this.bytes.subarray(at, at + n);
@@ -81,7 +81,7 @@ export class Reader {
     this.#take(n);
   }
 
-  /** A string: one byte for the length, then printable ASCII characters. */
+  /** Reads a string: one byte for the length, then printable ASCII characters. */
   name(): string {
     const length = this.u8();
     const at = this.#take(length);
@@ -114,7 +114,7 @@ function textOf(bytes: Uint8Array, at: number, length: number): string {
   return text;
 }
 
-/** Writes into a byte array of its own. */
+/** Encodes the fields of gossip messages (little-endian integers, bytes, strings) into a growable buffer. */
 export class Writer {
   bytes: Uint8Array;
   pos = 0;
@@ -126,7 +126,7 @@ export class Writer {
     this.#growsTo = growsTo;
   }
 
-  /** Moves past `n` bytes, growing the buffer if needed, and returns where they begin. */
+  /** Reserves `n` bytes of output, growing the buffer if needed, and returns their offset. */
   #room(n: number): number {
     const at = this.pos;
     if (at + n > this.bytes.length) this.#grow(at + n);
@@ -154,7 +154,7 @@ export class Writer {
     b[at + 1] = v >>> 8;
   }
 
-  /** `v` may be signed or unsigned. */
+  /** Writes a little-endian 32-bit integer. `v` may be signed or unsigned. */
   u32(v: number): void {
     const at = this.#room(4);
     const b = this.bytes;

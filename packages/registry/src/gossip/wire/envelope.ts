@@ -40,39 +40,40 @@ export const saltBytes = 16;
 const noticeBytes = 11;
 
 /**
- * Maximum salts kept for non-members (joining nodes and observers). Eviction is random: with oldest-first eviction and
- * more concurrent joins than this, every salt would be evicted before its challenge was answered.
+ * Maximum number of senders of encrypted packets that are tracked without being members (joining nodes, observers).
+ * Eviction is random: with oldest-first eviction and more concurrent joins than this, every sender would be evicted
+ * before it completed the anti-replay handshake.
  */
 export const maxUnnamedPeers = 2_048;
-/** Minimum interval between key or cluster mismatch events. Notices are sent up to ten times as often. */
+/** Minimum interval between key or cluster mismatch events. Error replies are sent up to ten times as often. */
 const mismatchEventPeriodMs = 1_000;
-/** The reason code in a mismatch notice. */
+/** Reason codes in the error reply to a packet with an unknown encryption key or a different cluster name. */
 const Mismatch = { key: 1, cluster: 2 } as const;
 const noSalt = new Uint8Array(saltBytes);
 
-/** A sender of encrypted packets, known by its salt. */
+/** A sender of encrypted packets, identified by the random salt from which its encryption key is derived. */
 export interface Peer {
   readonly salt: Uint8Array;
   readonly window: ReplayWindow;
   readonly keys: Map<number, PacketKey>;
   trusted: boolean;
-  /** Id of the member that has this salt, if known. */
+  /** Id of the cluster member that this sender of encrypted packets is, if known. */
   memberId: string | undefined;
-  /** The challenge that the sender must echo to become trusted. */
+  /** The random nonce that the sender must echo to prove that its packets are not replayed. */
   challenge: Uint8Array | undefined;
   lastKeyId: number;
-  /** Index in `Envelope.#unnamed`; −1 if `memberId` is known. */
+  /** Position in the list of senders that are not known members, for removal in O(1); −1 if `memberId` is known. */
   unnamedIndex: number;
 }
 
-/** Result of {@link Envelope.open}. */
+/** Result of decoding a received packet ({@link Envelope.open}): its body, or a key or cluster mismatch. */
 export type Opened =
-  /** The body is `bytes[start..end]`. `peer` needs keys; `addressed` means encrypted for this process. */
+  /** An accepted packet with body `bytes[start..end]`. `peer` is set if encrypted; `addressed`: for this process. */
   | Readonly<MutableOpened>
-  /** Rejected. The caller sends `notice` back (never longer than the packet) and emits `event`. */
+  /** A packet with the wrong key or cluster. The caller replies with `notice` (never longer) and emits `event`. */
   | { readonly notice: Uint8Array | undefined; readonly event: GossipEvent | undefined };
 
-/** The success variant of {@link Opened}, reused across calls. */
+/** The body and sender of a successfully decoded packet. One object is reused for all packets. */
 interface MutableOpened {
   bytes: Uint8Array;
   start: number;
@@ -82,7 +83,7 @@ interface MutableOpened {
 }
 
 export class Envelope {
-  /** This process's own salt; undefined if there are no keys. */
+  /** This process's random salt, from which its packet encryption key is derived; undefined without encryption. */
   readonly salt: Uint8Array | undefined;
   readonly #aead: Aead | undefined;
   readonly #clusterTag: number;
@@ -130,7 +131,7 @@ export class Envelope {
     return this.#keys[0]?.id ?? 0;
   }
 
-  /** @throws TypeError when this envelope was made without keys. */
+  /** Replaces the cluster's encryption keys. @throws TypeError if this node was started without encryption. */
   setKeys(keys: readonly Uint8Array[]): void {
     const aead = this.#aead;
     const salt = this.salt;
@@ -152,7 +153,7 @@ export class Envelope {
     writer.pos = head;
   }
 
-  /** Completes the packet for the receiver with this salt, if known. The next call overwrites the result. */
+  /** Adds the header and, with keys, encrypts the packet for the receiver. The next call overwrites the result. */
   finish(writer: Writer, receiverSalt: Uint8Array | undefined): Uint8Array {
     const salt = this.salt;
     if (salt === undefined) {
@@ -216,7 +217,7 @@ export class Envelope {
     return this.#result(body, 0, peer, addressed);
   }
 
-  /** Fills the reused result of `open`, to avoid an allocation per packet. */
+  /** Returns a decoded packet's body and sender in a reused object, to avoid an allocation per packet. */
   #result(bytes: Uint8Array, start: number, peer: Peer | undefined, addressed: boolean): Opened {
     const opened = this.#opened;
     opened.bytes = bytes;
@@ -227,7 +228,7 @@ export class Envelope {
     return opened;
   }
 
-  /** The key of the sender of this packet, which is derived at its first packet. */
+  /** Returns the key that decrypts this sender's packets, derived from the cluster key and its salt on first use. */
   #keyOf(peer: Peer | undefined, keyId: number, bytes: Uint8Array): PacketKey | undefined {
     const known = peer?.keys.get(keyId);
     if (known !== undefined) return known;
@@ -238,7 +239,7 @@ export class Envelope {
     return key;
   }
 
-  /** Trusts a salt, which a trusted member has gossiped as that of the member `memberId`. */
+  /** Trusts the sender with this encryption salt, because a trusted peer reports it as the member `memberId`. */
   trustSalt(salt: Uint8Array, memberId: string): void {
     if (this.salt === undefined) return;
     const index = saltIndex(salt, 0);
@@ -253,7 +254,7 @@ export class Envelope {
     peer.challenge = undefined;
   }
 
-  /** Forgets a salt whose member has restarted or is forgotten. A sender with this salt would be challenged again. */
+  /** Forgets the encryption salt of a restarted or removed member. A sender using it must earn trust again. */
   forgetSalt(salt: Uint8Array): void {
     const index = saltIndex(salt, 0);
     const peer = this.#peers.get(index);
@@ -348,7 +349,7 @@ function saltIndex(bytes: Uint8Array, at: number): number {
   return get48(bytes, at);
 }
 
-/** Whether the sealed packet `bytes` has this salt. */
+/** Whether the header of the encrypted packet `bytes` contains this sender salt. */
 function hasSalt(bytes: Uint8Array, salt: Uint8Array): boolean {
   for (let i = 0; i < saltBytes; i++) if (salt[i] !== bytes[saltAt + i]) return false;
   return true;

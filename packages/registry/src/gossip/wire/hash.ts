@@ -1,6 +1,6 @@
 /** Fast 32-bit hashes (FNV-1a, and the finaliser of MurmurHash3). For tables and checksums, not for security. */
 
-/** FNV-1a over the characters, then {@link mix}. A signed 32-bit integer. Different seeds give independent hashes. */
+/** Hashes a string to a signed 32-bit integer (FNV-1a, then {@link mix}). Different seeds give independent hashes. */
 export function hashName(text: string, seed: number): number {
   let h = 0x811c9dc5 ^ seed;
   for (let i = 0; i < text.length; i++) h = Math.imul(h ^ text.charCodeAt(i), 0x01000193);

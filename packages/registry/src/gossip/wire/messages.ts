@@ -32,28 +32,28 @@ export const MessageType = {
 
 /** Wire value of a member's state. At equal generation and incarnation, the higher rank wins. */
 export const Rank = { alive: 0, suspect: 1, dead: 2, left: 3 } as const;
-/** The state for each {@link Rank}. */
+/** The name of each member state, indexed by its numeric wire value ({@link Rank}). */
 export const memberStates: readonly MemberState[] = ["alive", "suspect", "dead", "left"];
 
-/** Bits of the state byte with the {@link Rank}. */
+/** Mask of the bits in a membership update's state byte that hold the member's state ({@link Rank}). */
 export const rankBits = 3;
-/** Bit of the state byte that is set if the update has a salt. */
+/** Flag in a membership update's state byte, set if the update includes the member's encryption salt. */
 const hasSaltFlag = 4;
 
 /** A membership update: the state of one member. */
 export interface Update {
-  /** The tag: a 64-bit hash of id and generation, as two signed halves. It names a member in 8 bytes instead of 70. */
+  /** High half of the member's tag, a 64-bit hash of id and generation that identifies it in 8 bytes instead of 70. */
   tagHigh: number;
   tagLow: number;
   incarnation: number;
-  /** One of {@link Rank}. */
+  /** The member's state as a {@link Rank} value: alive, suspect, dead or left. */
   rank: number;
   /** Id hash of the member that suspected this member or declared it dead; 0 if alive. */
   accuser: number;
   generation: number;
   id: string;
   address: string;
-  /** The salt of the key with which this generation of the member encrypts; undefined if it does not. */
+  /** The random salt from which the member derives its packet encryption key; undefined without encryption. */
   salt: Uint8Array | undefined;
   /** Unknown fields from newer versions, preserved unchanged. */
   extra: Uint8Array;
@@ -68,17 +68,17 @@ export interface RecordEntry {
   extra: Uint8Array;
 }
 
-/** High half of the tag; see {@link Update.tagHigh}. */
+/** Returns the high 32 bits of a member's tag: the 64-bit hash of id and generation that identifies it in messages. */
 export function tagHighOf(id: string, generation: number): number {
   return fold(fold(hashName(id, 0x51ed270b), generation >>> 0), Math.floor(generation / 2 ** 32));
 }
 
-/** Low half of the tag. */
+/** Returns the low 32 bits of a member's tag: the 64-bit hash of id and generation that identifies it in messages. */
 export function tagLowOf(id: string, generation: number): number {
   return fold(fold(hashName(id, 0x2545f491), generation >>> 0), Math.floor(generation / 2 ** 32));
 }
 
-/** A non-zero signed 32-bit hash of a member id. Determines sync bucket and ring position, and identifies accusers. */
+/** Hashes a member id to a non-zero int32, which sets its hash bucket and ring position and names it in suspicions. */
 export function idHash(id: string): number {
   return mix(hashName(id, 0x1b873593)) || 1;
 }
@@ -97,7 +97,7 @@ export function endMessage(writer: Writer, start: number): void {
 /** Size of a message header: type and length. */
 export const messageHeaderBytes = 3;
 
-/** Writes the tag of a member. */
+/** Writes a member's tag: the 64-bit hash of its id and generation that identifies it in messages. */
 export function writeTag(writer: Writer, member: { readonly tagHigh: number; readonly tagLow: number }): void {
   writer.u32(member.tagHigh);
   writer.u32(member.tagLow);
@@ -116,8 +116,8 @@ export function writeUpdate(writer: Writer, update: Update): void {
 }
 
 /**
- * Reads the leading fields of an update, enough to discard stale updates cheaply. `rank` holds the whole state byte
- * until `readUpdateRest`.
+ * Reads the leading fields of a membership update, enough to discard stale updates cheaply. `into.rank` holds the raw
+ * state byte, including its flags, until `readUpdateRest` is called.
  */
 export function readUpdateHeader(reader: Reader, into: Update): void {
   into.tagHigh = reader.i32();
@@ -127,7 +127,7 @@ export function readUpdateHeader(reader: Reader, into: Update): void {
   into.accuser = reader.i32();
 }
 
-/** Reads the remaining fields of an update. Returns false if malformed, too long, or the tag mismatches the id. */
+/** Reads the rest of a membership update. Returns false if it is malformed, too long, or has a wrong identity hash. */
 export function readUpdateRest(reader: Reader, into: Update): boolean {
   into.generation = reader.u48();
   into.id = reader.name();
@@ -161,7 +161,7 @@ export function emptyUpdate(): Update {
   };
 }
 
-/** Writes a sync entry: the member's record version and its length-prefixed update. */
+/** Writes one entry of a member list: the version of the member's records, then its length-prefixed state. */
 export function writeEntry(writer: Writer, recordVersion: number, update: Update): void {
   writer.u32(recordVersion);
   const at = writer.pos;
@@ -170,7 +170,7 @@ export function writeEntry(writer: Writer, recordVersion: number, update: Update
   writer.patchU16(at, writer.pos - at - 2);
 }
 
-/** Reads a sync entry. Returns the member's record version, or −1 if the entry is malformed. */
+/** Reads one entry of a member list into `into`. Returns the version of the member's records, or −1 if malformed. */
 export function readEntry(reader: Reader, into: Update): number {
   const recordVersion = reader.u32();
   const length = reader.u16();
