@@ -10,7 +10,7 @@ const brand: symbol = /* @__PURE__ */ Symbol.for("@pipit/codec.Fault");
 export class Fault {
   declare readonly code: CodecErrorCode;
   declare readonly detail: string;
-  /** Path segments, innermost first. */
+  /** The location of the error in the value, as segments such as `.name` or `[0]`, innermost first. */
   readonly path: string[] = [];
   declare cause: unknown;
 
@@ -25,7 +25,7 @@ function isFault(error: unknown): error is Fault {
   return typeof error === "object" && error !== null && brand in error;
 }
 
-/** Throws a {@link Fault}. */
+/** Aborts encoding or decoding by throwing a {@link Fault}, which callers later convert to a `CodecError`. */
 export function fail(code: CodecErrorCode, detail: string): never {
   // oxlint-disable-next-line typescript/only-throw-error -- becomes a CodecError at the top; see above
   throw new Fault(code, detail);
@@ -76,7 +76,7 @@ function toFault(error: unknown): Fault {
   return fault;
 }
 
-/** Checks that the head bits of an absent value are zero. */
+/** Throws unless the header bits of an absent optional or `null` value are all zero. */
 export function checkAbsent(head: number): void {
   if (head !== 0) fail("malformed", "non-zero header bits for an absent or null value");
 }

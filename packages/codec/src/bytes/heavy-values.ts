@@ -5,15 +5,18 @@
  */
 import { fail } from "./fault.ts";
 
-/** The heavy values allowed in any message. Each takes at least a byte, so only longer messages need checking. */
+/**
+ * The number of byte strings, typed arrays, Maps and Sets allowed in any message. Each takes at least a byte, so only
+ * messages with more bytes than this need checking.
+ */
 const minHeavyValues = 1_048_576;
-/** Longer messages may contain one heavy value per this many bytes. */
+/** The message bytes required per byte string, typed array, Map or Set, once the fixed allowance is exceeded. */
 const bytesPerHeavyValue = 4;
 
-/** The process-wide count of heavy values, and the count at which the current decode fails. */
+/** The process-wide count of byte strings, typed arrays, Maps and Sets, and the count at which decoding fails. */
 const seen: { count: number; stop: number } = { count: 0, stop: Infinity };
 
-/** The maximum number of heavy values in a message of `size` bytes. */
+/** The maximum number of byte strings, typed arrays, Maps and Sets in a message of `size` bytes. */
 function heavyValuesIn(size: number): number {
   return Math.max(minHeavyValues, Math.floor(size / bytesPerHeavyValue));
 }
@@ -22,32 +25,35 @@ function reject(): never {
   fail("limit", "memory limit: too many byte strings, typed arrays, Maps and Sets for the message size");
 }
 
-/** Counts a heavy value. Call it before the value is created or written. */
+/** Counts a byte string, typed array, Map or Set against the per-message limit. Call before creating or writing it. */
 export function countHeavyValue(): void {
   if (++seen.count > seen.stop) reject();
 }
 
-/** The current count, for {@link checkHeavyValues} and {@link recountHeavyValues}. */
+/** Returns the running count of byte strings, typed arrays, Maps and Sets, as a baseline for a message's limit. */
 export function heavyValuesSoFar(): number {
   return seen.count;
 }
 
-/** Resets the counter to `count`, before the same bytes are decoded again. */
+/** Resets the count of byte strings, typed arrays, Maps and Sets, before the same message is decoded again. */
 export function recountHeavyValues(count: number): void {
   seen.count = count;
 }
 
-/** Whether the limit stopped decoding. If so, the slow second pass that finds the error's path is skipped. */
+/**
+ * Whether decoding exceeded the limit on byte strings, typed arrays, Maps and Sets. If so, the slow second pass that
+ * finds the error's path is skipped.
+ */
 export function hadTooManyHeavyValues(): boolean {
   return seen.count > seen.stop;
 }
 
-/** Throws if the message just written has too many heavy values. `before` is the count at its start. */
+/** Throws if an encoded message has too many byte strings, typed arrays, Maps and Sets, counted since `before`. */
 export function checkHeavyValues(before: number, size: number): void {
   if (size > minHeavyValues && seen.count - before > heavyValuesIn(size)) reject();
 }
 
-/** Sets the limit for a message. Returns the previous limit for {@link endHeavyValues}, because decodes can nest. */
+/** Limits the byte strings, typed arrays, Maps and Sets in one decode. Returns the old limit, as decodes can nest. */
 export function beginHeavyValues(size: number): number {
   const { stop } = seen;
   if (size > minHeavyValues) seen.stop = seen.count + heavyValuesIn(size);

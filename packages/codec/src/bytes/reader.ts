@@ -3,7 +3,7 @@ let lastBytes: Uint8Array | undefined;
 let lastLength = 0;
 let lastView: DataView;
 
-/** Views of longer arrays are not cached, because a view keeps its array's memory alive. */
+/** The largest byte array whose `DataView` is cached. A cached view keeps its array's memory alive. */
 const maxCachedBytes = 65_536;
 
 /** Returns a `DataView` of `bytes`. The last view is cached, for callers that read one array repeatedly. */

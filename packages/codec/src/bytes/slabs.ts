@@ -9,22 +9,22 @@ import { startNewBuffer, Writer } from "./writer.ts";
 const smallestSlabBytes = 65_536;
 
 /**
- * One writer per slab size. It is removed while in use, so that a nested `encode` (from a getter) creates its own.
- * Writers are reused across slabs: new writers would add old-to-new references, each of which V8 has to record.
+ * One writer per size of shared output buffer. It is removed while in use, so a nested `encode` creates its own.
+ * Writers are reused across buffers: new writers would add old-to-new references, each of which V8 has to record.
  */
 const slabWriters: (Writer | undefined)[] = [];
 
-/** Whether messages can safely share slabs: see {@link makeUntransferable}. If not, each message is copied. */
+/** Whether messages may share an output buffer, which must be untransferable. If not, each message is copied. */
 let canShare = true;
 
-/** The part of a codec that {@link Slabs} needs. */
+/** The codec method that {@link Slabs} calls to encode a message into a shared output buffer. */
 interface MessageWriter {
   encodeTo(writer: Writer, value: unknown): void;
 }
 
-/** Encodes the messages of one codec into slabs, which all codecs share. */
+/** Encodes one codec's messages into large output buffers (slabs) that all codecs share, to save allocations. */
 export class Slabs {
-  /** The expected size of the next message, estimated from earlier messages. It only selects the slab size. */
+  /** The expected size of the next message, estimated from earlier messages. Only selects the output buffer size. */
   #sizeHint = 128;
 
   /** Encodes a message. With `copy`, the result gets its own buffer. */

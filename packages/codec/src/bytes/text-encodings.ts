@@ -16,9 +16,9 @@ interface Globals {
   readonly TextEncoder: new () => { encodeInto(text: string, bytes: Uint8Array): { written: number } };
 }
 
-/** Below this length, a JavaScript loop is faster than a native call. Measured on Node 20. */
+/** The string length below which a JavaScript loop writes Latin-1 faster than a native call. Measured on Node 20. */
 const loopChars = 24;
-/** From this length, scanning for wide characters and copying is faster than UTF-8 conversion. Measured on Node 20. */
+/** The string length from which a Latin-1 check and copy is faster than UTF-8 conversion. Measured on Node 20. */
 const longChars = 1024;
 /** Without native methods, strings are built in chunks of this many bytes. */
 const pieceBytes = 8192;
@@ -36,8 +36,8 @@ const maxLoopBytes = "Float16Array" in globalThis ? 32 : 0x7fffffff;
 export const wideCharacter: RegExp = /[^\x00-\xff]/;
 
 /**
- * Whether `text` has a character above U+00FF. Tests the first character first, because most wide strings start with a
- * wide character. The regular expression fails immediately for V8's one-byte strings.
+ * Whether `text` has a character above U+00FF (outside Latin-1). Tests the first character first, because most such
+ * strings start with one. The regular expression fails immediately for V8's one-byte strings.
  */
 export function isWide(text: string): boolean {
   return text.charCodeAt(0) > 255 || wideCharacter.test(text);
@@ -206,7 +206,7 @@ export function readLatin1(bytes: Uint8Array, start: number, end: number): strin
   return text;
 }
 
-/** Reads up to 12 characters, faster than a native call. */
+/** Decodes a Latin-1 string of up to 12 bytes in JavaScript, which is faster than a native call. */
 function readTiny(bytes: Uint8Array, at: number, size: number): string {
   const a = bytes[at] as number;
   const b = bytes[at + 1] as number;

@@ -1,16 +1,16 @@
-/** Reads the text sections at the end of a message (docs/codec-format.md, section 5). */
+/** Reads the sections at the end of a message that hold all string contents (docs/codec-format.md, section 5). */
 import { fail, failTruncated } from "./fault.ts";
 import { viewOf } from "./reader.ts";
 import { readLatin1, readUtf8, readUtf16, rejectLoneSurrogatesUtf16 } from "./text-encodings.ts";
 
-/** Narrow text is decoded in pages of this size, and strings are sliced from them. A slice keeps its page alive. */
+/** The bytes of Latin-1 text decoded at once. Strings are sliced from such a chunk, and keep it alive. */
 const pageBytes = 4096;
-/** Strings of at least this length are decoded individually. */
+/** The length from which a string is decoded on its own, instead of being sliced from a shared chunk of text. */
 const minDirectBytes = 1024;
 
-/** Wide text with more code units is also split into pages, so that a short slice does not keep all of it alive. */
+/** The most non-Latin-1 text (in code units) sliced directly. More is copied in chunks, so slices retain little. */
 const maxWholeUnits = 32_768;
-/** The page size for wide text, in UTF-16 code units. */
+/** The size of the chunks that long non-Latin-1 text is copied into before slicing, in UTF-16 code units. */
 const pageUnits = 4096;
 
 /** Copies a string. In V8, a substring is a reference that keeps the whole parent string alive. */
@@ -18,32 +18,32 @@ function copyOf(text: string): string {
   return ` ${text}`.slice(1);
 }
 
-/** Takes strings from the text sections of one message, in order. */
+/** Reads a message's strings in order. Their contents are stored at its end, in a Latin-1 and a Unicode section. */
 export class TextReader {
   #bytes!: Uint8Array;
   #view: DataView | undefined;
-  /** The range of narrow text that is not consumed yet. Compiled code reads narrow strings without this class. */
+  /** The byte range of the message's unread Latin-1 text. Compiled code reads Latin-1 strings without this class. */
   start = 0;
   end = 0;
-  /** The current page, and its byte range. */
+  /** The decoded chunk of Latin-1 text that short strings are sliced from, and its byte range in the message. */
   #page = "";
   #pageStart = 0;
   #pageEnd = 0;
-  /** The wide text, decoded on first use. */
+  /** The concatenated contents of the message's non-Latin-1 strings, decoded on first use. */
   #wide: string | undefined;
   #wideStart = 0;
   #wideEnd = 0;
   #utf16 = false;
-  /** The current slice of a long non-Latin-1 text section, and its range in that section. */
+  /** A copied chunk of the non-Latin-1 text, and its range. Strings sliced from it do not retain the whole text. */
   #widePage = "";
   #widePageStart = 0;
   #widePageEnd = 0;
-  /** The number of wide code units consumed. */
+  /** The number of UTF-16 code units already read from the message's non-Latin-1 text. */
   #wideTaken = 0;
-  /** The start position of the length that {@link #readLengthBackwards} last read. */
+  /** The byte offset of the text section length that {@link #readLengthBackwards} last read. */
   #lengthStart = 0;
 
-  /** Finds the text sections of the message `bytes[start..end]`. Returns the position where its data ends. */
+  /** Locates the string contents at the end of the message `bytes[start..end]`. Returns where they start. */
   open(bytes: Uint8Array, view: DataView | undefined, start: number, end: number): number {
     this.#bytes = bytes;
     this.#view = view;
@@ -63,7 +63,7 @@ export class TextReader {
     return this.start;
   }
 
-  /** The slow path of {@link open}: more than 63 narrow characters, or any wide text. */
+  /** Locates a message's string contents in the slow case: over 63 Latin-1 characters, or any non-Latin-1 text. */
   #openLong(start: number, end: number): number {
     const narrow = this.#readLengthBackwards(start, end);
     const narrowSize = Math.floor(narrow / 2);
@@ -82,7 +82,7 @@ export class TextReader {
     return this.#lengthStart;
   }
 
-  /** Reads the length that ends at `end`, from its last byte to its first. */
+  /** Reads a text section's length: a reversed varint that ends at `end`, and is read from its last byte. */
   #readLengthBackwards(start: number, end: number): number {
     let pos = end;
     let value = 0;
@@ -99,7 +99,7 @@ export class TextReader {
     fail("malformed", "encoded string length too large");
   }
 
-  /** Takes the next string, of `units` UTF-16 units, from the narrow or the wide text. */
+  /** Returns the next string, of `units` UTF-16 code units, from the Latin-1 text or (if `wide`) the other text. */
   take(units: number, wide: boolean): string {
     if (wide) return this.#takeWide(units);
     const start = this.start;
@@ -131,7 +131,7 @@ export class TextReader {
     return this.#wide.length > maxWholeUnits ? this.#cutWide(this.#wide, start, end) : this.#wide.substring(start, end);
   }
 
-  /** Slices a long wide text without keeping all of it alive. */
+  /** Returns a substring of the message's long non-Latin-1 text, via a copy, so that it does not retain all of it. */
   #cutWide(wide: string, start: number, end: number): string {
     if (end - start >= minDirectBytes) return copyOf(wide.substring(start, end));
     if (end > this.#widePageEnd) {
@@ -142,7 +142,7 @@ export class TextReader {
     return this.#widePage.substring(start - this.#widePageStart, end - this.#widePageStart);
   }
 
-  /** Decodes and validates the wide section. */
+  /** Decodes and validates the UTF-8 or UTF-16 section that holds the message's non-Latin-1 strings. */
   #readWide(): string {
     const bytes = this.#bytes;
     const start = this.#wideStart;
@@ -160,7 +160,7 @@ export class TextReader {
     this.closeWide();
   }
 
-  /** Finishes the wide text. Compiled code calls only this method, because it reads narrow strings itself. */
+  /** Ends a message, and throws if non-Latin-1 text is unread. For compiled code, which reads Latin-1 text itself. */
   closeWide(): void {
     const taken = this.#wide?.length;
     // Compiled code reuses its reader, which would otherwise keep the message in memory.

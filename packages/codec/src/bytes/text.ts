@@ -15,11 +15,12 @@ import type { Writer } from "./writer.ts";
 
 /** The number of code units sampled to choose between UTF-8 and UTF-16. Part of the wire format. */
 const sampleUnits = 256;
-/** Generated code collects narrow text in strings of about this length: V8 allocates new pages for much longer ones. */
+/** The length at which generated encoders start a new string of Latin-1 text. V8 allocates huge strings separately. */
 export const textPieceLength = 16_384;
 
 /**
- * Writes both text sections and their lengths at `start`.
+ * Writes the contents of a message's strings at `start`: the Latin-1 (`narrow`) section, the section for all other
+ * (`wide`) strings, and their lengths.
  *
  * @param pieces earlier parts of the narrow text, if it was collected in several strings
  * @returns the end position, or -1 if `narrow` or `pieces` has a wide character
@@ -39,7 +40,7 @@ export function writeText(
   return units < 64 ? ((writer.bytes[pos] = units << 1), pos + 1) : writeLengthBackwards(writer.bytes, pos, units, 0);
 }
 
-/** Writes one byte per character. Returns the end position, or -1 if a character is wide or `pos` is already -1. */
+/** Writes text as Latin-1. Returns the end position, or -1 if a character is above U+00FF or `pos` is already -1. */
 function writeNarrow(writer: Writer, pos: number, narrow: string): number {
   if (pos < 0) return pos;
   writer.pos = pos;
@@ -48,7 +49,7 @@ function writeNarrow(writer: Writer, pos: number, narrow: string): number {
   return writeLatin1(writer.bytes, pos, narrow);
 }
 
-/** Writes the wide section and both section lengths. Returns the end position. */
+/** Writes a message's non-Latin-1 strings, then the lengths of both text sections. Returns the end position. */
 function writeWide(writer: Writer, start: number, strings: readonly string[], narrowUnits: number): number {
   let length = 0;
   for (const each of strings) {
@@ -87,14 +88,14 @@ function joinStrings(strings: readonly string[]): string {
 }
 
 /**
- * Validates, chooses the encoding of, and writes a wide text shorter than {@link sampleUnits}, in one loop. The strings
- * are not joined first, because joining costs as much as writing.
+ * Validates a message's non-Latin-1 strings, if shorter than {@link sampleUnits} in all, and writes them as UTF-8 in
+ * the same loop. The strings are not joined first, because joining costs as much as writing.
  *
  * @returns the number of UTF-8 bytes, or 0 if the text must be written as UTF-16
  */
 function writeShortWide(bytes: Uint8Array, start: number, strings: readonly string[]): number {
   let pos = start;
-  /** How many bytes UTF-16 would save. */
+  /** The bytes that UTF-16 would save over UTF-8 for the text so far. Negative if UTF-8 is shorter. */
   let saved = 0;
   for (const text of strings)
     for (let i = 0; i < text.length; i++) {
@@ -139,7 +140,7 @@ function writeLengthBackwards(bytes: Uint8Array, start: number, length: number, 
 /** Whether UTF-16 is shorter than UTF-8, estimated from up to 256 evenly spaced units. Part of the wire format. */
 function prefersUtf16(text: string): boolean {
   const step = 1 + Math.floor(text.length / sampleUnits);
-  /** How many bytes UTF-16 would save. */
+  /** The bytes that UTF-16 would save over UTF-8 for the sampled characters. Negative if UTF-8 is shorter. */
   let saved = 0;
   for (let i = 0; i < text.length; i += step) {
     const unit = text.charCodeAt(i);

@@ -37,7 +37,7 @@ export interface CborEncodeOptions {
   readonly maxDepth?: number | undefined;
 }
 
-/** Major types, in the upper three bits of a head (RFC 8949 section 3). */
+/** CBOR major types, shifted into the upper three bits of an item's first byte (RFC 8949 section 3). */
 const majorNegative = 0x20;
 const majorBytes = 0x40;
 const majorArray = 0x80;
@@ -53,7 +53,7 @@ let usesToJson = true;
 let prototypeHasKeys = false;
 /** The object that exceeded the depth limit. */
 let deepest: object | undefined;
-/** If `deepest` contains itself, the path of the cycle, innermost segment first. */
+/** The error path of a circular reference found at the depth limit, innermost segment first. */
 let cyclePath: string[] | undefined;
 
 /**
@@ -184,7 +184,7 @@ export function decodedForm(value: unknown): unknown {
   return toJson === undefined ? value : decodedPrimitive(toJson.call(value));
 }
 
-/** @param container the array or `Set` that holds the values, for cycle detection */
+/** Writes a CBOR array. `container` is the original array or `Set` that holds the values, for cycle detection. */
 function writeArray(values: readonly unknown[], depth: number, node: KeyNode, container: object = values): void {
   checkDepth(container, depth);
   const length = values.length;
@@ -365,7 +365,7 @@ function writeBigint(value: bigint): void {
   writeBytes(Uint8Array.from({ length: size }, (_, i) => Number.parseInt(hex.slice(2 * i, 2 * i + 2), 16)));
 }
 
-/** Writes a head whose argument may have 64 bits. */
+/** Writes a CBOR item header whose argument (an integer value or a tag number) may need all 64 bits. */
 function writeInteger64(major: number, argument: bigint): void {
   const out = writer;
   out.reserve(9);

@@ -26,12 +26,12 @@ export let pos = 0;
 export let end = 0;
 /** Whether byte strings are views of the message, not copies. */
 export let views = false;
-/** Position of the error, if one is thrown. */
+/** The byte offset that is reported if CBOR decoding fails. */
 export let faultPos = 0;
-/** The remaining nesting depth. */
+/** How many more levels of CBOR arrays, maps and tags may be nested before the depth limit is exceeded. */
 let levelsLeft = 0;
 
-/** The source of a CBOR message. */
+/** The bytes and the read position from which a CBOR message is decoded. */
 export interface CborInput {
   readonly bytes: Uint8Array;
   readonly view: DataView;
@@ -46,18 +46,18 @@ export function open(from: CborInput, stop: number, withViews: boolean, maxDepth
   views = withViews;
 }
 
-/** Finishes the message, and releases its memory. */
+/** Ends decoding of the current CBOR message, and drops the references to its bytes. */
 export function close(): void {
   bytes = noBytes;
   view = noView;
 }
 
-/** Sets the position. */
+/** Moves the CBOR decoder's read position to the byte offset `at`. */
 export function seek(at: number): void {
   pos = at;
 }
 
-/** Sets the error position, before a call to a function that cannot report it. */
+/** Sets the byte offset to report if decoding fails. Call it before a helper that throws without an offset. */
 export function setFaultPos(at: number): void {
   faultPos = at;
 }
@@ -79,7 +79,7 @@ export function positionAfter(count: number): number {
   return pos + count;
 }
 
-/** Reads the argument of a head: an integer of up to 64 bits. */
+/** Reads the argument of a CBOR item header (RFC 8949 section 3): a value or length of up to 64 bits. */
 export function readArgument(info: number, at: number): number | bigint {
   if (info < 24) return info;
   if (info > 27) expected("a CBOR item, got a reserved initial byte", at);
@@ -110,7 +110,7 @@ export function leave(): void {
   levelsLeft++;
 }
 
-/** Whether an item of indefinite length ends here. If so, skips the break. */
+/** Whether an indefinite-length CBOR item ends at the read position. If so, skips its break byte (0xff). */
 export function takeBreak(): boolean {
   const found = pos < end && bytes[pos] === breakByte;
   if (found) pos++;

@@ -1,4 +1,4 @@
-/** Reads CBOR items of all types. cbor-input.ts holds the decoder state and explains heads. */
+/** Decodes CBOR items of all types. cbor-input.ts holds the decoder state and explains item headers. */
 import { fromHalf } from "./cbor-half.ts";
 import {
   bytes,
@@ -71,7 +71,7 @@ const isMap = 0b10_0000;
  * rest of the message as its length.
  */
 let elementsLeft = 0;
-/** The path of the current item. Tracked only in the second pass, which locates an error. */
+/** The error path of the current CBOR item. Tracked only when a failed message is decoded again to find the error. */
 let path: string[] | undefined;
 
 /** Reads one item as a whole message. On an error, `errorPath` receives its path. */
@@ -81,7 +81,7 @@ export function readMessage(errorPath?: string[]): unknown {
   return readItem(rootPlace());
 }
 
-/** Reads the next item. `place` is its position in the message structure: see cbor-shapes.ts. */
+/** Decodes the next CBOR item. `place` caches the map keys seen at this position in earlier messages. */
 function readItem(place: Place): unknown {
   const at = pos;
   if (at >= end) positionAfter(1); // throws
@@ -179,7 +179,7 @@ function readTiny(length: number, place: Place): unknown[] {
   return length === 3 ? [a, b, c] : [a, b, c, readItem(place)];
 }
 
-/** Reads the value for a key or index, with the key on the path if the path is tracked. */
+/** Decodes the CBOR value of a map key or array index. Adds the key to the error path, if that is being tracked. */
 function readValue(key: unknown, place: Place): unknown {
   path?.push(typeof key === "string" ? fieldSegment(key) : `[${typeof key === "number" ? key : describeValue(key)}]`);
   const value = readItem(place);
@@ -187,7 +187,7 @@ function readValue(key: unknown, place: Place): unknown {
   return value;
 }
 
-/** Reads a map. With `asMap` it is a `Map` even if all keys are text. */
+/** Decodes a CBOR map: to a plain object if all keys are text and `asMap` is false, otherwise to a `Map`. */
 function readMap(info: number, at: number, place: Place, asMap: boolean): unknown {
   enter(at);
   const length = readLength(info, at, 2);
@@ -209,7 +209,7 @@ function readMap(info: number, at: number, place: Place, asMap: boolean): unknow
   return value;
 }
 
-/** Finds a cached key list whose key `i` is next in the input: `shape`, or another with the same earlier keys. */
+/** Finds a cached map key list with the same first `i` keys as `shape`, whose key `i` is next in the input. */
 function findShape(shape: Shape, length: number, i: number, place: Place): Shape | undefined {
   if (shape.keys.length === length && isKeyNext(shape.rawKeys[i]!)) return shape;
   return place.shapes.find(
@@ -232,7 +232,8 @@ function isKeyNext({ bytes: key, words, mask }: RawKey): boolean {
 }
 
 /**
- * Reads a CBOR map using a cached key list (shape). If a key differs, tries another shape, then reads entry by entry.
+ * Decodes a CBOR map by comparing its keys with a cached key list, or with other cached lists if a key differs. Without
+ * a match, decodes the remaining entries one by one.
  *
  * @param from the position to continue at
  * @param values the values read so far, which belong to the leading keys of `first`
@@ -266,8 +267,8 @@ const decoding: Decoding = {
 };
 
 /**
- * Reads a map entry by entry, and may learn its shape. `keys`, `values`, `rawKeys` and `places` hold the entries read
- * so far. Returns a plain object if all keys are text, unless `asMap` is set.
+ * Decodes a CBOR map entry by entry, and may cache its key list for later maps. `keys`, `values`, `rawKeys` and
+ * `places` hold the entries read so far. Returns a plain object if all keys are text, unless `asMap` is set.
  */
 function readEntries(
   length: number,

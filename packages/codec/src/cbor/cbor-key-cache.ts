@@ -1,14 +1,14 @@
 import { readUtf8 } from "../bytes/text-encodings.ts";
 
-/** The number of slot pairs in the two-way cache. A key's hash selects the pair. */
+/** The number of sets in the two-way set-associative cache of decoded CBOR map keys. A key's hash selects the set. */
 const pairCount = 2048;
-/** Size of a slot in 32-bit words, for a head of one byte and up to 23 bytes of text. */
+/** The size of a key cache slot in 32-bit words: room for a one-byte CBOR header and up to 23 bytes of text. */
 const wordsPerSlot = 6;
 
 /** The encoded bytes of the cached keys, as 32-bit words. */
 let slotWords: Int32Array | undefined;
 const slotTexts: string[] = [];
-/** Which slot of a pair the next new key replaces. */
+/** Which of the two candidate slots (0 or 1) the key cache last evicted. Alternates on each cache miss. */
 let victim = 0;
 
 /**

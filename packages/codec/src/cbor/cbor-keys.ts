@@ -6,29 +6,29 @@
 import { writeKeyText } from "./cbor-text.ts";
 import { Writer } from "../bytes/writer.ts";
 
-/** The maximum tree size, enough for a few hundred kinds of objects. A full tree is discarded. */
+/** The maximum entries in the cache of encoded keys, enough for a few hundred object types. A full cache is reset. */
 const maxNodes = 4096;
 /** The maximum number of cached keys per object. The keys of larger objects are probably data and will not repeat. */
 const maxDepth = 32;
-/** Longer keys are not cached, to bound the tree's memory. */
+/** The maximum length of a cached object key, in UTF-16 code units. Bounds the memory of the encoded-key cache. */
 const maxKeyUnits = 256;
-/** The maximum number of cached successors per key. More than this suggests that the keys are data. */
+/** The most keys that are cached as following one object key. More than this suggests that the keys are data. */
 const maxBranches = 16;
 
-/** A cached key, at a specific position in a sequence of keys. */
+/** An entry in the CBOR encoder's key cache: an encoded object key, linked to the keys that have followed it. */
 export interface KeyNode {
   readonly key: string;
   /** The encoded key, zero-padded to whole 32-bit words. */
   readonly words: DataView;
   /** Size of the encoded key in bytes. */
   readonly size: number;
-  /** The key's position in its object, starting at 1. The start node has 0. */
+  /** The key's position in its object, starting at 1. The placeholder entry before an object's first key has 0. */
   readonly depth: number;
-  /** The key that most recently followed this key. */
+  /** The cache entry of the key that last followed this key in an object: the prediction for the next key. */
   next: KeyNode | undefined;
-  /** All keys that have followed this key. */
+  /** The cache entries of all keys that have directly followed this key in an object, by name. */
   branches: Map<string, KeyNode> | undefined;
-  /** The start node for objects nested under this key. */
+  /** The cache entry that precedes the first key of objects nested under this key. */
   inner: KeyNode | undefined;
 }
 
@@ -53,7 +53,7 @@ function newNode(key: string, depth: number): KeyNode {
   };
 }
 
-/** Returns the root of the tree. Starts a new tree if the current tree is full. */
+/** Returns the root of the tree that caches CBOR-encoded object keys. Starts a new tree if the current one is full. */
 export function rootNode(): KeyNode {
   if (root === undefined || nodeCount >= maxNodes) {
     nodeCount = 0;
@@ -62,13 +62,13 @@ export function rootNode(): KeyNode {
   return root;
 }
 
-/** Returns the start node for objects nested under `node`. */
+/** Returns the key cache entry that precedes the first key of objects nested under the key `node`. */
 export function innerNode(node: KeyNode): KeyNode {
   node.inner ??= newNode("", 0);
   return node.inner;
 }
 
-/** Finds or creates the node for `key` after `node`. Returns `undefined` if a cache limit is reached. */
+/** Finds or creates the cache entry for an object key that follows the key `node`. `undefined` at a cache limit. */
 export function nodeAfter(node: KeyNode, key: string): KeyNode | undefined {
   let found = node.branches?.get(key);
   if (found === undefined) {
@@ -87,7 +87,7 @@ export function nodeAfter(node: KeyNode, key: string): KeyNode | undefined {
   return found;
 }
 
-/** Writes a cached key, and reserves space for a number after it. */
+/** Copies a cached, already encoded object key to the output, and reserves space for a number after it. */
 export function writeKey(writer: Writer, node: KeyNode): void {
   const { words, size } = node;
   // Copying whole words writes up to 3 extra bytes, which land in the space reserved for the number.

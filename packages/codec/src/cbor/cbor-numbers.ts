@@ -1,19 +1,22 @@
-/** Reads runs of numbers in arrays in one loop, without a call and an allocation per number. */
+/** Reads consecutive numbers of a CBOR array in one loop, without a call and an allocation per number. */
 import { bytes, end, pos, seek, view } from "./cbor-input.ts";
 
-/** Whether {@link readNumbers} may handle this head. It leaves out -1 to -24, which rarely occur in runs. */
+/**
+ * Whether a CBOR initial byte may start a number for {@link readNumbers}, the fast loop for arrays of numbers. That
+ * loop leaves out -1 to -24, which rarely occur in long sequences.
+ */
 export function mayBeNumber(head: number): boolean {
   return head <= 0x3b || head >= 0xfa;
 }
 
-/** Whether the next item is a float of 64 bits, or an integer that V8 also stores as a double. */
+/** Whether the next CBOR item is a 64-bit float, or an integer so large that V8 also stores it as a double. */
 export function isDoubleNext(): boolean {
   const head = bytes[pos];
   if (head === 0x1b || head === 0x3b) return pos + 2 < end && bytes[pos + 1] === 0 && bytes[pos + 2]! < 0x20;
   return head === 0xfb;
 }
 
-/** Reads numbers into `items` from index `from`, until `to` or another kind of item. Returns the next index. */
+/** Decodes consecutive CBOR numbers into `items[from..to]`, stopping at any other item. Returns the next index. */
 export function readNumbers(items: unknown[], from: number, to: number): number {
   /** The last position at which the longest number still fits in the message. */
   const lastStart = end - 9;

@@ -7,57 +7,57 @@
 import { setOwn } from "../engine/own-properties.ts";
 import { readLatin1 } from "../bytes/text-encodings.ts";
 
-/** The maximum number of places. At the limit, all shapes and places are discarded and learning restarts. */
+/** The most message positions for which the CBOR decoder caches map keys. At the limit, the cache is cleared. */
 const maxPlaces = 2048;
-/** The maximum number of keys in a shape. The keys of larger objects are probably data. */
+/** The maximum number of keys in a CBOR map whose key list is cached. The keys of larger maps are probably data. */
 export const maxShapeKeys = 32;
-/** The maximum key size in a shape. Shapes are retained, so huge keys could exhaust memory. */
+/** The maximum size of a cached CBOR map key. The cache outlives messages, so huge keys could exhaust memory. */
 export const maxShapeKeyBytes = 256;
-/** The maximum number of shapes per place. */
+/** The maximum number of map key lists that the CBOR decoder caches for one position in the message structure. */
 const maxPlaceShapes = 8;
-/** After 16 misses at one place, only every 16th map is learned, because the keys are probably data. */
+/** After 16 cache misses at one message position, only every 16th map's keys are cached: they are probably data. */
 const missesLearned = 16;
-/** A shape is compiled when it was read 24 times, or 2,000 times once 256 shapes are compiled. */
+/** The uses after which a cached map key list gets a compiled reader: 24, or 2,000 once 256 readers are compiled. */
 const compileAfter = 24;
 const compileAfterMany = 2000;
 const manyCompiled = 256;
 
-/** A position in the message structure: the root, or the value of one key of one shape. */
+/** The cache of CBOR map keys for one position in the message structure, such as the root or a user's `address`. */
 export interface Place {
-  /** Shapes of maps at this place, the latest first. */
+  /** The key lists of the CBOR maps seen at this position in the message structure, the latest first. */
   readonly shapes: Shape[];
-  /** The number of maps here that matched no shape. */
+  /** The number of CBOR maps at this position in the message structure that matched no cached key list. */
   misses: number;
-  /** The shared cache node for map values whose keys are in no cached key list (shape). */
+  /** The key cache shared by all nested maps whose parent map, at this position, has no cached key list. */
   unexpected: Place | undefined;
 }
 
-/** A key's encoded bytes (head and text), as received. Other messages may encode the same key differently. */
+/** A CBOR map key's bytes (header and text), as received. Other messages may encode the same key differently. */
 export interface RawKey {
   readonly bytes: Uint8Array;
   /** The bytes as zero-padded 32-bit words, for fast comparison. */
   readonly words: Int32Array;
-  /** Which bits of the last word belong to the key. */
+  /** The bit mask that selects the key's bytes in the last 32-bit word of `words`, excluding the padding. */
   readonly mask: number;
 }
 
-/** The keys of one kind of object. They are distinct, so a matching map needs no duplicate check. */
+/** A cached, ordered list of CBOR map keys. The keys are distinct, so a matching map needs no duplicate check. */
 export interface Shape {
   readonly keys: readonly string[];
   readonly rawKeys: readonly RawKey[];
-  /** The cache node for each key's value, which holds the shapes of nested maps. */
+  /** For each key, the cache of key lists for the maps that are nested in its value. */
   readonly places: readonly Place[];
-  /** How many maps were read with this shape. */
+  /** The number of CBOR maps decoded with this cached key list. A frequently used list gets a compiled reader. */
   uses: number;
-  /** Creates the object from its values. */
+  /** Creates the decoded object from its values, given in the order of `keys`. */
   make: (values: readonly unknown[]) => object;
-  /** The compiled reader for a whole object. `pos` is after the first key; the other arguments are decoder state. */
+  /** The compiled function that decodes a CBOR map with these keys. `pos` is the position after the first key. */
   read: ((pos: number, bytes: Uint8Array, view: DataView, end: number, place: Place) => unknown) | undefined;
 }
 
-/** The decoder functions that compiled shapes call. The generated code refers to them by these names. */
+/** The CBOR decoder functions that generated map readers call. The generated code refers to them by these names. */
 export interface Decoding {
-  /** Reads the item at a position. */
+  /** Decodes the CBOR item at the byte offset `pos`. `place` is the cache of map keys for that item. */
   readonly itemAt: (pos: number, place: Place) => unknown;
   readonly getPos: () => number;
   readonly setPos: (pos: number) => void;
@@ -67,7 +67,7 @@ export interface Decoding {
 
 let placeCount = 0;
 let root: Place | undefined;
-/** All shapes by the bytes of their keys. */
+/** All cached CBOR map key lists, indexed by their concatenated key bytes, so that equal lists are shared. */
 const shapes = new Map<string, Shape>();
 let compiledCount = 0;
 let canCompile = true;
@@ -77,7 +77,7 @@ export function newPlace(): Place {
   return { shapes: [], misses: 0, unexpected: undefined };
 }
 
-/** Returns the root place. Discards all shapes and places first if the limit is reached. */
+/** Returns the cache of map keys for the top level of a message. Clears all key caches first if they are full. */
 export function rootPlace(): Place {
   if (root === undefined || placeCount >= maxPlaces) {
     shapes.clear();
@@ -87,19 +87,19 @@ export function rootPlace(): Place {
   return root;
 }
 
-/** The shared cache node for map values whose keys are in no cached key list (shape). */
+/** Returns the key cache shared by all nested maps whose parent map, at `place`, has no cached key list. */
 export function unexpectedPlace(place: Place): Place {
   if (place.unexpected === undefined && placeCount < maxPlaces) place.unexpected = newPlace();
   return place.unexpected ?? place;
 }
 
-/** Records a cache miss at this position, and returns whether to cache the map's key list (shape). */
+/** Counts a CBOR map that matched no cached key list at `place`, and returns whether to cache its keys. */
 export function isWorthLearning(place: Place): boolean {
   const misses = ++place.misses;
   return placeCount < maxPlaces && (misses <= missesLearned || misses % missesLearned === 0);
 }
 
-/** Adds a shape to a place. The keys must be distinct. */
+/** Caches a CBOR map's key list, so that later maps at that message position decode faster. Keys must be distinct. */
 export function learn(
   place: Place,
   texts: readonly string[],
@@ -117,7 +117,7 @@ export function learn(
   if (place.shapes.length > maxPlaceShapes) place.shapes.pop();
 }
 
-/** A copy of the bytes of a key. */
+/** Copies the encoded bytes of a CBOR map key, in a form that can be compared 32 bits at a time. */
 export function rawKey(bytes: Uint8Array, start: number, end: number): RawKey {
   const size = end - start;
   const padded = new Uint8Array((size + 3) & ~3);
@@ -139,9 +139,9 @@ function makeObject(keys: readonly string[], values: readonly unknown[]): object
 }
 
 /**
- * Counts a use of a shape, and compiles a frequent shape to straight-line code that ends in one object literal. Keys
- * are untrusted, so the source contains only numbers and the keys are passed as arguments. As computed keys of the
- * literal, they become own properties whatever their names.
+ * Counts a use of a cached CBOR map key list (shape), and compiles a frequent list to a straight-line reader that ends
+ * in one object literal. Keys are untrusted, so the source contains only numbers and the keys are passed as arguments.
+ * As computed keys of the literal, they become own properties whatever their names.
  *
  * | name in the source | meaning |
  * |---|---|
@@ -157,7 +157,7 @@ export function countUse(shape: Shape, decoding: Decoding): void {
   if (++shape.uses < enough || shape.read || !canCompile) return;
   let statements = "";
   let values = "";
-  /** Members of the literals of `make` and `read`. */
+  /** The source text of the properties in the object literals that the generated `make` and `read` return. */
   let madeMembers = "";
   let readMembers = "";
   const names = ["D", "s"];

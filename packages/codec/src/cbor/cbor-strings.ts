@@ -15,20 +15,20 @@ import {
 import { countHeavyValue } from "../bytes/heavy-values.ts";
 import { readLatin1, readUtf8 } from "../bytes/text-encodings.ts";
 
-/** ASCII strings are sliced from pages of this size, so that one native call serves many strings. */
+/** The input bytes decoded at once into a chunk that ASCII strings are sliced from, to save native calls. */
 const pageBytes = 4096;
-/** Longer strings are decoded individually, so that they do not retain a page and pages barely overlap. */
+/** The longest string that is sliced from a shared decoded chunk. Longer strings would retain and overlap chunks. */
 const longTextBytes = 256;
-/** The first strings of a message are decoded individually, because a page does not pay off for so few. */
+/** The number of strings per message that are decoded individually. Decoding a shared chunk pays off only for more. */
 const stringsBeforePages = 2;
 
-/** The current page, and its byte range in the message. */
+/** The decoded chunk of the input that short ASCII strings are sliced from, and its byte range in the message. */
 let page = "";
 let pageStart = 0;
 let pageEnd = 0;
 let stringCount = 0;
 
-/** Releases the page at the end of a message. */
+/** Releases the decoded chunk of input that strings were sliced from. Call it at the end of a message. */
 export function closePages(): void {
   page = "";
   stringCount = pageEnd = 0;
@@ -66,7 +66,7 @@ function readUtf8Text(start: number, stop: number): string {
   return readUtf8(bytes, start, stop);
 }
 
-/** Reads text with any head: also long text, and text of indefinite length. */
+/** Decodes a CBOR text string of any length, including an indefinite-length string that is sent in chunks. */
 export function readLongText(info: number, at: number): string {
   const length = readLength(info, at, 1);
   if (length !== indefiniteLength) return readText(length);
@@ -75,7 +75,7 @@ export function readLongText(info: number, at: number): string {
   return joined;
 }
 
-/** Reads the head of the next chunk of an indefinite-length string: same major type, definite length. */
+/** Reads the length of the next chunk of an indefinite-length CBOR string. Throws if the chunk's type is wrong. */
 function readChunkLength(major: number): number {
   const at = pos;
   seek(positionAfter(1));

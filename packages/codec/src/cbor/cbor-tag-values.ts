@@ -1,10 +1,10 @@
-/** Converts the contents of tags to JavaScript values (RFC 8949 section 3.4, RFC 8746). */
+/** Converts the contents of CBOR tags to JavaScript values (RFC 8949 section 3.4, RFC 8746). */
 import { fromHalf } from "./cbor-half.ts";
 import { elementBytes, littleEndian, orderBytes, typedArrays } from "./cbor-tags.ts";
 
 /** A date and time with a time zone, as in RFC 3339. */
 const datePattern = /^(\d{4}-\d\d-\d\d)T([01]\d|2[0-3])(:[0-5]\d){2}(\.\d+)?(Z|[+-]([01]\d|2[0-3]):[0-5]\d)$/;
-/** The typed array kind (tag − 64) of big-endian float16. */
+/** The CBOR tag of big-endian float16 arrays (RFC 8746), as an offset from the first typed array tag, 64. */
 const halfArray = 16;
 
 /** Parses an RFC 3339 date. Returns `undefined` if it is invalid. */
@@ -32,12 +32,15 @@ export function toInteger(digits: Uint8Array, negative: boolean): number | bigin
   return Number.isSafeInteger(Number(value)) ? Number(value) : value;
 }
 
-/** Whether `kind` (the tag − 64) denotes a supported typed array. */
+/** Whether the CBOR tag `kind + 64` denotes a supported typed array (RFC 8746). */
 export function isTypedArray(kind: number): boolean {
   return typedArrays[kind] !== undefined || kind === halfArray || kind === (halfArray | littleEndian);
 }
 
-/** A typed array on the memory of `elements`, or on a copy. `undefined` if the last element is incomplete. */
+/**
+ * Returns the typed array for the CBOR tag `kind + 64`, on the memory of `elements` or (with `copy`) on a copy. Returns
+ * `undefined` if the last element is incomplete.
+ */
 export function toTypedArray(elements: Uint8Array, kind: number, copy: boolean): unknown {
   if (elements.length % elementBytes(kind) !== 0) return undefined;
   if (kind === 0) return elements;

@@ -5,9 +5,9 @@ export const tagDateText = 0;
 export const tagDateSeconds = 1;
 export const tagBignum = 2;
 export const tagNegativeBignum = 3;
-/** A set: an array whose elements are all different. */
+/** The CBOR tag of a set: an array whose elements are all different. */
 export const tagSet = 258;
-/** A map whose keys may be of any type. It is decoded to a `Map` even if all keys are text. */
+/** The CBOR tag of a map whose keys may be of any type. It is decoded to a `Map` even if all keys are text. */
 export const tagMap = 259;
 /** A tag that only marks its content as CBOR (RFC 8949 section 3.4.6). */
 export const tagSelfDescribed = 55799;
@@ -26,10 +26,10 @@ export const cborMaxBignumBytes = 1024;
 export class Tagged {
   /** The number of the tag, 0 to 2^64−1. It is a `bigint` only above 2^53−1. */
   declare readonly tag: number | bigint;
-  /** The content. */
+  /** The value that the CBOR tag encloses. */
   declare readonly value: unknown;
 
-  /** @throws CodecError `range` when `tag` is not an integer from 0 to 2^64−1 */
+  /** Creates a tagged CBOR value. @throws CodecError `range` when `tag` is not an integer from 0 to 2^64−1 */
   constructor(tag: number | bigint, value: unknown) {
     if (typeof tag === "bigint" ? BigInt.asUintN(64, tag) !== tag : !Number.isSafeInteger(tag) || tag < 0) {
       throw new CodecError("range", `expected a tag from 0 to 2^64-1, got ${tag}`);
@@ -41,10 +41,10 @@ export class Tagged {
 
 /** An unassigned CBOR simple value (RFC 8949 section 3.3). */
 export class Simple {
-  /** 0 to 19, or 32 to 255. The values in between are `false`, `true`, `null`, `undefined`, or reserved. */
+  /** The simple value's number: 0 to 19, or 32 to 255. The rest are booleans, `null`, `undefined`, or reserved. */
   declare readonly value: number;
 
-  /** @throws CodecError `range` when `value` is not from 0 to 19 or 32 to 255 */
+  /** Creates a CBOR simple value. @throws CodecError `range` when `value` is not from 0 to 19 or 32 to 255 */
   constructor(value: number) {
     if (!Number.isInteger(value) || value < 0 || value > 255 || (value > 19 && value < 32)) {
       throw new CodecError("range", `expected a simple value of 0 to 19 or 32 to 255, got ${value}`);
@@ -59,7 +59,7 @@ export interface AnyTypedArrayConstructor {
   readonly name: string;
 }
 
-/** The bit of a typed array tag or kind that marks multi-byte elements as little-endian. */
+/** The bit of a CBOR typed array tag (RFC 8746) that marks multi-byte elements as little-endian. */
 export const littleEndian = 4;
 /** Whether this machine is little-endian. */
 const isLittleEndian: boolean = /* @__PURE__ */ (() => new Uint8Array(Uint16Array.of(1).buffer)[0] === 1)();
@@ -74,19 +74,19 @@ export const typedArrays: readonly (AnyTypedArrayConstructor | undefined)[] = /*
     kind === 12 ? undefined : (globalThis as unknown as Record<string, AnyTypedArrayConstructor>)[nameOf(kind)],
 );
 
-/** The constructor name for a kind. A tag's bits are 0b010fsell: float, signed, little-endian, and two size bits. */
+/** The typed array name for CBOR tag `kind + 64`. Tag bits are 0b010fsell: float, signed, little-endian, size. */
 function nameOf(kind: number): string {
   if (kind === 4) return "Uint8ClampedArray";
   const bits = 8 * elementBytes(kind);
   return `${kind & 16 ? "Float" : `${bits > 32 ? "Big" : ""}${kind & 8 ? "Int" : "Uint"}`}${bits}Array`;
 }
 
-/** Size of the elements in bytes. */
+/** The element size in bytes of the typed array with the CBOR tag `kind + 64`. */
 export function elementBytes(kind: number): number {
   return (kind & 16 ? 2 : 1) << (kind & 3);
 }
 
-/** Converts elements, in place, between the byte order of a kind and that of this machine. */
+/** Converts typed array elements, in place, between this machine's byte order and that of CBOR tag `kind + 64`. */
 export function orderBytes(bytes: Uint8Array, kind: number): void {
   const size = elementBytes(kind);
   if (size === 1 || ((kind & littleEndian) !== 0) === isLittleEndian) return;

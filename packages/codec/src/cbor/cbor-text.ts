@@ -9,8 +9,8 @@ const reservedUnits = 65_536;
 const spareBytes = 4;
 
 /**
- * Writes a head at `pos`: the major type in the upper three bits, and an argument from 0 to 2^53−1 in its shortest
- * form. The caller must reserve 9 bytes.
+ * Writes a CBOR item header at `pos`: the major type in the upper three bits, and an argument (a value or length) from
+ * 0 to 2^53−1 in its shortest form. The caller must reserve 9 bytes.
  *
  * @returns the end position
  */
@@ -40,18 +40,18 @@ export function putHead(bytes: Uint8Array, view: DataView, pos: number, major: n
   return pos + 9;
 }
 
-/** Appends a head. */
+/** Appends a CBOR item header: the major type and its argument, which is a value or a length (RFC 8949 section 3). */
 export function writeHead(writer: Writer, major: number, argument: number): void {
   writer.reserve(9);
   writer.pos = putHead(writer.bytes, writer.view, writer.pos, major, argument);
 }
 
-/** Size of a head with this argument, which is below 2^32. */
+/** The size in bytes of a CBOR item header whose argument (a value or length) is below 2^32. */
 function headSize(argument: number): number {
   return argument < 24 ? 1 : argument < 0x100 ? 2 : argument < 0x10000 ? 3 : 5;
 }
 
-/** Writes the head at `start` of an already written item. Moves the content unless the head takes `free` bytes. */
+/** Writes a CBOR header at `start`, before its written content. Moves the content if the `free` bytes do not match. */
 export function insertHead(writer: Writer, start: number, free: number, major: number, argument: number): void {
   // Reserve now: if `writeHead` grew the buffer below, it would copy only the bytes before `writer.pos`.
   writer.reserve(9);
@@ -63,7 +63,7 @@ export function insertHead(writer: Writer, start: number, free: number, major: n
   writer.pos = end + more;
 }
 
-/** Writes a text string: the head in its shortest form, then UTF-8, with U+FFFD in place of lone surrogates. */
+/** Writes a CBOR text string: the shortest length header, then UTF-8, with U+FFFD in place of lone surrogates. */
 export function writeText(writer: Writer, text: string): void {
   const units = text.length;
   if (units > loopUnits) return writeLongText(writer, text);

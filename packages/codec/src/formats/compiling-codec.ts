@@ -16,7 +16,7 @@ const messagesBeforeCompiling = 20;
 
 /** Options of {@link CompilingCodec}. */
 export interface CompilingOptions {
-  /** `never` always interprets; `always` compiles up front. Default: after {@link messagesBeforeCompiling} messages. */
+  /** When to generate code: `never`, or `always` (at once). Default: after {@link messagesBeforeCompiling} messages. */
   readonly compile?: "never" | "always" | undefined;
 }
 
@@ -76,7 +76,7 @@ export class CompilingCodec<I extends { readonly pos: number }> {
     return this.#slabs.encode(this, value, options?.copy === true) as ReturnType<Uint8Array["slice"]>;
   }
 
-  /** @throws CodecError */
+  /** Decodes `bytes` as one message. @throws CodecError if the bytes are not a valid message */
   decode(bytes: Uint8Array, options?: DecodeOptions): unknown {
     if (!(bytes instanceof Uint8Array)) assertBytes(bytes);
     return this.#read(bytes, undefined, 0, bytes.length, options?.views === true);

@@ -16,7 +16,7 @@ export type TypedArrayName =
   | "BigInt64Array"
   | "BigUint64Array";
 
-/** The JavaScript container of a list. `entries` is a `Map`. */
+/** The JavaScript type that holds a list's items. `entries` is a `Map`, sent as a list of key-value pairs. */
 export type ListContainer = "array" | "set" | "entries" | TypedArrayName;
 
 /** Returns the items of a list. Throws if `value` is not the expected container. */

@@ -33,8 +33,8 @@ try{return read(bytes,given,p,end,copy);}finally{busy=0;}
 const maxTableSize = 256;
 
 /**
- * The format-independent parts of a generated decoder. The only input that reaches the source text is property names
- * that are plain identifiers; everything else is an external. Variables in the generated code:
+ * Builds the parts of a generated decoder that Protobuf and Thrift share. Only property names that are plain
+ * identifiers reach the source text; all other values are passed in as arguments. Variables in the generated code:
  *
  * | name | meaning |
  * |---|---|
@@ -52,27 +52,27 @@ const maxTableSize = 256;
  * past the end, which is checked once per message. Lengths and counts are checked immediately.
  */
 export class DecoderSource extends Source {
-  /** Whether any member has a default, which is user code. */
+  /** Whether any field has a default. Defaults run user code, so the generated decoder must guard against re-entry. */
   #usesDefaults = false;
 
-  /** The expression for the `n` bytes at `p`, as a string, a UUID or a byte string. */
+  /** Returns the source expression that reads the next `n` input bytes as a string, a UUID or a byte string. */
   contentOf(type: "string" | "uuid" | "bytes", n: string): string {
     if (type === "bytes") return `views?B.subarray(p,p+${n}):${this.external(copyBytes)}(B,p,${n})`;
     return type === "uuid" ? `${this.external(toUuid)}(T(p,${n}))` : `T(p,${n})`;
   }
 
-  /** The expression that converts the array `items` to the contract's container. */
+  /** Returns the source expression that converts the decoded array `items` to a `Set`, `Map` or typed array. */
   containerOf(container: ListContainer, items: string): string {
     return `${this.external((all: unknown[]) => toContainer(container, all))}(${items})`;
   }
 
-  /** The statement that adds an entry to a `Map` or a record. */
+  /** Returns the source statement that adds the key `k` with the value `x` to a decoded `Map` or record. */
   setEntry(container: "record" | "map", map: string, k: string, x: string): string {
     if (container === "map") return `${map}.set(${k},${x});`;
     return `if(${k}==="__proto__")${this.external(defineOwn)}(${map},${k},${x});else ${map}[${k}]=${x};`;
   }
 
-  /** The statement that assigns the value of an absent member to `f`. */
+  /** Returns the source statement that sets the variable `f` to an absent field's default, `null` or `undefined`. */
   setAbsent(member: MemberBase, f: string): string {
     return `${f}=${this.external(() => absentValue(member))}();`;
   }
@@ -88,7 +88,7 @@ export class DecoderSource extends Source {
     return x;
   }
 
-  /** Emits the statements that build a message from `f0`, `f1` …, and returns the expression for it. */
+  /** Emits the code that builds a decoded message from its field variables (`f0`, `f1` …). Returns its expression. */
   assemble(form: MessageForm, members: readonly MemberBase[]): string {
     this.#usesDefaults ||= members.some(({ makeDefault }) => makeDefault !== undefined);
     if (form === "value") return "f0";

@@ -15,8 +15,8 @@ export type CompiledEncoder = (writer: Writer, value: unknown) => void;
 const maxCompared = 8;
 
 /**
- * The format-independent parts of a generated encoder. The only input that reaches the source text is property names
- * that are plain identifiers; everything else is an external. Variables in the generated code:
+ * Builds the parts of a generated encoder that Protobuf and Thrift share. Only property names that are plain
+ * identifiers reach the source text; all other values are passed in as arguments. Variables in the generated code:
  *
  * | name | meaning |
  * |---|---|
@@ -31,11 +31,11 @@ const maxCompared = 8;
  * their own size, and then renew that reservation.
  */
 export class EncoderSource extends Source {
-  /** The number of bytes that the current function reserves on entry. */
+  /** The output bytes that the function being generated reserves on entry, for its fixed-size fields. */
   reserved = 0;
   readonly #names = new Map<object, string>();
 
-  /** Returns the name of the function `(v,p,d)` for a message type. `emit` generates its body, on first use. */
+  /** Returns the name of the generated function that encodes a message type. `emit` builds its body on first use. */
   functionFor(plan: object, reserved: number, emit: () => void): string {
     const known = this.#names.get(plan);
     if (known !== undefined) return known;
@@ -49,7 +49,7 @@ export class EncoderSource extends Source {
     return name;
   }
 
-  /** The statement that renews the current function's reservation. */
+  /** Returns the source statement that ensures output space for the current message's fixed-size fields. */
   reserve(): string {
     return `if(p+${this.reserved}>L)G(p,${this.reserved});`;
   }

@@ -32,7 +32,7 @@ export abstract class MessageInput {
   /** Reads a length prefix, and checks that the input has that many bytes left. */
   abstract length(): number;
 
-  /** Enters a nested message. */
+  /** Enters a nested message, and enforces the depth limit. */
   enter(): void {
     if (++this.#depth > maxDepth) fail("depth", `nested deeper than ${maxDepth}`);
   }

@@ -51,7 +51,7 @@ export function isBigintType(type: ScalarType): boolean {
   return type === "u64" || type === "i64";
 }
 
-/** The generated condition that is true if `v` is not a value of `type`. Not for bigint types. */
+/** Returns the source of a condition that is true if `v` is not an integer in the range of `type`. Not for bigints. */
 export function isOutside(type: ScalarType, v: string): string {
   switch (type) {
     case "u8":

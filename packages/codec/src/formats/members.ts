@@ -3,9 +3,9 @@ import { expected, fail } from "../bytes/fault.ts";
 import { objectMaker } from "../engine/fast-objects.ts";
 import { defineOwn, getOwn } from "../engine/own-properties.ts";
 
-/** The format-independent description of a message member. */
+/** A field of a Protobuf or Thrift message, as the TypeScript contract represents it. */
 export interface MemberBase {
-  /** The property name in the contract. Unused in tuples, and in messages of the form `value`. */
+  /** The field's property name in the contract. Unused if the message is represented as a tuple or a bare value. */
   readonly name: string;
   /**
    * How the contract represents an absent value. `undefined` omits the property. `refused` makes the member required:
@@ -33,14 +33,14 @@ export function mayBeUndefined({ absent, makeDefault, mayBeOmitted }: MemberBase
   return absent === "undefined" || makeDefault !== undefined || mayBeOmitted === true;
 }
 
-/** The contract value of an absent member: its default, `null` or `undefined`. Throws if the member is required. */
+/** Returns the decoded value of an absent field: its default, `null` or `undefined`. Throws if it is required. */
 export function absentValue({ absent, makeDefault }: MemberBase): unknown {
   if (makeDefault !== undefined) return makeDefault();
   if (absent === "refused") fail("missing", "is missing");
   return absent === "null" ? null : undefined;
 }
 
-/** Whether decoded objects lack the member if it is absent. */
+/** Whether a decoded object omits the field's property when the field is absent from the message. */
 export function mayBeLeftOut({ absent, makeDefault }: MemberBase): boolean {
   return absent === "undefined" && makeDefault === undefined;
 }
@@ -67,7 +67,7 @@ export function isPlainName(name: string): boolean {
 /** How the contract represents a message. `value` is the bare value of its only member. */
 export type MessageForm = "object" | "tuple" | "value" | "union";
 
-/** Splits a contract value into its member values, and builds it from them. Used by the interpreters. */
+/** Converts between a message's JavaScript value and the list of its field values, for Protobuf and Thrift. */
 export class MemberLayout {
   readonly #form: MessageForm;
   readonly #members: readonly MemberBase[];
@@ -103,7 +103,7 @@ export class MemberLayout {
     return parts;
   }
 
-  /** The inverse of {@link split}. */
+  /** Builds a message's JavaScript value from its field values, given in declaration order. */
   assemble(parts: unknown[]): unknown {
     if (this.#form === "value") return parts[0];
     if (this.#form === "tuple") return parts;
@@ -117,7 +117,7 @@ export class MemberLayout {
     return object;
   }
 
-  /** The error path segment of member `i`. */
+  /** Returns the part of an error path that names field `i`, such as `.name` or `[0]`. */
   segmentOf(i: number): string {
     if (this.#form === "value") return "";
     if (this.#form === "union") return ".value";

@@ -22,7 +22,7 @@ export class MessageOutput {
     this.writer = writer;
   }
 
-  /** Enters the nested message `value`. */
+  /** Records that encoding enters the nested message `value`. Throws on a cycle or excessive depth. */
   enter(value: unknown): void {
     enterValue(this.#ancestors, value);
   }

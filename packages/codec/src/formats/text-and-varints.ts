@@ -19,8 +19,8 @@ P=p;H=0;return n;
 }`;
 
 /**
- * The source of `T(p,n)`, which reads a string of `n` bytes from `B`. Short strings are sliced from a cached page of
- * the input, so set `sb` and `k` to 0 before each message.
+ * Returns the source of `T(p,n)`, a generated function that reads a UTF-8 string of `n` bytes at `p`. Short strings are
+ * sliced from a cached, decoded chunk of the input: clear it by setting `sb` and `k` to 0 before each message.
  */
 export function textReader(source: Source): string {
   const [view, text, tiny, latin1] = [viewOf, readUtf8, readTiny, readLatin1].map((one) => source.external(one));
@@ -39,7 +39,8 @@ return s.substring(p-sa,z-sa);
 }
 
 /**
- * Source that writes the `n` characters of `s` at `q`, one byte each, and ORs them into `a`. ASCII leaves `a` < 128.
+ * Generated-code fragment that copies the `n` characters of the string `s` to the output position `q`, one byte each.
+ * It ORs them into `a`, so `a < 128` afterwards means that the string was ASCII.
  */
 export const asciiWriter: string = `const v=V,m=n&~3;let i=0;
 while(i<m){

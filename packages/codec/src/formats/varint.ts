@@ -67,7 +67,7 @@ export function lowHalf(value: number | bigint): number {
   return halves.getInt32(4);
 }
 
-/** Wraps `join` so that it takes the halves of a zigzag-encoded integer. */
+/** Wraps `join`, which combines the 32-bit halves of a 64-bit integer, so that zigzag encoding is undone first. */
 export function withUnzigzag<T>(join: (low: number, high: number) => T): (low: number, high: number) => T {
   return (low, high) => {
     const sign = -(low & 1);

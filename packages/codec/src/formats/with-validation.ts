@@ -4,7 +4,7 @@ import type { CompilingCodec } from "./compiling-codec.ts";
 
 type MessageCodec = Pick<CompilingCodec<never>, "encode" | "decode" | "encodeTo" | "decodeFrom">;
 
-/** The members that distinguish plain codecs, checked codecs and Standard Schemas. */
+/** A codec or Standard Schema, as tested for validation: codecs have `~def`, `checked()` adds `~wrapDecoder`. */
 export interface MaybeChecked {
   readonly "~def"?: unknown;
   readonly "~wrapDecoder"?: (decoder: Decoder<unknown>) => Decoder<unknown>;

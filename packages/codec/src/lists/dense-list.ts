@@ -12,7 +12,7 @@ export interface DenseList {
   read(from: ListInput, n: number): unknown[];
 }
 
-/** The input of a dense list reader. */
+/** The bytes and the read position from which a packed list of numbers is decoded. */
 export interface ListInput {
   readonly bytes: Uint8Array;
   readonly view: DataView;

@@ -7,7 +7,7 @@ import { doublesArray, failAtElement } from "./lists.ts";
 import type { DenseList, ListInput } from "./dense-list.ts";
 import type { Writer } from "../bytes/writer.ts";
 
-/** Values per block. */
+/** The number of integers per block of a packed `int` or `uint` list. A block's integers all have the same size. */
 const blockLength = 64;
 /**
  * `widthLimits[width]` is the first integer that is too large for 4, 5 or 6 bytes.
@@ -20,7 +20,7 @@ const blockLength = 64;
  */
 const widthLimits: readonly number[] = [0, 0, 0, 0, 0x8000_0000, 0x80_0000_0000, 0x8000_0000_0000, 0x8_0000_0000_0000];
 
-/** @param lowest the smallest value of the type */
+/** Creates the packed encoding for lists of safe integers (`int` or `uint`). `lowest` is the type's minimum value. */
 function int53List(name: string, lowest: number): DenseList {
   return {
     name,
@@ -47,7 +47,7 @@ function int53List(name: string, lowest: number): DenseList {
   };
 }
 
-/** Writes a block whose width differs from the previous block's, or throws for an invalid value. Returns the width. */
+/** Rewrites a block of list integers that need another byte size, and returns that size. Throws for invalid values. */
 function rewriteBlock(
   out: Writer,
   values: readonly unknown[],
@@ -69,7 +69,7 @@ function rewriteBlock(
   return written === width ? width : fail("type", `expected ${name}, got a list that changes while it is read`);
 }
 
-/** Whether any value needs the full `width` bytes. */
+/** Whether any integer in `values[start..stop]` is too large for `width - 1` bytes, and so needs `width` bytes. */
 function isNeeded(values: readonly unknown[], start: number, stop: number, width: number): boolean {
   const limit = widthLimits[width - 1] as number;
   for (let i = start; i < stop; i++) {
@@ -92,9 +92,9 @@ function writeNarrow(
   lowest: number,
 ): number {
   let pos = blockPos + 1;
-  /** The OR of all magnitudes. */
+  /** The bitwise OR of the magnitudes of the integers so far. Its highest bit determines the bytes per integer. */
   let bits = 0;
-  /** Negative if any value is negative. */
+  /** The bitwise OR of the integers so far, which is negative if any of them is negative. */
   let signs = 0;
   for (let i = start; i < stop; i++, pos += width) {
     const value = values[i] as number;
@@ -106,7 +106,7 @@ function writeNarrow(
   return signs < 0 && lowest === 0 ? 0 : ((32 - Math.clz32(bits)) >> 3) + 1;
 }
 
-/** Writes a block in 5 to 7 bytes per value. Returns `width`, or 0 if that width is wrong or a value is invalid. */
+/** Writes list integers in `width` (5 to 7) bytes each. Returns `width`, or 0 for a wrong width or invalid value. */
 function writeWide(
   { view, pos: blockPos }: Writer,
   values: readonly unknown[],
@@ -132,7 +132,7 @@ function writeWide(
   return isNeeded(values, start, stop, width) ? width : 0;
 }
 
-/** Reads a block of the values `start` to `stop`. */
+/** Decodes one block of a packed integer list (a size byte, then integers of that size) into `values[start..stop]`. */
 function readBlock(from: ListInput, values: number[], start: number, stop: number, name: string, lowest: number): void {
   const { view } = from;
   if (from.pos >= from.end) failTruncated();
@@ -156,7 +156,7 @@ function readBlock(from: ListInput, values: number[], start: number, stop: numbe
   if (mayBeInvalid && findInvalid(values, start, stop, lowest) >= 0) fail("range", `${name} out of range`);
 }
 
-/** Reads 7-byte values. Returns whether any may be out of range. */
+/** Decodes 7-byte integers into `values[start..stop]`. Returns whether any may be outside the safe integer range. */
 function readWidest(view: DataView, firstPos: number, values: number[], start: number, stop: number): boolean {
   let pos = firstPos;
   let outside = 0;
@@ -169,7 +169,7 @@ function readWidest(view: DataView, firstPos: number, values: number[], start: n
   return (outside & 0xffc00000) !== 0;
 }
 
-/** Index of the first value that is not of this type, or -1. */
+/** Returns the index of the first value that is not a safe integer of at least `lowest`, or -1 if there is none. */
 function findInvalid(values: readonly unknown[], start: number, stop: number, lowest: number): number {
   for (let i = start; i < stop; i++) {
     const value = values[i] as number;
@@ -178,7 +178,7 @@ function findInvalid(values: readonly unknown[], start: number, stop: number, lo
   return -1;
 }
 
-/** Reads a value of 1 to 4 bytes. */
+/** Reads a signed little-endian integer of `width` bytes (1 to 4). */
 function readSmall(view: DataView, pos: number, width: number): number {
   if (width === 1) return view.getInt8(pos);
   if (width === 2) return view.getInt16(pos, true);

@@ -1,4 +1,4 @@
-/** The group varint encoding of `u32` and `i32` lists: a control byte with four widths, then the four values. */
+/** Creates the group varint encoding of `u32` or `i32` lists: a byte with four sizes, then the four integers. */
 import { fail } from "../bytes/fault.ts";
 import { failAtElement, filledArray, readInCalls, valuesPerCall } from "./lists.ts";
 import type { DenseList, ListInput } from "./dense-list.ts";
@@ -27,8 +27,8 @@ function groupList(name: string, signed: 0 | 1): DenseList {
 }
 
 /**
- * Writes full groups of integers below 2^31, and returns the index of the first unwritten value. `| 0` keeps the
- * counters in 32 bits. Handling other values or a partial group in this loop would make it 20 % slower.
+ * Writes integers below 2^31 as group varints (a byte with four sizes, then four values). Returns the first unwritten
+ * index. `| 0` keeps the counters in 32 bits. Handling other values or fewer than four here would be 20 % slower.
  */
 function writeGroups(out: Writer, values: readonly unknown[], start: number, stop: number, signed: 0 | 1): number {
   out.reserve(5 * (stop - start) + 8);
@@ -65,7 +65,7 @@ function writeGroups(out: Writer, values: readonly unknown[], start: number, sto
   return i;
 }
 
-/** Writes the values that {@link writeGroups} skipped: a partial last group, and `u32` values from 2^31 up. */
+/** The slow path of group varint encoding: writes a list's last one to three integers, and `u32` values from 2^31. */
 function writeRest(
   out: Writer,
   values: readonly unknown[],
@@ -94,8 +94,8 @@ function writeRest(
 }
 
 /**
- * Decodes group varints while whole-word loads stay in bounds, and returns the next value's index. `signed` is a shift
- * count, because a branch per value would be 10 % slower.
+ * Decodes group varints (a byte with four sizes, then four integers) into `values`, and returns the next index. Stops
+ * early near the end of the buffer. `signed` is a shift count, because a branch per value would be 10 % slower.
  */
 function readGroups(from: ListInput, values: number[], start: number, stop: number, signed: 0 | 1): number {
   const { view } = from;

@@ -1,4 +1,4 @@
-/** The dense encoding of `u64` and `i64` lists: a control byte with two widths, then the two values. */
+/** The packed encoding of `u64` and `i64` lists: per pair of values, a byte with both sizes, then the two values. */
 import { fail } from "../bytes/fault.ts";
 import { failAtElement, readInCalls, valuesPerCall } from "./lists.ts";
 import type { DenseList, ListInput } from "./dense-list.ts";
@@ -12,7 +12,7 @@ export const scratchBigints: BigUint64Array = /* @__PURE__ */ new BigUint64Array
 export const scratchHalves: Int32Array = /* @__PURE__ */ new Int32Array(scratch);
 const scratchSigned: BigInt64Array = /* @__PURE__ */ new BigInt64Array(scratch);
 
-/** Which bits of the lower and the upper half belong to a value, by its width in bytes. */
+/** Bit masks for the low and the high 32 bits of a 64-bit integer, indexed by its encoded size in bytes. */
 const lowMaskOfWidth: readonly number[] = [0, 0xff, 0xffff, 0xffffff, -1, -1, -1, -1, -1];
 const highMaskOfWidth: readonly number[] = [0, 0, 0, 0, 0, 0xff, 0xffff, 0xffffff, -1];
 
@@ -97,14 +97,14 @@ function writePairs(
   out.pos = pos;
 }
 
-/** Stores element `i` in scratch slot `k`. If it reads back differently, it exceeds 64 bits. */
+/** Copies list element `i` to slot `k` of the 64-bit scratch array. Throws unless it is a bigint within range. */
 function putBigint(k: number, value: unknown, i: number, name: string, signed: boolean): void {
   if (typeof value !== "bigint") failAtElement(name, value, i);
   scratchBigints[k] = value;
   if ((signed ? scratchSigned[k] : scratchBigints[k]) !== value) failAtElement(name, value, i);
 }
 
-/** Converts the number whose halves are at `k` into its zigzag form. */
+/** Zigzag-encodes, in place, the 64-bit integer stored in `scratchHalves[k]` (low) and `[k + 1]` (high). */
 function zigzag64(k: number): void {
   const low = scratchHalves[k] as number;
   const high = scratchHalves[k + 1] as number;
@@ -112,7 +112,7 @@ function zigzag64(k: number): void {
   scratchHalves[k + 1] = ((high << 1) | (low >>> 31)) ^ (high >> 31);
 }
 
-/** The inverse of {@link zigzag64}. */
+/** Zigzag-decodes, in place, the 64-bit integer stored in `scratchHalves[k]` (low) and `[k + 1]` (high). */
 function unzigzag64(k: number): void {
   const low = scratchHalves[k] as number;
   const high = scratchHalves[k + 1] as number;
@@ -120,7 +120,7 @@ function unzigzag64(k: number): void {
   scratchHalves[k + 1] = (high >>> 1) ^ -(low & 1);
 }
 
-/** How many bytes a number takes, from its halves. */
+/** Returns the number of significant bytes (0 to 8) in a 64-bit integer, given its two 32-bit halves. */
 function width64(low: number, high: number): number {
   if (high !== 0) return 8 - (Math.clz32(high) >> 3);
   return 4 - (Math.clz32(low) >> 3);

@@ -11,15 +11,15 @@ import type { DenseList, ListInput } from "./dense-list.ts";
  */
 const templateLength = 16_384;
 /**
- * The number of values that a loop processes per call. V8 optimizes a long loop while it runs, but deoptimizes at its
- * end if the following code has never run: a single loop over lists of 10,000 stayed slow for hundreds of lists.
- * Functions that return often are optimized as a whole (docs/decisions/0010-codec-speed.md).
+ * The number of list elements that an encode or decode loop processes per call. V8 optimizes a long loop while it runs,
+ * but deoptimizes at its end if the following code has never run: a single loop over lists of 10,000 stayed slow for
+ * hundreds of lists. Functions that return often are optimized as a whole (docs/decisions/0010-codec-speed.md).
  */
 export const valuesPerCall = 256;
 
-/** Filled template arrays, indexed by their fill value × 2. */
+/** Prefilled arrays that are sliced to allocate number arrays quickly: index 0 for small integers, 1 for doubles. */
 const templates: number[][] = [];
-/** A zero-padded scratch copy of the last bytes of a list (fewer than 20). */
+/** A zero-padded copy of a list's last bytes (fewer than 20), so that 32-bit reads near its end stay in bounds. */
 const lastBytes: Uint8Array = /* @__PURE__ */ new Uint8Array(64);
 
 /** Returns a preallocated array of `n` doubles, to be overwritten. */
@@ -51,7 +51,7 @@ export function failAtElement(what: string, value: unknown, index: number): neve
   }
 }
 
-/** The dense encoding of fixed-size values, back to back. `put` returns whether the value is valid for the type. */
+/** Creates the list encoding that packs fixed-size values back to back. `put` returns false for an invalid value. */
 export function fixedList(
   name: string,
   size: number,
@@ -80,8 +80,8 @@ export function fixedList(
 }
 
 /**
- * Reads `n` values by calling `read` repeatedly. Each call reads from index `i` and returns the next index. It makes no
- * progress too near the end of the buffer for whole-word loads; those last values are read from a zero-padded copy.
+ * Decodes a list of `n` numbers in batches: each call of `read` starts at index `i` and returns the next index. `read`
+ * stops where its 32-bit reads would pass the end of the buffer; the rest is then read from a zero-padded copy.
  */
 export function readInCalls(from: ListInput, n: number, read: (from: ListInput, i: number) => number): void {
   let i = 0;
