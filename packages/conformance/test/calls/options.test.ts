@@ -220,7 +220,10 @@ holdsEverywhere((it) => {
     const late = failure(client.call(Probe.methods.plain, { text: "" }, { timeoutMs: 40, onEnd }));
     const refused = await world.run(failure(client.call(Probe.methods.plain, { text: "" }, { onEnd })));
     assert.equal(refused.code, "resource_exhausted");
-    assert.match(refused.message, /limits of this client \(concurrency\) \(laws\.Probe\/plain at .*, not sent/);
+    assert.match(
+      refused.message,
+      /^Client concurrency limit reached: 1 calls are open and 2 are queued \(laws\.Probe\/plain at .*, not sent/,
+    );
     assert.deepEqual([refused.handled, refused.method, refused.attempt], ["no", "plain", 0]);
     assert.equal((await world.run(late)).code, "deadline_exceeded");
     assert.deepEqual(ends, ["resource_exhausted queued", "deadline_exceeded queued"]);
@@ -252,7 +255,7 @@ holdsEverywhere((it) => {
     const client = world.client("127.0.0.1:1");
     assert.throws(() => {
       for (let ms = 1; ms < 2000; ms++) client.service(Probe, { breaker: { openMs: ms } });
-    }, /make each client\.service\(…\) once/);
+    }, /call client\.service\(…\) once and reuse it/);
     return Promise.resolve();
   });
 });
