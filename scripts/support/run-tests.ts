@@ -16,7 +16,8 @@ const processTimeoutMs = 900_000;
  * Folders whose tests run in memory and leave their process unchanged, so that several files can share one. Starting a
  * process and loading the packages costs up to a second of CPU time, more than most of these files need.
  */
-const sharing = /^(?:\w+\/[^/]+\/src|packages\/(?:client|codec|protobuf)\/test|packages\/conformance\/test\/guarantees)\//;
+const sharing =
+  /^(?:\w+\/[^/]+\/src|packages\/(?:client|codec|protobuf)\/test|packages\/conformance\/test\/guarantees)\//;
 const maxFilesPerProcess = 15;
 
 interface FileReport {
@@ -82,7 +83,9 @@ async function runBatch(
   name: string | undefined,
   counts: Map<string, number>,
 ): Promise<FileReport[]> {
-  const reports = paths.map((path): FileReport => ({ path, tests: 0, failed: false, durationMs: 0, skipped: new Map() }));
+  const reports = paths.map(
+    (path): FileReport => ({ path, tests: 0, failed: false, durationMs: 0, skipped: new Map() }),
+  );
   let report = reports[0] as FileReport;
   const markers = paths.length > 1 ? paths : [];
   using entry = entryOf(paths);
@@ -102,7 +105,8 @@ async function runBatch(
     // node:test reports a file that has no test, or that crashed, as a test with the file's name.
     const isFile = data.nesting === 0 && relative(entry.path, data.name) === "";
     // One of the files has ended the shared process: running each alone shows which.
-    if (isFile && paths.length > 1) return (await inParallel(paths, 1, (path) => runBatch([path], name, counts))).flat();
+    if (isFile && paths.length > 1)
+      return (await inParallel(paths, 1, (path) => runBatch([path], name, counts))).flat();
     const isSuite = data.details.type === "suite";
     if (!isFile && !isSuite && data.skip === undefined) report.tests += 1;
     if (typeof data.skip === "string") report.skipped.set(data.skip, (report.skipped.get(data.skip) ?? 0) + 1);
