@@ -82,7 +82,7 @@ class ProtoMatcher extends TypeMatcher<ProtoMessage, ValuePlan> {
     });
   }
 
-  /** Matches a non-struct type against the only field or oneof of a message: wrappers, nested lists, bare unions. */
+  /** Maps a non-struct type, such as a list, to a wrapper message's only field or oneof. Undefined if impossible. */
   #onlyMember(schema: Schema, message: ProtoMessage, path: string): MemberPlan[] | undefined {
     const [member, ...more] = membersOf(message);
     if (member === undefined || more.length > 0 || wrapsItself<ProtoType>(message, onlyFieldType)) return undefined;
@@ -194,7 +194,7 @@ function onlyFieldType(type: ProtoType): ProtoType | undefined {
   return more.length === 0 && only?.cardinality === "one" ? only.type : undefined;
 }
 
-/** Whether a message has just `key` and `value` (fields or oneofs): the list item that emulates a map of any keys. */
+/** Whether a message has only `key` and `value`, so that a repeated field of it can represent a `Map`. */
 function isEntry(type: ProtoType): type is ProtoMessage {
   if (typeof type === "string" || type.kind === "enum") return false;
   const names = membersOf(type).map(({ name }) => nameKey(name));

@@ -98,7 +98,7 @@ export interface MapPlan extends MemberBase {
 export interface OneofPlan extends MemberBase {
   readonly kind: "oneof";
   readonly cases: readonly CasePlan[];
-  /** The text appended to the property path in an error about the value of a oneof case. Default: `.value` */
+  /** The suffix that error messages add to the oneof's property path for an invalid value. Default: `.value` */
   readonly segment?: string | undefined;
 }
 

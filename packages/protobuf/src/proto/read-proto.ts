@@ -74,7 +74,7 @@ class Imports {
     return isAbsolute(location) ? location : joinPath(this.#cwd, location);
   }
 
-  /** Returns the canonical name of a relative import, as protoc would, without the main file's local folder. */
+  /** Converts a relative import, such as `../money.proto`, to a unique file name without `..`, as protoc requires. */
   #nameFor(path: string, importer: string): string {
     const folder = importer === this.#main ? "" : folderOf(importer);
     let name = joinPath(folder, path).replace(/^(?:\.\.\/)+/, "");

@@ -190,7 +190,7 @@ export class DecoderGenerator {
     return n;
   }
 
-  /** Emits the code that reads a field's value and stores it with `statement`, unless it counts as an unknown field. */
+  /** Emits decoder code that reads a field's value and stores it. Unlisted numbers of a closed enum are not stored. */
   #keep({ number, value, delimited }: FieldPlan | CasePlan | ListPlan, statement: (x: string) => string): void {
     const x = this.#value(value, delimited === true && isMessage(value) ? number : 0);
     this.source.line(mayBeUnknown(value) ? `if(${x}!==undefined)${statement(x)}` : statement(x));
@@ -291,7 +291,7 @@ export class DecoderGenerator {
     return x;
   }
 
-  /** Returns the source of a field's value before decoding. For `undefined`, later code handles an absent field. */
+  /** Returns the source of the initial value of a field's variable in the generated decoder: `[]`, `0`, `undefined`. */
   #initial(member: MemberPlan): string {
     if (member.kind === "list") return "[]";
     if (member.kind === "map") return member.container === "map" ? "new Map()" : "{}";
@@ -339,13 +339,13 @@ interface Case {
   readonly tag: number;
   /** Emits the code that reads the field. */
   readonly read: () => void;
-  /** Whether the field usually occurs several times in a row. */
+  /** Whether the field's tag usually occurs several times in a row on the wire, as for an unpacked repeated field. */
   readonly isRepeated?: boolean;
-  /** Whether this encoding of the field is unexpected (packed or not), so the decoder's in-order fast path omits it. */
+  /** Whether the decoder accepts this encoding but does not optimize for it, such as a packed field sent unpacked. */
   readonly isRare?: boolean;
 }
 
-/** Returns a message field's tags in the encoding it does not declare: group for length-delimited, or the reverse. */
+/** Returns the tags of a message-typed field in the encoding (group or length-prefixed) that it does not declare. */
 function otherForms(member: MemberPlan): number[] {
   if (member.kind === "oneof") return member.cases.flatMap(otherForm);
   return member.kind === "map" ? [tagOf(member.number, Wire.groupStart)] : otherForm(member);
@@ -355,7 +355,7 @@ function otherForm({ number, value, delimited }: CasePlan | FieldPlan | ListPlan
   return isMessage(value) ? [tagOf(number, wireTypeOf(value, delimited !== true))] : [];
 }
 
-/** Whether the generated decoder may skip a value as an unknown field, as it does for unlisted closed enum numbers. */
+/** Whether a type is a closed (proto2) enum whose unlisted numbers the generated decoder skips as unknown fields. */
 function mayBeUnknown(plan: ValuePlan): boolean {
   if (plan.kind !== "enum" || !skipsUnknown(plan)) return false;
   // A number that is in the `.proto` but not in the contract is an error, which only the interpreter detects.

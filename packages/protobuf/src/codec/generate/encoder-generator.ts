@@ -253,7 +253,7 @@ function fixedSize(plan: ValuePlan): number {
   return wire === Wire.fixed64 ? 8 : 0;
 }
 
-/** Returns the source of a test that `v` is not zero or empty, so must be sent. Undefined if no simple test works. */
+/** Returns a JavaScript condition that is true if `v` is not the proto3 default. Undefined for complex types. */
 function sendCondition(plan: ValuePlan, v: string): string | undefined {
   if (plan.kind !== "scalar" || plan.type === "uuid") return undefined;
   switch (plan.wire) {

@@ -38,8 +38,8 @@ export function readPiece(from: Input, tag: number): Pieces | undefined {
 }
 
 /**
- * Reads a singular field. Returns its value, or for a message its byte ranges so far (added to `before`), which are
- * decoded at the end. Returns `undefined` if the field counts as unknown.
+ * Reads one occurrence of a singular field, and returns its value, or `undefined` if it counts as an unknown field. A
+ * nested message may be split, so it is decoded later: its byte range is appended to `before`, which is returned.
  */
 function readSlot(from: Input, tag: number, node: ValueNode, before: unknown): unknown {
   if (node.message === undefined) return (tag & 7) === node.wire ? node.read(from) : undefined;
@@ -49,7 +49,7 @@ function readSlot(from: Input, tag: number, node: ValueNode, before: unknown): u
   return before;
 }
 
-/** Converts what {@link readSlot} returned to the field's value, decoding a message from its collected byte ranges. */
+/** Returns a singular field's final value: a scalar as it was read, or a message decoded from its byte ranges. */
 function valueOf(from: Input, { message }: ValueNode, slot: unknown): unknown {
   return message === undefined ? slot : message.readPieces(from, slot as Pieces);
 }

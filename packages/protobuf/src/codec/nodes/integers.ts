@@ -88,7 +88,7 @@ interface IntegerParts {
   readonly form: WireInteger["form"];
   /** Throws unless the value is valid for both the contract type and the Protobuf type. */
   readonly check: (value: unknown) => number | bigint;
-  /** Writes an integer that passed the range check at `start`. Returns the end position. */
+  /** Writes an integer, whose range is already checked, at the offset `start`. Returns the offset after it. */
   readonly put: (bytes: Uint8Array, view: DataView, start: number, value: number | bigint) => number;
   /** Joins the low and high 32 bits into one integer. Throws if it is out of range for the contract type. */
   readonly join: (low: number, high: number) => number | bigint;

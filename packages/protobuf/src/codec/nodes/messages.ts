@@ -118,7 +118,7 @@ function readField(from: Input, { byNumber, layout }: Members, slots: unknown[])
   }
 }
 
-/** Replaces the data collected for each field in `slots` with the field's final value, once the message is read. */
+/** Converts the raw data read for each field of a message (`slots`) to the field's final value, in place. */
 function finishMembers(from: Input, { all, layout }: Members, slots: unknown[]): void {
   let i = 0;
   try {

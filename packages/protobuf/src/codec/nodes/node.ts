@@ -34,7 +34,7 @@ export type Pieces = number[];
 
 /** The methods that write and read a message's fields without a length prefix, as groups and merged messages need. */
 export interface MessageParts {
-  /** Writes the fields, without the length of the message. */
+  /** Encodes the fields of the message `value`, without a length prefix. */
   writeFields(out: Output, value: unknown): void;
   readPieces(from: Input, pieces: Pieces): unknown;
 }
@@ -49,10 +49,10 @@ export interface MemberNode {
   /** Writes the field, or the chosen case of the oneof, with its tag. Writes nothing if the value is absent. */
   write(out: Output, value: unknown): void;
   /**
-   * Reads a field with this tag into `slots[i]`. Returns `false` if its wire type or value makes it an unknown field;
-   * the caller then rewinds and skips it.
+   * Reads one occurrence of a field, and accumulates its data in `slots[i]`, the field's temporary storage. Returns
+   * `false` if its wire type or value makes it an unknown field; the caller then rewinds and skips it.
    */
   read(from: Input, tag: number, slots: unknown[], i: number): boolean;
-  /** Builds a field's final value from `slot`, the data that `read` collected (`undefined` for an absent field). */
+  /** Returns a field's final value from the data accumulated while decoding: `slot`, `undefined` if it was absent. */
   finish(from: Input, slot: unknown): unknown;
 }

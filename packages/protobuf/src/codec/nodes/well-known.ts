@@ -159,7 +159,7 @@ function jsonValue(): Conversion {
   return json;
 }
 
-/** Tags a JSON value with its type name. Throws for values that JSON cannot represent. */
+/** Converts a JSON value to `{ type, value }`, the oneof of `google.protobuf.Value`. Throws for non-JSON values. */
 function toTagged(value: unknown): unknown {
   if (value === null) return { type: "null", value: "null" };
   const type = Array.isArray(value) ? "array" : typeof value;

@@ -5,12 +5,12 @@
 import { budgetPerByte } from "@pipit/codec/internal";
 import type { MemberPlan, MessagePlan } from "../../match/plan.ts";
 
-/** The memory, in machine words, that a nested message may use uncharged: the allowance for its two-byte header. */
+/** The size in machine words up to which an empty decoded message is not counted against the memory limit. */
 const freeCost = 2 * budgetPerByte;
 
 const costs = /* @__PURE__ */ new WeakMap<MessagePlan, number>();
 
-/** Estimates the machine words that an empty decoded message uses. 0 if its encoded size always allows that much. */
+/** Estimates an empty decoded message's size in machine words, for the decoder's memory limit. 0 if it is small. */
 export function costOf(plan: MessagePlan): number {
   let cost = costs.get(plan);
   if (cost === undefined) {
@@ -21,7 +21,7 @@ export function costOf(plan: MessagePlan): number {
   return cost;
 }
 
-/** Estimates the machine words that an absent field uses when decoded. V8 gives each `Map` and `Set` a hash table. */
+/** Estimates the memory, in machine words, of the value that an absent field decodes to, such as an empty list. */
 function costOfAbsent(member: MemberPlan): number {
   if (member.makeDefault !== undefined) return 8;
   if (member.absent !== "refused" || member.kind === "field" || member.kind === "oneof") return 1;

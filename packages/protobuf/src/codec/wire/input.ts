@@ -48,7 +48,7 @@ export class Input extends MessageInput {
     return known;
   }
 
-  /** Skips a proto2 group, and returns where its content ends. `ends` receives that offset for each nested group. */
+  /** Skips a proto2 group, and returns the offset where its content ends. Caches nested groups' ends in `ends`. */
   #endOfGroup(start: number, ends?: Map<number, number>): number {
     const open = [start];
     const positions = [this.pos];

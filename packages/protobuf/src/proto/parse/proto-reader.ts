@@ -61,7 +61,7 @@ export class ProtoReader extends TokenReader {
     return bytesOfLiteral(literals);
   }
 
-  /** Builds a declaration's doc, span, options and `deprecated` flag. See {@link docAndSpan} for the positions. */
+  /** Returns the properties that all parsed declarations share: comment, source range, options and `deprecated`. */
   declaration(first: number, headerEnd: number, options: readonly ProtoOption[]): ProtoDeclaration {
     return {
       ...this.docAndSpan(first, headerEnd),
