@@ -11,7 +11,7 @@ const maxParts = 100;
 
 interface SizedType {
   readonly type: ThriftType;
-  /** The number of types that `type` expands to, including itself. */
+  /** The number of types in the type expression with typedefs expanded: 3 for `map<string, i32>`. */
   readonly parts: number;
 }
 

@@ -26,7 +26,7 @@ export class Scope {
     else same.push({ include, scope });
   }
 
-  /** Yields each scope that may declare `name`, with the unprefixed name: `Money` for `shared.Money`. */
+  /** Yields each file scope that may declare `name`, with the name to look up there: `Money` for `shared.Money`. */
   *candidates(name: string): Iterable<[scope: Scope, name: string]> {
     yield [this, name];
     // Try the last two dots, since `shared.Color.RED` is an enum value.

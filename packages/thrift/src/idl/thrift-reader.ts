@@ -72,7 +72,7 @@ export class ThriftReader extends TokenReader {
     return { file: this.source.path, bodyEnd, ...this.rest(first, name, headerEnd) };
   }
 
-  /** Reads what follows the `}` of a struct or enum, and collects the numbers of its commented-out members. */
+  /** Finishes parsing a struct or enum after its `}`. Also returns the ids of commented-out fields or values. */
   restOfType(first: number, name: string, headerEnd: number): ThriftBlock & { removedNumbers: readonly number[] } {
     const body = this.source.text.slice(headerEnd, this.end);
     return { removedNumbers: removedNumbers(body), ...this.restOfBlock(first, name, headerEnd) };

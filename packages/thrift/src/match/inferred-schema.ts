@@ -57,9 +57,9 @@ export function inferredRequest(fields: readonly ThriftField[]): Schema {
 }
 
 /**
- * The struct that is a function's whole request: its only argument, as in `Order create(1: CreateOrder request)`.
- * Undefined if the request is a struct of all arguments. That includes a struct with a field named like the argument,
- * which would be ambiguous.
+ * Returns the struct that serves as a function's request type if it is the only argument, as `CreateOrder` is in `Order
+ * create(1: CreateOrder request)`. Otherwise returns undefined, and the request is a struct of all arguments. Also
+ * undefined if the struct has a field named like the argument, which would be ambiguous.
  */
 export function requestOf([only, ...more]: readonly ThriftField[]): ThriftStruct | undefined {
   if (more.length > 0 || typeof only?.type !== "object" || only.type.kind !== "struct") return undefined;

@@ -93,7 +93,7 @@ function matchResult(source: unknown, field: Field, name: string, path: string, 
   return matcher.field({ name, of: matcher.schema }, field, path);
 }
 
-/** Matches a contract's request against a function's arguments: as a struct of all, or as the only argument. */
+/** Maps a method's request type to a Thrift function's arguments: one field per argument, or the only argument. */
 function matchRequest(source: unknown, found: ThriftFunction, path: string, mismatches: Mismatches): StructPlan {
   const { name, arguments: fields } = found;
   const matcher = new ThriftMatcher(source, mismatches, () => inferredRequest(fields));

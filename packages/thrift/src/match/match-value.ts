@@ -105,7 +105,7 @@ interface Shape {
   readonly fields: readonly FieldSchema[];
 }
 
-/** Returns the form (object, tuple, union, value) and fields by which a type represents a struct, if it can. */
+/** Decides how a type maps to a Thrift struct: as object, tuple, union or only field. Undefined if incompatible. */
 function shapeOf(schema: Schema, type: ThriftStruct): Shape | undefined {
   if (type.kind === "union") {
     if (!isKind(schema, "union")) return undefined;

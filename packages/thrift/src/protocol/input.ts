@@ -34,7 +34,7 @@ export abstract class Input extends MessageInput {
     return this.view.getInt8(this.take(1));
   }
 
-  /** Throws if there are trailing bytes. */
+  /** Checks that the whole input was decoded, and throws if bytes are left over. */
   finish(): void {
     if (this.pos !== this.end) fail("trailing", `${this.end - this.pos} bytes are left over after the Thrift value`);
   }

@@ -44,7 +44,7 @@ const plan: StructPlan = {
   ],
 };
 
-/** Describes a Thrift result struct with only Pipit's error details field, so that decoding skips all others. */
+/** The layout of a Thrift reply for decoding only the extra field in which Pipit servers send error details. */
 const detailsPlan: StructPlan = {
   kind: "struct",
   name: "result",
@@ -95,7 +95,7 @@ export function toApplicationError(error: RpcError, isRefused: boolean): object 
     : { ...fields, retryAfterMs: Math.min(Math.ceil(retryAfterMs), 2 ** 31 - 1) };
 }
 
-/** Returns the codec for a result struct with a declared error: `format` writes it, then Pipit's details follow. */
+/** Returns a reply codec that writes a declared exception with `format`, plus a field with Pipit's error details. */
 export function declaredErrorFormat(protocol: Protocol, format: MessageFormat, error: RpcError): MessageFormat {
   return {
     encodeTo(writer, data) {

@@ -64,7 +64,7 @@ export class ThriftClientCall extends UnaryClientCall implements MessageOwner {
   }
 }
 
-/** The id of the result struct's only field; undefined if the struct is empty, as for `void` functions. */
+/** Returns the id of the field set in a Thrift reply: 0 for success, else an exception's. Undefined if empty. */
 function resultField(protocol: Protocol, bytes: Uint8Array, start: number): number | undefined {
   const head = bytes[start] as number;
   if (head === 0) return undefined;

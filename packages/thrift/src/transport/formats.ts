@@ -2,7 +2,7 @@ import type { CallAcceptor, Method } from "@pipit/core";
 import type { MessageFormat } from "@pipit/connection/unstable";
 import type { Protocol } from "../protocol/protocol.ts";
 
-/** The wire format of a method's calls. */
+/** The Thrift function name and the request, response and error codecs for the calls of one method. */
 export interface MethodFormat {
   /** Name of the function, in UTF-8. */
   readonly name: Uint8Array;
@@ -14,11 +14,11 @@ export interface MethodFormat {
   readonly request: MessageFormat;
   /** The codec for the reply: the Thrift result struct, with the return value in field 0, or empty for `void`. */
   readonly response: MessageFormat;
-  /** The field id in the result struct and the codec of each declared error, by its name in the contract. */
+  /** The method's declared exceptions by error name, each with its field id in the Thrift reply and its codec. */
   readonly errors: ReadonlyMap<string, { readonly id: number; readonly format: MessageFormat }>;
 }
 
-/** Looks up the wire formats of methods. */
+/** Maps between the methods of contracts and Thrift functions, and provides each method's codecs. */
 export interface Formats {
   /** Returns a method's codecs. @throws RpcError `failed_precondition` that lists its mismatches with the IDL */
   of(method: Method, protocol: Protocol): MethodFormat;

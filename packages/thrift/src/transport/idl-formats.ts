@@ -101,7 +101,7 @@ export class IdlFormats implements Formats {
   }
 }
 
-/** Describes a function's result struct with only `field`, or with no field for a function that returns nothing. */
+/** Returns the layout of a Thrift reply struct that holds only `field`, or nothing for a `void` function. */
 function resultWith(field: MemberPlan | undefined): StructPlan {
   if (field === undefined) return { kind: "struct", name: "result", form: "object", members: [] };
   return { kind: "struct", name: "result", form: "value", members: [field] };

@@ -126,7 +126,7 @@ export class ThriftServerCall extends UnaryServerCall<ThriftServerConnection> im
     else this.connection.write(type, this, format, value);
   }
 
-  /** Ends this call once its response is written, and sends the queued response of the call that waited for it. */
+  /** Ends this call after its response is written, and releases the next response with the same sequence id. */
   #onAnswered(): void {
     const next = this.#next;
     this.#next = undefined;

@@ -2,7 +2,8 @@ import { lengthPrefixedWriters, varintReader, writeZigzag, writeZigzagHalves } f
 import { compactFalse, compactTrue, toCompact, WireType } from "../../protocol/wire-type.ts";
 import type { Dialect } from "./dialect.ts";
 
-/** Templates that generate codecs for Thrift's compact protocol. Their variable `t` is 16 * field id + field type. */
+// In generated decoders, the variable `t` is 16 * field id + field type.
+/** The code templates from which JavaScript encoders and decoders for Thrift's compact protocol are generated. */
 export const compactDialect: Dialect = {
   name: "compact",
   encoderFunctions: (source) => `${lengthPrefixedWriters(source)}

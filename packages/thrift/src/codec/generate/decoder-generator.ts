@@ -1,4 +1,4 @@
-/** Generates a Thrift decoder, with one function per struct. `DecoderSource` and `Dialect` list the variables. */
+/** Generates the JavaScript source of a Thrift decoder. Its variables are listed at `DecoderSource` and `Dialect`. */
 import { DecoderSource, isOutside, maxDepth, mayBeLeftOut, readUuid, withUnzigzag } from "@pipit/codec/internal";
 import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { minBytes, type WireType, wireTypeOf } from "../../protocol/wire-type.ts";
@@ -10,7 +10,7 @@ import { type Dialect, isShort } from "./dialect.ts";
 export class DecoderGenerator {
   readonly source: DecoderSource = new DecoderSource();
   readonly #dialect: Dialect;
-  /** The name by which generated code calls the helper that skips a value of a given protocol-specific type. */
+  /** The name, in the generated decoder, of the function that skips the value of an unknown field. */
   readonly #skip: string;
   readonly #names = new Map<StructPlan, string>();
 
@@ -38,7 +38,7 @@ export class DecoderGenerator {
     return name;
   }
 
-  /** Emits the loop that reads a struct's fields into `f0`, `f1` …, or a union's value into `f0` and case into `u`. */
+  /** Emits the generated decoder's loop that reads the fields of a struct or union into local variables. */
   #fields(plan: StructPlan): void {
     const { source } = this;
     const { nextField, keysOf } = this.#dialect;

@@ -9,7 +9,7 @@ import type { WireType } from "../../protocol/wire-type.ts";
  */
 export interface Dialect {
   readonly name: "binary" | "compact";
-  /** Returns the source of the encoder's helpers, such as `Z(p,s,r)` and `Y(p,b,r)`, which write strings and bytes. */
+  /** Returns the source of the helper functions, such as string writers, that every generated encoder includes. */
   encoderFunctions(source: EncoderSource): string;
   /** Returns code that writes a field header. `last` is the previous field id, or undefined if only run time knows. */
   writeField(id: number, type: WireType, last: number | undefined): string;
@@ -28,9 +28,9 @@ export interface Dialect {
 
   /** The source of the protocol's helper functions, which is included in every generated decoder. */
   readonly decoderFunctions: string;
-  /** Returns the `switch` keys (id and type combined) that identify a field. A compact boolean field has two. */
+  /** Returns the `case` labels for a field in the generated decoder's `switch`. Each combines field id and type. */
   keysOf(id: number, type: WireType): readonly number[];
-  /** Code that reads the next field's id and type into `t`, or leaves the block `fields` at the end of the struct. */
+  /** Generated code that reads the next field header, or exits the decoder's field loop at the end of the struct. */
   readonly nextField: string;
   /** Returns code that skips the current field's value. `x` names the helper that skips a value of a given type. */
   skipField(x: string): string;
@@ -39,7 +39,12 @@ export interface Dialect {
   readonly readBool: string;
   /** Returns code that declares the variable named by `x`, and reads a Thrift integer into it. */
   readInteger(wire: "i8" | "i16" | "i32", x: string): string;
-  /** Returns code that reads an `i64` into `x`. `join` combines its halves; with `isNumber`, small values skip it. */
+  /**
+   * Returns code that reads a Thrift `i64` into the variable `x`.
+   *
+   * @param join the name of a function that converts the low and high 32 bits to the value
+   * @param isNumber whether the value is a JavaScript number, so that small values need no call to `join`
+   */
   readLong(x: string, join: string, isNumber: boolean): string;
   readDouble(x: string): string;
   /** Returns code that reads a string's or binary's length into the variable `n`. The caller checks its bounds. */

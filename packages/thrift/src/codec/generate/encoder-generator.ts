@@ -1,4 +1,4 @@
-/** Generates a Thrift encoder, with one function per struct. `EncoderSource` and `Dialect` list the variables. */
+/** Generates the JavaScript source of a Thrift encoder. Its variables are listed at `EncoderSource` and `Dialect`. */
 import { EncoderSource, highHalf, isAbsent, isOutside, lowHalf, writeUuid } from "@pipit/codec/internal";
 import type { ListPlan, MapPlan, MemberPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";

@@ -18,7 +18,7 @@ export function isInteger(wire: ScalarPlan["wire"]): wire is WireInteger {
   return wire === "i8" || wire === "i16" || wire === "i32" || wire === "i64";
 }
 
-/** Whether an integer type of a contract is always a JavaScript number (no bigint or date), and so checked inline. */
+/** Whether an integer type's values are always JavaScript numbers, so that generated code can check them inline. */
 export function isPlain(type: ScalarType): type is Exclude<ScalarType, "date" | "u64" | "i64" | "integer"> {
   return type !== "date" && type !== "integer" && !isBigintType(type);
 }

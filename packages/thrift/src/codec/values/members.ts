@@ -30,7 +30,7 @@ export const enumTables: (plan: EnumPlan) => ReturnType<typeof tablesOf> = /* @_
 /** Returns the cached helper that splits a struct's contract value into field values, and assembles it from them. */
 export const layoutOf: (plan: StructPlan) => MemberLayout = /* @__PURE__ */ memoize((plan) => new MemberLayout(plan));
 
-/** Estimates the machine words that a struct's absent fields use when decoded: one input byte can yield many. */
+/** Estimates the size in machine words of a decoded struct's default values, for the decoder's memory limit. */
 export const costOf: (plan: StructPlan) => number = /* @__PURE__ */ memoize(({ members }) =>
   members.reduce((sum, { absent, makeDefault }) => {
     return sum + (makeDefault !== undefined ? 8 : absent === "null" ? 1 : 0);
