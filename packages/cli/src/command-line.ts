@@ -68,7 +68,7 @@ export interface CommandOptions {
   readonly tls: TlsFiles | undefined;
   readonly cluster: string | undefined;
   readonly host: string | undefined;
-  /** Whether `import` lets senders omit fields. */
+  /** The `--optional` flag: `pipit import` generates contracts in which senders may omit zero-valued fields. */
   readonly optional: boolean;
   /** The git revision against which `check` looks for breaking changes. */
   readonly against: string | undefined;

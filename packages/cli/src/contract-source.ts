@@ -23,24 +23,24 @@ const functionNames: Readonly<Record<MethodKind, string>> = {
   oneway: "oneway",
 };
 
-/** The placeholder for a message without a schema, in a method whose other message has a schema. */
+/** TypeScript source of an accept-anything schema, printed for a message that the server does not describe. */
 const unchecked = `/** The server gives no schema for this message. You can use your own Standard Schema instead. */
 const unchecked = { "~standard": { version: 1, vendor: "none", validate: (value: unknown) => ({ value }) } } as const;`;
 
 type Composite = Exclude<Schema, string>;
 
-/** A type that is declared as a constant, because it has a name or is the target of a `ref`. */
+/** A type that the generated module declares as a constant, because it has a name or other types refer to it. */
 interface NamedType {
   readonly name: string;
-  /** The types in this type that a schema `ref` (a reference by id) may refer to, in the order of their ids. */
+  /** The types within this type that others can refer to by id. Kept so that another method can reuse them. */
   nestedTypes: readonly NamedType[];
-  /** How many enclosing fields were being written when this type was started; undefined once the type is complete. */
+  /** The nesting depth, in fields, at which this type's source is being generated. Undefined once it is complete. */
   openMembers: number | undefined;
-  /** The position of the type in the order in which types were started. */
+  /** The type's sequence number in code generation. A type has a lower number than types first declared inside it. */
   readonly order: number;
-  /** The outermost enclosing type that this type refers back to. Set only for recursive types. */
+  /** For a recursive type, the outermost enclosing type that it refers back to. Otherwise undefined. */
   reached: NamedType | undefined;
-  /** A type annotation, which TypeScript needs if the type refers to itself without a getter. */
+  /** The generated constant's type annotation, or "". TypeScript needs one for some recursive types. */
   annotation: string;
 }
 
@@ -51,13 +51,13 @@ class ContractWriter {
   readonly #constants = new Set(["Codec", "CodecFor", "Infer"]);
   /** The types already declared, keyed by their schema as JSON, so that several methods can share a declaration. */
   readonly #namedTypes = new Map<string, NamedType>();
-  /** The declared type for each schema id in the message being written, to resolve `ref` schemas. */
+  /** The types of the current request, response or error by numeric id, to resolve references between them. */
   #byId = new Map<number, NamedType>();
-  /** The stack of fields being written, outermost first. A field that refers to an unfinished type becomes a getter. */
+  /** The nested fields whose source is being generated, outermost first. Recursive fields are marked as getters. */
   readonly #members: { isGetter: boolean }[] = [];
 
   #begunTypes = 0;
-  /** The outermost unfinished type that the type being written refers to, even indirectly. Detects recursion. */
+  /** Tracks recursion while a type's source is generated: the outermost enclosing type that it refers back to. */
   #reached: NamedType | undefined;
 
   imports(): string {
@@ -160,7 +160,7 @@ class ContractWriter {
     return type.name;
   }
 
-  /** Declares a struct with an interface. Otherwise every enclosing struct would repeat its fields in the `.d.ts`. */
+  /** Returns TypeScript that declares a struct's codec and a named interface, which keeps `.d.ts` files small. */
   #struct(name: string, text: SourceText): string {
     this.#import("type CodecFor");
     this.#import("type Infer");
@@ -250,7 +250,7 @@ function keyOf(name: string): string {
   return /^[A-Za-z_$][\w$]*$/.test(name) ? name : JSON.stringify(name);
 }
 
-/** Returns the ids by which `ref` schemas can refer to a schema and its nested schemas, outermost first. */
+/** Lists the numeric ids of a schema and its nested schemas, outermost first. Repeated types are referenced by id. */
 function idsIn(schema: Schema): readonly number[] {
   if (typeof schema === "string" || schema.type === "ref") return [];
   return [...(schema.id === undefined ? [] : [schema.id]), ...childrenOf(schema).flatMap(idsIn)];

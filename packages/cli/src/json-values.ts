@@ -103,7 +103,7 @@ function pairOf(
   return [convert(key, pair[0], `${path}[0]`, byId), convert(of, pair[1], `${path}[1]`, byId)];
 }
 
-/** Maps the property values of an object. Other values are returned unchanged. */
+/** Copies a JSON object, replacing each property value with the result of `change`. Non-objects are unchanged. */
 function mapFields(json: unknown, change: (name: string, value: unknown, segment: string) => unknown): unknown {
   if (typeof json !== "object" || json === null || Array.isArray(json)) return json;
   return Object.fromEntries(Object.entries(json).map(([name, value]) => [name, change(name, value, `.${name}`)]));

@@ -71,7 +71,7 @@ class Template {
     }
   }
 
-  /** A sample value for an optional part, or undefined once the template is large enough. */
+  /** Returns a sample value for an optional part of a request template, or undefined if the template is too large. */
   #optional(schema: Schema): unknown {
     return this.#count < enoughValues ? this.value(schema) : undefined;
   }

@@ -6,7 +6,7 @@ export function schemaOf(source: unknown): Schema | undefined {
   return (source as { readonly schema?: Schema } | undefined)?.schema;
 }
 
-/** The parts of a schema that a `ref` may refer to, by their id. */
+/** Indexes the types within a schema by numeric id, to resolve the references that recursive types contain. */
 export function schemasById(schema: Schema): ReadonlyMap<number, Schema> {
   const found = new Map<number, Schema>();
   const collect = (part: Schema): void => {

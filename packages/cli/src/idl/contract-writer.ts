@@ -6,7 +6,7 @@ import { reachable } from "./reachable.ts";
 
 /** Options of `pipit import`. */
 export interface ImportOptions {
-  /** Whether senders may omit the fields that default to a zero value. */
+  /** Whether the generated contracts let senders omit fields whose default is a zero value (0, false or empty). */
   readonly optional: boolean;
 }
 
@@ -37,14 +37,14 @@ const takenNames = `CodecFor Infer Array Date Error Map Object Promise Record Se
 export class ContractWriter<Type> {
   readonly options: ImportOptions;
   readonly #model: TypeModel<Type>;
-  /** The types that are used by a field of another type. */
+  /** The IDL types that are used, directly or indirectly, by a field of some message or struct. */
   readonly #nested: ReadonlySet<Type>;
   readonly #imports = new Set<string>();
   readonly #constants = new Set(takenNames);
   readonly #declarations: string[] = [];
-  /** The generated constant's name for each IDL type. `isOpen` is true while the type's fields are being written. */
+  /** The name of the constant generated for each IDL type. `isOpen` is true until its definition is complete. */
   readonly #types = new Map<Type, { readonly name: string; isOpen: boolean }>();
-  /** Whether the property being written refers to an unfinished (recursive) type, and must therefore be a getter. */
+  /** Whether the property being generated must be a getter, because it refers to a constant not yet initialized. */
   #needsGetter = false;
 
   /** Creates a writer for one module. @param types the declared types of the IDL file and of its imports */
@@ -90,7 +90,7 @@ export class ContractWriter<Type> {
     return surround(`${this.import("optional")}(`, codec, close);
   }
 
-  /** Returns the source of an object literal's property: a getter if `value` refers to a type recursively. */
+  /** Returns the TypeScript source of one object property. A property of a recursive type is written as a getter. */
   member(name: string, comment: string, value: () => SourceText): SourceText {
     const outer = this.#needsGetter;
     this.#needsGetter = false;
@@ -110,9 +110,10 @@ export class ContractWriter<Type> {
   }
 
   /**
-   * Returns the name of the constant for a type's codec. The first call declares it, after its dependencies.
+   * Returns the name of the TypeScript constant for an IDL type's codec. The first call adds the constant to the
+   * generated module, after its dependencies.
    *
-   * @param isStruct a struct is declared as an interface, whose name editors show; other types as an alias
+   * @param isStruct whether to declare the value type as an interface, whose name editors show, instead of an alias
    */
   reference(type: Type, isStruct: boolean): string {
     const known = this.#types.get(type);
@@ -153,8 +154,8 @@ export class ContractWriter<Type> {
   }
 
   /**
-   * Whether to annotate a struct with `CodecFor`. Otherwise every enclosing struct repeats its fields in the `.d.ts`.
-   * Not possible for recursive types, nor with defaults, which make the input type differ from the output type.
+   * Whether a struct's generated constant gets an explicit type, so that enclosing structs do not repeat its fields in
+   * the `.d.ts`. False if it is recursive or has defaults, which make its input and output types differ.
    */
   #needsAnnotation(type: Type): boolean {
     if (!this.#nested.has(type) || this.options.optional) return false;

@@ -28,12 +28,14 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
   readonly #taken: Set<string>;
   /** The IDL names given to types so far, by role (message, enum, exception) and then by contract declaration. */
   readonly #names = new Map<string, Map<unknown, string>>();
-  /** The names of the IDL types to which each schema was already mapped. Ends the traversal of recursive types. */
+  /** The IDL type names that each schema was already exported as, so that recursive types are visited only once. */
   readonly #visited = new Map<Schema, Set<string>>();
   #graph: TypeGraph | undefined;
 
   /**
-   * @param constants the export names of the module's codecs
+   * Creates a collector of the types that an exported IDL file must declare.
+   *
+   * @param constants the names under which the user's module exports its codecs
    * @param declarations other declarations, such as services, whose names no type may take
    */
   constructor(constants: ReadonlyMap<unknown, string>, declarations: readonly { readonly name: string }[]) {
@@ -41,25 +43,25 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
     this.#taken = new Set(declarations.map(({ name }) => lastPart(name)));
   }
 
-  /** The name that the contract gives a type: its export name, or else its `name` option. */
+  /** Returns the name that the user gave a type: the name of its exported constant, or else its `name` option. */
   explicitName(schema: Schema, source: unknown): string | undefined {
     const own = isKind(schema, "struct") ? schema.name : undefined;
     return this.#constants.get(source) ?? this.#constants.get(this.declarationOf(schema)) ?? own;
   }
 
-  /** Begins exporting a request, response or error type, and returns its schema. Undefined if it is not a codec. */
+  /** Makes a request, response or error codec the one being exported. Returns its schema; undefined for non-codecs. */
   protected enter(source: unknown): Schema | undefined {
     this.#graph = typeGraphOf(source);
     return this.#graph?.schema;
   }
 
-  /** The identity of a schema's type, which is the same in every method that uses the type. */
+  /** Returns a map key that identifies a schema's type, and is the same in every method that uses the type. */
   protected declarationOf(schema: Schema): unknown {
     // Primitives such as `string` have no declaration, so each use gets a wrapper type of its own.
     return this.#graph?.declarations.get(schema) ?? (typeof schema === "string" ? {} : schema);
   }
 
-  /** Names a type once per role (message, enum, exception): `wanted`, with a number if that name is unavailable. */
+  /** Returns a type's unique IDL name: `wanted`, numbered if taken. Cached per `role` (message, enum, exception). */
   protected assignName(role: string, schema: Schema, wanted: string, isFree: (name: string) => boolean): string {
     const names = this.#names.get(role) ?? new Map<unknown, string>();
     const declaration = this.declarationOf(schema);
@@ -74,7 +76,7 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
   }
 
   /**
-   * Notes that the file needs a struct or message. Returns it to add fields to, or undefined if `schema` is a repeat.
+   * Adds a struct or message to the export. Returns it for the caller to fill in, or undefined if already done.
    */
   protected addStruct(schema: Schema, struct: Struct): Struct | undefined {
     const { name } = struct;
@@ -108,7 +110,7 @@ export function docOf(schema: Schema): string | undefined {
   return isKind(schema, "struct") ? schema.doc : undefined;
 }
 
-/** The fields of the struct or message for a type. Types other than structs and tuples get one wrapper field. */
+/** Returns the IDL fields to export for a type: a struct's or tuple's own, or else one field that wraps the value. */
 export function membersOf(schema: Schema, wrapperName: string | undefined): readonly FieldSchema[] {
   const isList = typeof schema === "object" && /^(?:array|set|map|record|typedArray)$/.test(schema.type);
   return fieldsOf(schema)?.fields ?? [{ name: wrapperName ?? (isList ? "values" : "value"), of: schema }];

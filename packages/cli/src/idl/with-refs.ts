@@ -1,6 +1,6 @@
 import type { Schema } from "@pipit/codec";
 
-/** Converts a possibly cyclic schema to a tree, by replacing each repeated type with a `ref` to the type's id. */
+/** Copies a schema without cycles, so that it can be serialized: a repeated type becomes a reference by id. */
 export function withRefs(root: Schema, isAllOptional = false): Schema {
   const ids = new Map<Schema, number>();
   const copy = (schema: Schema): Schema => {

@@ -18,7 +18,7 @@ export function surround(before: string, text: SourceText, after: string): Sourc
   return { ...text, open: before + text.open, close: text.close + after };
 }
 
-/** A bracketed list, such as `f(a, b)`. If a call has one argument, their opening brackets share a line: `f({`. */
+/** Builds a source code fragment for a bracketed list, such as `f(a, b)`, which can be wrapped over several lines. */
 export function bracket(open: string, members: readonly SourceText[], close: string): SourceText {
   const [only] = members;
   return members.length === 1 && open.endsWith("(") && only !== undefined

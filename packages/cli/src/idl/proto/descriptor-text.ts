@@ -18,7 +18,7 @@ export interface FileDescriptor {
   readonly options?: Featured;
 }
 
-/** The features of Protobuf editions that affect a contract. */
+/** Descriptor options with the Protobuf edition features that are needed here: field presence and enum type. */
 interface Featured {
   readonly features?: { readonly fieldPresence?: string; readonly enumType?: string };
 }

@@ -81,7 +81,7 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
   readonly #prefix: string;
   /** The key-value struct made for each map that is exported as a repeated field, keyed by the map's declaration. */
   readonly #entries = new Map<unknown, Schema>();
-  /** The names of the types that the `.proto` already uses. Only an explicitly named contract type may reuse them. */
+  /** The type names already used in the `.proto`. A contract's type may take one only if the user gave it that name. */
   readonly #used: ReadonlySet<string>;
 
   constructor(proto: Proto, { packageName, names, contracts }: Draft) {
@@ -94,7 +94,7 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
     this.#used = new Set(used.map((type) => this.#nameOf(type)));
   }
 
-  /** Records the message that a request or response needs, and returns its name: `wanted` if new and anonymous. */
+  /** Adds a request or response type to the export, and returns its message name. `wanted` names an unnamed type. */
   messageOf(source: unknown, wanted: string, existing?: ProtoMessage): string {
     const schema = this.enter(source);
     if (schema !== undefined) return this.#message(schema, wanted, existing, source);
@@ -210,8 +210,8 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
 }
 
 /**
- * Whether a union has a tag with the name of another member of `message`. The fields of a oneof share the scope of
- * their message, so such a union needs a message of its own.
+ * Whether a union's case has the same name as another field of `message`. The union then cannot be exported as a oneof
+ * of that message, because oneof fields share the message's namespace, and needs a message of its own.
  */
 function hasTagCollision(union: FieldSchema, message: NeededMessage, all: readonly FieldSchema[]): boolean {
   const others = all.filter((field) => field !== union).flatMap((field) => [field.name, ...tagsOf(field.of)]);
@@ -226,7 +226,7 @@ function tagsOf(schema: Schema): readonly string[] {
   return isKind(type, "union") ? type.of.map(({ tag }) => tag) : [];
 }
 
-/** Names the only field or oneof of the message that wraps a non-struct type. Undefined selects the default name. */
+/** Picks the field or oneof name for a message that only wraps one value, such as a list. Undefined: the default. */
 function wrapperName(schema: Schema, existing: ProtoMessage | undefined): string | undefined {
   if (!isKind(schema, "union")) return existing?.fields[0]?.name;
   return existing?.oneofs[0]?.name ?? (tagsOf(schema).some((tag) => nameKey(tag) === "value") ? "choice" : "value");

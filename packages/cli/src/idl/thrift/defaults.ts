@@ -50,7 +50,7 @@ function structExpression(value: Entries, { kind, fields }: ThriftStruct): strin
   return joined("{ ", members, " }");
 }
 
-/** Joins the items with commas. Returns undefined if any item is undefined. */
+/** Returns a comma-separated list between the brackets `open` and `close`, or undefined if any item is undefined. */
 function joined(open: string, items: readonly (string | undefined)[], close: string): string | undefined {
   return items.includes(undefined) ? undefined : open + items.join(", ") + close;
 }

@@ -63,7 +63,7 @@ export class ExportedTypes extends TypeCollector<NeededStruct, ThriftEnum> {
     this.#file = file;
   }
 
-  /** Begins exporting a request, response or error type, and returns its schema. @throws Error if it is not a codec */
+  /** Makes a request, response or error codec the one being exported, and returns its schema. Throws for non-codecs. */
   schemaOf(source: unknown, subject: string): Schema {
     const schema = this.enter(source);
     if (schema !== undefined) return schema;
@@ -109,7 +109,7 @@ export class ExportedTypes extends TypeCollector<NeededStruct, ThriftEnum> {
     return this.#nameOf(existing);
   }
 
-  /** Maps a contract's field to a Thrift field, reusing a match in `fields`. `owner` prefixes anonymous type names. */
+  /** Returns the Thrift field to export for a contract's field, linked to the same-named field in `fields`, if any. */
   fieldOf({ name, of, aliases, optional }: FieldSchema, fields: readonly ThriftField[], owner: string): NeededField {
     const [existing] = findByName(fields, name, aliases);
     const type = this.typeOf(nonNull(of), `${owner}${pascalCase(name)}`, existing?.type);
@@ -153,7 +153,7 @@ export class ExportedTypes extends TypeCollector<NeededStruct, ThriftEnum> {
     return name;
   }
 
-  /** Returns the name of a struct or enum, and its declaration in the file, if any. */
+  /** Picks the Thrift name for a contract's struct or enum. Returns it with the existing declaration, if any. */
   #resolve(schema: Schema, wanted: string, given: DeclaredType | undefined, kind: StructKind, source: unknown) {
     if (given !== undefined) return [this.#nameOf(given), given] as const;
     const find = (name: string) => this.#file.types.find((type) => type.name === name);
