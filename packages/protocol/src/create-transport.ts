@@ -28,7 +28,7 @@ export interface TransportOptions {
 /** The write buffer pool. Shared by all transports, since each may have just one mostly idle connection. */
 const slabs = new SlabPool();
 
-/** Counts the bytes of partly received messages. Like the next two pools, shared because its limit is per process. */
+/** Counts the bytes of partly received messages across all connections, to enforce the per-process limit. */
 const reassembly = new BytePool();
 const unread = new BytePool();
 const schemas = new SchemaPool();

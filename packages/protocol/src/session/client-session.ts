@@ -147,7 +147,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     for (const stream of oneways) this.#settleOneway(stream);
   }
 
-  /** Called when a large or compressed message is written. Completes a one-way call, unless it awaits the flush. */
+  /** Called when a large or compressed message is written. A one-way call succeeds if its request is also flushed. */
   override onSent(stream: StreamAtClient): void {
     if (stream.binding.method.kind === "oneway" && stream.batch?.isSent === true) this.#settleOneway(stream);
     else super.onSent(stream);

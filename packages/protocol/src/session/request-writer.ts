@@ -26,12 +26,11 @@ export class RequestWriter {
     this.#outgoing = outgoing;
   }
 
-  /**
-   * The sequence number of the next call, to compare with the accepted count in the server's go-away. A call started by
-   * a getter while another request is being encoded gets a number one too low, since its frame comes second. After a
-   * go-away it may be reported as `maybe` handled although it was not. The opposite mistake could send it twice.
-   */
+  /** The sequence number of the next call. After a go-away, it shows whether the server had accepted the call. */
   get nextOrdinal(): number {
+    // A call started by a getter while another request is being encoded gets a number one too low, since its frame
+    // comes second. After a go-away it may be reported as `maybe` handled although it was not. The opposite mistake
+    // could send it twice.
     return this.#openedCount + 1;
   }
 
@@ -98,7 +97,7 @@ export class RequestWriter {
     return bytes && copyBytes(bytes, stream.bodyStart, stream.bodyEnd - stream.bodyStart);
   }
 
-  /** Writes a request frame up to its message, and sets `#flagsAt`. @throws RpcError if the header is too long */
+  /** Writes the header of a request frame, and returns the frame's offset. @throws RpcError if it is too long */
   #begin(stream: StreamAtClient, call: OutgoingCall): number {
     const output = this.#output;
     const start = output.begin(FrameType.request, stream.id);
@@ -134,7 +133,7 @@ export class RequestWriter {
     return () => this.#beginCompressed(stream, call);
   }
 
-  /** Starts the frame of a compressed request. Only now is the call numbered, to match the server's call count. */
+  /** Starts a request's frame after compression, and numbers the call, since calls are numbered in wire order. */
   #beginCompressed(stream: StreamAtClient, call: OutgoingCall): FrameStart {
     const start = this.#begin(stream, call);
     stream.ordinal = ++this.#openedCount;
@@ -172,8 +171,8 @@ export class RequestWriter {
 }
 
 /**
- * Whether a call may have been handled before its connection was lost. It was not if its request was not completely
- * sent, or if the go-away's `acceptedCount` excludes it. One-way calls are accepted after the go-away too.
+ * Whether the server may have run a call whose connection was lost: "no" if the request was not completely sent, or if
+ * the server's go-away excluded the call. A go-away never excludes one-way calls.
  */
 export function handledWhenLost(stream: StreamAtClient, acceptedCount: number): "no" | "maybe" {
   if (stream.batch?.isSent !== true) return "no";

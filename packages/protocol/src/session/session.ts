@@ -44,7 +44,7 @@ const nothing = new Uint8Array(0);
 
 /** The connection that gives a session (the protocol state machine, which does no I/O) its clock and its socket. */
 export interface SessionHost {
-  /** Returns the time in milliseconds, on the same clock as in {@link Session.receive}. Not read for every RPC. */
+  /** Returns the current time in milliseconds, from the clock that also timestamps received data. */
   nowMs(): number;
   /** Must arrange a call of {@link Session.flush} at the end of this event loop turn. */
   scheduleFlush(): void;
@@ -81,7 +81,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   closed = false;
   /** When bytes were last received, on the connection's clock. */
   receivedAtMs = 0;
-  /** Frames read so far. */
+  /** The number of frames received so far. Shows progress to the stall detector. */
   frames = 0;
   /** The number of frames for streams that had ended. Such frames were already in flight, and are not an error. */
   lateFrames = 0;
@@ -271,7 +271,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     if (stream.state !== undefined) this.#giveConnectionCredit(this.#flow.consume(stream.state));
   }
 
-  /** Records consumed stream bytes. Sends any due window updates: for the connection, and the stream if `open`. */
+  /** Records that received messages were consumed, and sends due window updates (for the stream only if `open`). */
   protected release(stream: S, bytes: number, open: boolean): void {
     const flow = this.#flow;
     const state = this.stateOf(stream);

@@ -26,12 +26,12 @@ export class StreamAtClient implements SessionStream, OutgoingStream {
   readonly binding: ClientBinding;
   /** The call's sequence number on its connection; {@link unwritten} while its request is being compressed. */
   ordinal: number;
-  /** The group of requests that share a socket write with this one; undefined while it is being compressed. */
+  /** The requests that share a socket write with this call's request; undefined until compression has finished. */
   batch: RequestBatch | undefined = undefined;
   /** Offset of the encoded request within the bytes of its socket write, kept so that a retry can resend it. */
   bodyStart = 0;
   bodyEnd = 0;
-  /** The encoded request, for retries, if stored outside the shared write buffer: a copy, or a chunked message. */
+  /** The call's encoded request, kept for retries, if it was copied out of the write buffer or is sent in chunks. */
   apart: BulkSend | Uint8Array | undefined = undefined;
   readonly #session: StreamAtClientOwner;
 

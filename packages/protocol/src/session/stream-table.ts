@@ -17,7 +17,7 @@ export class StreamTable<S extends SessionStream> {
     return stream !== undefined && stream.id === id ? stream : undefined;
   }
 
-  /** Whether the table slot that this id's low bits select holds an open stream, with this or another id. */
+  /** Whether an open stream already occupies the table slot for this id. Different ids can map to the same slot. */
   isTaken(id: number): boolean {
     return this.#slots[id & slotMask] !== undefined;
   }

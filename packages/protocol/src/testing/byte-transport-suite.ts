@@ -14,7 +14,7 @@ import { ByteStreamProbe } from "./byte-stream-probe.ts";
 const floodBytes = 24 * 1_048_576;
 /** The timeout of one test, long enough for a slow machine. */
 const lawTimeoutMs = 30_000;
-/** A writer counts as blocked if its stream receives nothing during this many round trips on another stream. */
+/** How many echoes on a second stream a test awaits, with no progress on the first, to conclude that it is blocked. */
 const patienceTrips = 20;
 
 /** A new transport for one test, and what the tests must know about it. */

@@ -32,7 +32,7 @@ export interface ClientBinding {
   errors: ReadonlyMap<string, Decoder<unknown>>;
   /** The error for this method's calls if the server's schemas are incompatible or exceed a limit. */
   refusal: RpcError | undefined;
-  /** True if the server did not know a schema fingerprint. The next call registers the method with full schemas. */
+  /** Whether the method must be registered again with full schemas, as the server did not know their fingerprints. */
   outdated: boolean;
 }
 
@@ -41,7 +41,7 @@ interface SentBinding {
   readonly number: number;
   readonly wire: WireMethod;
   readonly byFingerprints: boolean;
-  /** Client records of the method that were created before the server answered. The answer updates them. */
+  /** The client's per-method records that await the server's answer to this registration, which updates them. */
   readonly early: ClientBinding[];
   answered: boolean;
   /** The server's reply and error types for the method, if they differ from the client's. */
@@ -53,8 +53,8 @@ interface SentBinding {
 const noErrors: ReadonlyMap<string, Decoder<unknown>> = new Map();
 
 /**
- * Total bytes of reply schemas that a client may register on a connection before it announces its schema size limit to
- * the server. Most connections stay below this size, and need no extra frame.
+ * Threshold for sending the client's schema size limit to the server: the total bytes of reply schemas of the methods
+ * used on a connection. Most connections stay below the threshold, and save that frame.
  */
 const quietReplyBytes = 4096;
 
@@ -67,7 +67,7 @@ export class ClientBindings {
   /** The registration of each method on this connection. Weak, as a program may recreate its contract per request. */
   readonly #byMethod = new WeakMap<Method, ClientBinding>();
   readonly #byWire = new Map<WireMethod, SentBinding>();
-  /** Sent method registrations, by number. Copied to grow: `push` would reserve 16 elements, and most need fewer. */
+  /** The method registrations sent to the server, by method number. Grown by copying, as `push` over-allocates. */
   #byNumber: readonly SentBinding[] = [];
   /** The registration of the most recently called method, so that repeated calls skip the map lookup. */
   #last: ClientBinding | undefined;
@@ -177,7 +177,7 @@ export class ClientBindings {
     return sent;
   }
 
-  /** Sends the client's schema size limit before it can be reached, so that the server refuses methods above it. */
+  /** Tells the server how many bytes of its schemas the client accepts. Sent once, and only if it may matter. */
   #sendLimit({ response, errors }: WireMethod): void {
     if (this.#hasSentLimit) return;
     for (const schema of [response, ...errors.values()]) this.#replyBytes += schema?.bytes.length ?? 0;
@@ -217,7 +217,7 @@ export class ClientBindings {
   }
 }
 
-/** Makes `binding` decode replies with the server's schemas, if those differ from the client's. */
+/** Applies the server's answer to a method registration: sets the reply decoders, or the error for its calls. */
 function resolve(binding: ClientBinding, { theirs, refusal }: SentBinding): void {
   binding.refusal = refusal;
   if (theirs === undefined || refusal !== undefined) return;

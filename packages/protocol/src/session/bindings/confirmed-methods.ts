@@ -5,11 +5,11 @@ const maxServers = 1024;
 
 /** What a client caches about a server's schemas, so that later connections send only schema fingerprints. */
 export interface ServerMemory {
-  /** Methods for which the server has the same schemas. */
+  /** The methods whose schemas this server has confirmed to be the same as the client's. */
   readonly methods: WeakSet<WireMethod>;
   /**
-   * Whether request schemas must be sent in full. Set once the server did not know a fingerprint, since the protocol
-   * lets a server confirm a method whose request schema differs.
+   * Whether the client must send this server full request schemas instead of their fingerprints (hashes). Set once the
+   * server did not recognize a fingerprint: it may accept a method although its own request schema differs.
    */
   needsRequests: boolean;
 }

@@ -28,7 +28,7 @@ export function encodeErrorData(error: RpcError, types: MethodTypes): Uint8Array
   return writer.pos <= maxErrorDataBytes ? writer.take() : undefined;
 }
 
-/** Creates the caller's error from an error frame, with its data if declared. @throws ProtocolFault */
+/** Converts an error frame to an `RpcError`, decoding the data of a contract's error. @throws ProtocolFault */
 export function errorOf(failure: ReadFailure, binding: ClientBinding, handled: RpcError["handled"]): RpcError {
   const { code, message, errorName, errorData, trailers, retryAfterMs } = failure;
   const metadata = trailers === undefined ? undefined : readMetadata(new Reader(trailers));

@@ -16,7 +16,7 @@ export class SchemaPool {
   readonly #holders = new Map<KnownSchema, number>();
   #bytes = 0;
 
-  /** @throws RpcError if the schemas exceed the pool's capacity; none is added then */
+  /** Adds a connection's peer schemas to the process-wide pool. @throws RpcError if it is full; none is added then */
   add(schemas: Iterable<KnownSchema>): void {
     const total = this.#bytes + totalBytes([...schemas].filter((schema) => !this.#holders.has(schema)));
     if (total > maxProcessBytes) {
@@ -72,21 +72,21 @@ export class ForeignSchemas {
   }
 }
 
-/** The schema size limit assumed for a client that announces none. Such a client counts equal schemas per method. */
+/** The bytes of server schemas that a client is assumed to accept per connection if it announces no limit. */
 const defaultLimitBytes = 256 * 1024;
 
 /**
- * Counts the schemas that a server has sent to its client, as the client counts them. A client cannot decode replies
- * whose schema it rejected, so such a method is refused before its handler runs (specification, "Binding").
+ * Tracks the size of the schemas that a server has sent to a client, against the client's limit. Above the limit the
+ * client could not decode a method's replies, so the server refuses the method instead (specification, "Binding").
  */
 export class SentSchemas {
   readonly #sentSchemas = new Set<KnownSchema>();
   #bytes = 0;
-  /** Total bytes of the schemas sent to the client, with duplicates, as counted by clients that announce no limit. */
+  /** Total bytes of schemas sent to the client, counting duplicates. Used if the client announces no size limit. */
   #repeatedBytes = 0;
   #maxBytes: number | undefined;
 
-  /** Records the schema size limit that the client announced, in bytes. Such a client counts equal schemas once. */
+  /** Records the client's announced limit on the total bytes of distinct schemas that the server may send it. */
   onLimit(maxBytes: number): void {
     this.#maxBytes = maxBytes;
   }
@@ -94,6 +94,7 @@ export class SentSchemas {
   /** Counts schemas to be sent to the client. @throws RpcError above the client's limit; none is counted then */
   take(schemas: readonly KnownSchema[]): void {
     const bytes = this.#bytes + totalBytes(new Set(schemas.filter((schema) => !this.#sentSchemas.has(schema))));
+    // A client that announces no limit counts equal schemas once per method.
     const repeatedBytes = this.#repeatedBytes + totalBytes(schemas);
     const [total, most] = this.#maxBytes === undefined ? [repeatedBytes, defaultLimitBytes] : [bytes, this.#maxBytes];
     if (total > most) {

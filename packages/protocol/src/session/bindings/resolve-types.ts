@@ -100,7 +100,7 @@ function decoderOf(
   }
 }
 
-/** Checks that the peer can read our messages. Returns its schema if different. @throws RpcError if incompatible */
+/** Checks that the peer can decode a local type. Returns its schema if different. @throws RpcError if it cannot */
 function checkWritten(own: KnownSchema | undefined, theirs: TypeDescription, what: string): KnownSchema | undefined {
   const foreign = otherSchema(own, theirs, what);
   try {
@@ -111,7 +111,11 @@ function checkWritten(own: KnownSchema | undefined, theirs: TypeDescription, wha
   return foreign;
 }
 
-/** The peer's schema, if it differs. @throws RpcError if only one side has a schema @throws UnknownFingerprint */
+/**
+ * Returns the peer's schema for a message type, or undefined if it equals the local schema.
+ *
+ * @throws RpcError if only one side has a schema, or UnknownFingerprint if the peer sent only a hash, which differs
+ */
 function otherSchema(own: KnownSchema | undefined, theirs: TypeDescription, what: string): KnownSchema | undefined {
   if (own === undefined || theirs.form === "any") {
     if (own === undefined && theirs.form === "any") return undefined;

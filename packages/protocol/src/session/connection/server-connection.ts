@@ -15,7 +15,7 @@ import { featuresOf } from "../messages/compression.ts";
 import { ServerSession, type ServerSessionEvents } from "../server-session.ts";
 import type { SessionHost, TransportContext } from "../session.ts";
 
-/** Unsent bytes above which the server may pause reading. Below this size, no `onDrain` would follow to resume. */
+/** The socket's backpressure threshold. Reading pauses only above it, where a drain event is sure to follow. */
 const highWaterMark = 64 * 1024;
 
 /** Runs a {@link ServerSession} of the native protocol over a byte stream. */

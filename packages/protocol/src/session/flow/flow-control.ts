@@ -112,17 +112,17 @@ export class FlowControl {
     this.#unread.take(bytes);
   }
 
-  /** Whether the process is above `maxProcessUnreadBytes` and this connection holds more than one stream window. */
+  /** Whether unread messages exceed the process-wide limit, and this connection holds over a stream window of them. */
   get holdsTooMuch(): boolean {
     return this.#unread.pool.heldBytes > this.#maxUnreadBytes && this.#unread.heldBytes > this.streamWindowBytes;
   }
 
-  /** The connection has ended: its unread bytes no longer count for the process. */
+  /** Releases a closed connection's unread message bytes from the process-wide memory limit. */
   close(): void {
     this.#unread.close();
   }
 
-  /** Accounts for a message on a stream that has ended. Returns the connection window update to send; usually 0. */
+  /** Counts a message for an ended stream in flow control. Returns the connection window update to send, or 0. */
   takeLate(bytes: number): number {
     this.#receiveCredit -= bytes;
     return this.#giveBack(bytes);
@@ -142,7 +142,7 @@ export class FlowControl {
     return stream.unreleased * 2 >= stream.windowBytes;
   }
 
-  /** Auto-tunes the windows before {@link renew}. Returns whether to send a ping that measures the round trip. */
+  /** Auto-tunes the receive window size before a window update. Returns whether to send a ping to measure the RTT. */
   measure(stream: StreamCredit, nowMs: number): boolean {
     if (!this.#mayGrow()) return false;
     this.#growth ??= new WindowGrowth(this.streamWindowBytes, this.#maxStreamWindowBytes);

@@ -5,7 +5,7 @@ import { FrameType, frameHeadBytes, paceMark, pingBytes } from "../frames/consta
  * that defers its pongs may answer only the last ping. That pong acknowledges the earlier marks too.
  */
 
-/** The sequence number that pings carry before any pacing ping (which tracks bulk data in flight) was sent. */
+/** Placeholder ping sequence number, meaning that no ping has yet been sent to track bulk data in flight. */
 export const noMark = 0xffff_ffff;
 
 /** Builds a pacing ping ("mark"): a numbered ping whose pong shows that the peer has read all earlier data. */
@@ -13,7 +13,7 @@ export function markFrame(number: number): Uint8Array {
   return pingFrame(paceMark, number);
 }
 
-/** A ping frame whose payload starts with `kind`. The pong echoes the payload. */
+/** Builds a ping frame. Its payload holds its purpose (`kind`) and the number of the last data-tracking ping. */
 export function pingFrame(kind: number, lastMark: number): Uint8Array {
   const frame = new Uint8Array(frameHeadBytes + pingBytes);
   const view = new DataView(frame.buffer);
@@ -24,7 +24,7 @@ export function pingFrame(kind: number, lastMark: number): Uint8Array {
   return frame;
 }
 
-/** Reads from the pong payload at `bytes[start]` the sequence number of the last pacing ping that it acknowledges. */
+/** Reads a ping sequence number from a pong's payload. The peer has read all data sent before that ping. */
 export function readMark(bytes: Uint8Array, start: number): number {
   const at = (offset: number): number => bytes[start + offset] ?? 0;
   return (at(1) | (at(2) << 8) | (at(3) << 16) | (at(4) << 24)) >>> 0;

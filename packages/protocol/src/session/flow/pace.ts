@@ -24,10 +24,10 @@ const aloneBytes = 4 * 1024 * 1024;
 export const maxWriteBytesAlone: number = 1024 * 1024;
 const maxWriteBytesShared = 256 * 1024;
 
-/** Bulk bytes sent without a small call after which a connection counts as bulk-only. Tens of ms on a fast path. */
+/** After this many bytes of bulk data without a small call, sending is tuned for throughput instead of latency. */
 const recentBytes = 64 * 1024 * 1024;
 
-/** The upper bound of the limit on bulk data (stream items, large messages) in flight: 2 · 100 MB/s · 80 ms. */
+/** The cap on bulk data (stream items, large messages) in flight: enough for twice 100 MB/s at an 80 ms round trip. */
 const maxBytes = 16 * 1024 * 1024;
 
 /** The minimum number of bytes sent between two pacing pings, which measure how much the peer has read. */
@@ -39,7 +39,7 @@ const marksPerWindow = 4;
 /** The limit on bulk data in flight, as a multiple of the bandwidth-delay product. */
 const gain = 2;
 
-/** The highest bandwidth estimate decays by this factor with each sample. */
+/** Decay factor of the bandwidth estimate, which is the maximum of a new sample and the decayed previous estimate. */
 const rateMemory = 0.9;
 
 /** How long the shortest round trip stays valid, in milliseconds, as in BBR. */
@@ -56,9 +56,9 @@ interface Mark {
   /** Total bytes of bulk data that the peer had acknowledged when this pacing ping was created. */
   readonly arrivedBytes: number;
   readonly madeAtMs: number;
-  /** Start of this ping's bandwidth sample: the previous acknowledgement, or the first write after an idle period. */
+  /** When the interval began over which this ping measures bandwidth: at the previous pong, or when sending resumed. */
   readonly arrivedAtMs: number;
-  /** Whether nothing was in flight before this ping's data, so that its round-trip time includes no queueing. */
+  /** Whether this ping was sent on an otherwise idle connection, so that its round-trip time includes no queueing. */
   readonly isClean: boolean;
 }
 
@@ -66,7 +66,7 @@ interface Mark {
 export class Pace {
   #sentBytes = 0;
   #arrivedBytes = 0;
-  /** Total bytes of bulk data that had been sent when the last pacing ping was created. */
+  /** Total bytes of stream items and large messages sent before the last ping that checks what the peer has read. */
   #markedBytes = 0;
   /** When the last pacing ping was answered, or when sending resumed after a pause. */
   #arrivedAtMs = 0;
@@ -79,7 +79,7 @@ export class Pace {
   #bytesPerMs = 0;
   #roundTripMs = Number.POSITIVE_INFINITY;
   #roundTripAtMs = 0;
-  /** Whether the next pacing ping is due at once, to measure the round-trip time without queueing. */
+  /** Whether to send a ping right after the next data, to measure the round-trip time while no data is queued. */
   #measures = false;
   /** Whether bulk sending is paused until nothing is in flight, so that the round-trip time can be measured again. */
   #empties = false;
@@ -91,7 +91,7 @@ export class Pace {
     return this.#empties ? 0 : this.#windowBytes() - (this.#sentBytes - this.#arrivedBytes);
   }
 
-  /** The maximum size of one write, behind which a small message would have to wait. */
+  /** The maximum size of one socket write of bulk data. It is limited because small messages wait behind the write. */
   get maxWriteBytes(): number {
     return this.isAlone ? maxWriteBytesAlone : maxWriteBytesShared;
   }
@@ -106,8 +106,8 @@ export class Pace {
   }
 
   /**
-   * Whether to send a pacing ping now. Check after each send and each change of the in-flight limit, so that a
-   * connection at its limit always has a ping outstanding whose pong unblocks it.
+   * Whether to send a ping now, whose pong acknowledges the data sent so far. Check after each send and each change of
+   * the limit on data in flight, so that a connection blocked by the limit always awaits a pong that unblocks it.
    */
   get isMarkDue(): boolean {
     const unmarkedBytes = this.#sentBytes - this.#markedBytes;
@@ -115,12 +115,12 @@ export class Pace {
     return unmarkedBytes >= Math.max(minMarkBytes, this.#windowBytes() / marksPerWindow);
   }
 
-  /** Sequence number of the last pacing ping (which tracks data in flight); {@link noMark} before the first. */
+  /** Sequence number of the last ping sent to learn how much the peer has read; {@link noMark} if there was none. */
   get lastMark(): number {
     return (this.#nextNumber - 1) >>> 0;
   }
 
-  /** Records that a single-frame request or reply was sent. */
+  /** Records that a small request or reply was sent, so that bulk data in flight is limited to keep latency low. */
   small(): void {
     this.#smallAtBytes = this.#sentBytes;
   }
@@ -134,7 +134,7 @@ export class Pace {
     this.#measures = this.#isOld(this.#arrivedAtMs);
   }
 
-  /** Records a new pacing ping at the current position in the sent data. Returns its sequence number, below 2³². */
+  /** Records a ping whose pong will acknowledge all data sent so far. Returns its 32-bit sequence number. */
   mark(nowMs: number): number {
     const number = this.#nextNumber;
     this.#nextNumber = (number + 1) >>> 0;
@@ -151,7 +151,7 @@ export class Pace {
     return number;
   }
 
-  /** Handles the pong of a pacing ping: acknowledges earlier data and updates the limit. Ignores unknown numbers. */
+  /** Handles the pong of ping `number`, if known: marks earlier data as read, and updates the in-flight limit. */
   returned(number: number, nowMs: number): void {
     const index = this.#marks.findIndex((mark) => mark.number === number);
     const mark = this.#marks[index];

@@ -38,7 +38,7 @@ export class WindowGrowth {
     this.#maxBytes = maxBytes;
   }
 
-  /** Grows the window size if it limits the stream, before a window update. Returns whether to send an RTT ping. */
+  /** Doubles the flow-control window size if it limits throughput. Returns whether to ping to measure the RTT. */
   renew(stream: RenewedWindow, nowMs: number): boolean {
     if (this.windowBytes >= this.#maxBytes) return false;
     const sinceMs = nowMs - stream.renewedAtMs;

@@ -31,7 +31,7 @@ export const maxFrameBytes: number = 512 * 1024;
 export const slotBits = 20;
 export const slotMask: number = (1 << slotBits) - 1;
 
-/** Mask for a stream id's reuse counter: 11 of its 12 bits, so ids stay below 2³¹ and V8 need not allocate them. */
+/** Mask for the part of a stream id that counts reuses of its table slot. 11 bits keep ids small integers in V8. */
 export const generationMask = 0x7ff;
 
 /** Frame types (section "Frames"). Unknown ones from 0x80 up are skipped; unknown ones below end the connection. */
@@ -62,7 +62,7 @@ export const FrameType = {
 /** The size of a ping's payload, which the pong echoes. */
 export const pingBytes = 8;
 
-/** The first payload byte of a keepalive ping, as opposed to a window-tuning or pacing ping. The peer ignores it. */
+/** The first payload byte of a keepalive ping. It lets the sender tell the pong from those of its other pings. */
 export const keepalivePing = 0x4b;
 export const measuringPing = 0x4d;
 export const paceMark = 0x50;
@@ -80,7 +80,7 @@ export const Flag = {
   fields: 0x04,
   /** The header contains the time until the deadline (requests only). */
   deadline: 0x08,
-  /** The message is compressed: u8 algorithm and u32 uncompressed size precede it, or its size if it is chunked. */
+  /** Frame flag: the message is compressed. The header then has a u8 algorithm and the u32 uncompressed size. */
   compressed: 0x10,
 } as const;
 

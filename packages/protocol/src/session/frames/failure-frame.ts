@@ -20,8 +20,8 @@ export interface FailureFrame {
   readonly trailers: Uint8Array | undefined;
   readonly retriesUsed: number;
   /**
-   * The call did not run, and no other server would run it. Older clients ignore this flag, and would try every server
-   * if the call were reported as not handled.
+   * Whether the call was rejected permanently before it ran, so that retrying on another server is pointless. A
+   * separate flag, because older clients retry every call that is reported as not handled.
    */
   readonly denied: boolean;
 }

@@ -12,7 +12,7 @@ export interface FrameSink {
 /** Frames this large get their own copy out of a reused read buffer, so that decoded values can refer to the copy. */
 const minSeparateCopyBytes = 4096;
 
-/** The native frame format, for reassembling a frame that spans reads. {@link FrameParser.push} parses all others. */
+/** The frame format of the native protocol, as needed to reassemble a frame that spans several socket reads. */
 const layout: FrameLayout<FrameSink> = {
   headerBytes: frameHeadBytes,
   frameBytes: (bytes, start) => 4 + frameLength(bytes, start),
@@ -80,7 +80,7 @@ export class FrameParser {
   }
 }
 
-/** Delivers a copy of one large frame, or of several small ones, from a reused read buffer. Returns their end. */
+/** Copies complete frames out of a reused read buffer, and delivers them. Returns the offset after the last. */
 function deliverCopies(bytes: Uint8Array, start: number, sink: FrameSink): number {
   let end = start;
   while (bytes.length - end >= frameHeadBytes) {

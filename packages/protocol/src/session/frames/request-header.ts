@@ -63,7 +63,7 @@ export function readRequestFields(reader: Reader): RequestHeader {
   return head;
 }
 
-/** Reads a standard `traceparent` header field, as a fast path. Otherwise reads nothing, and returns undefined. */
+/** Fast path that reads a `traceparent` of standard length. For other values, returns undefined without advancing. */
 function readTraceparent(reader: Reader): string | undefined {
   const { bytes, pos, end } = reader;
   if (bytes[pos] !== traceparentBytes || end - pos <= traceparentBytes) return undefined;

@@ -19,7 +19,7 @@ import { Flag } from "../frames/constants.ts";
 
 /** The session methods that {@link IncomingMessages} uses. */
 export interface MessageSink<S extends SessionStream> {
-  /** Delivers a complete message: an item if its flow-control `charge` is positive, else the request or reply. */
+  /** Delivers a complete message. `charge` is its flow-control cost: 0 unless it is a streamed message. */
   deliver(stream: S, message: Reader, charge: number): void;
   /** Rejects a call whose non-streamed request or reply is too large, or exceeds the reassembly memory limit. */
   refuseMessage(stream: S, error: RpcError): void;

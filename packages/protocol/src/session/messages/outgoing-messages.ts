@@ -17,13 +17,13 @@ import { chunkBytes, Flag } from "../frames/constants.ts";
  * is in progress, later frames of its stream wait.
  */
 
-/** The maximum number of bytes that a codec writes before the content of a `Uint8Array`. */
+/** Bytes to reserve for the codec's prefix (type and length) when a message is a plain `Uint8Array`. */
 const headRoomBytes = 16;
 
 /** Positions within a frame that is being written. */
 export interface FrameStart {
   readonly start: number;
-  /** The position of the frame's flags. */
+  /** The offset of the frame's flags byte in the write buffer. */
   readonly flagsAt: number;
 }
 
@@ -31,7 +31,7 @@ export interface FrameStart {
 export interface MessageOwner<S extends SessionStream> {
   readonly closed: boolean;
   stateOf(stream: S): StreamState;
-  /** Fails a call whose frame could not be written after compression, for example because its metadata grew. */
+  /** Fails a call whose compressed message cannot be sent, as when its metadata has meanwhile become too large. */
   rejectMessage(stream: S, error: RpcError): void;
   /** Called when a stream's chunked or compressed message, and the frames queued behind it, have been written. */
   onSent(stream: S): void;
@@ -141,7 +141,7 @@ export class OutgoingMessages<S extends SessionStream> {
     return new RpcError("invalid_argument", error.message, { cause: error, handled: "no" });
   }
 
-  /** Sends a message already encoded at `bodyStart` or in the buffer `apart`: inline, compressed or in chunks. */
+  /** Sends an encoded message, in the current frame or else compressed or in chunks. Returns its size in bytes. */
   finish(
     stream: S,
     start: number,
@@ -238,7 +238,7 @@ export class OutgoingMessages<S extends SessionStream> {
     output.sendBulk(bulk);
   }
 
-  /** Writes the frames that waited for the stream's message in progress. */
+  /** Called when a stream's chunked or compressed message is written. Writes the frames that were queued behind it. */
   #done(stream: S): void {
     const state = this.#source.stateOf(stream);
     const waiting = state.afterSending;

@@ -9,13 +9,13 @@ export interface Assembly {
   filled: number;
   /** The flow-control credit that the message used; 0 for a single request or reply. */
   readonly charge: number;
-  /** Set if `bytes` are compressed. */
+  /** The algorithm and uncompressed size of the message, if it is compressed. */
   readonly packed: CompressionHeader | undefined;
 }
 
 /** A frame that arrived while an earlier message of its stream was being decompressed. */
 export interface Waiting {
-  /** Bytes that the frame counts against the reassembly limits. */
+  /** The memory that this queued frame holds, in bytes. It counts against the limits for partly received messages. */
   readonly heldBytes: number;
   readonly read: () => void;
 }

@@ -6,11 +6,11 @@ export class BulkSend {
   readonly streamId: number;
   readonly body: Uint8Array;
   sent = 0;
-  /** Whether the body may be read again after it is sent, for a retry. */
+  /** Whether the message's buffer must be kept after sending, not reused, because a retry may resend the message. */
   kept = false;
-  /** The buffer that holds the body, if it can be reused for another message. */
+  /** The pooled buffer that holds the encoded message, to be reused after sending. Undefined if not pooled. */
   readonly writer: Writer | undefined;
-  /** Runs when the last chunk is written to the socket. */
+  /** Callback that runs when the message's last chunk has been written to the socket. */
   readonly done: () => void;
 
   constructor(streamId: number, body: Uint8Array, writer: Writer | undefined, done: () => void) {

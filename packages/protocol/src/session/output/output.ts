@@ -20,9 +20,9 @@ const settled = Promise.resolve();
 export interface OutputHost {
   /** Must arrange a call of {@link Output.flush} at the end of this event loop turn. */
   scheduleFlush(): void;
-  /** Called with all frames since the last flush, before the write. Return true to keep their memory from reuse. */
+  /** Called with the buffered frames before they are sent. Return true if `bytes` is kept and must not be reused. */
   onFlush(bytes: Uint8Array): boolean;
-  /** Called after flushed frames are written to the socket. User code, which may close it, may run only now. */
+  /** Called after buffered frames are written to the socket. Only now is it safe to run callbacks that may close it. */
   onFlushed(): void;
   /** Called when backpressure ends, after {@link Output.behind} or {@link Output.full} was true. */
   onRoom(): void;
@@ -88,7 +88,7 @@ export class Output {
     return true;
   }
 
-  /** Sequence number of the last pacing ping (which tracks data in flight); {@link noMark} before the first. */
+  /** Sequence number of the last ping sent to learn how much the peer has read; {@link noMark} if there was none. */
   get lastMark(): number {
     return this.#pace === undefined ? noMark : this.#pace.lastMark;
   }
@@ -143,8 +143,8 @@ export class Output {
   }
 
   /**
-   * Completes a frame that answers a frame just read, and schedules the flush one microtask later. By then the code
-   * that awaited the read has run, and its frames share the write. Otherwise the peer would wake for this frame alone.
+   * Completes a frame such as a pong, but delays scheduling the flush by one microtask. Frames that the application
+   * sends in response to the same read then share the socket write, so that the peer is woken only once.
    */
   endLate(start: number): void {
     this.#complete(start);
@@ -181,12 +181,12 @@ export class Output {
     return apart;
   }
 
-  /** Releases an unused buffer of {@link encodeApart}. */
+  /** Returns a buffer that was taken to encode a large message to the pool, when it is no longer needed. */
   dropApart(apart: Writer): void {
     this.#pool.giveLong(apart);
   }
 
-  /** Removes and returns the bytes from `bodyStart` on: a message that is too long for its frame. */
+  /** Removes and returns a just-encoded message from the write buffer, so that it can be sent in chunks instead. */
   takeBody(bodyStart: number): Uint8Array {
     return this.#buffer.takeFrom(bodyStart);
   }
@@ -212,7 +212,7 @@ export class Output {
 
   /**
    * Flushes a full write buffer before the event loop turn ends, so that the peer can begin to work. Call it after each
-   * stream item. On a bulk-only connection later writes are larger, since their size adds little cost.
+   * stream item. If the connection carries no small calls, more is buffered per write, for throughput.
    */
   flushItemsEarly(): void {
     const buffer = this.#buffer;
@@ -294,7 +294,7 @@ export class Output {
     if ((this.#draining ??= []).length < maxDrainingSlabs) this.#draining.push(slab);
   }
 
-  /** Writes the frames in `lead`, then chunks of large messages until the socket or the in-flight limit is full. */
+  /** Writes any already flushed frames (`lead`), then chunks of large messages until backpressure applies. */
   #sendChunks(stream: ByteStream, lead?: Uint8Array): void {
     const pace = (this.#pace ??= new Pace());
     let first = lead;
