@@ -16,7 +16,7 @@ export class CallTable<T> {
   #ids: number[] = filled(initialSlots, 0);
   #newestSlot = 0;
   #overflow: Map<CallId, T> | undefined = undefined;
-  /** The call id last looked up in the overflow map. Cached, as a stream's frames often arrive back to back. */
+  /** The call id of the last map lookup. Cached, because frames of the same call often arrive back to back. */
   #cachedId: CallId | undefined = undefined;
   #cached: T | undefined = undefined;
 

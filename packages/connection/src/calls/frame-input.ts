@@ -17,7 +17,7 @@ export interface FramingOptions {
   readonly firstBatchBytes?: number;
   /** The pool that `limits.maxProcessReassemblyBytes` applies to. Default: one pool for the process. */
   readonly pool?: BytePool;
-  /** Whether `limits.handshakeTimeoutMs` applies to a whole frame. Default: only to its first 64 bytes. */
+  /** Whether a whole frame, not just its first 64 bytes, must arrive in `limits.handshakeTimeoutMs`. Default false. */
   readonly timesWholeFrame?: boolean;
 }
 

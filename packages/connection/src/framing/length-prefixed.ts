@@ -17,7 +17,7 @@ export interface MessageSink {
 /** Size in bytes of the length prefix that begins each frame. */
 const headerBytes = 4;
 
-/** Leading bytes of an oversized message that the sink still gets: enough for the longest Thrift header. */
+/** How many leading bytes of an oversized message are still delivered, so that its Thrift header can be read. */
 const keptBytes = 1024 + 64;
 
 function i32(bytes: Uint8Array, at: number): number {

@@ -92,7 +92,7 @@ export abstract class BaseClientConnection extends Connection<ConnectOptions> {
     this.options.handler.onDraining();
   }
 
-  /** Called when no call is open: lets the process exit despite the socket, and closes it if `shouldClose`. */
+  /** Stops an idle connection from keeping the process alive. With `shouldClose`, also closes the connection. */
   protected markIdle(shouldClose: boolean = this.isClosing): void {
     this.stream?.unref?.();
     // Deferred, because the caller that was just notified may start another call.

@@ -32,13 +32,14 @@ export abstract class Connection<O extends Pick<EndOptions, "clock" | "limits">>
   /** Ends all open calls with `reason`, and frees the protocol's memory and timers. Called once. */
   protected abstract endCalls(reason: RpcError): void;
 
-  /** Whether a message is being encoded. If a getter on the message calls `destroy`, the close is deferred. */
+  /** Whether a message is being encoded. A close requested meanwhile, by a getter on the message, is deferred. */
   protected get isEncoding(): boolean {
     return false;
   }
 
-  /** Handles received bytes. Protocols that copy what they keep should add `onBorrowed`, with `read(chunk, true)`. */
+  /** Parses bytes received from the socket. To save allocations, a protocol may also implement `onBorrowed`. */
   onData(chunk: Uint8Array): void {
+    // An `onBorrowed` calls `read(chunk, true)`, and is only for protocols that copy the bytes that they keep.
     this.read(chunk, false);
   }
 

@@ -5,8 +5,8 @@ import { ProtocolFault } from "./protocol-fault.ts";
 const freeControlFrames = 10_000;
 
 /**
- * Closes connections that send too many control frames (pings, cancels, credit). Each costs CPU time, so the allowance
- * grows with the number of messages. Each second counts as a message, because keepalive pings on quiet streams.
+ * Closes connections that flood this side with control frames (pings, cancels, window updates), which cost CPU time.
+ * The allowance grows with each message, and also with each second, to permit keepalive pings on quiet streams.
  */
 export class FloodGuard {
   readonly #maxPerMessage: number;
@@ -19,7 +19,7 @@ export class FloodGuard {
     this.#maxPerMessage = maxControlFramesPerCall;
   }
 
-  /** Counts messages: each allows the peer more control frames. */
+  /** Counts frames that carry RPC messages. Each raises the number of control frames that the peer may send. */
   countWork(frames: number): void {
     this.#work += frames;
   }

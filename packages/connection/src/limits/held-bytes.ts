@@ -29,7 +29,7 @@ export class HeldBytes {
     this.pool.heldBytes -= bytes;
   }
 
-  /** Sets the connection's byte count. Returns whether that change leaves the shared pool above the limit `most`. */
+  /** Sets how many bytes the connection holds. Returns true if that changed and all connections exceed `most`. */
   change(bytes: number, most: number): boolean {
     if (bytes === this.#heldBytes || this.#closed) return false;
     this.take(bytes - this.#heldBytes);

@@ -61,7 +61,7 @@ export class StallDetector {
     this.#cancel = undefined;
   }
 
-  /** Reports a stall if `flag` is still set after the timeout, and `counter` has not changed. */
+  /** Starts a timer that reports a stalled peer if a partly transferred frame or message makes no progress. */
   #expect(flag: "partial" | "unfinished", counter: "frames" | "chunks", timeoutMs: number, problem: string): void {
     const target = this.#target;
     const count = target[counter];

@@ -17,7 +17,7 @@ const [hyphen, letterF] = [0x2d, 0x66];
 const digits: Uint8Array = new Uint8Array(256).fill(2);
 for (let value = 0; value < 16; value++) digits[value.toString(16).charCodeAt(0)] = Math.min(value, 1);
 
-/** Scratch buffer for validating a `traceparent` as UTF-8. One spare character reveals non-ASCII input. */
+/** Reusable buffer for validating a `traceparent` header as UTF-8, with spare bytes to detect overlong input. */
 const scratch = new Uint8Array(traceparentBytes + 4);
 
 /** Whether a text is a valid `traceparent`. */
@@ -44,7 +44,7 @@ function isPlain(bytes: Uint8Array, start: number): boolean {
   );
 }
 
-/** Returns 0 if all characters are the digit 0, 1 if all are hex digits, and a larger value otherwise. */
+/** Checks `count` ASCII bytes of a trace header. Returns 0 if all are "0", 1 if all are hex digits, else more. */
 function digitsAt(bytes: Uint8Array, start: number, count: number): number {
   let found = 0;
   for (let index = start; index < start + count; index++) found |= digits[bytes[index] as number] as number;

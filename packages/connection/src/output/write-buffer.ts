@@ -11,9 +11,9 @@ export interface MessageEncoder {
 /** Options of a {@link WriteBuffer}. */
 export interface WriteBufferOptions {
   /**
-   * Buffered bytes that trigger the first socket write before the event loop turn ends, so that both peers work in
-   * parallel. Clients should use a larger value: the server answers each write in a turn of its own, and each answer
-   * starts a turn at the client, so small writes would keep all later writes small.
+   * How many buffered bytes trigger the first early socket write, before the event loop turn ends, so that both peers
+   * work in parallel. Clients should use a larger value than servers: small request batches cause small reply batches,
+   * which in turn keep later request batches small.
    */
   readonly firstBatchBytes: number;
   /** Buffered bytes that trigger a socket write even if the socket still has unsent data. Default: no limit. */
@@ -54,9 +54,9 @@ export class WriteBuffer {
   readonly #firstBatchBytes: number;
   readonly #maxBatchBytes: number | undefined;
   #batchBytes: number;
-  /** The pooled buffer that holds the unflushed frames. Equals {@link writer}, except while a message is encoded. */
+  /** The main write buffer, which holds the frames that are not yet flushed. It is borrowed from a pool. */
   #slab: Writer = noSlab;
-  /** The pooled buffer whose bytes {@link take} returned without a copy. It cannot be reused until they are sent. */
+  /** A pooled write buffer whose bytes were handed out without a copy. It cannot be reused until they are sent. */
   #viewed: Writer | undefined = undefined;
   /** Buffers for frames that user code (a getter) writes while another message is encoded, by nesting depth. */
   readonly #nested: Writer[] = [];
@@ -96,7 +96,7 @@ export class WriteBuffer {
     this.#scheduleFlush();
   }
 
-  /** Returns {@link writer} with capacity for `bytes` more bytes. Does not schedule a flush. */
+  /** Returns the current write buffer, with capacity for `bytes` more bytes. Does not schedule a flush. */
   open(bytes: number): Writer {
     const writer = this.writer === noSlab ? this.#openWriter() : this.writer;
     writer.reserve(bytes);
@@ -157,12 +157,12 @@ export class WriteBuffer {
     }
   }
 
-  /** Appends the frames that user code wrote during {@link encode}. Call it once the outer frame is complete. */
+  /** Appends frames of calls that a message's getters made during its encoding. Call it after the message's frame. */
   appendNested(): void {
     if (this.#nested.length > 0) this.#appendNested();
   }
 
-  /** Removes and returns the buffered bytes from `start` on. A large message takes the buffer, to avoid a copy. */
+  /** Removes and returns the buffered bytes from offset `start` on. A large result is a view, to avoid a copy. */
   takeFrom(start: number): Uint8Array {
     const { writer } = this;
     const { bytes, pos } = writer;
@@ -191,15 +191,15 @@ export class WriteBuffer {
     this.#writeSlab();
   }
 
-  /** Resets the scheduled flag and flush threshold. For protocols that flush with {@link take}, not {@link flush}. */
+  /** Resets write batching at the end of an event loop turn. For protocols that write to the socket themselves. */
   endTurn(): void {
     this.#isScheduled = false;
     this.#batchBytes = this.#firstBatchBytes;
   }
 
   /**
-   * Removes and returns all buffered frames: a view above {@link maxCopiedBytes} (see {@link claimViewedSlab}),
-   * otherwise a copy.
+   * Removes and returns all buffered frames, for the caller to write to the socket. Small output is copied. Large
+   * output is a view of a pooled buffer, which the caller obtains for recycling with {@link claimViewedSlab}.
    */
   take(): Uint8Array | undefined {
     const { writer } = this;
@@ -214,7 +214,7 @@ export class WriteBuffer {
     return copy;
   }
 
-  /** Returns the pooled buffer behind the view from {@link take}, if any. {@link recycle} it after the write. */
+  /** Hands over the pooled buffer whose bytes {@link take} returned uncopied, if any, to {@link recycle} once sent. */
   claimViewedSlab(): Writer | undefined {
     const slab = this.#viewed;
     this.#viewed = undefined;
