@@ -122,7 +122,7 @@ export class TcpStream implements ByteStream {
     }
   }
 
-  /** Whether unsent bytes are below the backpressure threshold, which exceeds Node's. If not, `onDrain` follows. */
+  /** Whether the socket's unsent bytes are below the backpressure threshold. If not, `onDrain` is called later. */
   #isBelowHighWaterMark(): boolean {
     if (this.#socket.writableLength < highWaterMarkBytes) return true;
     this.#needsDrain = true;

@@ -1,7 +1,7 @@
 import { callListener, keepScope } from "@pipit/core/internal";
 import type { TlsErrorEvent, TlsOptions } from "./tls-options.ts";
 
-/** Reports a TLS error outside any stream. `certificateFault` is the client certificate's verification error code. */
+/** Reports a TLS handshake or certificate reload error, with the client certificate's error code if there is one. */
 export type ReportTlsError = (event: TlsErrorEvent, certificateFault?: string) => void;
 
 /**

@@ -145,8 +145,8 @@ export class TlsAcceptor {
 }
 
 /**
- * Builds the ALPN options. Without a common protocol Node would fail the handshake, although the client may speak the
- * native protocol or be an HTTP/1.1 health probe. So its first choice is accepted, unless `tls.alpn` adds protocols.
+ * Builds the server's ALPN options. If no protocol matches, the client's first choice is accepted, since it may be a
+ * native client or an HTTP/1.1 health probe. If `tls.alpn` adds protocols, a mismatch fails the handshake instead.
  */
 function alpnOptions(alpn: readonly string[] | undefined, portAlpn: readonly string[]): TlsServerOptions {
   if (portAlpn.length === 0) return alpn === undefined ? {} : { ALPNProtocols: [...alpn] };
