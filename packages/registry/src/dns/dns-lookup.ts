@@ -62,7 +62,7 @@ export interface DnsEndpoint {
   readonly weight: number;
   /** The host name for certificate verification: the configured name, or the SRV target. */
   readonly name: string;
-  /** Position of the SRV priority among those of targets with an address: 0 for the preferred, then 1, and so on. */
+  /** Rank of the address by SRV priority: 0 for the best priority that has an address, 1 for the next, and so on. */
   readonly rank: number;
 }
 
@@ -74,7 +74,7 @@ export interface DnsRound {
   readonly ttlMs: number | undefined;
   /** The failed queries and their errors. */
   readonly failures: readonly { readonly name: string; readonly error: unknown }[];
-  /** Whether to retry soon, because a query failed or cached records outlived a negative answer. */
+  /** Whether to repeat the DNS lookup soon: a query failed, or cached addresses were kept despite a "not found". */
   readonly retrySoon: boolean;
 }
 

@@ -289,7 +289,7 @@ function obstacleOf({ endpoints, failures: [failure] }: DnsRound, name: string):
   return `looking up "${failure.name}" failed: ${messageOf(failure.error)}`;
 }
 
-/** Instance states by SRV priority. Clients use a later state only if all earlier instances are unreachable. */
+/** State given to instances of the best, second-best and any other SRV priority, so clients fail over in that order. */
 const statesByRank: readonly InstanceState[] = ["up", "suspect", "stale"];
 
 function createView(service: string, { id, host, port, weight, name, rank }: DnsEndpoint): InstanceView {

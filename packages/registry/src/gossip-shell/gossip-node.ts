@@ -39,7 +39,7 @@ export interface GossipNodeOptions {
   readonly onEvent: (event: GossipEvent) => void;
   /** Reports an event loop stall longer than the ack timeout. Called at most once per second. */
   readonly onStall: (lateMs: number) => void;
-  /** Called after each call into the gossip state machine, once its events are delivered and it may be called again. */
+  /** Called when the gossip protocol has handled an input and delivered its events, so calling it again is safe. */
   readonly onSettled: () => void;
 }
 

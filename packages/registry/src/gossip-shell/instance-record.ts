@@ -5,9 +5,9 @@ import { createInstance } from "../instances/instance.ts";
 const maxKeyChars = 255;
 
 /**
- * Name of the native protocol, assumed when a gossiped instance lists no `protocols`. Older members ignore that field
- * but send no calls to weight 0, so an instance without the native protocol is encoded with weight 0 and its real
- * weight in the JSON field `share`.
+ * Name of Pipit's native protocol, the default for a gossiped instance that lists no `protocols`. Older Pipit versions
+ * ignore `protocols`, so an instance without the native protocol is announced with weight 0, which keeps their calls
+ * away. Its real weight is in the JSON field `share`.
  */
 const pipit = "pipit";
 

@@ -1,6 +1,6 @@
 import type { Clock } from "../system/clock.ts";
 
-/** Delay between joining and the first snapshot, which would be empty earlier: instances arrive a round trip later. */
+/** Delay between joining the cluster and publishing the first instance lists, so that peers' instances can arrive. */
 const settleMs = 100;
 
 /** Options of {@link JoinWait}. */

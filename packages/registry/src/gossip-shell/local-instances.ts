@@ -20,8 +20,8 @@ export interface LocalInstancesOptions {
 }
 
 /**
- * The instances registered by the local member. Each has a lease and, unless it is an additional local-only endpoint, a
- * record in the gossip core.
+ * The service instances that this process has registered, which are announced to the cluster by gossip. A loopback or
+ * Unix address is not announced if the same service also has an address that other machines can reach.
  */
 export class LocalInstances {
   readonly #options: LocalInstancesOptions;
@@ -71,7 +71,7 @@ export class LocalInstances {
     return this.#winner !== undefined;
   }
 
-  /** Whether the instance is a loopback or Unix endpoint (as for health probes) of an otherwise reachable service. */
+  /** Whether to hide the instance from peers: its address is loopback or Unix, and its service has a routable one. */
   #isLocalOnly({ service, host }: Instance): boolean {
     if (!isLocal(host) || isLoopback(this.#options.advertise)) return false;
     return [...this.#entries.values()].some(({ instance }) => instance.service === service && !isLocal(instance.host));

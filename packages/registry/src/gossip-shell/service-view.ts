@@ -7,14 +7,15 @@ import { decodeInstance, type InstanceRecord, InstanceRecordError } from "./inst
 interface Entry {
   readonly owner: string;
   readonly record: InstanceRecord;
-  /** The instance as given to watchers. Reused while its state is unchanged, since changes are detected by identity. */
+  /** Cached object that watchers receive for this instance. Reused while unchanged, since `===` detects changes. */
   view: InstanceView | undefined;
 }
 
 /**
- * Derives the instances of each service from the gossip core's member and record events.
+ * Builds each service's list of instances from the gossip protocol's events about members and what they announce.
  *
- * If two members announce the same instance, a live instance wins over a stale one, then the newer generation wins.
+ * If two members announce the same instance, a live instance wins over a stale one, then the more recently started
+ * (higher generation) wins.
  */
 export class ServiceView {
   readonly #services = new Map<string, EmptyProtection<Entry>>();
@@ -76,7 +77,7 @@ export class ServiceView {
     this.#onChanged(service, protection);
   }
 
-  /** Records a new member or a state change. `isRemote` is true for a member on another machine. */
+  /** Stores the state of the cluster member with id `owner`. `isRemote` is true if it runs on another machine. */
   setMember(owner: string, state: MemberState, isRemote = false): void {
     if (isRemote && state !== "dead" && state !== "left") this.#remote.add(owner);
     else this.#remote.delete(owner);

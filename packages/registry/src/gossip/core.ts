@@ -47,7 +47,7 @@ const leaveRounds = 2;
 const leaveFanout = 8;
 
 /**
- * Creates a core. It does nothing until `start`.
+ * Creates the gossip protocol's state machine, which does no I/O itself. It is idle until `start` is called.
  *
  * @throws RangeError or TypeError that names the bad field.
  */

@@ -12,7 +12,7 @@ export interface LeaseEntry {
  * of its block. A registry with a server also returns a promise for the remote write.
  */
 export interface LeasePort {
-  /** Applies `next` to `entry` and publishes it, or throws and changes nothing. */
+  /** Replaces the registration `entry` with the values of `next` and publishes it, or throws and changes nothing. */
   change(entry: LeaseEntry, next: Readonly<LeaseEntry>, action: "update" | "drain"): void | Promise<void>;
   /** Removes the entry. Does nothing if it has been removed or replaced already. Never throws. */
   remove(entry: LeaseEntry): void | Promise<void>;

@@ -11,8 +11,8 @@ export interface SnapshotHubOptions {
   /** Called with `true` when the first iterator of a service opens, and with `false` after the last one has closed. */
   readonly onWatched?: ((service: string, watched: boolean) => void) | undefined;
   /**
-   * Whether an unpublished service counts as empty. If false, its first snapshot waits for `publish` or {@link
-   * SnapshotHub.assumeEmpty}. Default true.
+   * Whether a service with no published instance list counts as empty. If false, its watchers wait for `publish` or
+   * {@link SnapshotHub.assumeEmpty}. Default true.
    */
   readonly unpublishedIsEmpty?: boolean | undefined;
   /** Throws for a service that the registry cannot look up, though its name is well-formed. */

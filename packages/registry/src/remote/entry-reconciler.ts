@@ -23,7 +23,7 @@ export interface EntryReconcilerOptions {
 interface Slot {
   wanted: RemoteEntry | undefined;
   written: RemoteEntry | undefined;
-  /** Callbacks for the next write attempt, called without an error on success. */
+  /** Callbacks waiting for the next attempt to write this registration to the server. They get the error, if any. */
   waiting: ((error?: unknown) => void)[];
 }
 

@@ -59,7 +59,7 @@ export class InstanceCache {
     }
   }
 
-  /** Drops expired instances. */
+  /** Advances the expiry of instances missing from the server's list: marks them stale or drops them when due. */
   expire(nowMs: number): void {
     if (nowMs >= this.#settledAtMs) {
       for (const id of this.#missing) this.#protection.fail(id, nowMs);

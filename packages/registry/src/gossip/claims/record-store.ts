@@ -38,21 +38,21 @@ interface StoredRecord extends RecordEntry {
 
 export class RecordStore {
   readonly #node: Node;
-  /** Changed local records that the pending broadcast carries in full; undefined if too large, so peers fetch them. */
+  /** Changes to this node's service records to include in its next broadcast; undefined if peers must fetch them. */
   #inline: RecordEntry[] | undefined = [];
-  /** This member's record version before the first change that the pending broadcast carries. */
+  /** Version of this node's service records that a peer must already have to apply the changes being broadcast. */
   #inlineBase = 0;
   #inlineBytes = 0;
-  /** The previous records of each member whose records are being fetched anew, used to detect deletions afterwards. */
+  /** Old service records of each member whose records are being downloaded again, kept to detect which were deleted. */
   readonly #beforeReset = new Map<Member, Map<string, RecordEntry>>();
-  /** Members whose record change is to be rebroadcast once this node has fetched the changed records. */
+  /** Members whose changed service records this node is fetching. It announces the change to peers once they arrive. */
   readonly #rumorsToForward = new Set<Member>();
 
   constructor(node: Node) {
     this.#node = node;
   }
 
-  /** The records of all live members. */
+  /** Returns the service records (announced instances) of all live cluster members. */
   all(): OwnedRecord[] {
     const all: OwnedRecord[] = [];
     for (const member of this.#node.table.live) {
@@ -113,7 +113,7 @@ export class RecordStore {
     this.#gossipRumor(self, this.#inline === undefined ? self.recordVersion : this.#inlineBase, this.#inline ?? []);
   }
 
-  /** Announces this member's record version so that peers fetch its records, after startup or a generation change. */
+  /** Asks peers to fetch all service records of this node, at startup or after its restart counter was raised. */
   gossipAll(nowMs: number): void {
     const self = this.#node.self;
     if (self.recordVersion === 0) return;
@@ -138,7 +138,7 @@ export class RecordStore {
     );
   }
 
-  /** Handles a broadcast about changed records: applies or fetches them, then forwards `body`, the whole message. */
+  /** Handles a broadcast that a member's service records changed: updates the local copy and forwards the broadcast. */
   onRumor(reader: Reader, body: Uint8Array, from: string, salt: Uint8Array | undefined, nowMs: number): void {
     const node = this.#node;
     const owner = node.table.byTag(reader.i32(), reader.i32());
@@ -223,7 +223,7 @@ export class RecordStore {
     }
   }
 
-  /** Emits a `put` event for each service record of a member that was presumed dead but is live, without a restart. */
+  /** Reports a member's service records to the application again, after the member was wrongly declared dead. */
   onOwnerBack(owner: Member): void {
     for (const entry of owner.records?.values() ?? []) if (entry.value !== undefined) this.#emit(owner, entry);
   }
@@ -256,7 +256,7 @@ export class RecordStore {
     }
   }
 
-  /** Sends a member's records newer than `version` to a peer, or all of them if later deletions were forgotten. */
+  /** Sends a peer the service records of `owner` changed since `version`, or all if the peer is too far behind. */
   #sendSince(owner: Member, version: number, to: string, salt: Uint8Array | undefined): void {
     const reset = version < owner.forgottenVersion;
     const since = reset ? 0 : version;
@@ -327,7 +327,7 @@ export class RecordStore {
     node.table.rehash(owner, nowMs);
   }
 
-  /** Completes a full resync: emits a removal for each record that no longer exists. */
+  /** Ends a full download of a member's service records: emits a removal event for each record that is gone. */
   #endReset(owner: Member): void {
     const before = this.#beforeReset.get(owner);
     if (before === undefined) return;
@@ -358,7 +358,7 @@ export class RecordStore {
   }
 }
 
-/** Returns the `BroadcastQueue` key for changes to a member's records. The queue keeps one broadcast per key. */
+/** Returns the key under which a broadcast of a member's service records is queued. A newer one replaces the older. */
 export function rumorSubject(owner: Member): string {
   return `\n${owner.id}`;
 }

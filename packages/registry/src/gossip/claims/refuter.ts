@@ -14,11 +14,11 @@ import { Rank, type Update } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";
 import type { Pinger } from "../probes/pinger.ts";
 
-/** Minimum interval between broadcasts that correct claims about this node, so an id conflict cannot flood peers. */
+/** Minimum interval between this node's "I am alive" corrections, so two processes with one id cannot flood peers. */
 const refuteIntervalMs = 100;
 /**
- * Time after a generation change within which reports of this member's id are attributed to its previous processes.
- * Shorter than `refuteIntervalMs`, the earliest that a live duplicate process can react to the new generation.
+ * After this node takes over its member id from a previous process, gossip about that id counts as leftovers for this
+ * long. Shorter than `refuteIntervalMs`, the earliest that a live process with the same id could react.
  */
 const earlierRunsMs = 50;
 /** Upper bound on the time that the cluster takes to detect any dead member, as a multiple of `frozenTimeoutMs`. */
@@ -29,7 +29,7 @@ interface ConflictingProcess {
   readonly member: Member;
   readonly sinceMs: number;
   readonly sequence: number;
-  /** Timer that stops this node if the process with the same id proves alive, after the current message is done. */
+  /** Timer that stops this node, outside message handling, once the other process with its member id proves alive. */
   readonly defeat: Deadline;
 }
 
@@ -52,7 +52,7 @@ export class Refuter {
   #supersededMs = Number.POSITIVE_INFINITY;
   #conflicting: ConflictingProcess | undefined;
   #conflictPingMs = Number.NEGATIVE_INFINITY;
-  /** Timeout for pinging a process with this node's id and address. With no reply, it counts as a dead predecessor. */
+  /** Timer for the reply to a ping of another process with this node's id and address. On expiry it counts as dead. */
   readonly #conflictTimeout: Deadline;
 
   constructor(node: Node, pinger: Pinger, events: RefuterEvents) {
@@ -122,8 +122,8 @@ export class Refuter {
   }
 
   /**
-   * Pings a process that has this node's id and would win the conflict. It may already be dead, for example an earlier
-   * run of this member. Peers then report its death, and this node moves to a higher generation.
+   * Pings another process that has this node's member id and takes precedence, to learn whether this node must stop. If
+   * that process is a dead predecessor, peers report its death and this node takes over the id.
    */
   #pingConflicting(update: Update, nowMs: number): void {
     const { phase, timing, heap } = this.#node;

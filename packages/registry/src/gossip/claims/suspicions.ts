@@ -48,7 +48,7 @@ interface Confirmation {
   answers: number;
   /** Number of peers that reported that the suspect member's host refused their TCP connection. */
   refusals: number;
-  /** Whether the member's host refused a connection from this node. */
+  /** Whether the suspect member's host refused a TCP connection from this node, a sign that its process has exited. */
   refusedHere: boolean;
   /** Whether the suspect's host accepted a new TCP connection from this node, so the process may only be paused. */
   streamAccepted: boolean;
@@ -101,7 +101,10 @@ export class Suspicions {
     this.#schedule(member, nowMs);
   }
 
-  /** Records that another member (id hash `accuser`) suspects `member`. Calls `shouldBroadcast` to spread the news. */
+  /**
+   * Records that one more member (`accuser`, a hash of its id) suspects `member` of having failed. Calls
+   * `shouldBroadcast` if the cluster should hear of the additional suspicion.
+   */
   addAccuser(member: Member, accuser: number, nowMs: number, shouldBroadcast: () => void): void {
     const suspicion = member.suspicion;
     if (suspicion === undefined || suspicion.accusers.includes(accuser)) return;
@@ -316,7 +319,7 @@ export class Suspicions {
     );
   }
 
-  /** Pings a suspect up to twice for a peer, and passes a {@link CheckResult} to `answer`. `urgent` adds a TCP ping. */
+  /** Pings a suspect member on a peer's behalf, and calls `answer` with the result. `urgent` also pings over TCP. */
   #checkForPeer(
     member: Member,
     urgent: boolean,

@@ -8,10 +8,10 @@ import { type Peer, saltBytes } from "../wire/envelope.ts";
 import { MessageType, beginMessage, endMessage } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";
 
-/** A packet that is not from a trusted sender, or was not encrypted for this process. */
+/** An encrypted packet that may be a replay: its sender is unverified, or it is not bound to this receiving process. */
 export interface UntrustedPacket {
   readonly peer: Peer;
-  /** Whether the packet was encrypted for this process. */
+  /** Whether the packet's encryption binds it to this receiving process, so it is no replay of another's traffic. */
   readonly addressed: boolean;
   readonly from: string;
   readonly byStream: boolean;
@@ -20,18 +20,18 @@ export interface UntrustedPacket {
 }
 
 export interface TrustEvents {
-  /** Called when a sender has proved it is no replay by echoing a fresh nonce. Handles the rest of its packet. */
+  /** Processes the rest of a packet whose sender has just ruled out a replay attack by echoing a random nonce. */
   trusted(reader: Reader, packet: UntrustedPacket, nowMs: number): void;
-  /** Writes the pending TCP request again, because the receiver ignored it until this node passed the replay check. */
+  /** Repeats the pending TCP request to a peer, which ignores a new sender until it echoes a nonce (anti-replay). */
   resume(writer: Writer, to: string): void;
-  /** Writes the pending UDP ping again for the member identified by `salt`, which first required a replay check. */
+  /** Repeats the pending UDP ping to a peer, which ignores a new sender until it echoes a nonce (anti-replay). */
   pingAgain(writer: Writer, salt: Uint8Array): void;
 }
 
 export class Trust {
   readonly #node: Node;
   readonly #events: TrustEvents;
-  /** The latest anti-replay nonce sent to a peer whose identity was unknown. Any sender may echo it to be trusted. */
+  /** The random nonce last sent to a not yet identified peer. A reply that echoes it is fresh, not a replay attack. */
   #openChallenge: Uint8Array | undefined;
 
   constructor(node: Node, events: TrustEvents) {
@@ -79,7 +79,7 @@ export class Trust {
       node.endDatagramWithoutBroadcasts(from, peer.salt);
   }
 
-  /** Writes an anti-replay nonce for a peer whose encryption salt is unknown. Echoing it makes the response trusted. */
+  /** Adds a random nonce to an encrypted request to a new peer (no `salt`). Its echo proves the reply is no replay. */
   writeChallenge(writer: Writer, salt: Uint8Array | undefined): void {
     const node = this.#node;
     if (node.envelope.salt === undefined || salt !== undefined) return;
@@ -87,7 +87,7 @@ export class Trust {
     writeBlob(writer, MessageType.challenge, this.#openChallenge);
   }
 
-  /** Echoes the anti-replay nonce of a trusted peer that does not yet trust this node. */
+  /** Sends back the random nonce that a peer sent, to prove that this node's packets are live rather than replayed. */
   onChallenge(reader: Reader, from: string, byStream: boolean, peer: Peer | undefined): void {
     if (peer === undefined || reader.left !== saltBytes) return;
     this.#answer(new Uint8Array(reader.view(saltBytes)), { from, byStream, peer });

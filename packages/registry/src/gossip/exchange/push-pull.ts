@@ -15,12 +15,12 @@ import { Rank, MessageType, beginMessage, endMessage, writeEntry } from "../wire
 import { type Node, streamChunkBytes } from "../node/node.ts";
 import { type Comparison, emptyComparison, ViewMerger, type ViewMergerEvents } from "./view-merger.ts";
 
-/** Flags of a membership sync request: the sender is joining, is an observer, or only compares hashes (legacy). */
+/** Flags of a request to sync member lists: the sender is joining, only observes, or only compares hashes (legacy). */
 export const StartFlag = { join: 1, observer: 2, hashOnly: 4 } as const;
 // Flags of `syncEntries`: the last or the first message of several.
 const lastFlag = 1;
 const firstFlag = 2;
-/** Flag of a `syncPush` message, which carries newer member states: the receiver must not reply with its own. */
+/** Flag that marks the last message of a member list sync: the receiver applies the states in it and does not reply. */
 const finalFlag = 1;
 /** Timeout after which an unfinished membership sync with a peer is abandoned and another may start. */
 const exchangeTimeoutMs = 2_000;
@@ -38,15 +38,15 @@ export interface Exchange {
   readonly flags: number;
   readonly untilMs: number;
   readonly comparison: Comparison;
-  /** Indexes of the hash buckets (members grouped by id hash) in which the peer's member list differs from this one. */
+  /** The parts of the member list that differ at the peer, as bucket indexes. Members are bucketed by id hash. */
   buckets: Set<number> | undefined;
-  /** Mask that maps a member's id hash to its hash bucket (bucket count − 1); −1 if the peer sent its whole list. */
+  /** Bit mask that maps a member's id hash to its bucket (part of the member list); −1 if the whole list was sent. */
   bucketMask: number;
 }
 
 export interface PushPullEvents extends ViewMergerEvents {
   pull(owners: readonly Member[], from: string, salt: Uint8Array | undefined, nowMs: number): void;
-  /** If gossip is encrypted and the receiver's salt is unknown, writes an anti-replay nonce for it to echo. */
+  /** Adds a random nonce to an encrypted request to a new peer (no `salt`). Its echo proves the reply is no replay. */
   writeChallenge(writer: Writer, salt: Uint8Array | undefined): void;
   /** Called when a membership sync started by this node completes. `same`: both member lists already matched. */
   ended(peer: string, same: boolean, nowMs: number): void;
@@ -100,7 +100,10 @@ export class PushPull {
     return true;
   }
 
-  /** Writes the sync request again after the peer's replay check. Returns false if no sync with the peer is open. */
+  /**
+   * Writes the pending request to sync member lists with `from` again. Peers of an encrypted cluster ignore a new
+   * sender's first request, as replay protection. Returns false if no request to this peer is pending.
+   */
   resume(writer: Writer, from: string): boolean {
     if (this.#current === undefined || this.#current.to !== from) return false;
     this.#writeStart(writer, this.#current);
@@ -258,7 +261,7 @@ export class PushPull {
     if (toPush.size > 0) this.#send(MessageType.syncPush, exchange.sequence, [...toPush], 0, undefined, from, salt);
   }
 
-  /** Returns the live members that the peer omitted from a sync, although it sent their part of the member list. */
+  /** Returns the members that this node lists as live but that are missing from the list a peer sent during a sync. */
   #unlisted({ comparison, buckets, bucketMask }: Exchange): Member[] {
     return this.#node.table.live.filter(
       (member) => !comparison.seen.has(member) && (bucketMask < 0 || buckets?.has(member.idHash & bucketMask) === true),

@@ -29,9 +29,9 @@ export class Reconciler {
   #joined = false;
   /** Seeds that failed to connect, which are skipped until all seeds have failed. */
   readonly #unreachable = new Set<string>();
-  /** Time at which a peer's member list last matched this node's, or a sync was last forced by a long mismatch. */
+  /** Time since which no peer's member list has matched this node's. A long mismatch forces a sync and resets it. */
   #agreedMs = 0;
-  /** The latest sync that was forced because no peer's member list had matched for too long. Cleared by a match. */
+  /** The last member list sync started because this node had long disagreed with all peers. Cleared on agreement. */
   #overdue: Exchange | undefined;
 
   /** The pending ping that checks whether the process at a member's address is still that member. */
@@ -133,7 +133,10 @@ export class Reconciler {
     this.#asked = undefined;
   }
 
-  /** Writes the pending identity-check ping again, after the peer at `to` demanded an anti-replay handshake. */
+  /**
+   * Rewrites the pending ping that checks which member runs at address `to`. Peers of an encrypted cluster ignore a new
+   * sender's first request, as replay protection.
+   */
   verifyAgain(writer: Writer, to: string): void {
     if (this.#asked === undefined || this.#asked.member.address !== to) return;
     this.#pinger.writePing(writer, MessageType.streamPing, this.#asked.member, this.#asked.sequence);
@@ -199,7 +202,7 @@ export class Reconciler {
     this.#overdue = this.#exchange.current;
   }
 
-  /** Whether the sync forced by a long mismatch of member lists has timed out. The next peer is then tried at once. */
+  /** Whether the member list exchange started after a long disagreement timed out, so another peer should be tried. */
   #hasOverdueTimedOut(nowMs: number): boolean {
     return this.#overdue !== undefined && this.#overdue === this.#exchange.current && nowMs >= this.#overdue.untilMs;
   }

@@ -20,13 +20,13 @@ const maxGossiped = 16;
 
 /** The differences between a peer's member list and this node's, collected while a sync receives the peer's list. */
 export interface Comparison {
-  /** Members that the peer has listed. */
+  /** The members that appeared in the member list received from the peer. */
   readonly seen: Set<Member>;
-  /** Members for which this node has newer state. */
+  /** Members whose state is newer here than in the peer's member list, and must be sent to the peer. */
   readonly toPush: Set<Member>;
-  /** Members with newer records at the peer. */
+  /** Members whose service records are newer at the peer, and must be fetched from the peer. */
   readonly toPull: Set<Member>;
-  /** Number of local entries changed by the peer's list. */
+  /** Number of members whose locally known state was changed by merging the peer's member list. */
   changed: number;
 }
 
@@ -38,7 +38,7 @@ export interface ViewMergerEvents {
   /** Applies a member's state from a peer's list, rebroadcasting it if `gossip`. Returns whether anything changed. */
   apply(update: Update, gossip: boolean, nowMs: number): boolean;
   probeNow(member: Member, nowMs: number): void;
-  /** Called when a peer has records that this process never wrote: a previous process had its id and generation. */
+  /** Called when a peer holds service records under this node's id that a previous process must have written. */
   earlierRunFound(nowMs: number): void;
 }
 
@@ -52,7 +52,10 @@ export class ViewMerger {
     this.#events = events;
   }
 
-  /** Applies a peer's member list, noting differences in `comparison`. `shouldBroadcast` gossips the first changes. */
+  /**
+   * Merges a peer's member list into the local list, and records the differences in `comparison`. With
+   * `shouldBroadcast`, a limited number of the changes are also gossiped to the cluster.
+   */
   merge(reader: Reader, comparison: Comparison, shouldBroadcast: boolean, nowMs: number): void {
     const node = this.#node;
     let deathChecks = 0;
@@ -105,7 +108,7 @@ function isOlder(update: Update, known: Member): boolean {
   return rankIgnoringSuspicion(update.rank) < rankIgnoringSuspicion(known.rank);
 }
 
-/** Whether the update has the member's address and generation. A previous process of the member can match too. */
+/** Whether a gossiped update has the member's address and generation (restart counter), as a predecessor's also may. */
 function hasSameIdentity(update: Update, member: Member): boolean {
   return update.generation === member.generation && update.address === member.address;
 }

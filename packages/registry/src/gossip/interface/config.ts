@@ -9,7 +9,7 @@ export const recordBytesLimit = 1_024;
 /** Maximum generation (restart counter). Updates above it are ignored, since the member could never supersede them. */
 export const maxGeneration: number = 2 ** 48 - 1;
 
-/** Configuration of a gossip core. */
+/** Configuration of the gossip protocol on one node: its identity, seed members, encryption keys and timing. */
 export interface GossipConfig {
   /** Name of this member, unique in the cluster: 1 to 64 printable ASCII characters. */
   readonly id: string;
@@ -54,7 +54,7 @@ export interface GossipTiming {
   suspicionMaxFactor: number;
   /** Number of independent suspicions that reduce the timeout to its minimum (Lifeguard's K). */
   suspicionConfirmations: number;
-  /** Extra time before a member acts on a suspicion it only heard of, so that one whose probe failed acts first. */
+  /** Extra wait before acting on a suspicion heard from peers, so that a node whose own probe failed acts first. */
   witnessGraceMs: number;
   /** Whether peers check a suspect before it is declared dead. False (plain SWIM) is only for control experiments. */
   confirmBeforeKill: boolean;
@@ -80,7 +80,7 @@ export interface GossipTiming {
   gossipFanout: number;
   /** Retransmission multiplier: in a cluster of N, a member sends a broadcast this × ceil(log10(N + 1)) times. */
   retransmitMult: number;
-  /** Number of gossip rounds to exceed without changes before two members with differing member lists sync them. */
+  /** Two differing member lists are synced only if unchanged for more than this many gossip rounds. */
   syncQuietRounds: number;
   /** How long a member's list of members may differ from every peer's before it forces a sync with a peer. */
   syncDisagreeMs: number;
@@ -92,7 +92,7 @@ export interface GossipTiming {
   reconnectPeriodMs: number;
   /** Interval between join attempts, until a seed responds. */
   joinRetryMs: number;
-  /** Interval at which an observer polls a member for updates. */
+  /** Interval at which an observer (a process that watches the cluster without joining) polls a member for updates. */
   observePeriodMs: number;
   /** How long dead members are kept, to recognise stale updates. Must exceed the longest partition to be survived. */
   deadTtlMs: number;

@@ -50,7 +50,7 @@ export type RecordChange = "put" | "removed" | "left" | "failed";
 export type GossipEvent =
   /** A member appeared (`was` undefined) or changed state, incarnation or generation. */
   | { readonly type: "member"; readonly member: MemberView; readonly was: MemberState | undefined }
-  /** A record of `owner` changed. `value` is absent unless `change` is "put"; the bytes belong to the listener. */
+  /** A key-value record of member `owner` changed. `value` is set only for "put", and the listener may keep it. */
   | {
       readonly type: "record";
       readonly owner: string;

@@ -11,7 +11,7 @@
 import type { Writer } from "../wire/bytes.ts";
 import { messageHeaderBytes } from "../wire/messages.ts";
 
-/** Number of queued broadcasts with one send count that may be skipped as too large before a packet counts as full. */
+/** A packet counts as full once this many queued broadcasts of equal priority and send count did not fit into it. */
 const maxSkipped = 8;
 /** Superseded broadcasts are purged from the queue once they outnumber the valid broadcasts by this many. */
 const sweepSlack = 256;
@@ -20,14 +20,14 @@ interface Broadcast {
   readonly subject: string;
   readonly type: number;
   readonly body: Uint8Array;
-  /** The priority queue (urgent or ordinary) that holds this broadcast, as lists indexed by transmission count. */
+  /** The queue (high or normal priority) that holds this broadcast. Element n lists the broadcasts sent n times. */
   readonly lane: Broadcast[][];
   sent: number;
   replaced: boolean;
 }
 
 export class BroadcastQueue {
-  /** Queued high-priority broadcasts (joins, deaths, leaves, records). List t holds those already sent t times. */
+  /** Queued high-priority broadcasts (joins, deaths, leaves, service records). Element n lists those sent n times. */
   readonly #urgent: Broadcast[][] = [];
   readonly #ordinary: Broadcast[][] = [];
   readonly #bySubject = new Map<string, Broadcast>();
@@ -35,7 +35,7 @@ export class BroadcastQueue {
   readonly #taken: Broadcast[] = [];
   /** Broadcasts too large for the rest of the current packet. */
   readonly #skipped: Broadcast[] = [];
-  /** Number of queued broadcasts, including invalidated entries. */
+  /** Number of broadcasts stored in the queue, including superseded ones that are not yet purged. */
   #entryCount = 0;
 
   get size(): number {
@@ -71,7 +71,7 @@ export class BroadcastQueue {
     this.#entryCount = 0;
   }
 
-  /** Writes broadcasts up to writer position `maxBytes`. Drops each broadcast after `limit` transmissions. */
+  /** Appends queued broadcasts to a packet until it has `maxBytes`. A broadcast is dropped after `limit` sends. */
   write(writer: Writer, maxBytes: number, limit: number): void {
     if (this.#bySubject.size === 0) return;
     for (const row of this.#urgent) this.#take(row, writer, maxBytes);
@@ -90,7 +90,7 @@ export class BroadcastQueue {
     taken.length = 0;
   }
 
-  /** Writes the broadcasts of one list (all sent equally often) to the packet, newest first. False if it is full. */
+  /** Moves queued broadcasts from `row` into the outgoing packet, newest first. Returns false if the packet is full. */
   #take(row: Broadcast[], writer: Writer, maxBytes: number): boolean {
     const skipped = this.#skipped;
     let i = row.length - 1;

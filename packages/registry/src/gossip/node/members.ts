@@ -33,9 +33,9 @@ export class Member {
   readonly idHash: number;
   incarnation: number;
   extra: Uint8Array = noBytes;
-  /** Highest record version of this member that has been applied locally. */
+  /** Version of the local copy of this member's service records. The member increments the version on each write. */
   recordVersion = 0;
-  /** Highest version of a deleted record that this node has forgotten. A peer at an older version needs all records. */
+  /** Version of this member's newest record deletion that is no longer stored. Peers behind it must refetch all. */
   forgottenVersion = 0;
   records: Map<string, RecordEntry> | undefined = undefined;
   suspicion: Suspicion | undefined = undefined;
@@ -45,13 +45,13 @@ export class Member {
   rareTimes: { reportProbeMs: number; datagramsLostMs: number } | undefined = undefined;
   /** Time until which a request for this member's service records counts as in flight and is not repeated. */
   pullingUntilMs = 0;
-  /** High 32 bits of this member's term in the XOR hash of the member list; 0 unless it is alive or suspect. */
+  /** High 32 bits of this member's hash, which is XORed into the member list's checksum; 0 if dead or departed. */
   hashHigh = 0;
   hashLow = 0;
   /** Index in {@link MemberTable.live}; −1 unless live. */
   liveIndex = -1;
   inProbeOrder = false;
-  /** Next member in the hash table's collision chain: one whose hash of id and generation has the same low 32 bits. */
+  /** Next member in the same collision chain of the hash table that finds members by their id and restart counter. */
   nextWithTagLow: Member | undefined = undefined;
 
   constructor(update: Update) {

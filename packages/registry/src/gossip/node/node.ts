@@ -139,7 +139,7 @@ export class Node {
     return this.#datagram;
   }
 
-  /** Fills the datagram with queued broadcasts up to `maxBytes` and sends it. `salt`: the peer's encryption salt. */
+  /** Finishes and sends the UDP packet being written. Spare space up to `maxBytes` is filled with queued gossip. */
   endDatagram(to: string, salt: Uint8Array | undefined, maxBytes: number = this.timing.maxDatagramBytes): void {
     const writer = this.#datagram;
     if (this.broadcasts.size > 0)
@@ -180,7 +180,7 @@ export class Node {
     return retransmitLimit(this.timing, this.table.live.length);
   }
 
-  /** Writes a message with the member's known state. Unless it is alive, this node is named as suspecting it. */
+  /** Writes a member's state as a gossip message. Unless the member is alive, this node is named as its accuser. */
   writeMember(writer: Writer, member: Member): void {
     const start = beginMessage(writer, MessageType.update);
     writeUpdate(writer, updateOf(member, this.self.idHash));
@@ -205,7 +205,7 @@ export class Node {
     );
   }
 
-  /** Queues a message for broadcast, replacing any with that `subject`. Set by `GossipRounds`, which sends them. */
+  /** Queues a message for gossip to the cluster, replacing any with the same `subject`. Set by `GossipRounds`. */
   gossip: (subject: string, type: number, body: Uint8Array, urgent: boolean) => void = () => {};
 }
 

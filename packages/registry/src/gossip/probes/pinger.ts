@@ -27,7 +27,7 @@ export interface StreamListener {
 export interface PingerEvents {
   /** Called with the hash of a peer's member list, from its ack. `quietRounds`: gossip rounds since it changed. */
   viewReceived(member: Member, hashHigh: number, hashLow: number, quietRounds: number, nowMs: number): void;
-  /** Called when another process with this node's id and generation pings this node. That process will yield the id. */
+  /** Called on a ping from another process with this node's member id and restart counter. That process gives way. */
   duplicateFound(): void;
 }
 
@@ -93,7 +93,7 @@ export class Pinger {
     endMessage(writer, start);
   }
 
-  /** Writes the trailer of pings and acks: this node's identity, its member list's hash, and that hash's age. */
+  /** Adds this node's identity and its member list's checksum and age to a ping or ack, for peers to compare. */
   #writeOwnView(writer: Writer): void {
     const node = this.#node;
     const table = node.table;

@@ -37,7 +37,7 @@ interface Probe {
   /** Number of members asked for an indirect ping. */
   helpers: number;
   nacks: number;
-  /** Whether the first ping was not answered in time. */
+  /** Whether the direct ping timed out, so that the probe fell back to pinging the member through other members. */
   indirect: boolean;
   /** Time at which the probed member's host refused a TCP connection; −1 if it has not. */
   refusedMs: number;
@@ -231,7 +231,10 @@ export class Prober {
     if (reader.ok && probe !== undefined) probe.nacks++;
   }
 
-  /** Writes the pending ping again for the member with this encryption salt, after its anti-replay handshake. */
+  /**
+   * Rewrites the pending ping to the member identified by its encryption `salt`. Peers of an encrypted cluster ignore a
+   * new sender's first request, as replay protection.
+   */
   writePingAgain(writer: Writer, salt: Uint8Array): void {
     for (const { member, sequence } of this.#probes.values())
       if (member.salt === salt) return this.#pinger.writePing(writer, MessageType.ping, member, sequence);

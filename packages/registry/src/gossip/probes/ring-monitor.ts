@@ -17,7 +17,7 @@ const monitoredCount = 2;
 
 export class RingMonitor {
   readonly #node: Node;
-  /** Sends a message over the stream to a member. This opens the stream, or keeps it from being closed as idle. */
+  /** Sends a message to a monitored member over TCP, to open the connection or keep it from being closed as idle. */
   readonly #useStream: (member: Member) => void;
   readonly #timer: Deadline;
   /** The monitored members, with the last use of each stream and the generation it was opened to. */

@@ -62,15 +62,15 @@ export interface Peer {
   /** The random nonce that the sender must echo to prove that its packets are not replayed. */
   challenge: Uint8Array | undefined;
   lastKeyId: number;
-  /** Position in the list of senders that are not known members, for removal in O(1); −1 if `memberId` is known. */
+  /** This sender's index in the list of packet senders not yet known as members, for O(1) removal; −1 for a member. */
   unnamedIndex: number;
 }
 
 /** Result of decoding a received packet ({@link Envelope.open}): its body, or a key or cluster mismatch. */
 export type Opened =
-  /** An accepted packet with body `bytes[start..end]`. `peer` is set if encrypted; `addressed`: for this process. */
+  /** An accepted packet: its body and, if it was encrypted, its sender and whether it is bound to this process. */
   | Readonly<MutableOpened>
-  /** A packet with the wrong key or cluster. The caller replies with `notice` (never longer) and emits `event`. */
+  /** A packet rejected for a wrong key or cluster name, with an error reply (never larger) and an event to emit. */
   | { readonly notice: Uint8Array | undefined; readonly event: GossipEvent | undefined };
 
 /** The body and sender of a successfully decoded packet. One object is reused for all packets. */
@@ -239,7 +239,7 @@ export class Envelope {
     return key;
   }
 
-  /** Trusts the sender with this encryption salt, because a trusted peer reports it as the member `memberId`. */
+  /** Exempts the sender with this encryption salt from replay checks: a trusted peer lists it as member `memberId`. */
   trustSalt(salt: Uint8Array, memberId: string): void {
     if (this.salt === undefined) return;
     const index = saltIndex(salt, 0);
@@ -254,7 +254,10 @@ export class Envelope {
     peer.challenge = undefined;
   }
 
-  /** Forgets the encryption salt of a restarted or removed member. A sender using it must earn trust again. */
+  /**
+   * Forgets the packet sender with this encryption salt, after its member restarted or was removed. Later packets with
+   * the salt are treated as possible replays.
+   */
   forgetSalt(salt: Uint8Array): void {
     const index = saltIndex(salt, 0);
     const peer = this.#peers.get(index);
@@ -344,7 +347,7 @@ function newPeer(salt: Uint8Array): Peer {
   };
 }
 
-/** The first 48 bits of a salt, as a map key. On a collision, the later sender's packets are dropped. */
+/** Returns the map key of a packet sender: 48 bits of its encryption salt. A later sender with that key is ignored. */
 function saltIndex(bytes: Uint8Array, at: number): number {
   return get48(bytes, at);
 }

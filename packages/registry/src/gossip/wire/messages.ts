@@ -37,7 +37,7 @@ export const memberStates: readonly MemberState[] = ["alive", "suspect", "dead",
 
 /** Mask of the bits in a membership update's state byte that hold the member's state ({@link Rank}). */
 export const rankBits = 3;
-/** Flag in a membership update's state byte, set if the update includes the member's encryption salt. */
+/** Bit in a gossiped member update that is set if the update includes the salt of the member's encryption key. */
 const hasSaltFlag = 4;
 
 /** A membership update: the state of one member. */
@@ -55,16 +55,16 @@ export interface Update {
   address: string;
   /** The random salt from which the member derives its packet encryption key; undefined without encryption. */
   salt: Uint8Array | undefined;
-  /** Unknown fields from newer versions, preserved unchanged. */
+  /** Encoded fields that a newer Pipit version added and this version does not know. They are forwarded unchanged. */
   extra: Uint8Array;
 }
 
-/** A service record. Without a value it is a tombstone. */
+/** A versioned key-value record that a member gossips, such as a service instance. No value marks a deletion. */
 export interface RecordEntry {
   version: number;
   key: string;
   value: Uint8Array | undefined;
-  /** Unknown fields from newer versions, preserved unchanged. */
+  /** Encoded fields that a newer Pipit version added and this version does not know. They are forwarded unchanged. */
   extra: Uint8Array;
 }
 
@@ -78,7 +78,7 @@ export function tagLowOf(id: string, generation: number): number {
   return fold(fold(hashName(id, 0x2545f491), generation >>> 0), Math.floor(generation / 2 ** 32));
 }
 
-/** Hashes a member id to a non-zero int32, which sets its hash bucket and ring position and names it in suspicions. */
+/** Hashes a member id to a non-zero int32, used to order and partition members and as a short id in messages. */
 export function idHash(id: string): number {
   return mix(hashName(id, 0x1b873593)) || 1;
 }
@@ -116,8 +116,8 @@ export function writeUpdate(writer: Writer, update: Update): void {
 }
 
 /**
- * Reads the leading fields of a membership update, enough to discard stale updates cheaply. `into.rank` holds the raw
- * state byte, including its flags, until `readUpdateRest` is called.
+ * Reads the leading fields of a gossiped member update, enough to discard an outdated update cheaply. Until
+ * `readUpdateRest` is called, `into.rank` holds the member's state mixed with flag bits.
  */
 export function readUpdateHeader(reader: Reader, into: Update): void {
   into.tagHigh = reader.i32();
