@@ -6,7 +6,7 @@ import type { Code, Method } from "@pipit/core";
 /** The client or server side of a call. */
 export type Side = "client" | "server";
 
-/** Duration histogram bounds, in seconds. The 11 keeps calls that hit the default 10 s timeout from reading as 20 s. */
+/** Bucket bounds of call duration histograms, in seconds. The bound at 11 isolates calls that time out at 10 s. */
 export const durationBounds: readonly number[] = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 11, 30, 60,
 ];

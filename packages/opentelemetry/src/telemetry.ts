@@ -125,7 +125,7 @@ class ClientRecorder implements ClientCallWatch {
   readonly #caller: Scope;
   readonly #startedMs: number;
 
-  /** Records one client call. @param span undefined if the caller's trace is unsampled and `parentDecides` is set */
+  /** Creates the telemetry state of one client call. @param span undefined if tracing is skipped for the call */
   constructor(
     instruments: LazyInstruments,
     names: CallNames,
@@ -159,7 +159,7 @@ class ServerRecorder implements ServerCallWatch {
   readonly #scope: Scope;
   readonly #startedMs: number = nowMs();
 
-  /** Records one server call. @param span undefined if the caller's trace is unsampled and `parentDecides` is set */
+  /** Creates the telemetry state of one server call. @param span undefined if tracing is skipped for the call */
   constructor(instruments: LazyInstruments, names: CallNames, span: Span | undefined, caller: Scope) {
     this.#instruments = instruments;
     this.#names = names;
