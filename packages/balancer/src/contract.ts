@@ -50,11 +50,11 @@ export interface LoadReport {
   readonly eventLoopDelayMs?: number | undefined;
   /** Calls in flight at the server, from all clients. Clamped to 0–100,000. */
   readonly inFlight?: number | undefined;
-  /** Server utilization: 0 is idle, 1 full, above 1 overloaded. Clamped to 0–100. Used for reported weights. */
+  /** Server utilization, for load-based weights (gRFC A58): 0 is idle, 1 full, above 1 overloaded. Clamped to 0–100. */
   readonly utilization?: number | undefined;
-  /** Calls that the server completes per second. Used for reported weights. */
+  /** Calls that the server completes per second. Used to compute load-based endpoint weights (gRFC A58). */
   readonly callsPerSecond?: number | undefined;
-  /** Failed calls per second, included in `callsPerSecond`. Used for reported weights. */
+  /** Failed calls per second, included in `callsPerSecond`. Used to compute load-based endpoint weights (gRFC A58). */
   readonly errorsPerSecond?: number | undefined;
 }
 

@@ -13,7 +13,7 @@ export class Hasher {
   high = 0;
   /** Low 32 bits of the latest 64-bit hash, as a signed integer. */
   low = 0;
-  /** The bytes to hash, four to a word, little-endian; zeros up to the end of the last block of 16 bytes. */
+  /** Buffer of the bytes to hash, as little-endian 32-bit words, padded with zeros to a multiple of 16 bytes. */
   #words = new Int32Array(64);
   #length = 0;
 
@@ -51,7 +51,7 @@ export class Hasher {
     for (let word = (this.#length + 3) >> 2; (word & 3) !== 0; word += 1) words[word] = 0;
   }
 
-  /** Hashes the most recently loaded string. */
+  /** Hashes the string last passed to {@link load}, and stores the 64-bit result in the fields `high` and `low`. */
   digest(seed = 0): void {
     const words = this.#words;
     const length = this.#length;
@@ -93,7 +93,7 @@ export function hash64(text: string, seed = 0): bigint {
   return (BigInt(hasher.high >>> 0) << 32n) | BigInt(hasher.low >>> 0);
 }
 
-/** Mixes the hashes of a call and an endpoint into a 32-bit score. */
+/** Combines two 64-bit hashes (a call's key and an endpoint) into a 32-bit score for rendezvous hashing. */
 export function mixed(high1: number, low1: number, high2: number, low2: number): number {
   return avalanche((avalanche(low1 ^ low2) + (high1 ^ high2)) | 0) >>> 0;
 }
@@ -125,7 +125,7 @@ function rotate(word: number, bits: number): number {
   return (word << bits) | (word >>> (32 - bits));
 }
 
-/** Writes `text` as UTF-8 into words, lone surrogates as U+FFFD; returns the count of bytes. */
+/** Packs the UTF-8 bytes of `text` into 32-bit words, and returns the byte count. Lone surrogates become U+FFFD. */
 function writeUtf8(text: string, words: Int32Array): number {
   let length = 0;
   const write = (byte: number): void => {

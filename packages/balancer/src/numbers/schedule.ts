@@ -20,13 +20,13 @@ export class Schedule {
   readonly #total: number;
   /** Cache of the indices that one full round-robin cycle yields, in order. Empty if the cycle is too long to cache. */
   readonly #cycle: Uint32Array;
-  /** Number of picks made so far in the current round-robin cycle. */
+  /** Number of picks made so far in the current weighted round-robin cycle, after which the sequence repeats. */
   #turn = 0;
-  /** Number of picks stored in the `#cycle` cache. The cache is complete when this reaches the sum of the weights. */
+  /** How many picks of the repeating weighted round-robin sequence have been computed and cached so far. */
   #cachedTurns = 0;
-  /** Heap of the endpoint indices that are not yet due for a pick, ordered by the earliest step at which they are. */
+  /** Endpoints (as indices) that weighted round robin may not pick yet, as they would exceed their traffic share. */
   readonly #waiting: Heap;
-  /** Heap of the endpoint indices that may be picked now, ordered by the latest step at which they must be picked. */
+  /** Endpoints (as indices) that weighted round robin may pick now, with the most urgent at the top of the heap. */
   readonly #ready: Heap;
   readonly #turnsTaken: Uint32Array;
   readonly #earliest: Float64Array;
@@ -50,7 +50,7 @@ export class Schedule {
     return this.#total;
   }
 
-  /** Advances the weighted round-robin sequence, and returns the index of the chosen weight. */
+  /** Returns the index of the next endpoint in the weighted round-robin sequence. */
   next(): number {
     if (this.#cachedTurns === this.#total) {
       if (this.#turn === this.#total) this.#turn = 0;
@@ -89,7 +89,7 @@ export class Schedule {
     }
   }
 
-  /** Sets the earliest and latest step at which an endpoint is picked next. Uses integers to avoid rounding errors. */
+  /** Computes the range of positions in the round-robin sequence in which endpoint `entry` must be picked next. */
   #setNextTurn(entry: number): void {
     const scale = Math.max(1, 2 * this.#weights.length - 2);
     const slack = Math.max(0, scale - 1);

@@ -8,11 +8,11 @@ const defaultPointsPerWeight = 160;
 /** Maximum number of points on a hash ring. Building a ring of this size blocks the event loop for about 20 ms. */
 const maxPoints = 65_536;
 
-/** Bounds of the mean endpoint weight. If the mean is outside, all weights are scaled to reach the nearest bound. */
+/** Smallest mean endpoint weight on a hash ring. Smaller weights are scaled up, so that keys still spread evenly. */
 const minMeanWeight = 1 / 4;
 const maxMeanWeight = 4;
 
-/** A ring point is sorted as one double (32 + 20 bits): its hash position × `ownerRange` + its backend's index. */
+/** Multiplier that packs a hash ring point into one sortable number: 32-bit position × this + 20-bit backend index. */
 const ownerRange = 0x10_0000;
 
 /** Number of high bits of a hash ring position that select its lookup bucket, which narrows the binary search. */

@@ -7,7 +7,7 @@ import { type Backend, sortedByKey } from "../pool/backend.ts";
 /** Entries in the Maglev lookup table, as in the paper's small table. A prime, so any step size visits all entries. */
 const tableSize = 65_537;
 
-/** Table entries probed before falling back to a linear scan. Reached only if almost no endpoint is eligible. */
+/** Most Maglev table entries that a pick tries for an eligible backend, before it scans the backend list instead. */
 const maxSteps = 4_096;
 
 const emptyEntry = 0xffff_ffff;

@@ -8,8 +8,8 @@ import type { Backend } from "../pool/backend.ts";
 import { TwoChoicesSelector } from "./two-choices.ts";
 
 /**
- * Until an endpoint's first response, its latency is the age of its first call, capped at `untimedMs`. The cap decays
- * with the time constant `untimedFadeMs`, because the call may be a long-lived stream, whose age is not a latency.
+ * Cap on the latency assumed for an endpoint that has not responded yet, which is the age of its first call. The cap
+ * decays over time, because that call may be a long-lived stream, whose age is not a latency.
  */
 const untimedMs = 5_000;
 const untimedFadeMs = 1_000;
@@ -41,7 +41,7 @@ function isBetter<E extends Endpoint>(one: Backend<E>, other: Backend<E>, pool: 
   return oneMs * load < otherMs * otherLoad;
 }
 
-/** Whether to probe a slow endpoint with a call. Never if only a penalty or reported load makes it slow. */
+/** Whether to send a call to the slower backend anyway, to measure its latency again. Never after recent failures. */
 function shouldProbe<E extends Endpoint>(slower: Backend<E>, fasterMs: number, pool: PoolCore<E>): boolean {
   const { costs, latency, nowMs } = pool;
   if (!slower.hasLatency || (slower.isPenalized && latency.penaltyLeftMs(slower, nowMs) > 0)) return false;
@@ -49,14 +49,14 @@ function shouldProbe<E extends Endpoint>(slower: Backend<E>, fasterMs: number, p
   return !areSimilar(costs[0] as number, fasterMs) && slower.countLostPick();
 }
 
-/** Whether latencies cannot be compared yet: a backend has just one sample, or `faster` awaits its first response. */
+/** Whether two backends have given too few responses for a fair comparison of their latencies. */
 function lacksSamples<E extends Endpoint>(faster: Backend<E>, slower: Backend<E>): boolean {
   if (faster.isPenalized || slower.isPenalized) return false;
   if (!faster.hasLatency) return faster.inFlight > 0;
   return faster.hasSingleSample || slower.hasSingleSample;
 }
 
-/** Sets `pool.costs[index]` to the backend's expected latency. */
+/** Computes the latency to expect from a backend, and writes it to the scratch array slot `pool.costs[index]`. */
 function computeLatency<E extends Endpoint>(backend: Backend<E>, pool: PoolCore<E>, index: number): void {
   const { costs, latency, nowMs } = pool;
   if (backend.hasLatency) latency.estimate(backend, pool, index);
@@ -70,7 +70,7 @@ function computeLatency<E extends Endpoint>(backend: Backend<E>, pool: PoolCore<
   if (backend.isPenalized || backend.hasReportedLoad) applyPenaltyAndDelay(backend, pool, index);
 }
 
-/** Raises the expected latency to at least the remaining failure penalty and the reported event loop delay. */
+/** Raises the expected latency in `pool.costs[index]` to the backend's failure penalty or event loop delay. */
 function applyPenaltyAndDelay<E extends Endpoint>(backend: Backend<E>, pool: PoolCore<E>, index: number): void {
   const { costs, latency, nowMs } = pool;
   costs[index] = Math.max(costs[index] as number, latency.penaltyLeftMs(backend, nowMs), loopDelayMs(backend, nowMs));

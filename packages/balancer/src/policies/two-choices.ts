@@ -4,7 +4,7 @@ import type { PoolCore } from "../pool/pool.ts";
 import { type PickCriteria, type Selector, firstAdmitted } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
-/** Maximum redraws while the second sample equals the first. Only weighted sampling can produce such a pair. */
+/** How often power of two choices redraws its second candidate if weighted sampling returns the first one again. */
 const maxRedraws = 4;
 
 /** Number of backend pairs that a pick samples before it falls back to a linear scan for an eligible backend. */

@@ -9,7 +9,7 @@ import type { Backend } from "../pool/backend.ts";
 /** Upper bound of the random start offset, which keeps clients that start together from calling in lockstep. */
 const maxStartOffset = 1_024;
 
-/** Mean to which server-reported weights are scaled, then rounded and clamped to 0.1–10 times the mean (gRFC A58). */
+/** Mean to which load-based endpoint weights are scaled. Each is then rounded and clamped to 0.1–10× it (gRFC A58). */
 const meanReportedWeight = 100;
 const minReportedWeight = 10;
 const maxReportedWeight = 1_000;

@@ -4,7 +4,7 @@ import type { PoolCore } from "./pool.ts";
 /** Priority levels of backends; lower is preferred. In the same order as {@link tiers}. */
 export const levels = { up: 0, suspect: 1, ejected: 2, stale: 3, unusable: 4 } as const;
 
-/** The tier name of each priority level. `levels.unusable` (draining, weight 0, removed) has none: never picked. */
+/** Names of the endpoint priority tiers, most preferred first. Endpoints that can never be picked have no tier. */
 export const tiers: readonly Tier[] = ["up", "suspect", "ejected", "stale"];
 
 /** A counter of the calls in flight at a group of backends, updated by each backend in the group. */
@@ -17,7 +17,7 @@ export const firstProbeInterval = 8;
 const probeIntervalGrowth = 8;
 const maxProbeInterval = 4096;
 
-/** The initial, empty `inFlightSums` list. All backends share it, to save memory reads in a pick. */
+/** An empty list of in-flight call counters, shared by all backends that have none, to save memory reads in a pick. */
 const noSums: readonly InFlightSum[] = [];
 
 /**
@@ -31,10 +31,10 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   level: number = levels.up;
   /** Number of attempts picked and not yet reported to `done`. */
   inFlight = 0;
-  /** Counters of calls in flight that this backend shares with others, and updates when its calls begin and end. */
+  /** Group totals of calls in flight that include this backend. The backend updates them as its calls begin and end. */
   inFlightSums: readonly InFlightSum[] = noSums;
   weight = 1;
-  /** Whether `latencyMs` has been set. The next two flags say the same of `penaltyMs` and of the reported load. */
+  /** Whether the backend has a latency estimate yet. */
   hasLatency = false;
   isPenalized = false;
   hasReportedLoad = false;
@@ -54,7 +54,7 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   /** Consecutive picks that the backend lost for being slow. After `probeInterval` of them, it gets a probe call. */
   lostPicks = 0;
   probeInterval: number = firstProbeInterval;
-  /** How many times an unanswered attempt's duration has raised the latency estimate since the last response. */
+  /** How many cancelled attempts have raised the backend's latency estimate since its last response. */
   boundStreak = 0;
   /** Consecutive failures since the last response. */
   failureStreak = 0;
@@ -78,7 +78,7 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   utilization = 0;
   callsPerSecond = 0;
   errorsPerSecond = 0;
-  /** Time of the first load report that a weight can be computed from. `weightReportedAtMs` is that of the latest. */
+  /** When the backend began to send load reports usable for weighting. Starts the blackout period of gRFC A58. */
   weightReportsSinceMs = 0;
   weightReportedAtMs: number = Number.NEGATIVE_INFINITY;
 

@@ -113,7 +113,7 @@ function byFailures(counts: readonly CallCounts[], rule: EjectionSettings["failu
   return failing.map(({ index }) => index);
 }
 
-/** The endpoints that had at least `minCalls` calls, or none if there are fewer than `minEndpoints` of them. */
+/** Returns the endpoints with enough calls for outlier detection, or none if fewer than `minEndpoints` qualify. */
 function candidates(
   counts: readonly CallCounts[],
   { minCalls, minEndpoints }: { readonly minCalls: number; readonly minEndpoints: number },

@@ -32,7 +32,7 @@ export interface LatencyOptions {
   readonly penaltyMs?: number | undefined;
 }
 
-/** Latencies are similar if they are within `similarFactor` of each other, plus `similarMs` for process pauses. */
+/** Largest ratio between two endpoints' latencies at which the balancer still treats them as equally fast. */
 const similarFactor = 2;
 const similarMs = 1;
 
@@ -122,7 +122,7 @@ export class LatencyEstimator {
     if (backend.hasLatency) this.recordLowerBound(backend, elapsedMs, nowMs);
   }
 
-  /** Sets `pool.costs[index]` to {@link LatencyEstimator.estimateMs}, for a backend that has samples. */
+  /** Writes a measured backend's current latency estimate to the scratch array slot `pool.costs[index]`. */
   estimate<E extends Endpoint>(backend: Backend<E>, pool: PoolCore<E>, index: number): void {
     const { costs } = pool;
     costs[index] = (pool.nowMs - backend.latencyAtMs) * this.#decayRate;

@@ -81,7 +81,7 @@ export interface ReportedWeightOptions {
   readonly expiryMs?: number | undefined;
   /** How often weights are computed, in milliseconds. Default 1,000, at least 100. */
   readonly periodMs?: number | undefined;
-  /** Multiplier of the error rate, which is added to the utilization. Default 1. */
+  /** How strongly errors lower an endpoint's weight: gRFC A58's `error_utilization_penalty`. Default 1. */
   readonly errorPenalty?: number | undefined;
 }
 

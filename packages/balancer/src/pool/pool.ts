@@ -102,7 +102,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   readonly #now: () => number;
   /** The cached time. A typed array, because V8 may heap-allocate each new value of a float field. */
   readonly #clock = new Float64Array(1);
-  /** Endpoint picks since the last clock read. The clock is read again when this reaches `#picksPerReading`. */
+  /** Number of endpoint picks since the clock was last read. Most picks use a cached time, since reads are costly. */
   #picksSinceReading = 0;
   #picksPerReading = minPicksPerReading;
   readonly #ejectionSettings: EjectionSettings;
@@ -219,8 +219,8 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   }
 
   /**
-   * Updates `nowMs` for a pick, and runs due sweeps and ejection expiries. A clock read allocates and can cost more
-   * than the rest of a pick, so most picks skip it while calls are in flight; `recordOutcome` reads the clock anyway.
+   * Refreshes the cached time before an endpoint pick, then runs outlier detection and ends ejections if they are due.
+   * While calls are in flight most picks skip the costly clock read, because each call's end reads the clock anyway.
    */
   tick(givenMs: number | undefined): void {
     this.#picksSinceReading += 1;
@@ -348,7 +348,7 @@ function levelOf<E extends Endpoint>(backend: Backend<E>, isPanic: boolean): num
   return backend.isEjected && !isPanic ? levels.ejected : levels[backend.state];
 }
 
-/** Whether the backend counts in `maxPercent` and `panicThreshold`. */
+/** Whether the backend counts towards the total on which the ejection limit and the panic threshold are based. */
 function isCounted<E extends Endpoint>(backend: Backend<E>): boolean {
   return (backend.state === "up" || backend.state === "suspect") && backend.weight > 0;
 }

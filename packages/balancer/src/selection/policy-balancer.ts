@@ -42,7 +42,7 @@ interface CachedSelector<E extends Endpoint> {
 /** The backends of one zone, or of all zones, with the selector that chooses among them. */
 interface ZoneGroup<E extends Endpoint> {
   readonly selector: Selector<E>;
-  /** Cumulative traffic share of the zones up to this one, × 2³². A pick uses the first zone above a random uint32. */
+  /** Upper bound of this zone's range in a weighted random choice of zone: its cumulative traffic share × 2³². */
   readonly drawLimit: number;
 }
 
@@ -76,7 +76,7 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
   #onlyBackend: Backend<E> | undefined = undefined;
   /** The pool's change counter (`pool.version`) when the backends were last grouped by priority tier and zone. */
   #version = 0;
-  /** Start time of the latest slow start known to be over. Picks skip the slow start logic until a newer one begins. */
+  /** Start time of the latest finished slow start (traffic ramp-up). Picks skip slow start until a newer one begins. */
   #lastWarmedUpStartMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(policy: Policy<E>, pool: PoolCore<E>, { zone, subset, slowStart }: BalancerOptions<E>) {

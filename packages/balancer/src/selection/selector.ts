@@ -14,10 +14,10 @@ const twoTo32 = 0x1_0000_0000;
 export class PickCriteria<E extends Endpoint> {
   readonly pool: PoolCore<E>;
   readonly rng: Rng;
-  /** Whether every backend is eligible for this pick, so that policies can skip the `admits` check. */
+  /** Whether every backend is eligible for the current pick, so that policies need not check each candidate. */
   admitsAll = true;
   exclude: ((endpoint: E) => boolean) | undefined = undefined;
-  /** The least preferred priority tier that this pick may use, as a number: 0 is `up`, and higher is worse. */
+  /** The least preferred endpoint priority tier that the current pick may use: 0 is healthy, and higher is worse. */
   level = 0;
   /** High half of the 64-bit hash of the call's key, or random without a key. Only hashing policies read it. */
   keyHigh = 0;
@@ -63,9 +63,9 @@ export interface Selector<E extends Endpoint> {
 /** The definition of a load balancing policy. */
 export interface Policy<E extends Endpoint> {
   /**
-   * Whether the policy sends equal keys to the same endpoint. A sticky policy keeps one table of all backends and skips
-   * ineligible entries, so that an ejected or suspect endpoint moves only its own keys. Other policies get one list per
-   * level.
+   * Whether the policy sends calls with equal hash keys to the same endpoint. Such a policy is given all backends and
+   * skips ineligible ones, so an ejection moves only that endpoint's keys. Other policies get one list per priority
+   * tier.
    */
   readonly isSticky?: boolean;
   /** Whether the policy reads the current time (`pool.nowMs`), which the balancer must then keep up to date. */
