@@ -56,7 +56,7 @@ export class ChannelLink implements ConnectionHandler {
     this.#channel.linkClosed(this.connection, error);
   }
 
-  /** Starts the timers for the age and idleness of the connection, which is ready. */
+  /** Starts the timers that close a ready connection when it reaches its maximum age or idle timeout. */
   supervise(
     connection: ClientConnection,
     { clock, random, connection: options }: Pick<EndpointChannelOptions, "clock" | "random" | "connection">,

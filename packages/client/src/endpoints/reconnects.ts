@@ -20,7 +20,7 @@ export class Reconnects {
   #failures = 0;
   /** When the endpoint last went from no connection to a ready connection. */
   #readyAtMs = Number.NEGATIVE_INFINITY;
-  /** How many calls the server had answered when the endpoint last went from no connection to a ready connection. */
+  /** The endpoint's count of answered calls when it last connected. Shows whether the server has answered since. */
   #answersBefore = 0;
   /** When the client last lost a working server: one that had answered calls or stayed connected for a while. */
   #lostAtMs = Number.NEGATIVE_INFINITY;
@@ -58,7 +58,7 @@ export class Reconnects {
     this.#lastMs = this.#clock.now();
   }
 
-  /** Records a ready connection. `isFirst` is true if the endpoint had no other connection. */
+  /** Resets the reconnect backoff when a connection is ready. `isFirst`: the endpoint has no other connection. */
   ready(isFirst: boolean, answerCount: number): void {
     this.#failures = 0;
     if (!isFirst) return;
@@ -72,7 +72,7 @@ export class Reconnects {
     this.#pause(this.#failures);
   }
 
-  /** Records the loss of the server. A server that only accepts and closes connections does not count as restarting. */
+  /** Records when a working server was lost, so calls can wait for its restart. Ignores servers that close at once. */
   noteLoss(answerCount: number): void {
     const nowMs = this.#clock.now();
     if (answerCount > this.#answersBefore || nowMs - this.#readyAtMs >= this.#backoff.baseMs) this.#lostAtMs = nowMs;

@@ -97,7 +97,7 @@ export class Route implements WaitQueue {
     return this.#resolved;
   }
 
-  /** Whether a server was lost so recently that it may be restarting. */
+  /** Whether the client lost its connection to a server so recently that the server may be restarting. */
   get mayReturn(): boolean {
     if (this.#endpoints.length > 0) return this.#endpoints.some(({ channel }) => channel.mayReturn);
     return this.#options.clock.now() - this.#emptiedAtMs < restartMs;
@@ -213,7 +213,7 @@ export class Route implements WaitQueue {
     return this.#endpoints.some((endpoint) => !endpoint.channel.failing && this.#isUntried(endpoint, tried, method));
   }
 
-  /** Resumes `waiter` when there is an endpoint to try. */
+  /** Queues a waiting call, and resumes it when there is an endpoint to try. */
   wait(waiter: Waiter): void {
     this.#waiters.add(waiter);
     this.#checkLater();
@@ -306,7 +306,7 @@ export class Route implements WaitQueue {
   }
 }
 
-/** Ids of the endpoints that are in both lists. A restarted process is excluded, so its failure count resets. */
+/** Returns the ids of the endpoints that are in both lists and whose server process has not restarted in between. */
 function idsThatStay(before: readonly RouteEndpoint[], after: readonly RouteEndpoint[]): Set<string> {
   const lives = new Map(before.map(({ id, generation }) => [id, generation]));
   return new Set(after.flatMap(({ id, generation }) => (lives.has(id) && lives.get(id) === generation ? [id] : [])));

@@ -5,7 +5,7 @@ import type { ResolvedEndpoint } from "./route.ts";
 
 interface SharedChannel {
   readonly channel: EndpointChannel;
-  /** Reference count: how many route endpoints use the channel. */
+  /** Reference count of a shared channel: the number of entries in the client's endpoint lists that use it. */
   uses: number;
 }
 

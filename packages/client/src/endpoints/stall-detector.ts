@@ -2,22 +2,22 @@ import type { AsyncScope, ClientConnection, Clock } from "@pipit/core";
 
 /** Interval between stall checks of the connections that have open calls, in milliseconds. */
 const checkEveryMs = 500;
-/** Delay before checking a connection that replaces a stalled one, in milliseconds: enough for the server's preface. */
+/** Delay before the first stall check of a replacement connection, in ms: enough for the server's preface to arrive. */
 const recheckMs = 100;
 /** Consecutive checks without incoming data before the server is pinged. */
 const checksUntilPing = 2;
 /** Consecutive checks without incoming data before a pinged connection counts as stalled: 2 to 2.5 s. */
 const checksUntilStalled = 5;
-/** Checks without data before a connection that cannot ping is presumed stalled. High, as handlers may be slow. */
+/** Stall checks without data before a connection that cannot ping counts as stalled. High, as handlers may be slow. */
 const checksUntilSuspect = 10;
-/** Number of stall checks without a new call after which stall detection stops, and only keepalive remains. */
+/** Number of periodic checks for stalled connections after the latest call was sent. Then only keepalive remains. */
 const checksPerCall = 24;
 
 /** Stall detection state of one connection. */
 export interface StallState {
   /** Activity marker: changes whenever data arrives from the server. */
   activity: number;
-  /** Number of stall checks since data last arrived at which the connection had open calls. */
+  /** Number of periodic stall checks in a row at which the connection had open calls but had received no data. */
   quietChecks: number;
   /** Whether the server was pinged since the last activity. */
   isPinged: boolean;
@@ -25,7 +25,7 @@ export interface StallState {
    * Whether the server has ever responded on this connection. The kernel also accepts connections for a frozen process.
    */
   hasResponded: boolean;
-  /** Whether calls were hedged because of a stall, or would be if another connection were available. */
+  /** Whether the connection is presumed stalled, so that its calls were hedged or wait for a connection to hedge on. */
   isSuspect: boolean;
 }
 
@@ -59,7 +59,7 @@ export interface MonitoredEndpoint {
   readonly openConnections: readonly ClientConnection[];
   /** Total attempts sent to the endpoint. `answerCount` is the total of answered attempts. */
   readonly callCount: number;
-  /** @internal */
+  /** @internal Total attempts that the endpoint answered successfully. */
   readonly answerCount: number;
   /** @internal Called when the detector's `isUnresponsive` changes. */
   onResponsivenessChange(): void;

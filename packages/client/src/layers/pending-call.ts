@@ -29,7 +29,7 @@ export class PendingCall {
   #isMade = false;
   #refusal: RpcError | undefined = undefined;
   #held: Waiter | undefined = undefined;
-  /** Context of the server handler that made this call, if any. Set only if the interceptors delayed the call. */
+  /** Context of the server handler that made this nested call, saved in case an interceptor calls `next()` later. */
   #parent: CallContext | undefined = undefined;
 
   constructor(core: CallHost, plan: CallPlan, options: CallOptions | undefined) {
@@ -40,9 +40,8 @@ export class PendingCall {
   }
 
   /**
-   * Must be called on `next()`. Returns the call's timeout minus the time spent in interceptors, or undefined for the
-   * default timeout.
-   *
+   * Records that the interceptors called `next()`. Returns the call's timeout minus the time spent in interceptors, or
+   * undefined for the default timeout.
    * @throws RpcError if the call has already ended
    */
   make(): number | undefined {
@@ -56,7 +55,7 @@ export class PendingCall {
     return given === undefined ? undefined : given - elapsedMs;
   }
 
-  /** Whether `next()` runs in a server handler other than the caller's. If so, call it via {@link makeForCaller}. */
+  /** Whether an interceptor's `next()` runs in the async context of a server handler that did not make the call. */
   get isInOtherContext(): boolean {
     return this.#held !== undefined && runsForOther(this.#parent);
   }
@@ -66,8 +65,8 @@ export class PendingCall {
   }
 
   /**
-   * Must be called in the caller's async context when the interceptors fail. If they never called `next()`, for example
-   * for lack of a token, this reports the failed call to the observer.
+   * Reports a call as failed to the observer if its interceptors threw without calling `next()`, for example for lack
+   * of a token. Must be called in the caller's async context.
    */
   refuse(thrown: unknown): void {
     if (this.#isMade) return;

@@ -50,7 +50,7 @@ export async function forking<Q, S, E>(
   });
 }
 
-/** `count` different items, chosen at random. */
+/** Returns up to `count` items of `from`, chosen at random without replacement. */
 function sample<T>(from: readonly T[], count: number, u32: () => number): T[] {
   const rest = [...from];
   const chosen: T[] = [];

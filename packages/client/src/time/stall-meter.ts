@@ -32,7 +32,7 @@ export class StallMeter {
     return this.#sumMs(nowMs);
   }
 
-  /** Stops measuring event loop stalls for an attempt. Returns their total; subtract the result of {@link begin}. */
+  /** Stops timing an attempt. Returns how long the event loop was blocked in total, in ms, as {@link begin} does. */
   end(nowMs: number): number {
     this.#open--;
     return this.#sumMs(nowMs);
@@ -55,7 +55,7 @@ export class StallMeter {
   };
 }
 
-/** Returns how overdue a timer is, or 0 for a normal delay. Rounded down, as V8 does not allocate small integers. */
+/** Returns how late a timer is, in whole milliseconds, or 0 if the delay is within normal timer jitter. */
 function latenessMs(nowMs: number, dueMs: number): number {
   const lateMs = nowMs - dueMs;
   return lateMs > ordinaryMs ? Math.floor(lateMs) : 0;

@@ -1,6 +1,6 @@
 import type { Clock } from "@pipit/core";
 
-/** Shortest event loop iteration, in milliseconds, after which deadlines are corrected for the stale cached time. */
+/** Event loop iterations at least this long, in ms, make the cached time so outdated that deadlines are corrected. */
 const longTurnMs = 20;
 
 /**
@@ -11,8 +11,8 @@ export interface Turn {
   /** The cached time: the first clock reading in this event loop iteration, in milliseconds. */
   readonly nowMs: number;
   /**
-   * How long this event loop iteration ran after `nowMs`, in milliseconds, which is the most that the cached time was
-   * stale. 0 for a short iteration, and until the iteration ends.
+   * Upper bound on how outdated this event loop iteration's cached time became, in milliseconds. 0 for a short
+   * iteration, and until the iteration ends.
    */
   readonly lateMs: number;
 }

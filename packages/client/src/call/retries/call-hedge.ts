@@ -10,8 +10,8 @@ export function takeHedge(call: Call): boolean {
 }
 
 /**
- * Charges a hedge for a stalled connection to the call tree's budget only. The service's budget prevents retry storms,
- * and the calls stuck on one server are not a retry storm.
+ * Spends one of the call's retries to hedge it off a stalled connection; returns false if none is left. The service's
+ * retry budget is not charged: it prevents retry storms, and calls stuck on one server are not a retry storm.
  */
 export function takeStallHedge(call: Call): boolean {
   if (call.retries < 1 && call.rare?.log?.decisions.at(-1)?.type === "no hedge") return false;
@@ -48,7 +48,7 @@ export function linkHedge(second: Call, first: Call, endpointId: string): void {
   first.useHedge().sibling = second;
 }
 
-/** Whether the end of this attempt ends the whole call: it has no hedged sibling, or did not lose and ended last. */
+/** Whether this attempt's end ends the call: it was not hedged, or it did not lose and the other attempt is over. */
 export function isLastEnd({ lost, sibling }: HedgeState): boolean {
   return sibling === undefined || (!lost && sibling.over);
 }

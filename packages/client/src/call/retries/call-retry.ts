@@ -61,7 +61,7 @@ export class CallRetry {
     this.after(failure);
   }
 
-  /** Resends a `once` call to the same server process on another connection. Fails with `error` if there is none. */
+  /** Resends a deduplicated call to the same server process on another connection, or else fails it with `error`. */
   sendToSame(id: string, instance: ServerIdentity, error: RpcError): void {
     this.#sendToSame(id, instance, { error, handled: "maybe", refused: false, retriesReturned: 0 });
   }
@@ -119,7 +119,7 @@ export class CallRetry {
     call.sendTo(call.plan.route.pickUntried(call.options?.hashKey, this.#tried, call.method), error);
   }
 
-  /** Transparent retry on the same endpoint, which rejected the attempt because it did not have the schemas. */
+  /** Resends the call at once to the same endpoint, whose server rejected it for not knowing its message schemas. */
   #sendAtOnce(id: string, { error }: CallFailure): void {
     const call = this.#call;
     this.#keep();
@@ -128,7 +128,7 @@ export class CallRetry {
     call.sendTo(call.plan.route.pickSame(id), error);
   }
 
-  /** Retries the call after a backoff. Charges the call's and the service's retry budgets, unless {@link #isFree}. */
+  /** Retries the call after a backoff, or fails it if retries are off or the deadline or retry budgets forbid it. */
   #sendLater(failure: CallFailure, verdict: RetryVerdict, id: string, instance: ServerIdentity | undefined): void {
     const call = this.#call;
     const { core, plan } = call;
@@ -197,8 +197,8 @@ export class CallRetry {
   }
 
   /**
-   * Resends a `once` call to the process that received it, since only that process knows whether it ran. The same
-   * address may be a new process, so this waits for the server's identity in the connection preface.
+   * Resends a deduplicated (`once`) call to the process that received it, since only that process knows whether it ran.
+   * The same address may be a new process, so this waits for the server's identity in the connection preface.
    */
   #sendToSame(id: string, instance: ServerIdentity, failure: CallFailure): void {
     const call = this.#call;

@@ -35,8 +35,8 @@ export interface RetrySituation extends PinningFacts {
 export type RetryVerdict = "elsewhere" | "again" | "same instance" | "no";
 
 /**
- * Decides whether and where to retry a failed attempt. Only `safe`, `idempotent` or `once` methods, or provably
- * unhandled attempts, are resent (guarantee 4, `docs/architecture.md`). `CallRetry` checks deadline and budgets.
+ * Decides whether and where to retry a failed attempt. A call is resent only if its method is idempotent or
+ * deduplicated, or if it provably never ran (guarantee 4, `docs/architecture.md`). Ignores deadline and budgets.
  */
 export function judgeRetry(situation: RetrySituation): RetryVerdict {
   const { failure, idempotency, replayable, untried } = situation;
@@ -78,7 +78,7 @@ export function mayLackMethod({ error, handled, refused }: CallFailure): boolean
   return error.code === "unimplemented" && error.error === undefined && (refused || handled === "maybe");
 }
 
-/** Whether retries must go to the same server: a `once` call may have run, and only that server knows (guarantee 5). */
+/** Whether retries must go to the same server, because only it can tell whether a deduplicated call already ran. */
 export function isPinnedToInstance({ idempotency, mayHaveRun, sharedStore }: PinningFacts): boolean {
   return idempotency === "once" && !sharedStore && mayHaveRun;
 }
@@ -96,7 +96,7 @@ export function isRepeatable(idempotency: Idempotency): boolean {
 /** Total retries allowed for a top-level call and all the nested calls that servers make to handle it. */
 export const treeRetries = 3;
 
-/** Retries delegated to the server for nested calls: half, rounded down, so that one remains for a lost connection. */
+/** Returns how many of a call's `left` retries its server may spend on nested calls: half, rounded down. */
 export function lendRetries(left: number): number {
   return Math.floor(left / 2);
 }

@@ -5,13 +5,13 @@ import type { Turn } from "../../time/turn-clock.ts";
 /** One attempt of a call: its endpoint and, once sent, its connection and stream. Each pick creates a new object. */
 export class Attempt {
   readonly pick: RoutePick;
-  /** When the attempt was sent or failed to be sent, as an event loop iteration. Until then, the call's start. */
+  /** The event loop iteration, with its timestamp, in which sending was tried. Before that, the call's start. */
   sent: Turn;
   connection: ClientConnection | undefined = undefined;
   stream: OutgoingStream | undefined = undefined;
   /**
-   * The report that the balancer still needs for this attempt: its `outcome`, `nothing`, or (a number) outcome and
-   * latency. The number is the total event loop stall time at sending, so that later stalls can be subtracted.
+   * What must still be reported to the balancer about this attempt: `nothing`, its `outcome`, or (if a number) outcome
+   * and latency. The number is the event loop's total blocked time at sending, used to correct that latency.
    */
   pendingReport: "outcome" | "nothing" | number = "outcome";
 

@@ -9,7 +9,7 @@ export interface FailedCall {
   readonly attempt: number;
   /** Whether the registry's record of the address is stale: last known good, but no longer confirmed. */
   readonly stale?: boolean;
-  /** Whether `waitForReady` would have let the call wait for a server. */
+  /** Whether to suggest `waitForReady` in the error message, because the call could have waited for a server. */
   readonly mayWait?: boolean;
   readonly handled: Handled;
   readonly record: CallRecord;

@@ -22,7 +22,7 @@ export interface CallPlan {
   readonly retries: boolean;
   /** Bounds of the backoff before a retry. */
   readonly retry: ResolvedRetry;
-  /** Whether all instances share one reply store, so that a `once` call may be retried at any of them. */
+  /** Whether all servers share one store of replies, so that any of them can deduplicate a retried call. */
   readonly sharedReplyStore: boolean;
   /** Defaults for the options of each call; undefined when there are none, so that a plain call merges nothing. */
   readonly options: CallOptions | undefined;

@@ -65,7 +65,7 @@ export interface OpenRetry {
   stop(): void;
 }
 
-/** The view of a call that observers get. */
+/** A call's handle for tracing and metrics: holds the trace context to send, and reports the end to the observer. */
 export interface Watch {
   readonly traceparent: string | undefined;
   /** Notifies the observer that the call has ended. @param call for a hedged call, the attempt that ended last */
@@ -75,9 +75,9 @@ export interface Watch {
 /** The wait of a call that cannot be sent yet: for an endpoint, a connection or its credentials. */
 export interface Wait {
   readonly place: Pick<WaitQueue, "awaited" | "obstacle">;
-  /** The error to fail with at the deadline. Default: `deadline_exceeded`. */
+  /** The error that the call fails with if its deadline passes during this wait. Default: `deadline_exceeded`. */
   readonly failure?: RpcError | undefined;
-  /** Ends the wait. */
+  /** Stops the call's wait for an endpoint, a connection or credentials. */
   stop(): void;
 }
 
@@ -86,7 +86,7 @@ export interface Wait {
  * each field of `ClientCall` costs every call 8 bytes and 1.5 ns.
  */
 export class RareState {
-  /** The caller's async context, if user functions must run in it: see `call-scope.ts`. */
+  /** The caller's async context, kept so that user callbacks see the caller's `AsyncLocalStorage` stores. */
   scope: AsyncScope | undefined = undefined;
   /** The encoded request, if it had to be kept for a later attempt. */
   requestBytes: Uint8Array | undefined = undefined;
@@ -108,7 +108,7 @@ export class RareState {
   retry: OpenRetry | undefined = undefined;
   /** How long the call waited for the concurrency limit before it began, in milliseconds. */
   queuedMs = 0;
-  /** Whether the deadline was already extended to correct for a stale cached start time ({@link Turn.lateMs}). */
+  /** Whether the call's deadline was already extended, once, to make up for an outdated cached start time. */
   extended = false;
   stream: StreamState | undefined = undefined;
   routing: RoutingState | undefined = undefined;
@@ -121,10 +121,10 @@ export class StreamState {
   items: ItemStream<unknown> | undefined = undefined;
   input: InputPump | undefined = undefined;
   inputEnded = false;
-  /** The attempt that a server has accepted. `input` is not read before that, so the call stays retryable. */
+  /** The attempt that a server accepted. The request stream is not read before that, so the call stays retryable. */
   accepted: Attempt | undefined = undefined;
   itemSeen = false;
-  /** Whether the call is a stream without a deadline. `timer` then limits its waits for the server. */
+  /** Whether the call is a stream without a deadline, whose timeout limits only its waits for the server. */
   hasStreamTimeout = false;
   timer: WheelTimer | undefined = undefined;
 }
@@ -147,6 +147,6 @@ export class HedgeState {
   sibling: Call | undefined = undefined;
   /** Whether the hedged sibling got its response first. */
   lost = false;
-  /** Called with the failure in place of rejecting the caller's promise. */
+  /** Callback that receives a hedged call's error, instead of the caller's promise being rejected directly. */
   onFailed: ((error: RpcError) => void) | undefined = undefined;
 }

@@ -43,7 +43,7 @@ export class InputPump {
     });
   }
 
-  /** Whether the iteration has begun, so that the call can no longer be retried. */
+  /** Whether reading of the caller's request stream has begun, after which the call can no longer be retried. */
   get touched(): boolean {
     return this.#iterator !== undefined;
   }

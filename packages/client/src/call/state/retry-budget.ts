@@ -55,7 +55,7 @@ export class RetryBudget {
     return true;
   }
 
-  /** Takes one retry. Returns the reason instead if this budget or the call's own (`treeRetries`) is exhausted. */
+  /** Takes one retry from this budget, or returns why not. `treeRetries` is how many the call itself has left. */
   withdrawFor(treeRetries: number): NoRetryReason | undefined {
     if (treeRetries < 1) return "tree spent";
     return this.withdraw() ? undefined : "budget spent";

@@ -11,9 +11,7 @@ export interface RetryOptions {
   readonly baseMs?: number | undefined;
   /** Upper limit of the backoff, in milliseconds. Default 1,000. */
   readonly maxMs?: number | undefined;
-  /**
-   * Set if all instances of a service share one `ReplyStore`: `once` calls may then be retried on any. Default false.
-   */
+  /** Set if all servers share one `ReplyStore`, so any can deduplicate a retry of a `once` call. Default false. */
   readonly sharedReplyStore?: boolean | undefined;
 }
 

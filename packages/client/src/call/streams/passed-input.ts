@@ -19,7 +19,7 @@ export class PassedInput extends ScopedItems {
     return super[Symbol.asyncIterator]();
   }
 
-  /** Calls `return()` on the source's iterator, unless a reader has begun iterating and so must close it. */
+  /** Closes the caller's request stream, unless a reader has begun to iterate it and so must close it. */
   release(): void {
     if (this.#isRead) return;
     this.#isRead = true;

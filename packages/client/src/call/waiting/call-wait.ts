@@ -19,7 +19,7 @@ export class CallWait implements Waiter, Wait {
     this.#sinceMs = call.core.turn.now();
   }
 
-  /** Adds the call to the wait queue. The wait may end synchronously, if the endpoint's channel has been closed. */
+  /** Adds the call to the queue for an endpoint or connection. The wait may end at once, if the channel is closed. */
   start(): void {
     this.#call.useRare().wait = this;
     this.place.wait(this);

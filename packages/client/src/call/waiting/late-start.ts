@@ -10,7 +10,7 @@ export function deadlineErrorMs({ rare, started }: Call): number {
   return rare?.extended === true ? 0 : started.lateMs;
 }
 
-/** Extends a deadline that expired early because it was based on a stale cached time. Returns false if it was not. */
+/** Extends a deadline that fired early because the call's cached start time was outdated. Returns whether it did. */
 export function extendDeadline(call: Call): boolean {
   const ms = deadlineErrorMs(call);
   if (ms === 0) return false;
