@@ -7,7 +7,7 @@ import type { Compress, Decompress } from "../rules/compression.ts";
 export interface ConnectionContext {
   readonly session: Http2Session;
   readonly maxMessageBytes: number;
-  /** Half the stream's flow-control window, in bytes. A message up to this size fits without early WINDOW_UPDATEs. */
+  /** Half the stream's flow-control window, in bytes. Larger messages get WINDOW_UPDATEs while still incomplete. */
   readonly halfWindowBytes: number;
   /** Counts the bytes of the connection's partly received messages. */
   readonly held: HeldBytes;

@@ -10,13 +10,13 @@ export interface MessageReceiver {
   readonly stream: Http2Stream;
   /** Whether the call receives a stream of messages, under backpressure from their consumer. */
   readonly isStream: boolean;
-  /** The call's message reassembler and decompressor, created on demand. The call ends only after it has finished. */
+  /** The helper that reassembles and decompresses the call's messages, created on demand. Ending the call awaits it. */
   intake: MessageIntake | undefined;
   /** The peer's `grpc-encoding`. */
   readonly encoding: string | undefined;
   /** Whether the call still accepts messages. */
   readonly isReading: boolean;
-  /** Receives the message `bytes[start … end)`, valid until return. `charge` is its flow-control cost, in bytes. */
+  /** Receives one message, whose bytes are valid until this returns. `charge`: flow-control bytes to release later. */
   deliver(bytes: Uint8Array, start: number, end: number, charge: number): void;
   /** Fails the call because a message cannot be read. */
   onUnreadable(error: RpcError): void;
@@ -122,7 +122,7 @@ export class MessageIntake implements MessageSink {
     this.#creditPartial(this.#partial);
   }
 
-  /** Returns flow-control credit early for a partial message that may exceed the window, once earlier ones are read. */
+  /** Sends flow-control credit for a large, partly received message, which could otherwise never arrive in full. */
   #creditPartial(partial: PartialMessage): void {
     if (!this.#call.isStream || this.#unreadBytes > 0 || partial.expectedBytes <= this.#context.halfWindowBytes) return;
     this.#context.session.consume(this.#call.stream, partial.heldBytes - this.#creditedBytes);

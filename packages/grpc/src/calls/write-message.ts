@@ -42,7 +42,7 @@ export function writeOnlyMessage(
   if (trailers !== undefined) sender.endBody(stream, trailers);
 }
 
-/** Encodes a message into the DATA frame at `frame`, and fills in its reserved prefix. */
+/** Encodes a message, with its 5-byte gRPC prefix, into the DATA frame that was begun at buffer offset `frame`. */
 function encodeFramed(
   { session: { sender }, maxMessageBytes }: ConnectionContext,
   frame: number,

@@ -42,7 +42,7 @@ export interface CallOwner {
   settleWhenWritten(call: GrpcClientCall): void;
 }
 
-/** Parsed trailers, cached for identical header blocks. */
+/** The status and metadata parsed from a response's trailers. Cached, since most calls end with identical trailers. */
 interface CallEnd {
   readonly status: GrpcStatus | undefined;
   readonly fields: EndFields;
@@ -89,7 +89,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
   /** The compressing sender that all request messages go through. Undefined if the call does not use compression. */
   readonly #compressed: CompressedMessages | undefined;
 
-  /** Creates a client call. `compresses`: whether long requests are gzipped, as the request headers announce. */
+  /** Creates a client call. If `compresses` is true, large request messages are compressed with gzip. */
   constructor(
     context: ConnectionContext,
     owner: CallOwner,
@@ -113,7 +113,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     return fieldOf(this.#headers?.fields ?? [], "grpc-encoding");
   }
 
-  /** Fast path: writes the headers and the only request. @throws RpcError `invalid_argument` if encoding fails */
+  /** Sends the headers and the single request message at once. @throws RpcError `invalid_argument` if encoding fails */
   sendAll(headers: HeaderBlock): this {
     try {
       writeOnlyMessage(
@@ -131,7 +131,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     return this;
   }
 
-  /** Writes the only request, after its headers. @throws the same errors as {@link sendAll} */
+  /** Sends the call's single request message. The headers must be sent first. @throws RpcError if encoding fails */
   writeRequest(): void {
     const { request, requestBytes } = this.#call;
     try {
@@ -142,7 +142,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     }
   }
 
-  /** Cancels a call whose request failed to encode, and returns `error`. Sends its headers, to keep HPACK in sync. */
+  /** Cancels a call whose request message failed to encode, and returns `error` for the caller to throw. */
   #takeBack(error: unknown): unknown {
     this.cancel();
     return error;

@@ -27,11 +27,11 @@ interface MethodBlocks {
   readonly format: MethodFormat;
   /** Whether requests are compressed: the method has `compress`, and the server accepts gzip. */
   readonly compresses: boolean;
-  /** Whether calls are unary and uncompressed, which allows the fast path. */
+  /** Whether the method is unary and uncompressed, so that a request's headers and message can be written at once. */
   readonly isPlain: boolean;
   /** The method's cached request header blocks, keyed by their `grpc-timeout` and retry budget headers. */
   readonly byFields: Map<string, HeaderBlock>;
-  /** The last header block used. Reused for calls with equal `retriesLent` and a timeout in (`lowMs`, `highMs`]. */
+  /** The request headers of the method's previous call. The next call reuses them if timeout and retry budget match. */
   last: HeaderBlock | undefined;
   retriesLent: number;
   lowMs: number;
@@ -50,7 +50,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   readonly #unwritten: GrpcClientCall[] = [];
   /** Streaming calls whose callers may not send yet, because the server may still refuse the stream. */
   readonly #unaccepted: GrpcClientCall[] = [];
-  /** Streaming calls that count as accepted once the server acks the SETTINGS frame sent after their headers. */
+  /** Streaming calls that may not send yet: they wait for a SETTINGS ack that proves the server read their headers. */
   #confirming: readonly GrpcClientCall[] = [];
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: TransportContext) {
@@ -108,7 +108,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     return streamsOutput(method) ? this.#accepted(grpcCall) : grpcCall;
   }
 
-  /** A one-way call succeeds once it is written, at the end of this event loop turn. */
+  /** Reports a one-way call as successful when its request is written: after this event loop turn, or on connect. */
   settleWhenWritten(call: GrpcClientCall): void {
     if (this.state === "connecting") this.#unwritten.push(call);
     else this.options.clock.soon(() => call.settle());
@@ -136,8 +136,8 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   }
 
   /**
-   * Schedules a check that the server has read the headers of new streaming calls. Deferred to batch the calls of
-   * this event loop turn, and because a Pipit server, which needs no check, identifies itself right after SETTINGS.
+   * Schedules a check that the server has received the headers of new streaming calls, so that they may start sending.
+   * The delay lets calls share one check, and gives a Pipit server, which needs no check, time to identify itself.
    */
   #confirmSoon(): void {
     this.options.clock.soon(() => this.#confirm());

@@ -19,17 +19,17 @@ export interface MethodFormat {
 
 /** Maps methods to their formats, and request paths to methods. */
 export interface Formats {
-  /** Whether these formats may match any request path. Other protocols on the same connection are then tried first. */
+  /** Whether this protocol may claim any request path, so that other protocols on the connection are asked first. */
   readonly takesAny?: boolean | undefined;
   /** A `content-type` that requests may use instead of `application/grpc`. */
   readonly contentType?: string | undefined;
-  /** A header with the timeout in milliseconds, for requests without `grpc-timeout`. */
+  /** Name of an alternative request header that gives the timeout in milliseconds, used if `grpc-timeout` is absent. */
   readonly timeoutField?: string | undefined;
   /** Validates a server's services before it listens. @throws RpcError `failed_precondition` with the mismatches */
   prepare?(services: readonly Service[]): void;
-  /** The format of a method. @throws RpcError `failed_precondition` if the contract is incompatible */
+  /** Returns a method's path and codecs. @throws RpcError `failed_precondition` if the contract is incompatible */
   of(method: Method): MethodFormat;
-  /** The method for a request path; undefined if there is none. @throws the same errors as {@link of} */
+  /** Finds the method for a request path, if any. @throws RpcError `failed_precondition` on a contract mismatch */
   find(path: string, lookup: Lookup): FoundMethod | undefined;
 }
 
@@ -42,7 +42,7 @@ export interface FoundMethod {
   readonly format: MethodFormat;
   /** Name of the protocol that the method is served with. Default `grpc`. */
   readonly protocol?: string | undefined;
-  /** Whether to delay GOAWAY on shutdown until registries update, as third-party callers of this method lose calls. */
+  /** Whether non-Pipit callers of this method lose calls on a sudden GOAWAY, so that shutdown must delay it briefly. */
   readonly needsNotice?: boolean | undefined;
   /** The method's built-in handler, if the protocol itself implements the method, as for gRPC reflection. */
   readonly builtIn?: BuiltInMethod | undefined;
@@ -50,5 +50,8 @@ export interface FoundMethod {
   readonly serve?: ServeCall | undefined;
 }
 
-/** A hook that passes a call to the server, possibly adapted, or refuses it. It must not reply, which skips checks. */
+/**
+ * A hook that hands an incoming call to the server, adapting it if needed, or refuses it. The hook must not send a
+ * reply itself, since that would bypass the server's checks.
+ */
 export type ServeCall = (call: IncomingCall, acceptor: CallAcceptor) => void;

@@ -21,9 +21,9 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
   /** Why the connection closed. Set before its streams are reset. */
   lostBy: RpcError | undefined;
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this, this);
-  /** Count of received HEADERS and DATA frames at the last keepalive ping. Until it grows, pings are throttled. */
+  /** HEADERS and DATA frames received as of the last keepalive ping. Pings are sent less often until more arrive. */
   #contentAtKeepalive = -1;
-  /** Count of received HEADERS and DATA frames at the last extra ping. Allows one excess ping; servers close at 3. */
+  /** HEADERS and DATA frames received as of the last on-demand ping. Prevents repeats, which gRPC servers punish. */
   #contentAtPing = -1;
   /** The error from the server's GOAWAY frame, as text to append to the "connection closed" error message. */
   #goAwayHint = "";
@@ -93,7 +93,7 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
     this.session.ping();
   }
 
-  /** Sends an extra ping. Returns false if no HEADERS or DATA have arrived since the previous ping. */
+  /** Sends an on-demand PING. Skips it and returns false if no HEADERS or DATA have arrived since the previous one. */
   ping(): boolean {
     const { contentFrames } = this.session;
     if (contentFrames === this.#contentAtPing) return false;

@@ -61,7 +61,7 @@ export class Http2ClientSession extends Http2Session {
     ]);
   }
 
-  /** Whether the connection is at the server's max concurrent streams, and that limit is below the client's. */
+  /** Whether the server's max concurrent streams, not the client's, is reached, so another connection may help. */
   get isNarrow(): boolean {
     const isLimited = this.isReady && this.#maxStreams < this.limits.maxStreams;
     // A limit of 0 asks for a pause, not for more connections.

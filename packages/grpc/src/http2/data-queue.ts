@@ -20,7 +20,7 @@ export class DataQueue {
   connectionWindow: number = defaultWindowBytes;
   /** The peer's SETTINGS_MAX_FRAME_SIZE. */
   maxFrameBytes: number = defaultMaxFrameBytes;
-  /** Total bytes in the queue. */
+  /** Total bytes of DATA that wait in the queue to be sent. */
   heldBytes = 0;
   /** Total number of DATA frames dequeued for sending so far. */
   takenFrames = 0;
@@ -28,7 +28,7 @@ export class DataQueue {
   readonly #ready = new Set<Http2Stream>();
   readonly #onSent: (stream: Http2Stream, end: BodyEnd | undefined) => void;
 
-  /** Creates the queue. `onSent` is called when a stream's last queued byte is dequeued, and must write its `end`. */
+  /** Creates the DATA queue. `onSent` is called when a stream has no queued data left, to send any trailers. */
   constructor(onSent: (stream: Http2Stream, end: BodyEnd | undefined) => void) {
     this.#onSent = onSent;
   }

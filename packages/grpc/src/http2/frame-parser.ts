@@ -4,7 +4,7 @@ import { ErrorCode, Flag, frameHeaderBytes, FrameType, Http2Fault, u24, u31 } fr
 
 /** Receives HTTP/2 frames. The bytes passed to a method are valid only until it returns. */
 export interface FrameSink {
-  /** Whether a frame has closed the connection, so that parsing must stop. */
+  /** Whether the connection has been closed, so that the parser must not deliver further frames. */
   readonly closed: boolean;
   /**
    * Fast path: consumes the HEADERS frame at `pos` and the following frames if they form a complete request or

@@ -19,7 +19,7 @@ export class HeaderAssembly {
     this.flags = flags;
   }
 
-  /** Adds a copy of `bytes[start … end)`. @throws Http2Fault when the block becomes too long */
+  /** Appends a copy of one frame's fragment to the header block. @throws Http2Fault if the block becomes too long */
   add(bytes: Uint8Array, start: number, end: number): void {
     this.#bytes += end - start;
     this.#parts.push(new Uint8Array(bytes.subarray(start, end)));

@@ -16,7 +16,7 @@ const badValue = /[\0\r\n]/;
 class BlockContent {
   /** The header fields other than pseudo-headers. */
   fields: HeaderFields = [];
-  /** Why the block is malformed; undefined if it is not. */
+  /** Why the header block is malformed, as an error message; undefined if it is valid. */
   problem: string | undefined = undefined;
   /** Whether fields were dropped because the header list exceeds its size limit. */
   readonly isTruncated: boolean;
@@ -46,7 +46,7 @@ export class ResponseHeaders extends BlockContent {
 /** The header fields that follow a body. */
 export class Trailers extends BlockContent {}
 
-/** Validates `fields` and stores them in `block`. Returns the pseudo-headers. */
+/** Validates decoded headers, stores the regular fields and any error in `block`, and returns the pseudo-headers. */
 function readBlock(block: BlockContent, fields: HeaderFields, known: ReadonlySet<string>): ReadonlyMap<string, string> {
   const pseudo = new Map<string, string>();
   block.problem = readFields(fields, pseudo) ?? unknownPseudo(pseudo, known);
@@ -95,7 +95,7 @@ const requestPseudo = new Set([":method", ":path", ":scheme", ":authority"]);
 const responsePseudo = new Set([":status"]);
 const noPseudo = new Set<string>();
 
-/** Validates fields and collects the pseudo-headers, which must come first and be unique. Returns the violation. */
+/** Validates HTTP/2 header fields and copies pseudo-headers to `pseudo`. Returns an error message if any is invalid. */
 function readFields(fields: HeaderFields, pseudo: Map<string, string>): string | undefined {
   for (let i = 0; i < fields.length; i += 2) {
     const name = fields[i] as string;

@@ -6,7 +6,7 @@ import { sensitiveNames, intern } from "./intern.ts";
 /** Header fields as alternating names and values, in wire order. Each character represents one byte. */
 export type HeaderFields = readonly string[];
 
-/** A callback that turns decoded header fields into a result. `isTruncated`: the size limit cut off the last fields. */
+/** A callback that parses decoded header fields. `isTruncated` is true if the size limit cut off the last fields. */
 export type Interpret<T> = (fields: HeaderFields, isTruncated: boolean) => T;
 
 /** Bytes that each table entry and each field of a header list counts on top of its text (RFC 7541, section 4.1). */
@@ -27,7 +27,7 @@ const maxCachedBytes = 256;
 /** A cached header block. It stays valid until the dynamic table changes. */
 export interface CachedBlock<T> {
   readonly version: number;
-  /** The encoded block. A plain array, since a typed array's overhead equals about twenty elements. */
+  /** The HPACK-encoded header block, which is the cache key. A plain array, as small typed arrays use more memory. */
   readonly bytes: readonly number[];
   readonly interpret: Interpret<T>;
   readonly result: T;
@@ -55,7 +55,7 @@ export class HpackDecoder {
   }
 
   /**
-   * Decodes `bytes[start … end)` and returns the result of `interpret`, from the cache if possible.
+   * Decodes the HPACK header block `bytes[start … end)`, and returns what `interpret` makes of its fields. Cached.
    *
    * @throws Http2Fault if the block is malformed or far above the size limit
    */
@@ -64,7 +64,7 @@ export class HpackDecoder {
     return known === undefined ? this.#decode(bytes, start, end, interpret) : known.result;
   }
 
-  /** Returns the cached decoding of the header block `bytes[start … end)` by `interpret`; undefined if not cached. */
+  /** Looks up the cached result of decoding this header block and parsing it with `interpret`; undefined if absent. */
   recall<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): CachedBlock<T> | undefined {
     for (const known of this.#memory) {
       if (known.interpret === interpret && this.isSame(known, bytes, start, end)) return known as CachedBlock<T>;

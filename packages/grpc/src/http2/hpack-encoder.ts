@@ -11,7 +11,7 @@ const noFields: HeaderFields = [];
 
 /** Header fields that are sent repeatedly, with their cached encoding. Use with only one {@link HpackEncoder}. */
 export class HeaderBlock {
-  /** Fields that are added to the peer's dynamic table, so that each takes one byte from its second use on. */
+  /** The header fields to index in HPACK's dynamic table, so that each takes only one byte when it is sent again. */
   readonly fields: HeaderFields;
   /** Header fields with many distinct values, which are sent last and never added to the HPACK dynamic table. */
   readonly literals: HeaderFields;

@@ -24,7 +24,7 @@ const noFields: HeaderFields = [];
 export interface SenderHost {
   /** Asks the connection to flush the buffered frames at the end of the current event loop turn. */
   scheduleFlush(): void;
-  /** END_STREAM has been written for the stream. */
+  /** Called when END_STREAM has been written for the stream, so that this side has finished sending. */
   onLocalEnd(stream: Http2Stream): void;
   /** Called when a stream's handler finishes after the stream has already closed, for example by a reset. */
   onEndedLate(stream: Http2Stream): void;
@@ -56,7 +56,7 @@ export class Http2Sender {
     return this.#sentFrames + this.queue.takenFrames;
   }
 
-  /** Whether a message is being encoded, so that the connection must not be closed now. */
+  /** Whether a message is being encoded into the write buffer right now, so that closing the connection must wait. */
   get encoding(): boolean {
     return this.#output.isEncoding;
   }
@@ -103,7 +103,7 @@ export class Http2Sender {
     return this.#output.beginFrame(frameHeaderBytes + skippedBytes);
   }
 
-  /** Writes a stream's first HEADERS frame, then begins a DATA frame and returns its position, like `beginData`. */
+  /** Writes a stream's first HEADERS frame and starts a DATA frame. Returns the DATA frame's write buffer offset. */
   beginWhole(stream: Http2Stream, headers: HeaderBlock, skippedBytes: number): number {
     this.#output.flushFullBatch();
     const encoded = this.encoder.encode(headers);
@@ -127,7 +127,7 @@ export class Http2Sender {
     return this.#output.writer;
   }
 
-  /** Appends an encoded message to the payload. @throws the codec's error; then call {@link dropData} */
+  /** Encodes a message into the DATA frame being written. If the codec throws, call {@link dropData}. */
   encode(codec: MessageEncoder, message: unknown): void {
     this.#output.encode(codec, message, this.#output.writer);
   }
@@ -202,7 +202,7 @@ export class Http2Sender {
     else putFrameHeader(writer.view, start, length, FrameType.headers, flags, streamId);
   }
 
-  /** Completes the HEADERS frame at `start`, whose block has literals or is too long for one frame. */
+  /** Appends per-call fields to the HEADERS frame at `start`, and completes it, with CONTINUATION frames if needed. */
   #finishHeaders(streamId: number, start: number, literals: HeaderFields, flags: number): void {
     const { writer } = this.#output;
     const from = start + frameHeaderBytes;

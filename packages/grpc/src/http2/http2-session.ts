@@ -27,7 +27,7 @@ import { readSettings, Setting, writeSettings } from "./settings.ts";
  * the current time. Output goes through the sender, which the connection flushes at the end of the turn.
  */
 
-/** How many control frames a costly frame counts as in flood protection: a tiny WINDOW_UPDATE, or a window resize. */
+/** How many ordinary control frames a tiny WINDOW_UPDATE or a window resize counts as, for flood protection. */
 const costlyFrameWeight = 10;
 
 /** A WINDOW_UPDATE increment below this many bytes counts as a possible data dribble attack (CVE-2019-9511). */
@@ -35,7 +35,7 @@ const smallWindowBytes = 256;
 
 const keepalivePing = new TextEncoder().encode("keepaliv");
 
-/** Maximum size of a request or response whose frames are parsed in one step. Any frame or window limit allows it. */
+/** Maximum bytes of a request or response whose frames are parsed in one step: HTTP/2's default maximum frame size. */
 const maxFastPathBytes = defaultMaxFrameBytes;
 
 /** The connection's callbacks for its session. */
@@ -76,7 +76,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   /** The partly received header block. */
   #headers: HeaderAssembly | undefined;
   #hasSettings = false;
-  /** Number of sent DATA frames for which flood protection has already allowed the peer more control frames. */
+  /** Number of sent DATA frames already reported to flood protection, where each lets the peer send control frames. */
   #countedFrames = 0;
 
   constructor({ host, limits, reader }: Http2SessionOptions, end: "client" | "server") {
@@ -100,7 +100,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     return this.#hasSettings;
   }
 
-  /** Whether a frame or header block is partly received, or the peer's first SETTINGS are outstanding. */
+  /** Whether the peer has yet to complete a frame, a header block or its first SETTINGS, so that a timeout applies. */
   get partial(): boolean {
     return this.#parser.partial || this.#headers !== undefined || !this.#hasSettings;
   }
@@ -237,7 +237,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     if (endsStream) this.endRemote(stream, undefined);
   }
 
-  /** Fast path: parses a whole request or response with cached headers. Returns its end, or `pos` to decline. */
+  /** Fast path: parses all frames of a request or response at once. Returns the end offset, or `pos` if it cannot. */
   protected abstract readWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number;
   /** Receives a header block; `isEnd` is END_STREAM. Must always decode it, to keep the HPACK tables in sync. */
   protected abstract onHeaderBlock(
@@ -256,13 +256,13 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   /** Receives one validated setting of the peer. */
   protected abstract onSettings(name: number, value: number): void;
   protected abstract onFirstSettings(): void;
-  /** The peer has acknowledged the oldest outstanding SETTINGS frame. */
+  /** Called when the peer acknowledges a SETTINGS frame that this side sent. */
   protected abstract onSettingsRead(): void;
-  /** The peer has reset an open stream. */
+  /** Called when the peer resets an open stream with RST_STREAM. */
   protected abstract onResetByPeer(stream: Http2Stream): void;
-  /** The stream has become half-closed. */
+  /** Called when a stream becomes half-closed: one side has sent END_STREAM. */
   protected abstract onHalfEnded(stream: Http2Stream): void;
-  /** The stream has closed. Further actions of its handler have no effect. */
+  /** Called when a stream has closed and the session has removed it. Its handler can no longer send on it. */
   protected abstract onForgotten(stream: Http2Stream): void;
   /** Called when a stream's handler finishes after the stream has already closed, for example by a reset. */
   abstract onEndedLate(stream: Http2Stream): void;
@@ -275,7 +275,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     this.window.open();
   }
 
-  /** Adds HEADERS and DATA frames that were parsed in one step to the counters for keepalive and flood protection. */
+  /** Counts HEADERS and DATA frames that bypassed the frame parser, so that keepalive and flood protection see them. */
   protected countContent(frames: number): void {
     this.frames += frames;
     this.contentFrames += frames;
@@ -440,9 +440,9 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   }
 
   /**
-   * Raises the peer's flood protection allowance of control frames for each newly sent DATA frame. Some peers send a
-   * WINDOW_UPDATE every few KiB, grpc-go's BDP estimation sends a WINDOW_UPDATE and a PING for nearly every message,
-   * and Netty repeats RST_STREAM for each frame that was in flight.
+   * Lets the peer send more control frames for each newly sent DATA frame, so that flood protection spares normal
+   * peers: some send a WINDOW_UPDATE every few KiB, grpc-go's BDP estimation sends a WINDOW_UPDATE and a PING for
+   * nearly every message, and Netty repeats RST_STREAM for each frame that was in flight.
    */
   #countSent(): void {
     const { sentFrames } = this.sender;

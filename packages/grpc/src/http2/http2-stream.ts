@@ -5,9 +5,9 @@ import type { HeaderFields } from "./hpack-decoder.ts";
 /** Events of one stream. No event follows `onReset`, or the end of the stream in both directions. */
 export interface StreamHandler {
   /**
-   * Receives a part of the body, `bytes[start … end)`. Report it to the session's `consume`, now or later.
+   * Receives the body bytes `bytes[start … end)`. Call the session's `consume`, now or later, to return their credit.
    *
-   * @param isLast whether {@link onEnd} follows immediately. The bytes stay valid until the last of these calls returns
+   * @param isLast whether {@link onEnd} follows immediately. The bytes then stay valid until `onEnd` returns
    */
   onData(bytes: Uint8Array, start: number, end: number, isLast: boolean): void;
   /** Client: receives the response headers. Informational responses (1xx) are skipped. */

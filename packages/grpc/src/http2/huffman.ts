@@ -6,8 +6,8 @@ import { ErrorCode, Http2Fault } from "./frames.ts";
  */
 
 /**
- * The code lengths of symbols 0 to 256, as letters: `a` is 0, `z` is 25, `A` is 26. The code is canonical, so the
- * lengths determine it: codes ascend by length, then by symbol.
+ * The bit length of HPACK's Huffman code for each symbol from 0 to 256, as letters: `a` is 0, `z` is 25, `A` is 26. The
+ * codes are computed from the lengths, since they are canonical: they ascend by length, then by symbol.
  */
 const codeLengths =
   "nxCCCCCCCyECCECCCCCCCCECCCCCCCCCgkkmngilkkiligggfffggggggghipgmknghhhhhhhhhhhhhhhhhhhh" +
@@ -76,7 +76,7 @@ function buildTable(): HuffmanTable {
   return { steps, mayEnd };
 }
 
-/** The Huffman decoder's transition for 4 input bits. Codes have at least 5 bits, so at most one symbol ends. */
+/** Computes a Huffman decoding table entry: the tree node reached after 4 input bits, and any decoded symbol. */
 function takeFourBits(nodes: readonly Node[], from: number, bits: number): number {
   let node = from;
   let found = 0;

@@ -13,7 +13,7 @@ export class LastBlockCache<T> {
     this.#suitsFastPath = suitsFastPath;
   }
 
-  /** Returns the cached decoding of the header block `bytes[start … end)`, if any and if the fast path may use it. */
+  /** Returns the already parsed headers for the encoded block `bytes[start … end)`; undefined if none are usable. */
   find(bytes: Uint8Array, start: number, end: number): T | undefined {
     const last = this.#last;
     return last !== undefined && this.#decoder.isSame(last, bytes, start, end)

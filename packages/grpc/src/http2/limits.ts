@@ -6,11 +6,11 @@ export interface Http2Limits {
   readonly streamWindowBytes: number;
   /** Flow-control window of the connection: the most unread DATA of all streams, in bytes. Default 32 MiB. */
   readonly connectionWindowBytes: number;
-  /** Maximum received frame size, at least 16 KiB; more closes the connection. Large is cheaper. Default 1 MiB. */
+  /** Largest frame accepted, in bytes (at least 16 KiB). A larger frame closes the connection. Default 1 MiB. */
   readonly maxFrameBytes: number;
   /**
-   * Maximum header list size, with 32 bytes per field. Longer lists are truncated, and four times the limit closes
-   * the connection. Default 16 KiB.
+   * Maximum size of received headers, in bytes, counting 32 extra per field. Longer lists are truncated; a list of four
+   * times the limit closes the connection. Default 16 KiB.
    */
   readonly maxHeaderListBytes: number;
   /**
@@ -18,9 +18,15 @@ export interface Http2Limits {
    * refused, and the connection is closed after 30 s without progress. Default 16 MiB.
    */
   readonly maxUnsentBytes: number;
-  /** Control frames allowed per stream and per second beyond a first 10,000. More close the connection. Default 100. */
+  /**
+   * Flood protection: control frames, such as PING, that the peer may send per stream and per second, on top of an
+   * initial 10,000. Exceeding the allowance closes the connection. Default 100.
+   */
   readonly maxControlFramesPerCall: number;
-  /** Resets allowed beyond one per completed stream and 100 per second. More close the connection. Default 10,000. */
+  /**
+   * Rapid reset protection: stream resets that a client may send, on top of one per completed stream and 100 per
+   * second. Exceeding the allowance closes the connection. Default 10,000.
+   */
   readonly maxResets: number;
   /** Timeout for the peer's preface and for a partly received frame or header block, in ms. Default 10 s. */
   readonly handshakeTimeoutMs: number;

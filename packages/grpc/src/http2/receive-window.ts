@@ -25,13 +25,13 @@ export class ReceiveWindow {
     if (more > 0) writeNumberFrame(this.#sender.reserve(0), FrameType.windowUpdate, 0, more);
   }
 
-  /** Counts received DATA. Returns whether it fits the connection window. */
+  /** Charges received DATA to the connection's flow-control window. Returns false if the peer exceeded the window. */
   take(bytes: number): boolean {
     this.#unreadBytes += bytes;
     return this.#unreadBytes + this.#creditBytes <= this.#connectionBytes;
   }
 
-  /** Counts DATA that is consumed on receipt. @throws Http2Fault if it exceeds the connection window */
+  /** Charges DATA to the connection's flow-control window and frees it at once. @throws Http2Fault on overflow */
   pass(bytes: number): void {
     this.#creditBytes += bytes;
     if (this.#unreadBytes + this.#creditBytes > this.#connectionBytes) throw windowExceeded();
@@ -44,7 +44,7 @@ export class ReceiveWindow {
     return stream.unreadBytes + stream.creditBytes <= Math.max(this.#streamBytes, defaultWindowBytes);
   }
 
-  /** Counts consumed DATA towards the connection's next WINDOW_UPDATE. */
+  /** Frees consumed DATA in the connection's flow-control window. Sends WINDOW_UPDATE once half the window is freed. */
   give(bytes: number): void {
     this.#unreadBytes -= bytes;
     this.#creditBytes += bytes;

@@ -4,7 +4,7 @@ import type { Http2Stream } from "./http2-stream.ts";
 
 /** Outbound flow control: applies the peer's SETTINGS_INITIAL_WINDOW_SIZE and WINDOW_UPDATE frames. */
 export class SendWindow {
-  /** Initial window of new streams, in bytes. */
+  /** The flow-control send window of new streams, in bytes: the peer's SETTINGS_INITIAL_WINDOW_SIZE. */
   firstBytes: number = defaultWindowBytes;
   readonly #sender: Http2Sender;
 

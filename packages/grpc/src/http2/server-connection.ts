@@ -62,7 +62,7 @@ export abstract class Http2ServerConnection
     this.closeTimer.wait(lingerMs, () => this.#finishDrain());
   }
 
-  /** Refuses all requests, so that the client can retry them elsewhere. */
+  /** Rejects the connection with GOAWAY and closes it soon, so that the client can retry its requests elsewhere. */
   protected reject(why: RpcError): void {
     this.#isDraining = true;
     this.session.finishGoAway();

@@ -33,7 +33,7 @@ export class Http2ServerSession extends Http2Session {
   #lastId = 0;
   /** Number of streams whose handler is still running, including streams that the client has reset. */
   #busyCount = 0;
-  /** Reset streams whose handler has not ended. Created on first use. */
+  /** Streams that were reset while their handler is still running. They still count towards max concurrent streams. */
   #abandoned: Set<Http2Stream> | undefined = undefined;
   #resetCount = 0;
   #endedCount = 0;
@@ -231,7 +231,7 @@ export class Http2ServerSession extends Http2Session {
   }
 }
 
-/** Whether a request may take the fast path. A body with `content-length` is validated frame by frame. */
+/** Whether a request's frames may be parsed in one step: its headers are valid and have no `content-length`. */
 function suitsFastPath({ problem, contentLength }: RequestHeaders): boolean {
   return problem === undefined && contentLength < 0;
 }

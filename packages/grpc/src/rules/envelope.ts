@@ -8,7 +8,7 @@ export const messagePrefixBytes = 5;
 export interface MessageSink {
   /** Largest accepted message, in bytes. */
   readonly maxMessageBytes: number;
-  /** Whether to continue reading. A message may have ended the call. */
+  /** Whether the call still accepts messages. False once handling an earlier message has ended the call. */
   readonly isReading: boolean;
   /** Receives the message `bytes[start … end)`, which is valid only during the call. */
   onMessage(bytes: Uint8Array, start: number, end: number, isCompressed: boolean): void;
@@ -52,7 +52,7 @@ function readFrames(bytes: Uint8Array, start: number, end: number, sink: Message
   return end;
 }
 
-/** Validates the prefix at `pos`, and returns the size of the message with its prefix. */
+/** Validates the 5-byte gRPC message prefix at `pos`, and returns the size of the message including the prefix. */
 function frameBytes(bytes: Uint8Array, pos: number, { maxMessageBytes }: MessageSink): number {
   const flag = bytes[pos] as number;
   if (flag > 1) throw new RpcError("internal", `Invalid compressed flag ${flag} in a gRPC message prefix`);

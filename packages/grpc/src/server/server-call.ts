@@ -56,7 +56,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   /** Whether the call is still in progress. */
   open = true;
   #hasSentHeaders = false;
-  /** The compressing sender for all that follows the response headers. Undefined if the call is not compressed. */
+  /** The helper that compresses replies, and sends them and the trailers in order. Undefined without compression. */
   #compressed: CompressedMessages | undefined = undefined;
   /** The buffer that holds the encoded request of a call with a single request message, until it is decoded. */
   #request: Uint8Array = noBytes;

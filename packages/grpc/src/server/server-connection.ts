@@ -24,13 +24,13 @@ const okFields = [":status", "200", "content-type", "application/grpc", "grpc-ac
 const compressedFields = [...okFields, "grpc-encoding", sentEncoding];
 const okTrailerFields = ["grpc-status", "0"];
 
-/** The result of routing request headers: either a method, or the complete response. */
+/** The result of routing a request: the method to call, or the error or HTTP response to send instead. */
 interface Resolution {
   readonly route?: Route;
   readonly answer?: RpcError | HeaderBlock;
 }
 
-/** Delay of GOAWAY after draining starts, in ms, for third-party clients (Dubbo's) that would lose calls on it. */
+/** How long shutdown delays GOAWAY, in ms, so that Java Dubbo clients, which lose calls on GOAWAY, can move first. */
 const noticeMs = 1_000;
 
 /** The server side of a gRPC connection. */

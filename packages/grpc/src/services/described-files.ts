@@ -53,7 +53,7 @@ export class DescribedFiles {
     return encoded;
   }
 
-  /** The name under which reflection serves a root `.proto` file: no local path, and generated if parsed from text. */
+  /** The name under which reflection serves a configured `.proto` file: its base name, made unique by `index`. */
   #mainName({ path }: ProtoFile, index: number): string {
     const name = path.replace(/^.*[\\/]/, "");
     return name === "" ? `${index}.proto` : this.#files.has(name) ? `${index}/${name}` : name;

@@ -26,7 +26,7 @@ const Request = struct({ service: string });
 const Response = struct({ status: enumeration(["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"]) });
 type Status = Infer<typeof Response>["status"];
 
-/** The state of a connection and its server, for the health service's `Watch`. */
+/** The server and connection state from which the gRPC health service's `Watch` method reports the serving status. */
 export interface HealthSource {
   hasService(name: string): boolean;
   /** Whether the server accepts calls. */

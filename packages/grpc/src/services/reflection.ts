@@ -13,7 +13,7 @@ import { hasHealth, healthProto } from "./health.ts";
 
 const paths = /^\/grpc\.reflection\.(?:v1|v1alpha)\.ServerReflection\/ServerReflectionInfo$/;
 
-/** Field numbers of the request and response messages in `reflection.proto`. */
+/** Field numbers of `ServerReflectionRequest` in gRPC's `reflection.proto`. */
 const RequestField = {
   fileByName: 3,
   fileWithSymbol: 4,
