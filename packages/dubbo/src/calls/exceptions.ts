@@ -138,7 +138,7 @@ interface Exception {
   /** The status code, such as `not_found`. Sent only for a declared error that has no Java exception class. */
   readonly status: unknown;
   readonly causeClass: string | undefined;
-  /** Whether only the exception's class name and message arrived, without fields, as in Dubbo's `GenericException`. */
+  /** Whether the Java exception arrived as only a class name and message, without its fields, as in `$invoke` calls. */
   readonly isDescribed: boolean;
 }
 

@@ -79,7 +79,7 @@ export class MethodTypes {
     encoding("internal", () => this.#response.write(to, reply));
   }
 
-  /** Encodes and decodes a reply or a declared error's data, as the caller would see it. @throws CodecError */
+  /** Returns a reply or error data as the caller would receive it, by encoding and decoding it. @throws CodecError */
   roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
     const type = part === "response" ? this.#response : (this.errors.get(part.error) as ErrorType).type;
     return roundTrip(type.format, message);

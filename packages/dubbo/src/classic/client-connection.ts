@@ -20,7 +20,10 @@ import { writeRequest } from "./write-request.ts";
 /** The heartbeat interval, in milliseconds. Java servers close connections that are silent for three minutes. */
 const heartbeatMs = 60_000;
 
-/** Delay in ms before the client closes a draining connection. Pipit servers close sooner; Java servers wait. */
+/**
+ * How long the client keeps a connection open after the server announces shutdown, in ms. Java servers wait for the
+ * client to close; Pipit servers close sooner themselves.
+ */
 const leaveMs = 1_000;
 
 /** The client side of a `dubbo://` connection. Replies are matched to calls by id, so many calls can be open. */

@@ -6,7 +6,7 @@ import type { MethodTypes } from "../calls/method-types.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
 import { type Frame, Status } from "./frames.ts";
 
-/** Result kinds, sent as the first value of a Dubbo response body. The sent value is 3 higher if attachments follow. */
+/** The first value of a Dubbo response body, which says what kind of result follows. Add 3 if it has attachments. */
 export const Result = { exception: 0, value: 1, null: 2 } as const;
 export const withAttachments = 3;
 

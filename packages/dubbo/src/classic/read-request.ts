@@ -19,7 +19,10 @@ export interface ReadRequest {
   readonly argumentBytes: Uint8Array;
 }
 
-/** Matches Dubbo protocol versions whose clients read reply attachments. Some old clients send 2.5+ release numbers. */
+/**
+ * Matches the Dubbo protocol versions (2.0.2 to 2.0.99) whose clients can read attachments in replies. Higher numbers
+ * do not match, because some old clients send their release number, such as 2.5.3, as the version.
+ */
 const withReplyAttachments = /^2\.0\.(?:[2-9]|\d\d)$/;
 
 /** Parses a request frame. @throws RpcError `invalid_argument` if the frame is malformed */

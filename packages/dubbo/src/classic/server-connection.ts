@@ -51,7 +51,7 @@ export class ClassicServerConnection
     this.context = context;
   }
 
-  /** Whether the connection has open calls, so that keepalive runs. Stays true while reading is paused. */
+  /** Whether the connection has calls in progress. Keepalive runs only then, even if reading is paused. */
   override get busy(): boolean {
     return this.openCalls > 0;
   }

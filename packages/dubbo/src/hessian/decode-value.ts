@@ -9,8 +9,8 @@ import type { SchemaOf } from "./schema-of.ts";
 import { findFields } from "./struct-fields.ts";
 
 /**
- * Base limit on the values in a message once its back-references are expanded; each message byte allows 16 more.
- * Without a limit, a small message could become huge when it is forwarded or printed.
+ * Number of values that any Hessian message may decode to; 16 more are allowed per message byte. Back-references can
+ * repeat values, so without a limit a small message could become huge when it is forwarded or printed.
  */
 const minValues = 65_536;
 const valuesPerByte = 16;

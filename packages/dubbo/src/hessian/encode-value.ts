@@ -128,7 +128,7 @@ export class ValueEncoder {
     }
   }
 
-  /** Writes the elements of a tuple without a list around them. */
+  /** Writes each tuple element as a separate Hessian value. `around` is called per element, and must call `write`. */
   writeElements({ of }: SchemaOf<"tuple">, value: unknown, around: (write: () => void) => void): void {
     if (!Array.isArray(value)) expected("tuple", value);
     if (value.length !== of.length) fail("type", `expected ${of.length} elements, got ${value.length}`);

@@ -20,7 +20,7 @@ export const maxContainers = 500_000;
 /** The Hessian2 byte ("Z") that terminates a map or a variable-length list. */
 const endByte = 0x5a;
 
-/** The Hessian2 tag bytes that start an integer, null or string in non-compact form: I, N, and R and S (chunks). */
+/** The Hessian2 tag bytes that start a 32-bit integer ("I"), null ("N") or a long string ("R" and "S"). */
 const plainTags: ReadonlySet<number> = new Set([0x49, 0x4e, 0x52, 0x53]);
 
 /** The Hessian2 tag byte ("C") that starts a class definition, which precedes the first object of that class. */

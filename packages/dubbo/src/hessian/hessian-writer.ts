@@ -28,7 +28,7 @@ export class HessianWriter {
     out.bytes[out.pos++] = value;
   }
 
-  /** Writes a number in two bytes: the Hessian2 tag `first` plus the high byte of `value`, then the low byte. */
+  /** Writes a number in Hessian2's compact two-byte form. `first` is the base tag, to which the high bits are added. */
   #two(first: number, value: number): void {
     const { out } = this;
     out.reserve(2);
@@ -37,7 +37,7 @@ export class HessianWriter {
     out.pos += 2;
   }
 
-  /** Writes a number in three bytes: the Hessian2 tag `first` plus the high byte of `value`, then two low bytes. */
+  /** Writes a number in Hessian2's compact 3-byte form. `first` is the base tag, to which the high bits are added. */
   #three(first: number, value: number): void {
     const { out } = this;
     out.reserve(3);

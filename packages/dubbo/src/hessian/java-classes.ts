@@ -10,7 +10,7 @@ import type { SchemaOf } from "./schema-of.ts";
 const lite = "com.alibaba.com.caucho.hessian.io.";
 const bigIntegerName = "java.math.BigInteger";
 
-/** Java wrapper classes, and the field that holds the value of each. */
+/** Maps Java classes that wrap a single value, such as `BigDecimal`, to the name of the field with that value. */
 const onlyField: ReadonlyMap<string, string> = new Map([
   ["java.math.BigDecimal", "value"],
   ["java.util.UUID", "value"],

@@ -10,7 +10,7 @@ type PartType = string;
 type Part = string | number;
 
 interface TimeClass {
-  /** Names and types of the fields that Java serializes for this `java.time` class, in `parse` and `format` order. */
+  /** The names and types of the fields that Java serializes for this `java.time` class. */
   readonly fields: Readonly<Record<string, PartType>>;
   /** Parses the ISO 8601 form into field values. Returns undefined if it is malformed. */
   parse(text: string): readonly Part[] | undefined;

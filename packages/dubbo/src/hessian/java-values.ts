@@ -3,14 +3,14 @@ import type { StructFields } from "./struct-fields.ts";
 // The Hessian2 values without a JavaScript equivalent: objects, typed lists and typed maps. Class names are untrusted
 // input, and are never used to load or instantiate anything.
 
-/** The JavaScript values that one Java object, list or map was converted to, by schema. Reused for back-references. */
+/** Cache of the results of converting one Java object, list or map, by target type. Avoids converting it twice. */
 export type Converted = Map<unknown, { readonly value: unknown; readonly size: number }>;
 
 /** The definition of a class: its name and fields, sent before its first object. */
 export class JavaClass {
   readonly name: string;
   readonly fields: readonly string[];
-  /** The index of the field `cause`, or -1. An exception without a cause refers to itself there. */
+  /** Index of the class's `cause` field, or -1 if absent. Java exceptions without a cause store themselves there. */
   readonly causeAt: number;
   /** Cached mapping from struct fields to this class's field indexes, for the struct type last decoded from it. */
   lastRead: StructFields | undefined = undefined;
@@ -24,7 +24,7 @@ export class JavaClass {
 
 /** A decoded Java object, list or map: the kinds of value that Hessian2 back-references can point to. */
 export abstract class JavaContainer {
-  /** The cached conversion result. Set if the message refers to this container more than once. */
+  /** The cached JavaScript form of this Java object, list or map. Set only if the message refers to it repeatedly. */
   converted: Converted | undefined = undefined;
 }
 
@@ -73,7 +73,7 @@ export class JavaMap extends JavaContainer {
     this.type = type;
   }
 
-  /** The value of a key; undefined if there is none. */
+  /** Returns the value that the Java map has for a string key; undefined if the key is absent. */
   get(key: string): unknown {
     const index = this.keys.indexOf(key);
     return index < 0 ? undefined : this.values[index];

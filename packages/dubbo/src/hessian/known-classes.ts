@@ -13,12 +13,12 @@ const slotCount = 256;
 const maxBytes = 4096;
 
 /**
- * A direct-mapped cache of recent class definitions. Every message repeats the definitions that it needs, which are
- * often larger than its values and rarely change.
+ * Cache of parsed Hessian class definitions, indexed by a hash of the class name. It saves parsing, since every message
+ * repeats the definitions that it needs, which are often larger than its values and rarely change.
  */
 const slots: (Known | undefined)[] = [];
 
-/** Hashes the class name that starts a definition (a one- or two-byte length, then the text) to a cache slot. */
+/** Returns the cache index for the encoded Hessian class definition at `start`, by hashing its class name. */
 function slotOf(bytes: Uint8Array, start: number): number {
   const first = bytes[start] as number;
   const size = first < 0x20 ? first + 1 : 2 + (bytes[start + 1] as number);
@@ -28,7 +28,7 @@ function slotOf(bytes: Uint8Array, start: number): number {
   return (hash ^ (hash >>> 16)) & (slotCount - 1);
 }
 
-/** Returns the cached definition that matches the bytes at `start`, if any. */
+/** Returns the already parsed Hessian class definition whose encoding is at `start`; undefined if it is not cached. */
 export function findCachedClass(bytes: Uint8Array, view: DataView, start: number, end: number): Known | undefined {
   const known = slots[slotOf(bytes, start)];
   if (known === undefined || known.size > end - start) return undefined;

@@ -6,7 +6,7 @@ import { HessianReader, readWhole } from "./hessian-reader.ts";
 import { HessianWriter } from "./hessian-writer.ts";
 import type { SchemaOf } from "./schema-of.ts";
 
-/** A parsed Hessian value, and the size of its message. */
+/** A parsed Hessian value, with the size of the message that contained it, which limits the decoded size. */
 interface Sent {
   readonly value: unknown;
   readonly messageBytes: number;
@@ -23,7 +23,7 @@ export class MessageType {
     this.#source = source as MaybeChecked | undefined;
   }
 
-  /** The type's schema and field defaults. Computed on first use, because that calls the contract's getters. */
+  /** The contract type's schema and field defaults. Computed on first use, when recursive types are fully defined. */
   get #graph(): TypeGraph {
     this.#known ??= typeGraphOf(this.#source) ?? { schema: "any", defaults: new Map(), declarations: new Map() };
     return this.#known;
@@ -54,7 +54,7 @@ export class MessageType {
     }
   }
 
-  /** Writes each element of a tuple as a separate value. @throws CodecError */
+  /** Writes each tuple element as a separate Hessian value, each inside a call of `around`. @throws CodecError */
   writeElements(to: HessianWriter, value: unknown, around: (write: () => void) => void): void {
     try {
       new ValueEncoder(to).writeElements(this.schema as SchemaOf<"tuple">, value, around);
@@ -79,8 +79,8 @@ export class MessageType {
   }
 
   /**
-   * Builds a decoder that converts a parsed Hessian value and then runs the contract's validators. Validators can only
-   * wrap byte decoders, so the parsed value is passed in place of the bytes.
+   * Builds a decoder that converts an already parsed Hessian value (passed in place of bytes) to the contract's type,
+   * and then runs the contract's validators.
    */
   #validated(): Decoder<unknown> {
     const decode = (sent: unknown): unknown => {

@@ -1,6 +1,6 @@
 import { mayCompile, setOwn } from "@pipit/codec/internal";
 
-/** Objects built by assignment before a factory function is compiled, which costs as much as a few hundred objects. */
+/** Number of objects of one type to build before compiling a faster factory for them. Compiling is slow itself. */
 const objectsBeforeCompiling = 200;
 
 /** Creates plain objects with fixed keys. A compiled object literal is several times as fast as assignments. */

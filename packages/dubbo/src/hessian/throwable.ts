@@ -4,8 +4,8 @@ import type { HessianWriter } from "./hessian-writer.ts";
 export const throwableFields: readonly string[] = ["suppressedExceptions", "stackTrace", "cause", "detailMessage"];
 
 /**
- * Writes the `Throwable` fields of a new exception with only a message. Without them, Java could not add a cause or a
- * stack trace. The exception must be the reader's first object, because its empty cause is a reference to index 0.
+ * Writes the standard `Throwable` fields of a Java exception: `message`, and an empty stack trace and cause. Java needs
+ * them to add either later. The exception must be the message's first object: "no cause" is a reference to object 0.
  */
 export function writeThrowable(to: HessianWriter, message: string): void {
   to.list(0);

@@ -32,7 +32,7 @@ export interface ApplicationService {
   readonly parameters: ReadonlyMap<string, string>;
 }
 
-/** Keys in an instance's metadata. */
+/** Dubbo's keys in the metadata map of an application instance's ZooKeeper record. */
 const names = {
   revision: "dubbo.metadata.revision",
   storage: "dubbo.metadata.storage-type",

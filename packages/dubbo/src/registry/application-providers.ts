@@ -36,8 +36,9 @@ export class ApplicationProviders {
   }
 
   /**
-   * Watches the instances until `signal` aborts.
-   * @throws Error if the connection breaks
+   * Watches the application's instances in ZooKeeper, and reports their provider URLs, until `signal` aborts.
+   *
+   * @throws Error if the ZooKeeper connection breaks
    */
   async follow(signal: AbortSignal): Promise<void> {
     const { client, folder } = this.#options;

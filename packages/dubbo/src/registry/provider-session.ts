@@ -28,13 +28,13 @@ const maxMappingTries = 10;
 export async function openProviderSession(options: ProviderSessionOptions): Promise<EntrySession> {
   const { client, root, application, registerMode } = options;
   const { ended } = await client.session();
-  /** The ZooKeeper nodes (path to data) written for each registered instance. An update changes their paths. */
+  /** The ZooKeeper nodes that this session has written for each registered instance, as a map from path to content. */
   const written = new Map<string, ReadonlyMap<string, string>>();
   const keyOf = ({ instance: { service, id, generation } }: RemoteEntry): string =>
     JSON.stringify([service, id, generation]);
   const mappingOf = ({ instance }: RemoteEntry): string => `${root}/mapping/${instance.service}`;
 
-  /** Deletes znodes that no instance uses. A re-registered instance may reuse its previous znode. */
+  /** Deletes the ZooKeeper nodes at `paths`, except those that a registered instance still uses. */
   const removeUnused = async (paths: Iterable<string>): Promise<void> => {
     for (const path of paths) {
       if (!Array.from(written.values()).some((nodes) => nodes.has(path))) await client.remove(path);
@@ -84,8 +84,8 @@ function urlsOf(entry: RemoteEntry, options: ProviderSessionOptions): DubboUrl[]
 }
 
 /**
- * Writes an instance's metadata, and returns the path and data of its instance znode. Each service gets its own
- * instance and revision, so that adding or removing a service does not affect the others.
+ * Stores a Dubbo 3 instance's service metadata in ZooKeeper, and returns the path and content of the node that will
+ * register the instance. Each service is its own instance, so that adding or removing one does not affect the others.
  */
 async function prepareInstance(
   urls: readonly [DubboUrl, ...DubboUrl[]],

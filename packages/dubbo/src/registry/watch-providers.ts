@@ -33,7 +33,7 @@ export async function watchProviders(
   signal.addEventListener("abort", stop);
   const folder = `${root}/${encodeURIComponent(service)}`;
   const list = new ProviderList(service, reading, listener);
-  /** Provider URLs by the place in ZooKeeper where they were found: the interface's node, or an application's. */
+  /** The service's provider URLs, grouped by source: its interface-level registrations, or one Dubbo 3 application. */
   const urls = new Map<string, readonly string[]>();
   const waiting = new Set(["providers", "configurators", "mapping"]);
   const notify = (source: string, found: readonly string[], isComplete = true): void => {

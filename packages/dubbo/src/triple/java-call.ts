@@ -25,7 +25,7 @@ export interface JavaCallOptions {
   readonly isFromJava: boolean;
 }
 
-/** Adapts a unary call to Java's conventions: declared errors are exceptions, and the message may name the method. */
+/** Wraps a unary Triple server call to follow Java's conventions, such as sending declared errors as exceptions. */
 export class JavaCall implements IncomingCall {
   readonly method: Method;
   readonly #call: IncomingCall;
@@ -82,7 +82,7 @@ export class JavaCall implements IncomingCall {
     this.#call.reply(message, this.#sendHeaders(trailers, exceptionMark), retriesReturned);
   }
 
-  /** Sends the response headers and returns the trailers. Java reads attachments only from the trailers. */
+  /** Sends the response headers, and returns the trailers to send. For Java callers, metadata moves to the trailers. */
   #sendHeaders(trailers: Metadata | undefined, mark?: Metadata): Metadata | undefined {
     const metadata = this.#metadata;
     if (!this.#isFromJava) {

@@ -19,7 +19,7 @@ export interface JavaRequest {
 
 /** A parsed Triple request from which the server has determined the contract method to call. */
 export interface FoundRequest extends JavaRequest {
-  /** The encoded message if the call has an idempotency key; otherwise empty. */
+  /** The still encoded request, kept only if the call has an idempotency key; otherwise empty. */
   readonly bytes: Uint8Array;
 }
 
@@ -97,7 +97,7 @@ function classNameOf(type: string): string {
   return type.endsWith("[]") ? descriptorOf([type]).replaceAll("/", ".") : type;
 }
 
-/** The response format of a method. Exceptions arrive as replies too, and are recognized only by their fields. */
+/** Creates the codec for a Triple method's responses, each of which holds either a Java value or a Java exception. */
 export function responseFormat(types: MethodTypes | undefined, isStream = false): MessageFormat {
   return {
     encodeTo(out, value) {
