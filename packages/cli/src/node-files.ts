@@ -30,9 +30,14 @@ export function readFromGit(version: string, beside: string): (path: string) => 
     commit = execFileSync("git", isKnown, { cwd: dirname(beside), encoding: "utf8" }).trim();
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT";
-    throw new UsageError(isMissing ? "--against needs git" : `Unknown git revision "${version}" for ${beside}`, {
-      cause: error,
-    });
+    throw new UsageError(
+      isMissing
+        ? "Option --against needs git, which was not found on the PATH"
+        : `Unknown git revision "${version}" for ${beside}`,
+      {
+        cause: error,
+      },
+    );
   }
   return (path) => {
     const args = ["show", `${commit}:./${basename(path)}`];

@@ -175,7 +175,7 @@ const scripts: readonly (readonly [name: string, bytes: readonly Uint8Array[], w
   [
     "an end of input to a call of one request",
     [bindAny(0, "any.Any", "items", 1), frame(0x01, 0, [0, 1, 0x60]), frame(0x03, 0)],
-    /End of the request stream on a server_stream call/,
+    /Unexpected end of a request stream on a server_stream call/,
   ],
   ["an item with an unknown flag for a stream that is gone", [frame(0x02, 9, [0x80, 0x60])], /Invalid flags 0x80/],
   [

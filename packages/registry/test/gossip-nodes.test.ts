@@ -143,7 +143,7 @@ test("of two members with one id the older stops, says so, and refuses to announ
     const { winner } = await first.event("conflict");
     assert.equal(winner.generation, 2);
     await sees(first.registry, "a stale, one stale");
-    await assert.rejects(first.registry.register(greeter("three")), /lost the conflict over member id "twin"/);
+    await assert.rejects(first.registry.register(greeter("three")), /took over member id "twin"/);
     await assert.rejects(lease.drain(), /Cannot announce "one"/);
     await lease.release();
     await sees(a.registry, "a up, two up");

@@ -48,7 +48,11 @@ function validateAndRun(call: Call, once: OnceEnd | undefined, validator: Valida
   if (!(valid instanceof Promise)) return runWithInput(call, once, valid.value);
   // A temporary error, so that a `once` call releases its key and a retry can run.
   const abandon = (): void =>
-    rejectRequest(call, once, new RpcError("unavailable", "The call ended during validation"));
+    rejectRequest(
+      call,
+      once,
+      new RpcError("unavailable", "The call was cancelled or timed out while its request was being validated"),
+    );
   call.watch();
   valid.then(
     ({ value }) => (call.open ? runWithInput(call, once, value) : abandon()),

@@ -60,12 +60,12 @@ const mistakes: readonly (readonly [what: string, make: () => unknown, told: Reg
   [
     "a limit as text, such as from the environment",
     () => js.createServer({ maxConcurrentCalls: "5" }),
-    /expected a whole number from 1, got string "5"$/,
+    /expected an integer of at least 1, got string "5"$/,
   ],
   [
     "a limit of the client as text",
     () => client().service(Probe, { concurrency: { max: "5" } }),
-    /expected a whole number from 1, got string "5"$/,
+    /expected an integer of at least 1, got string "5"$/,
   ],
   ["a port for createServer", () => js.createServer({ port: 1 }), /"port"; write server\.listen\({ port }\)$/],
   [

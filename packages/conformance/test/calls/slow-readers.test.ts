@@ -107,7 +107,7 @@ holdsEverywhere((it) => {
 test("newest is a whole number, and for streams of replies", () => {
   assert.throws(
     () => serverStream(u32, u32, { newest: 0 }),
-    /Option newest: expected a whole number of items from 1, got 0/,
+    /Option newest: expected a positive integer or Infinity, got 0/,
   );
   assert.throws(() => unary(u32, u32, { newest: 1 }), /Option newest: expected a method that streams replies/);
 });

@@ -179,7 +179,7 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
 
   /** Passes a call to the server, or refuses it if the connection is draining or full. */
   protected dispatch(call: C, ignoresDrain = false): void {
-    if (this.calls.get(call.id) !== undefined) return this.onFault("two open calls have the same id");
+    if (this.calls.get(call.id) !== undefined) return this.onFault("a request reuses the id of an open call");
     const refusal = this.refusal(ignoresDrain);
     this.calls.add(call.id, call);
     if (refusal === undefined) this.options.acceptor.onCall(call);

@@ -196,7 +196,9 @@ export function service<const M extends Methods>(name: string, methods: M): Serv
   for (const key of Object.keys(methods)) {
     const method = methods[key];
     if (refusedNames.has(key) || key.startsWith("~") || key.length === 0 || key.length > 255) {
-      throw new TypeError(`Method name ${JSON.stringify(key)} of service "${name}" cannot be used; choose another`);
+      throw new TypeError(
+        `Method name ${JSON.stringify(key)} of service "${name}" is reserved, empty or over 255 characters`,
+      );
     }
     if (typeof method !== "object" || method === null || typeof method.kind !== "string") {
       const makers = "unary(…), serverStream(…), clientStream(…), bidi(…) or oneway(…)";

@@ -13,13 +13,13 @@ const loneSurrogate = /[\ud800-\udfff]/u;
  * @throws RpcError `invalid_argument` if the key is too long or has a lone surrogate
  */
 export function assertIdempotencyKey(key: string): void {
-  if (loneSurrogate.test(key)) throw invalid("with a lone surrogate: expected well-formed Unicode");
+  if (loneSurrogate.test(key)) throw invalid("Idempotency key with a lone surrogate: expected well-formed Unicode");
   // A UTF-16 code unit takes at most three bytes.
   if (key.length * 3 <= maxKeyBytes) return;
   const { length } = new TextEncoder().encode(key);
-  if (length > maxKeyBytes) throw invalid(`of ${length} bytes: at most ${maxKeyBytes} are allowed`);
+  if (length > maxKeyBytes) throw invalid(`Idempotency key of ${length} bytes: at most ${maxKeyBytes} are allowed`);
 }
 
-function invalid(problem: string): RpcError {
-  return new RpcError("invalid_argument", `Idempotency key ${problem}`, { handled: "no" });
+function invalid(message: string): RpcError {
+  return new RpcError("invalid_argument", message, { handled: "no" });
 }

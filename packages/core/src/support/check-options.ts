@@ -51,8 +51,8 @@ export function checkedInteger(
   most: number = Number.POSITIVE_INFINITY,
 ): number {
   if (Number.isInteger(value) && value >= least && value <= most) return value;
-  const to = most === Number.POSITIVE_INFINITY ? "" : ` to ${most}`;
-  throw new RangeError(`Option ${name}: expected a whole number from ${least}${to}, got ${describeValue(value)}`);
+  const range = most === Number.POSITIVE_INFINITY ? `of at least ${least}` : `from ${least} to ${most}`;
+  throw new RangeError(`Option ${name}: expected an integer ${range}, got ${describeValue(value)}`);
 }
 
 /**

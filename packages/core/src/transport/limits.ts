@@ -88,7 +88,7 @@ export function resolveLimits(where: string, given: Partial<SessionLimits> | und
   for (const [name, value] of Object.entries(given)) {
     if (value === undefined) continue;
     if (typeof value !== "number" || !(value >= 0)) {
-      throw new RangeError(`Option limits.${name}: expected a number from 0, got ${describeValue(value)}`);
+      throw new RangeError(`Option limits.${name}: expected a number of at least 0, got ${describeValue(value)}`);
     }
     limits[name] = value;
   }

@@ -64,7 +64,7 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
   decodeRequest(): unknown {
     const request = this.#request;
     this.#request = undefined;
-    if (request === undefined) throw new TypeError("The request has been decoded already");
+    if (request === undefined) throw new TypeError("Cannot decode the same Dubbo request twice");
     return this.#types.toRequest(request.invocation.given, request.argumentBytes.length);
   }
 

@@ -250,7 +250,9 @@ export class HessianReader {
 
   #reference(): JavaContainer {
     const index = this.#plain();
-    const found = this.#containers[index as number] ?? fail("malformed", "reference to an object that does not exist");
+    const found =
+      this.#containers[index as number] ??
+      fail("malformed", "Hessian back-reference to an object that is not earlier in the message");
     found.converted ??= new Map();
     return found;
   }
@@ -260,13 +262,14 @@ export class HessianReader {
       fail("limit", `more than ${maxContainers} objects, lists and maps in one message`);
     }
     // The innermost value may be a container only in Java: a UUID, an enum constant or an array of numbers.
-    if (++this.#depth > maxDepth + 1) fail("depth", `nested deeper than ${maxDepth}`);
+    if (++this.#depth > maxDepth + 1) fail("depth", `Hessian value is nested deeper than ${maxDepth} levels`);
     this.#containers.push(container);
     return container;
   }
 
   #object(index: number): JavaObject {
-    const type = this.#classes[index] ?? fail("malformed", "Hessian object of an undefined class");
+    const type =
+      this.#classes[index] ?? fail("malformed", "Hessian object refers to a class definition that was not sent");
     const object = this.#enter(new JavaObject(type));
     const { values } = object;
     const { fields } = type;
@@ -321,7 +324,7 @@ export function readWhole(from: HessianReader): unknown {
   const start = from.pos;
   try {
     const value = from.read();
-    return from.isAtEnd ? value : fail("trailing", "bytes are left over after the value");
+    return from.isAtEnd ? value : fail("trailing", "unexpected bytes after the end of the Hessian value");
   } catch (error) {
     throw toCodecError(error, from.pos - start);
   }

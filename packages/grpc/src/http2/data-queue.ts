@@ -67,7 +67,7 @@ export class DataQueue {
     const unsent = stream?.unsent;
     const part = unsent?.parts[0];
     if (stream === undefined || unsent === undefined || part === undefined)
-      throw new Error("The DATA queue has no frame to send");
+      throw new Error("Internal error: the HTTP/2 DATA queue was read while it had no frame to send");
     const { offset } = unsent;
     const maxBytes = Math.min(maxSentFrameBytes, this.maxFrameBytes, this.connectionWindow, stream.sendWindow);
     const size = Math.min(part.length - offset, maxBytes);

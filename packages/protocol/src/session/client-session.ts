@@ -249,7 +249,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   }
 
   #onReply(stream: StreamAtClient | undefined, reader: Reader): void {
-    if (stream === undefined) throw new ProtocolFault("Terminal frame for a stream that is not open");
+    if (stream === undefined) throw new ProtocolFault("Final response frame for a stream that is not open");
     const arriving = stream.state?.arriving;
     if (arriving !== undefined) return this.#onReplyLater(arriving, stream);
     this.flood.countWork(1);
@@ -336,7 +336,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   }
 
   #onFailure(stream: StreamAtClient | undefined, reader: Reader, refused: boolean): void {
-    if (stream === undefined) throw new ProtocolFault("Terminal frame for a stream that is not open");
+    if (stream === undefined) throw new ProtocolFault("Final response frame for a stream that is not open");
     const arriving = stream.state?.arriving;
     if (arriving !== undefined) return this.readLater(arriving, (later) => this.#onFailure(stream, later, refused));
     this.flood.countWork(1);

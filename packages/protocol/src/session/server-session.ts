@@ -281,7 +281,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
 
   #onInputEnd(stream: StreamAtServer | undefined): void {
     if (stream === undefined) return void this.lateFrames++;
-    if (!stream.streamsInput) throw misplaced("End of the request stream", stream.method);
+    if (!stream.streamsInput) throw misplaced("Unexpected end of a request stream", stream.method);
     const arriving = stream.state?.arriving;
     if (arriving !== undefined) this.readLater(arriving, () => stream.handler?.onInputEnd());
     else stream.handler?.onInputEnd();

@@ -221,7 +221,7 @@ export function byteTransportSuite(name: string, open: () => Promise<ByteTranspo
     );
 
     law("connect rejects with the reason of an aborted signal", async ({ connect, listener }) => {
-      const reason = new Error("Not needed any more");
+      const reason = new Error("Test abort before connect()");
       await assert.rejects(connect(listener.address, AbortSignal.abort(reason)), reason);
       const controller = new AbortController();
       const pending = connect(listener.address, controller.signal);
@@ -232,7 +232,7 @@ export function byteTransportSuite(name: string, open: () => Promise<ByteTranspo
     law("a signal that is aborted after connect does not affect the stream", async (bench) => {
       const controller = new AbortController();
       const { near, far } = await bench.pair({ signal: controller.signal });
-      controller.abort(new Error("Too late"));
+      controller.abort(new Error("Test abort after connect()"));
       near.write(pattern(10));
       await far.received(10);
       assert.equal(near.closeCount, 0);

@@ -76,11 +76,12 @@ export function encodeInstance({ instance, draining }: InstanceRecord): Uint8Arr
 export function decodeInstance(key: string, value: Uint8Array, ownerGeneration: number): InstanceRecord {
   try {
     const names = key.split("/").map(decodeURIComponent);
-    if (names.length !== 2) throw new TypeError("the key is not service/id");
+    if (names.length !== 2) throw new TypeError("expected a record key of the form <service>/<instance id>");
     const [service, id] = names as [string, string];
     const text = new TextDecoder("utf-8", { fatal: true }).decode(value);
     const fields = JSON.parse(text) as Partial<Record<keyof Instance | "draining" | "share", never>> | null;
-    if (typeof fields !== "object" || fields === null) throw new TypeError("the value is not an object");
+    if (typeof fields !== "object" || fields === null)
+      throw new TypeError("expected a JSON object as the record's value");
     const { host, port, generation, share, weight, zone, version, metadata, draining, protocols = [pipit] } = fields;
     // `createInstance` checks the types of all fields.
     const registration = {

@@ -80,7 +80,9 @@ export class LocalInstances {
   #announce(key: string, entry: Readonly<LeaseEntry>): void {
     if (this.#winner !== undefined) {
       const { id, address } = this.#winner;
-      throw new Error(`Cannot announce "${entry.instance.id}": lost the conflict over member id "${id}" to ${address}`);
+      throw new Error(
+        `Cannot announce "${entry.instance.id}": the gossip member at ${address} took over member id "${id}"`,
+      );
     }
     if (this.#isLocalOnly(entry.instance)) {
       this.#options.run((core, nowMs) => core.remove(key, nowMs)); // its host may have changed

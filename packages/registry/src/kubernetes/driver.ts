@@ -152,7 +152,7 @@ function parse<T>(text: string): T {
 }
 
 function toError({ message = "no error message", code }: Status): Error {
-  const text = `Kubernetes answered: ${message}`;
+  const text = `The Kubernetes API server returned an error: ${message}`;
   if (!permissionDeniedCodes.includes(code)) return new Error(text);
   return new RegistryRefusal(`${text}. The pod's service account needs a Role to get, list and watch endpointslices`);
 }

@@ -44,5 +44,5 @@ test("a malformed static address is refused when the registry is created", () =>
   for (const text of ["", "h", "h:", ":1", "h:65536", "::1:5", "[::1]", "unix:"]) {
     assert.throws(() => staticRegistry({ greeter: [text] }), /Cannot parse address/, text);
   }
-  assert.throws(() => staticRegistry({ greeter: ["h:1", "h:1"] }), /"greeter" names "h:1" twice/);
+  assert.throws(() => staticRegistry({ greeter: ["h:1", "h:1"] }), /"greeter" lists instance "h:1" twice/);
 });

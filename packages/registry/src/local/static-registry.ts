@@ -36,7 +36,8 @@ class StaticRegistry implements Registry {
       const views = (addresses as readonly StaticAddress[]).map((address) => createView(service, address));
       const ids = new Set<string>();
       for (const { id } of views) {
-        if (ids.has(id)) throw new TypeError(`Cannot create a static registry: "${service}" names "${id}" twice`);
+        if (ids.has(id))
+          throw new TypeError(`Cannot create a static registry: service "${service}" lists instance "${id}" twice`);
         ids.add(id);
       }
       this.#hub.publish(service, views);

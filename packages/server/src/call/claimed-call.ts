@@ -13,7 +13,10 @@ export interface ClaimedCall {
  */
 export function beginHandler(claimed: ClaimedCall): void {
   if (claimed.state === "released") {
-    throw new RpcError("cancelled", "Cannot run the handler: the call was already rejected and its key released");
+    throw new RpcError(
+      "cancelled",
+      "Cannot run the handler: the call was already rejected and its idempotency key released",
+    );
   }
   claimed.state = "handled";
 }

@@ -26,7 +26,7 @@ export class ThriftReader extends TokenReader {
   /** Reads the name in a declaration, which must not contain a dot. */
   ownName(what: string): string {
     const { text } = this.token;
-    if (text.includes(".")) this.fail(`${text} contains a dot, which is allowed only in references`);
+    if (text.includes(".")) this.fail(`the declared name ${text} must not contain a dot`);
     return this.name(what);
   }
 

@@ -70,7 +70,7 @@ export class BufferedSplitter implements Splitter {
   #endOf(bytes: Uint8Array, start: number, end: number): number | undefined {
     if (this.#scanner === undefined) {
       const found = this.#head.read(this.#protocol, bytes, start, end);
-      if (found === "malformed") fail("malformed", "malformed message header");
+      if (found === "malformed") fail("malformed", "malformed Thrift message header");
       if (found === "cut") return undefined;
       this.#scanner = new StructScanner();
       this.#scanned = this.#head.bodyStart - start;

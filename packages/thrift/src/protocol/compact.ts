@@ -80,7 +80,7 @@ export class CompactInput extends Input {
   /** Reads a length or a count: a non-negative 32-bit varint. */
   #size(): number {
     this.varint();
-    if (this.high !== 0 || this.low < 0) fail("malformed", "length exceeds 2^31 - 1");
+    if (this.high !== 0 || this.low < 0) fail("malformed", "Thrift length or element count exceeds 2^31 - 1");
     return this.low;
   }
 }

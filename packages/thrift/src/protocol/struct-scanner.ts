@@ -58,7 +58,7 @@ export class StructScanner {
   }
 
   #push(level: "struct" | Container): void {
-    if (this.#levels.length >= maxDepth) fail("depth", `nested deeper than ${maxDepth}`);
+    if (this.#levels.length >= maxDepth) fail("depth", `Thrift value is nested deeper than ${maxDepth} levels`);
     this.#levels.push(level);
   }
 }

@@ -66,7 +66,7 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
   onMessage(bytes: Uint8Array, start: number, end: number): void {
     const head = this.#head;
     const { protocol } = this.#context.style;
-    if (head.read(protocol, bytes, start, end) !== "ok") return this.onFault("malformed message header");
+    if (head.read(protocol, bytes, start, end) !== "ok") return this.onFault("malformed Thrift message header");
     // The call may have been cancelled while its reply was in flight.
     this.calls.take(head.seqid)?.onMessage(head.type, this.#context, bytes, head.bodyStart, end);
   }

@@ -56,9 +56,10 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
 
   onMessage(bytes: Uint8Array, start: number, end: number): void {
     const head = this.#head;
-    if (head.read(this.style.protocol, bytes, start, end) !== "ok") return this.onFault("malformed message header");
+    if (head.read(this.style.protocol, bytes, start, end) !== "ok")
+      return this.onFault("malformed Thrift message header");
     if (head.type !== MessageType.call && head.type !== MessageType.oneway)
-      return this.onFault("expected a call or oneway message");
+      return this.onFault("expected a Thrift message of type CALL or ONEWAY");
     const route = this.refusal() ?? this.#routeOf(bytes);
     if (route instanceof RpcError) return this.#refuse(route, bytes);
     const call = new ThriftServerCall(this, ++this.#lastId, route.method, route.format, head, bytes, end);
@@ -72,7 +73,8 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
   }
 
   onTooLong(bytes: Uint8Array, start: number, end: number, size: number): void {
-    if (this.#head.read(this.style.protocol, bytes, start, end) !== "ok") this.onFault("malformed message header");
+    if (this.#head.read(this.style.protocol, bytes, start, end) !== "ok")
+      this.onFault("malformed Thrift message header");
     else this.#refuse(this.tooLong(size), bytes, false);
   }
 

@@ -16,20 +16,21 @@ export type TcpAddress =
 export function parseAddress(address: string): TcpAddress {
   if (address.startsWith("unix:")) {
     const path = address.slice("unix:".length);
-    if (path === "") throw malformed(address, "a path after unix:");
+    if (path === "") throw malformed(address, "expected a path after unix:");
     return { type: "unix", path };
   }
   const colon = address.lastIndexOf(":");
-  if (colon <= 0) throw malformed(address, "host:port, [v6]:port or unix:/path");
+  if (colon <= 0) throw malformed(address, "expected host:port, [v6]:port or unix:/path");
   const port = parsePort(address, address.slice(colon + 1));
   const host = address.slice(0, colon);
-  if (/[\s/@]/u.test(host)) throw malformed(address, "a host name or IP address, without a scheme, user or path");
+  if (/[\s/@]/u.test(host))
+    throw malformed(address, "expected a host name or IP address, without a scheme, user or path");
   if (host.startsWith("[") && host.endsWith("]")) {
     const inner = host.slice(1, -1);
-    if (!builtin("node:net").isIPv6(inner)) throw malformed(address, "an IPv6 address between the brackets");
+    if (!builtin("node:net").isIPv6(inner)) throw malformed(address, "expected an IPv6 address between the brackets");
     return { type: "tcp", host: inner, port };
   }
-  if (host.includes(":")) throw malformed(address, "brackets around an IPv6 address, as in [::1]:50051");
+  if (host.includes(":")) throw malformed(address, "expected brackets around an IPv6 address, as in [::1]:50051");
   return { type: "tcp", host, port };
 }
 
@@ -52,12 +53,12 @@ export function isLoopback(ip: string): boolean {
 function parsePort(address: string, text: string): number {
   const port = /^\d{1,5}$/u.test(text) ? Number(text) : 0;
   if (port < 1 || port > highestPort)
-    throw malformed(address, `a port between 1 and ${highestPort} after the last colon`);
+    throw malformed(address, `expected a port between 1 and ${highestPort} after the last colon`);
   return port;
 }
 
-function malformed(address: string, expected: string): RpcError {
-  return new RpcError("invalid_argument", `Address ${JSON.stringify(address)}: expected ${expected}`, {
+function malformed(address: string, problem: string): RpcError {
+  return new RpcError("invalid_argument", `Address ${JSON.stringify(address)}: ${problem}`, {
     handled: "no",
   });
 }

@@ -17,7 +17,7 @@ export class Input extends MessageInput {
   tag(): number {
     this.varint();
     const tag = this.low >>> 0;
-    if (this.high !== 0 || tag < 8) fail("malformed", "invalid field number");
+    if (this.high !== 0 || tag < 8) fail("malformed", "invalid field number in a protobuf tag: expected 1 to 2^29 - 1");
     return tag;
   }
 
@@ -57,7 +57,7 @@ export class Input extends MessageInput {
       const tag = this.tag();
       const wire = tag & 7;
       if (wire === Wire.groupStart) {
-        if (open.push(tag) > maxDepth) fail("depth", `nested deeper than ${maxDepth}`);
+        if (open.push(tag) > maxDepth) fail("depth", `groups are nested deeper than ${maxDepth} levels`);
         positions.push(this.pos);
       } else if (wire !== Wire.groupEnd) this.skip(tag);
       else if (tag !== (open.pop() as number) + 1) fail("malformed", "end-group tag without a matching start");

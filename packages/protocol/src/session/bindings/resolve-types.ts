@@ -134,5 +134,5 @@ function mismatch(detail: string, cause?: unknown): RpcError {
 }
 
 function text(error: unknown): string {
-  return error instanceof CodecError ? error.detail : "the schema cannot be read";
+  return error instanceof CodecError ? error.detail : "the peer's schema cannot be decoded";
 }

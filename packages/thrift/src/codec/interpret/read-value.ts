@@ -35,7 +35,8 @@ export function readStruct(from: Input, plan: StructPlan): unknown {
     else {
       try {
         parts[index] = fieldType === WireType.bool ? from.boolField() : readValue(from, member.value);
-        if (form === "union" && last >= 0) fail("malformed", "a union with more than one field set");
+        if (form === "union" && last >= 0)
+          fail("malformed", "a Thrift union has more than one field set, expected exactly one");
         last = index;
       } catch (error) {
         throw withSegment(error, layoutOf(plan).segmentOf(index));
@@ -51,7 +52,8 @@ export function readStruct(from: Input, plan: StructPlan): unknown {
 function unionOf({ name, members }: StructPlan, index: number, parts: readonly unknown[]): unknown {
   const member = members[index];
   if (member !== undefined) return { type: member.name, value: parts[index] };
-  return fail("variant", `union ${name} has none of the fields ${members.map((one) => one.name).join(", ")}`);
+  const names = members.map((one) => one.name).join(", ");
+  return fail("variant", `union ${name} has no known field set: expected one of ${names}`);
 }
 
 /** Builds a decoded struct from its field values, `parts`. Absent fields get their default, or throw if required. */
