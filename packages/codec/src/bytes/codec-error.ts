@@ -50,7 +50,7 @@ export class CodecError extends Error {
   declare readonly path: string;
   /** The byte offset in the message at which decoding failed. Undefined for encoding errors. */
   declare readonly offset: number | undefined;
-  /** The message without the path. */
+  /** The error's message without the leading path, such as `expected f64, got string "x"`. */
   declare readonly detail: string;
 
   constructor(code: CodecErrorCode, detail: string, path = "$", offset?: number, options?: { cause?: unknown }) {

@@ -10,7 +10,7 @@ import { fail } from "./fault.ts";
  * messages with more bytes than this need checking.
  */
 const minHeavyValues = 1_048_576;
-/** The message bytes required per byte string, typed array, Map or Set, once the fixed allowance is exceeded. */
+/** A large message may hold one byte string, typed array, Map or Set per this many bytes. Bounds memory use. */
 const bytesPerHeavyValue = 4;
 
 /** The process-wide count of byte strings, typed arrays, Maps and Sets, and the count at which decoding fails. */
@@ -30,7 +30,7 @@ export function countHeavyValue(): void {
   if (++seen.count > seen.stop) reject();
 }
 
-/** Returns the running count of byte strings, typed arrays, Maps and Sets, as a baseline for a message's limit. */
+/** Returns how many byte strings, typed arrays, Maps and Sets were counted so far, to measure what a message adds. */
 export function heavyValuesSoFar(): number {
   return seen.count;
 }

@@ -1,5 +1,5 @@
 let lastBytes: Uint8Array | undefined;
-/** The length of `lastBytes` when its view was created. It can change if the buffer is resizable. */
+/** The length of the byte array whose `DataView` is cached, to detect that its buffer was resized since. */
 let lastLength = 0;
 let lastView: DataView;
 

@@ -9,8 +9,8 @@ import { startNewBuffer, Writer } from "./writer.ts";
 const smallestSlabBytes = 65_536;
 
 /**
- * One writer per size of shared output buffer. It is removed while in use, so a nested `encode` creates its own.
- * Writers are reused across buffers: new writers would add old-to-new references, each of which V8 has to record.
+ * Reusable writers, one per size of shared output buffer. Reuse saves garbage collection work (V8 records each
+ * old-to-new reference). A writer is taken out while in use, so a nested `encode` creates its own.
  */
 const slabWriters: (Writer | undefined)[] = [];
 

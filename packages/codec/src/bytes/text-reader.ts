@@ -8,7 +8,10 @@ const pageBytes = 4096;
 /** The length from which a string is decoded on its own, instead of being sliced from a shared chunk of text. */
 const minDirectBytes = 1024;
 
-/** The most non-Latin-1 text (in code units) sliced directly. More is copied in chunks, so slices retain little. */
+/**
+ * The longest non-Latin-1 text (in code units) that decoded strings may share. A substring keeps its whole parent
+ * string in memory, so longer text is first copied into small chunks.
+ */
 const maxWholeUnits = 32_768;
 /** The size of the chunks that long non-Latin-1 text is copied into before slicing, in UTF-16 code units. */
 const pageUnits = 4096;
@@ -22,7 +25,7 @@ function copyOf(text: string): string {
 export class TextReader {
   #bytes!: Uint8Array;
   #view: DataView | undefined;
-  /** The byte range of the message's unread Latin-1 text. Compiled code reads Latin-1 strings without this class. */
+  /** The byte range of the message's Latin-1 string contents that have not been read yet. */
   start = 0;
   end = 0;
   /** The decoded chunk of Latin-1 text that short strings are sliced from, and its byte range in the message. */
@@ -34,13 +37,13 @@ export class TextReader {
   #wideStart = 0;
   #wideEnd = 0;
   #utf16 = false;
-  /** A copied chunk of the non-Latin-1 text, and its range. Strings sliced from it do not retain the whole text. */
+  /** The current chunk copied from long non-Latin-1 text, and its range. Decoded strings retain only their chunk. */
   #widePage = "";
   #widePageStart = 0;
   #widePageEnd = 0;
   /** The number of UTF-16 code units already read from the message's non-Latin-1 text. */
   #wideTaken = 0;
-  /** The byte offset of the text section length that {@link #readLengthBackwards} last read. */
+  /** The byte offset of the last-read length field in the message's trailer, which is parsed from the end backwards. */
   #lengthStart = 0;
 
   /** Locates the string contents at the end of the message `bytes[start..end]`. Returns where they start. */
@@ -63,7 +66,7 @@ export class TextReader {
     return this.start;
   }
 
-  /** Locates a message's string contents in the slow case: over 63 Latin-1 characters, or any non-Latin-1 text. */
+  /** Finds the string contents at a message's end, if they are not all Latin-1 or exceed 63 bytes (the slow path). */
   #openLong(start: number, end: number): number {
     const narrow = this.#readLengthBackwards(start, end);
     const narrowSize = Math.floor(narrow / 2);
@@ -99,7 +102,7 @@ export class TextReader {
     fail("malformed", "encoded string length too large");
   }
 
-  /** Returns the next string, of `units` UTF-16 code units, from the Latin-1 text or (if `wide`) the other text. */
+  /** Returns the message's next string, of `units` UTF-16 code units. `wide` means that it is not all Latin-1. */
   take(units: number, wide: boolean): string {
     if (wide) return this.#takeWide(units);
     const start = this.start;
@@ -131,7 +134,7 @@ export class TextReader {
     return this.#wide.length > maxWholeUnits ? this.#cutWide(this.#wide, start, end) : this.#wide.substring(start, end);
   }
 
-  /** Returns a substring of the message's long non-Latin-1 text, via a copy, so that it does not retain all of it. */
+  /** Copies a substring out of a message's long non-Latin-1 text, so that it does not keep the whole text in memory. */
   #cutWide(wide: string, start: number, end: number): string {
     if (end - start >= minDirectBytes) return copyOf(wide.substring(start, end));
     if (end > this.#widePageEnd) {
@@ -154,13 +157,16 @@ export class TextReader {
     return text;
   }
 
-  /** Finishes the message. Throws if any text is unconsumed. */
+  /** Finishes decoding a message. Throws if its string contents were not all read. */
   close(): void {
     if (this.start !== this.end) fail("trailing", "bytes left over after the message's last string");
     this.closeWide();
   }
 
-  /** Ends a message, and throws if non-Latin-1 text is unread. For compiled code, which reads Latin-1 text itself. */
+  /**
+   * Finishes decoding a message, and throws if non-Latin-1 string contents are left over. Generated decoders call this
+   * method directly, because they check the Latin-1 strings themselves.
+   */
   closeWide(): void {
     const taken = this.#wide?.length;
     // Compiled code reuses its reader, which would otherwise keep the message in memory.

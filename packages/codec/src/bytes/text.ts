@@ -15,7 +15,10 @@ import type { Writer } from "./writer.ts";
 
 /** The number of code units sampled to choose between UTF-8 and UTF-16. Part of the wire format. */
 const sampleUnits = 256;
-/** The length at which generated encoders start a new string of Latin-1 text. V8 allocates huge strings separately. */
+/**
+ * The length at which encoders stop appending to one buffered string and start another, because V8 allocates huge
+ * strings separately. Applies to the Latin-1 text that generated code collects for the end of a message.
+ */
 export const textPieceLength = 16_384;
 
 /**
@@ -88,8 +91,8 @@ function joinStrings(strings: readonly string[]): string {
 }
 
 /**
- * Validates a message's non-Latin-1 strings, if shorter than {@link sampleUnits} in all, and writes them as UTF-8 in
- * the same loop. The strings are not joined first, because joining costs as much as writing.
+ * Validates a message's non-Latin-1 strings and writes them as UTF-8, in one pass. This is the fast path for short text
+ * (under {@link sampleUnits} code units in all), where joining the strings would cost as much as writing them.
  *
  * @returns the number of UTF-8 bytes, or 0 if the text must be written as UTF-16
  */
@@ -128,7 +131,7 @@ function writeShortWide(bytes: Uint8Array, start: number, strings: readonly stri
   return saved > 0 ? 0 : pos - start;
 }
 
-/** Writes a length and a flag as a reversed varint, which decoders read from the end. Returns the end position. */
+/** Writes `length * 2 + flag` as a varint in reverse byte order, to be read backwards. Returns the end position. */
 function writeLengthBackwards(bytes: Uint8Array, start: number, length: number, flag: number): number {
   let rest = length * 2 + flag;
   let end = start + 1;

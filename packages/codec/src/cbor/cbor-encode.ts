@@ -51,7 +51,7 @@ let deterministic = false;
 let usesToJson = true;
 /** Whether `Object.prototype` has enumerable properties, which must not be encoded as fields of every object. */
 let prototypeHasKeys = false;
-/** The object that exceeded the depth limit. */
+/** The object at which CBOR encoding exceeded the depth limit. If it is its own ancestor, the value is circular. */
 let deepest: object | undefined;
 /** The error path of a circular reference found at the depth limit, innermost segment first. */
 let cyclePath: string[] | undefined;
@@ -91,10 +91,10 @@ function hasEnumerable(value: object): boolean {
 }
 
 /**
- * Writes a value of any type.
+ * Writes any JavaScript value as one CBOR item.
  *
  * @param depth the remaining nesting depth
- * @param node the key cache node of the enclosing key: see cbor-keys.ts
+ * @param node the cache entry of the value's own key, under which the encoded keys of nested objects are cached
  */
 function writeItem(value: unknown, depth: number, node: KeyNode): void {
   switch (typeof value) {
@@ -176,7 +176,7 @@ export function decodedPrimitive(value: unknown): unknown {
   return decodedText(value);
 }
 
-/** Like {@link decodedPrimitive}, but applies `toJSON` to objects. Used to detect colliding keys and set elements. */
+/** Returns what `value` would be after a CBOR round trip, to detect keys or set elements that would become equal. */
 export function decodedForm(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return decodedPrimitive(value);
   // Dates and buffers have a `toJSON`, but use their native CBOR encoding.
@@ -241,7 +241,7 @@ function writeFields(value: object, depth: number, node: KeyNode, inherits: bool
   else insertHead(out, head, 1, majorMap, count);
 }
 
-/** Writes a map whose keys may be of any type, or must be sorted. */
+/** Writes key-value pairs as a CBOR map. This is the general path, for non-string keys and for sorted output. */
 function writeEntries(entries: readonly (readonly unknown[])[], value: object, depth: number, node: KeyNode): void {
   checkDepth(value, depth);
   writeHead(writer, majorMap, entries.length);
@@ -294,8 +294,8 @@ function checkDepth(value: object, depth: number): void {
 }
 
 /**
- * Adds a segment to the path of a propagating error. If `container` is the object that exceeded the depth limit, it
- * contains itself, and a cycle is reported instead.
+ * Adds a segment such as `.name` to an encoding error's path, and returns the error to rethrow. A depth error becomes a
+ * cycle error if `container` turns out to contain itself.
  */
 function addToPath(error: unknown, segment: string, container: object): unknown {
   const fault = withSegment(error, segment) as Fault;

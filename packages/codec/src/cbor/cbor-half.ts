@@ -1,6 +1,6 @@
 /** Half-precision floats (IEEE 754 binary16), used for CBOR's shortest floats and for float16 typed arrays. */
 
-/** Converts a 16-bit pattern to a number. */
+/** Converts the 16 bits of a half-precision float (IEEE 754 binary16) to a number. */
 export function fromHalf(bits: number): number {
   const exponent = (bits >> 10) & 31;
   const fraction = bits & 0x3ff;

@@ -74,7 +74,7 @@ let elementsLeft = 0;
 /** The error path of the current CBOR item. Tracked only when a failed message is decoded again to find the error. */
 let path: string[] | undefined;
 
-/** Reads one item as a whole message. On an error, `errorPath` receives its path. */
+/** Decodes the top-level CBOR item of a message. On an error, `errorPath` receives the path of the invalid value. */
 export function readMessage(errorPath?: string[]): unknown {
   elementsLeft = end - pos;
   path = errorPath;
@@ -209,7 +209,7 @@ function readMap(info: number, at: number, place: Place, asMap: boolean): unknow
   return value;
 }
 
-/** Finds a cached map key list with the same first `i` keys as `shape`, whose key `i` is next in the input. */
+/** Finds a cached key list that fits the CBOR map being decoded: the `i` keys read so far, and the next key. */
 function findShape(shape: Shape, length: number, i: number, place: Place): Shape | undefined {
   if (shape.keys.length === length && isKeyNext(shape.rawKeys[i]!)) return shape;
   return place.shapes.find(
@@ -232,8 +232,8 @@ function isKeyNext({ bytes: key, words, mask }: RawKey): boolean {
 }
 
 /**
- * Decodes a CBOR map by comparing its keys with a cached key list, or with other cached lists if a key differs. Without
- * a match, decodes the remaining entries one by one.
+ * Decodes a CBOR map quickly by expecting the keys of an earlier map (`first`), which then need no decoding. If a key
+ * differs, tries other cached key lists, and finally decodes the remaining entries one by one.
  *
  * @param from the position to continue at
  * @param values the values read so far, which belong to the leading keys of `first`
@@ -364,13 +364,14 @@ function readTag(info: number, at: number, place: Place): unknown {
   return number === tagSelfDescribed ? value : new Tagged(number, value);
 }
 
-/** Reads a tag's content, whose major type must be in `majors`. That excludes tags, so recursion is bounded. */
+/** Reads the item inside a CBOR tag. `majors` is a bit mask of the allowed major types, and never allows a tag. */
 function readTagContent(majors: number, what: string, place: Place): unknown {
+  // Tags are excluded so that recursion is bounded.
   checkMajorType(majors, what);
   return readItem(place);
 }
 
-/** Checks that the next item is of one of the major types in the set `majors`. */
+/** Throws unless the next CBOR item has an allowed major type. `majors` is a bit mask with one bit per type. */
 function checkMajorType(majors: number, what: string): void {
   positionAfter(1);
   if (((majors >> (bytes[pos]! >> 5)) & 1) === 0) expected(`${what} as the content of the CBOR tag`, pos);

@@ -8,7 +8,7 @@ const wordsPerSlot = 6;
 /** The encoded bytes of the cached keys, as 32-bit words. */
 let slotWords: Int32Array | undefined;
 const slotTexts: string[] = [];
-/** Which of the two candidate slots (0 or 1) the key cache last evicted. Alternates on each cache miss. */
+/** The slot (0 or 1) last evicted in the two-way set-associative cache of CBOR map keys. Alternates on each miss. */
 let victim = 0;
 
 /**

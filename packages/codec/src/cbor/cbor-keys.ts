@@ -12,7 +12,7 @@ const maxNodes = 4096;
 const maxDepth = 32;
 /** The maximum length of a cached object key, in UTF-16 code units. Bounds the memory of the encoded-key cache. */
 const maxKeyUnits = 256;
-/** The most keys that are cached as following one object key. More than this suggests that the keys are data. */
+/** The most different successors that the encoder's key cache stores per object key. More suggests dynamic keys. */
 const maxBranches = 16;
 
 /** An entry in the CBOR encoder's key cache: an encoded object key, linked to the keys that have followed it. */
@@ -28,7 +28,7 @@ export interface KeyNode {
   next: KeyNode | undefined;
   /** The cache entries of all keys that have directly followed this key in an object, by name. */
   branches: Map<string, KeyNode> | undefined;
-  /** The cache entry that precedes the first key of objects nested under this key. */
+  /** The start of the key cache for objects nested under this key: a placeholder that links to their first keys. */
   inner: KeyNode | undefined;
 }
 
@@ -62,7 +62,7 @@ export function rootNode(): KeyNode {
   return root;
 }
 
-/** Returns the key cache entry that precedes the first key of objects nested under the key `node`. */
+/** Returns the part of the encoded-key cache that serves objects nested under the key `node`. Creates it if needed. */
 export function innerNode(node: KeyNode): KeyNode {
   node.inner ??= newNode("", 0);
   return node.inner;

@@ -2,8 +2,8 @@
 import { bytes, end, pos, seek, view } from "./cbor-input.ts";
 
 /**
- * Whether a CBOR initial byte may start a number for {@link readNumbers}, the fast loop for arrays of numbers. That
- * loop leaves out -1 to -24, which rarely occur in long sequences.
+ * Whether a CBOR item with the first byte `head` may be a number, so that the fast loop for number arrays is worth
+ * trying. That loop ({@link readNumbers}) leaves out -1 to -24, which rarely occur in long sequences.
  */
 export function mayBeNumber(head: number): boolean {
   return head <= 0x3b || head >= 0xfa;
@@ -18,7 +18,7 @@ export function isDoubleNext(): boolean {
 
 /** Decodes consecutive CBOR numbers into `items[from..to]`, stopping at any other item. Returns the next index. */
 export function readNumbers(items: unknown[], from: number, to: number): number {
-  /** The last position at which the longest number still fits in the message. */
+  /** The last byte offset at which a CBOR number of the maximum size (9 bytes) still fits in the message. */
   const lastStart = end - 9;
   let at = pos;
   let i = from;

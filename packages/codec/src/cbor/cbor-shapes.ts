@@ -15,9 +15,12 @@ export const maxShapeKeys = 32;
 export const maxShapeKeyBytes = 256;
 /** The maximum number of map key lists that the CBOR decoder caches for one position in the message structure. */
 const maxPlaceShapes = 8;
-/** After 16 cache misses at one message position, only every 16th map's keys are cached: they are probably data. */
+/**
+ * Throttles the caching of CBOR map keys where they keep changing: after this many cache misses at one position in the
+ * message structure, only one miss in this many is cached.
+ */
 const missesLearned = 16;
-/** The uses after which a cached map key list gets a compiled reader: 24, or 2,000 once 256 readers are compiled. */
+/** How many CBOR maps with the same keys are decoded before code is generated for them. Higher after 256 key lists. */
 const compileAfter = 24;
 const compileAfterMany = 2000;
 const manyCompiled = 256;
@@ -28,14 +31,14 @@ export interface Place {
   readonly shapes: Shape[];
   /** The number of CBOR maps at this position in the message structure that matched no cached key list. */
   misses: number;
-  /** The key cache shared by all nested maps whose parent map, at this position, has no cached key list. */
+  /** The fallback key cache for nested maps, used when the keys of their parent map matched no cached key list. */
   unexpected: Place | undefined;
 }
 
 /** A CBOR map key's bytes (header and text), as received. Other messages may encode the same key differently. */
 export interface RawKey {
   readonly bytes: Uint8Array;
-  /** The bytes as zero-padded 32-bit words, for fast comparison. */
+  /** The key's encoded bytes as zero-padded 32-bit words, for fast comparison. */
   readonly words: Int32Array;
   /** The bit mask that selects the key's bytes in the last 32-bit word of `words`, excluding the padding. */
   readonly mask: number;
@@ -61,7 +64,7 @@ export interface Decoding {
   readonly itemAt: (pos: number, place: Place) => unknown;
   readonly getPos: () => number;
   readonly setPos: (pos: number) => void;
-  /** Continues reading a map whose next key does not match the cached key list. */
+  /** The slow path of a generated CBOR map decoder: reads the rest of a map whose next key is not the expected key. */
   readonly shaped: (pos: number, shape: Shape, place: Place, values: unknown[]) => unknown;
 }
 
@@ -87,7 +90,7 @@ export function rootPlace(): Place {
   return root;
 }
 
-/** Returns the key cache shared by all nested maps whose parent map, at `place`, has no cached key list. */
+/** Returns the fallback key cache for nested maps whose parent map, at `place`, matched no cached key list. */
 export function unexpectedPlace(place: Place): Place {
   if (place.unexpected === undefined && placeCount < maxPlaces) place.unexpected = newPlace();
   return place.unexpected ?? place;
@@ -157,7 +160,7 @@ export function countUse(shape: Shape, decoding: Decoding): void {
   if (++shape.uses < enough || shape.read || !canCompile) return;
   let statements = "";
   let values = "";
-  /** The source text of the properties in the object literals that the generated `make` and `read` return. */
+  /** The source text of the properties (`key: value`) of the object literals in a generated CBOR map decoder. */
   let madeMembers = "";
   let readMembers = "";
   const names = ["D", "s"];

@@ -17,9 +17,10 @@ import { readLatin1, readUtf8 } from "../bytes/text-encodings.ts";
 
 /** The input bytes decoded at once into a chunk that ASCII strings are sliced from, to save native calls. */
 const pageBytes = 4096;
-/** The longest string that is sliced from a shared decoded chunk. Longer strings would retain and overlap chunks. */
+// Longer strings would retain and overlap chunks.
+/** The longest string, in bytes, that is cut from a pre-decoded chunk of input. Longer strings are decoded alone. */
 const longTextBytes = 256;
-/** The number of strings per message that are decoded individually. Decoding a shared chunk pays off only for more. */
+/** How many strings of a message are decoded one by one, before the decoder switches to decoding input in bulk. */
 const stringsBeforePages = 2;
 
 /** The decoded chunk of the input that short ASCII strings are sliced from, and its byte range in the message. */

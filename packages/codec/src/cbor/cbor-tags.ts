@@ -65,8 +65,8 @@ export const littleEndian = 4;
 const isLittleEndian: boolean = /* @__PURE__ */ (() => new Uint8Array(Uint16Array.of(1).buffer)[0] === 1)();
 
 /**
- * The typed array constructors by *kind* (the tag − 64). There is none for tag 76 (reserved), 83 and 87 (float128), or
- * 80 and 84 (float16) if the runtime lacks `Float16Array`.
+ * The typed array constructors for the CBOR tags of RFC 8746, indexed by the tag minus 64. There is none for tag 76
+ * (reserved), 83 and 87 (float128), or 80 and 84 (float16) if the runtime lacks `Float16Array`.
  */
 export const typedArrays: readonly (AnyTypedArrayConstructor | undefined)[] = /* @__PURE__ */ Array.from(
   { length: 24 },
@@ -74,14 +74,15 @@ export const typedArrays: readonly (AnyTypedArrayConstructor | undefined)[] = /*
     kind === 12 ? undefined : (globalThis as unknown as Record<string, AnyTypedArrayConstructor>)[nameOf(kind)],
 );
 
-/** The typed array name for CBOR tag `kind + 64`. Tag bits are 0b010fsell: float, signed, little-endian, size. */
+/** Returns the typed array class name, such as `Int16Array`, for a CBOR tag (RFC 8746). `kind` is the tag minus 64. */
 function nameOf(kind: number): string {
+  // Tag bits are 0b010fsell: float, signed, little-endian, size.
   if (kind === 4) return "Uint8ClampedArray";
   const bits = 8 * elementBytes(kind);
   return `${kind & 16 ? "Float" : `${bits > 32 ? "Big" : ""}${kind & 8 ? "Int" : "Uint"}`}${bits}Array`;
 }
 
-/** The element size in bytes of the typed array with the CBOR tag `kind + 64`. */
+/** Returns the bytes per element for a CBOR typed array tag (RFC 8746). `kind` is the tag minus 64. */
 export function elementBytes(kind: number): number {
   return (kind & 16 ? 2 : 1) << (kind & 3);
 }

@@ -5,7 +5,7 @@ import type { Writer } from "../bytes/writer.ts";
 const loopUnits = 40;
 /** Text up to this length reserves its worst-case UTF-8 size. Longer text is first written as if it were ASCII. */
 const reservedUnits = 65_536;
-/** Spare bytes after text that is assumed to be ASCII, so that a truncated multi-byte character is noticed. */
+/** Extra output bytes reserved for a string assumed to be ASCII. Writing into them reveals that it was not ASCII. */
 const spareBytes = 4;
 
 /**
@@ -51,7 +51,7 @@ function headSize(argument: number): number {
   return argument < 24 ? 1 : argument < 0x100 ? 2 : argument < 0x10000 ? 3 : 5;
 }
 
-/** Writes a CBOR header at `start`, before its written content. Moves the content if the `free` bytes do not match. */
+/** Writes a CBOR item header in the gap of `free` bytes left before its content, resizing the gap if necessary. */
 export function insertHead(writer: Writer, start: number, free: number, major: number, argument: number): void {
   // Reserve now: if `writeHead` grew the buffer below, it would copy only the bytes before `writer.pos`.
   writer.reserve(9);
@@ -84,7 +84,7 @@ export function writeText(writer: Writer, text: string): void {
   writer.pos = at;
 }
 
-/** Writes long or non-ASCII text. `room` is the size to reserve when retrying very long non-ASCII text. */
+/** Writes a long or non-ASCII CBOR text string. `room` is the bytes to reserve on a retry, if too few were reserved. */
 function writeLongText(writer: Writer, text: string, room?: number): void {
   const units = text.length;
   const start = writer.pos;

@@ -12,9 +12,9 @@ const maxShown = 8;
 
 /** Maps the values of an enumeration, or the tags of a union, to the indexes that are sent on the wire. */
 export interface Choices {
-  /** The number of header bits that hold a name's index. 0 if there is only one name, or the index is a varint. */
+  /** The number of bits that encode an enum value or union tag. 0 if there is only one choice, or a varint is used. */
   readonly headBits: number;
-  /** Returns the index of a name. Throws for any other value, with `what` before the list of names in the message. */
+  /** Returns the wire index of an enum value or union tag. Throws for unknown names; `what` is for the error text. */
   indexOf(name: unknown, what: string): number;
   /** Emits the lookup of the name `v`, and returns the variable that holds its index. */
   genIndex(g: Generator, v: string): string;
@@ -37,7 +37,7 @@ export function choicesOf(names: readonly string[]): Choices {
   };
 }
 
-/** The first few names, for an error message. */
+/** Formats the first few names as a quoted, comma-separated list, for an error message. */
 export function quotedNames(names: readonly string[]): string {
   const shown = names.slice(0, maxShown).map((name) => JSON.stringify(name.slice(0, 40)));
   return `${shown.join(", ")}${names.length > maxShown ? ", …" : ""}`;

@@ -140,7 +140,7 @@ class SchemaCodec {
     return this.#tryEncode(value, true) instanceof Writer;
   }
 
-  /** Encodes a value. Returns the error if it cannot be encoded. */
+  /** Validates a value by encoding it. Returns the writer with the bytes, or the error if the value is invalid. */
   #tryEncode(value: unknown, requiresDefaults: boolean): Writer | CodecError {
     const writer = new Writer();
     try {

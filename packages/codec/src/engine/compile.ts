@@ -45,19 +45,18 @@ export function generate({ node, hasText }: Plan): Program {
 // Generated code declares shared variables with `var`: V8 checks a captured `let` for initialization on each use.
 
 /**
- * Returns the source of the encoder. Its `write` writes one message and returns the end position, or -1 if a string
- * assumed to be Latin-1 (narrow) is not. `pass` then calls `f`, which writes the message again (`again`) or bails out.
- *
- * `S` is allocated per message: storing the text in an older object would cost a write barrier per string.
- *
- * `M` has one mode per string in the schema, so that most strings are not scanned for wide characters (above U+00FF):
- *
- * - 0: assume that the string is narrow
- * - 1: check only the first character, which is wide in most wide strings
- * - 2: check all characters, in this pass only. `again` sets this mode for all strings
- * - 4: always check all characters, because a wide string once had a narrow first character
+ * Returns the JavaScript source of a schema's encoder. For speed, that encoder assumes that strings are Latin-1, and
+ * encodes the message again if the assumption was wrong.
  */
 function encoderSource(g: Generator, body: string, hasText: boolean): string {
+  // `write` returns the end position, or -1 if a string assumed to be Latin-1 (narrow) is not. `pass` then calls `f`,
+  // which writes the message again (`again`) or bails out.
+  // `S` is allocated per message: storing the text in an older object would cost a write barrier per string.
+  // `M` has one mode per string in the schema, so that most strings are not scanned for wide characters (above U+00FF):
+  // - 0: assume that the string is narrow
+  // - 1: check only the first character, which is wide in most wide strings
+  // - 2: check all characters, in this pass only. `again` sets this mode for all strings
+  // - 4: always check all characters, because a wide string once had a narrow first character
   return `var w,B,V,L,X,Z,busy=0;
 const M=new Uint8Array(${g.stringCount});
 function G(p,n){w.pos=p;w.reserve(n);B=w.bytes;V=w.view;L=B.length;}
@@ -90,11 +89,9 @@ return q;
 `;
 }
 
-/**
- * Returns the statements that locate the text sections, which hold all string contents at the end of a message. Short
- * Latin-1 text is inlined; a {@link TextReader} handles the rest. {@link stringReaderSource} lists the variables.
- */
+/** Returns the generated decoder's statements that locate the string contents, which are stored at a message's end. */
 function openTextSource(g: Generator): string {
+  // Short Latin-1 text is handled inline, and the rest by a `TextReader`. `stringReaderSource` lists the variables.
   return `let last=B[E-1],size=1;
 if(last>127){const more=B[E-2];last=more>0&&more<128?last&127|more<<7:1;size=2;}
 if((last&1)===0&&E-size>=p){te=E-size;t=E=te-(last>>1);wide=false;if(t<p)bad();}
@@ -103,12 +100,10 @@ sb=0;
 `;
 }
 
-/**
- * Returns the source of `S`, the decoder function that reads the next string. To save native calls, it decodes Latin-1
- * text in 4 KiB chunks and slices them. `t` to `te` is the unread Latin-1 text, `s` is the chunk for bytes `sa` to
- * `sb`, `W` is the {@link TextReader} for other text, and `wide` is whether `W` is in use.
- */
+/** Returns the source of the function with which a generated decoder reads the message's next string. */
 function stringReaderSource(g: Generator): string {
+  // To save native calls, `S` decodes Latin-1 text in 4 KiB chunks and slices them. `t` to `te` is the unread Latin-1
+  // text, `s` is the chunk for bytes `sa` to `sb`, `W` reads other text, and `wide` is whether `W` is in use.
   const latin1 = g.external(readLatin1);
   return `var t=0,te=0,s="",sa=0,sb=0,wide=false;
 const W=new ${g.external(TextReader)}();

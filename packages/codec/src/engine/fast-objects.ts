@@ -18,7 +18,10 @@ const setters: readonly Setter[] = [
 ];
 let takenCount = 0;
 
-/** Returns a property setter for one field, so it has its own V8 inline cache. Late callers share the pool's last. */
+/**
+ * Returns a setter for one field from a pool of identical functions, so that V8 optimizes each for a single property.
+ * Once the pool is used up, all further fields share its last setter.
+ */
 export function takeSetter(key: string): Setter {
   return key in Object.prototype ? defineOwn : (setters[Math.min(takenCount++, setters.length - 1)] as Setter);
 }

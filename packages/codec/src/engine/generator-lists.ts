@@ -112,7 +112,7 @@ export function genDecodeRows(
   return { rows, n };
 }
 
-/** Emits the check for keys or elements that would collide once decoded, if their type allows collisions. */
+/** Emits code that rejects distinct map keys or set elements that would decode as equal, as two `f32` values can. */
 export function genRejectCollisions(g: Generator, { sent }: Node, values: string, areKeys: boolean): void {
   if (sent !== undefined) g.line(`${g.external(rejectCollisions)}(${g.external(sent)},${values},${areKeys});`);
 }
@@ -122,8 +122,8 @@ function headBitsOf(nodes: readonly Node[]): number {
 }
 
 /**
- * Returns the source expression for the header bits of each value in array element or map entry `i`. `emit` builds the
- * expression for value `k` from its bit offset. A type without header bits gets the expression `0`.
+ * Returns, for array element or map entry `i`, a source expression for each value's header bits (flags packed before
+ * the data), or `0` if its type has none. `emit` builds the expression for value `k` from its bit offset.
  */
 function eachHead(
   nodes: readonly Node[],

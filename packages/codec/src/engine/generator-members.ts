@@ -5,7 +5,7 @@ import { defineOwn, getOwn } from "./own-properties.ts";
 
 /** Emits code that writes struct or tuple members: all header bits, then all bodies. `values` are their variables. */
 export function genEncodeMembers(g: Generator, fields: readonly Field[], values: readonly string[]): void {
-  /** For each header byte, the expressions that are ORed into it. */
+  /** The source expressions that are ORed together to form each byte of flags at the start of a struct or tuple. */
   const bytes: string[][] = [];
   const heads: string[] = [];
   let offset = 0;
@@ -60,8 +60,8 @@ export function genStructEncode(
 }
 
 /**
- * Whether all fields may be absent. An empty object is then valid, and only its class separates it from an array or a
- * `Map`. In other structs, a missing required field rejects those values.
+ * Whether `{}` is a valid value of a struct, because all its fields may be absent. The encoder must then reject an
+ * array or `Map` explicitly, since no missing required field would reveal the mistake.
  */
 export function mayBeEmpty(fields: readonly Field[]): boolean {
   return fields.every(({ optional, node }) => optional || node.kind === "any" || node.kind === "nullable");

@@ -54,9 +54,9 @@ const functionUses = 2;
 export class Generator extends Source {
   /** Statements that a decoder runs at the start of each message. */
   prologue = "";
-  /** The number of string types emitted so far. Each gets a slot that records how to scan it for non-Latin-1 text. */
+  /** The number of string writes generated so far. At run time, each tracks whether it has seen non-Latin-1 text. */
   stringCount = 0;
-  /** Output bytes that the enclosing generated code has reserved but may not have written. Inner code adds them. */
+  /** The output bytes that outer generated code has reserved and may still need. Nested reservations include them. */
   reserved = 0;
   readonly #isEncoder: boolean;
   readonly #functionNames = new Map<Node, string>();
@@ -90,7 +90,7 @@ export class Generator extends Source {
     return recursive === true || (uses >= functionUses && children.length > 0 && kind !== "nullable");
   }
 
-  /** The output bytes to reserve for a value of this type. 0 if the type has its own function, which reserves them. */
+  /** Returns the output bytes to reserve before writing a value. 0 if its type's generated function reserves them. */
   maxBytes(node: Node): number {
     return this.#isFunction(node) ? 0 : (node.genMaxBytes?.(this) ?? node.maxBytes);
   }

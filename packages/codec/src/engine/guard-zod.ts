@@ -7,7 +7,7 @@
 type Fields = Record<string, unknown>;
 
 const guarded = new WeakSet<object>();
-/** The Zod validation runs (parse contexts and check payloads) in which an async step has returned a promise. */
+/** Zod's state objects (parse contexts, check payloads) of the validations that have become asynchronous. */
 const waiting = new WeakSet<object>();
 
 /** Keeps a schema of Zod 3 or 4 from causing unhandled rejections. Ignores all other values. */

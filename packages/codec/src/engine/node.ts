@@ -44,7 +44,8 @@ export interface Node {
    * `bytes` and the like reserve their own contents, so only their length prefix counts here.
    */
   maxBytes: number;
-  /** Computes the output bytes that generated code reserves, if they depend on child types. Overrides `maxBytes`. */
+  // Overrides `maxBytes`.
+  /** Returns the output bytes that generated code must reserve for a value, if that depends on the child types. */
   genMaxBytes?(g: Generator): number;
   /** Returns the bits of `value` that go in its container's header. Also validates a value that has only such bits. */
   headOf(out: EncodeState, value: unknown): number;
@@ -52,7 +53,7 @@ export interface Node {
   encode(out: EncodeState, value: unknown, head: number): void;
   /** Decodes a value from the input and from its header bits (`head`), which the container has already read. */
   decode(from: DecodeState, head: number): unknown;
-  /** The packed encoding for lists of this type. If undefined, `array` may still select an encoding by `kind`. */
+  /** The packed encoding for lists of this type. If undefined, `array()` may still choose one by the type's name. */
   readonly denseList?: DenseList | undefined;
   /** A special encoding for a value that is the whole message: `any` is then plain CBOR without a length prefix. */
   readonly wholeMessage?: {
@@ -61,10 +62,11 @@ export interface Node {
   };
   /** Returns what `value` would decode to, for lossy types such as `f32`. Used to detect colliding keys. */
   readonly sent?: ((value: unknown) => unknown) | undefined;
-  /** Whether distinct enum values may decode to the same fallback value. Sets and Maps then drop the duplicates. */
+  /** Whether unknown enum values decode to one fallback value. Sets and Maps then drop duplicates without an error. */
   readonly mayMerge?: boolean | undefined;
   readonly children: readonly Node[];
-  /** Copies this container type with other child types, which may be added later. Structs lack this method. */
+  // The caller may fill `children` later.
+  /** Copies this container's encoder/decoder with other element types, for schema evolution. Absent for structs. */
   withChildren?(children: readonly Node[]): Node;
   /** Whether this type contains itself. A recursive type tracks its nesting depth, and compiles to a function. */
   recursive?: boolean;

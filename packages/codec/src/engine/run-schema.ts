@@ -49,12 +49,13 @@ function isZod4(schema: StandardSchemaV1): schema is Zod4 {
 }
 
 /**
- * Zod's `~standard.validate` first tries a synchronous run, and abandons the promise of an async refinement that it
- * meets: if that promise rejects, the process exits. `safeParseAsync` has no such flaw, but would delay every call.
- * The function under both returns a promise only if the schema needs one. Its issues have no messages yet, so an
- * invalid value is validated again by the public API.
+ * Validates a value with a Zod 4 schema through Zod's internal API, which avoids unhandled rejections. Returns a
+ * promise only if the schema is asynchronous.
  */
 function runZod4(schema: Zod4, value: unknown): Validation {
+  // `~standard.validate` first tries a synchronous run and abandons the promise of an async refinement: if that promise
+  // rejects, the process exits. `safeParseAsync` has no such flaw, but would delay every call. The issues of `run` have
+  // no messages yet, so an invalid value is validated again by the public API.
   const payload = schema._zod.run({ value, issues: [] }, { async: true });
   if (!(payload instanceof Promise)) {
     return payload.issues.length === 0 ? { value: payload.value } : schema["~standard"].validate(value);

@@ -75,7 +75,7 @@ export type Schema =
 export interface SchemaBuilder {
   /** Returns a composite type's schema, or a `ref` if it repeats. `getMembers` gives all properties except `type`. */
   composite(def: Def, type: string, getMembers: () => object): Schema;
-  /** The default factory of each field. Defaults are not part of the schema. */
+  /** The function that creates each field's default value. Kept separately, because a schema is plain data. */
   readonly defaults: Map<FieldSchema, () => unknown>;
 }
 
@@ -103,7 +103,7 @@ export function typeGraphOf(source: unknown): TypeGraph | undefined {
   return def === undefined ? undefined : describe(def, (known) => known as Schema);
 }
 
-/** Builds the schema of a codec's declaration. `again` returns the schema to use where a type is repeated. */
+/** Converts a codec's type definition to a schema. `again` returns the schema to use where a type is repeated. */
 function describe(def: Declaration, again: (known: { id?: number }) => Schema): TypeGraph {
   const described = new Map<Def, { id?: number }>();
   const defaults = new Map<FieldSchema, () => unknown>();

@@ -23,15 +23,15 @@ export function freeValuesIn(size: number): number {
 /** The state of encoding one message. */
 export class EncodeState {
   declare readonly writer: Writer;
-  /** Whether optional fields with a default must be present. Set by `is`. */
+  /** Whether fields with a default must be present, as in decoded values. Set for the type guard `codec.is(value)`. */
   declare readonly requiresDefaults: boolean;
   /** The message's Latin-1 strings so far, concatenated. They are written last (docs/codec-format.md, section 5). */
   narrow = "";
   /** The message's strings so far that have a character above U+00FF. They are written at the end of the message. */
   readonly wide: string[] = [];
   /**
-   * Whether each string is scanned for characters above U+00FF. False if the previous message had none: the joined text
-   * is then checked once, and the message is written again if it has such a character.
+   * Whether the encoder checks each string for non-Latin-1 characters. If the previous message had none, it saves time
+   * by checking all strings at once at the end, and encodes the message again if it finds such a character.
    */
   declare readonly checksEachString: boolean;
   /** The number of strings in which a lone surrogate was replaced with U+FFFD. */
@@ -120,9 +120,9 @@ export class DecodeState {
   /** Whether any part of the schema is untrusted (received at run time). */
   declare readonly foreign: boolean;
   /**
-   * The message bits not yet claimed by a list count. Before allocating, each count claims the minimum size of its
-   * elements; valid messages always have enough. Without this shared total, every level of a nested list could claim
-   * the whole rest of the message.
+   * The remaining budget, in bits of input, for the elements that list lengths announce. Each list deducts its minimum
+   * size before allocating, so that forged lengths in nested lists cannot allocate more than the message could hold.
+   * Valid messages never exceed the budget.
    */
   declare unclaimedBits: number;
 

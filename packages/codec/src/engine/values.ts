@@ -118,7 +118,7 @@ export function decodedText(value: unknown): unknown {
   return typeof value === "string" ? wellFormed(value) : value;
 }
 
-/** Builds a `Set` of decoded elements. Throws on duplicates, unless `mayMerge` (unknown values share a fallback). */
+/** Builds a `Set` of decoded elements. Throws on duplicates, unless `mayMerge` says that enum fallbacks cause them. */
 export function toSet(values: readonly unknown[], mayMerge?: boolean): Set<unknown> {
   const result = new Set(values);
   if (result.size !== values.length && !mayMerge) fail("malformed", "set with duplicate elements");

@@ -1,7 +1,7 @@
 /** The memory that decoding any message may allocate, in machine words (32 MB). */
 const baseBudget = 2 ** 22;
 
-/** The additional machine words allowed per byte of the message. */
+/** The memory, in machine words, that decoding may allocate per byte of the message, on top of a fixed allowance. */
 export const budgetPerByte = 16;
 
 /** The memory budget for decoding a message of `size` bytes, in machine words. */

@@ -38,7 +38,7 @@ export interface MessageEngine<I extends { readonly pos: number }> {
  */
 export class CompilingCodec<I extends { readonly pos: number }> {
   readonly #engine: MessageEngine<I>;
-  /** The number of messages still to be interpreted in each direction. */
+  /** The number of messages still to be encoded (or decoded) by the interpreter, before code is generated instead. */
   #encodesLeft: number;
   #decodesLeft: number;
   readonly #slabs = new Slabs();

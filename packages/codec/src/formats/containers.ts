@@ -19,7 +19,7 @@ export type TypedArrayName =
 /** The JavaScript type that holds a list's items. `entries` is a `Map`, sent as a list of key-value pairs. */
 export type ListContainer = "array" | "set" | "entries" | TypedArrayName;
 
-/** Returns the items of a list. Throws if `value` is not the expected container. */
+/** Returns the items of an array, `Set`, `Map` or typed array. Throws if `value` is not of the type `container`. */
 export function itemsOf(container: ListContainer, value: unknown): ArrayLike<unknown> {
   switch (container) {
     case "array":
@@ -36,7 +36,7 @@ export function itemsOf(container: ListContainer, value: unknown): ArrayLike<unk
   }
 }
 
-/** Converts decoded items to the contract's container. A set drops duplicates. */
+/** Converts a decoded list to the array, `Set`, `Map` or typed array that `container` names. A set drops duplicates. */
 export function toContainer(container: ListContainer, items: unknown[]): unknown {
   switch (container) {
     case "array":

@@ -21,7 +21,8 @@ export type CompiledDecoder = (
   views: boolean,
 ) => unknown;
 
-/** Guards against re-entry: a user's default factory may decode with this codec. The inner message is interpreted. */
+// The interpreter then decodes the inner message.
+/** The source of a decoder entry point that detects re-entry (by a user's default function) and then bails out. */
 const guardedRead = `let busy=0;
 return function(bytes,given,p,end,copy){
 if(busy)bad();
@@ -115,8 +116,10 @@ export class DecoderSource extends Source {
   }
 
   /**
-   * @param helpers the format's helper functions
-   * @param body statements that read the message between `p` and `end` into `v`
+   * Compiles the generated source to a function that decodes one message.
+   *
+   * @param helpers the source of the wire format's helper functions
+   * @param body statements that read the message between the positions `p` and `end` into the variable `v`
    */
   compile(helpers: string, body: string): CompiledDecoder {
     const { functions } = this;

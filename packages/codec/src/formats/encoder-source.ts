@@ -54,7 +54,7 @@ export class EncoderSource extends Source {
     return `if(p+${this.reserved}>L)G(p,${this.reserved});`;
   }
 
-  /** Emits the type check of the message `v`, and returns a variable for each member value. */
+  /** Emits code that checks the type of the message being encoded and reads its fields. Returns their variables. */
   bindMembers(form: MessageForm, members: readonly MemberBase[]): readonly string[] {
     if (form === "value") return ["v"];
     if (form === "tuple") {
@@ -107,8 +107,10 @@ export class EncoderSource extends Source {
   }
 
   /**
-   * @param helpers the format's helper functions
-   * @param write an expression that writes the message `v` at `p`, and evaluates to the end position
+   * Compiles the generated source to a function that encodes one message.
+   *
+   * @param helpers the source of the wire format's helper functions
+   * @param write an expression that writes the message `v` at the position `p`, and evaluates to the end position
    */
   compile(helpers: string, write: string): CompiledEncoder {
     return runProgram(

@@ -12,7 +12,7 @@ export function tablesOf({ choices }: EnumChoices): { numbers: Map<string, numbe
   return { numbers, names };
 }
 
-/** Returns the number of an enum name. Throws for any other value. */
+/** Returns the wire number of the enum value named `value`. Throws if the enum has no such name. */
 export function numberOf(numbers: ReadonlyMap<string, number>, value: unknown): number {
   const number = numbers.get(value as string);
   if (number !== undefined) return number;

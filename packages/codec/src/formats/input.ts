@@ -13,7 +13,7 @@ export abstract class MessageInput {
   declare end: number;
   /** Whether byte strings are views of the input, not copies. */
   declare readonly views: boolean;
-  /** The 32-bit halves of the last integer that was read. */
+  /** The low and high 32 bits of the 64-bit integer that was read last. */
   low = 0;
   high = 0;
   #depth = 0;

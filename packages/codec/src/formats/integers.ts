@@ -2,7 +2,8 @@ import { expected, expectedNumber, fail } from "../bytes/fault.ts";
 import { toBigint, toNumber } from "./varint.ts";
 
 /**
- * The contract types of scalars. `integer` is a 64-bit integer without a contract: a number, or a bigint above 2^53.
+ * The scalar types that a field can have in a TypeScript service contract. `integer` is for 64-bit fields that only an
+ * IDL file describes: it decodes to a number, or to a bigint above 2^53.
  */
 export type ScalarType =
   | "bool"
@@ -73,7 +74,7 @@ export function isOutside(type: ScalarType, v: string): string {
   }
 }
 
-/** Returns a function that checks a value against both its contract type and the range of its IDL type. */
+/** Returns a function that checks that an integer fits both its declared type and its Protobuf or Thrift wire type. */
 export function integerChecker(
   type: ScalarType,
   wireRange: Range,
@@ -92,7 +93,7 @@ export function integerChecker(
   };
 }
 
-/** Returns a function that joins two 32-bit halves into a value of the contract type, and checks its range. */
+/** Returns a function that joins two decoded 32-bit halves into an integer of `type`, and throws if out of range. */
 export function integerJoiner(type: ScalarType, isSigned: boolean): (low: number, high: number) => number | bigint {
   const [min, max] = contractRanges[type] as Range;
   const isBigint = isBigintType(type);

@@ -8,21 +8,21 @@ export interface MemberBase {
   /** The field's property name in the contract. Unused if the message is represented as a tuple or a bare value. */
   readonly name: string;
   /**
-   * How the contract represents an absent value. `undefined` omits the property. `refused` makes the member required:
-   * decoding fails without it, unless the IDL defines absence as zero, an empty list or a default.
+   * How a field that is absent on the wire appears in JavaScript: `undefined` omits the property, `null` sets it to
+   * null. `refused` means required: decoding fails, unless the IDL defines absence as zero, an empty list or a default.
    */
   readonly absent: "undefined" | "null" | "refused";
   /**
-   * Creates the value of an absent field: the contract's default, or else the proto2 default. If set, `undefined` may
-   * be encoded. Fields without presence (`implicit`, lists, maps) then send this value, and decode absence as zero or
-   * empty.
+   * Creates the field's default value: from the TypeScript contract, or else the proto2 default. If set, callers may
+   * leave the field `undefined`. Fields without presence (proto3 implicit fields, lists, maps) then send the default
+   * explicitly, because their absence decodes as zero or empty.
    */
   readonly makeDefault?: (() => unknown) | undefined;
-  /** Whether encoding omits the member for `undefined` and `null`. Set if there is no contract to require a value. */
+  /** Whether `undefined` and `null` both leave the field unset. True if no TypeScript contract declares the field. */
   readonly mayBeOmitted?: boolean | undefined;
 }
 
-/** Whether `value` means that the member is absent. */
+/** Whether `value` is an `undefined` or `null` that this field accepts as meaning "not set". */
 export function isAbsent(plan: MemberBase, value: unknown): boolean {
   if (value === undefined) return mayBeUndefined(plan);
   return value === null && (plan.absent === "null" || plan.mayBeOmitted === true);
@@ -64,7 +64,7 @@ export function isPlainName(name: string): boolean {
   return /^[A-Za-z_$][\w$]*$/.test(name) && !(name in Object.prototype);
 }
 
-/** How the contract represents a message. `value` is the bare value of its only member. */
+/** The JavaScript form of a Protobuf or Thrift message. `value` means a single-field message, unwrapped. */
 export type MessageForm = "object" | "tuple" | "value" | "union";
 
 /** Converts between a message's JavaScript value and the list of its field values, for Protobuf and Thrift. */

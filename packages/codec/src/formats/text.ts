@@ -19,7 +19,7 @@ function lengthBytes(length: number): number {
   return length < 2 ** 7 ? 1 : length < 2 ** 14 ? 2 : length < 2 ** 21 ? 3 : length < 2 ** 28 ? 4 : 5;
 }
 
-/** Reads a string of up to 12 bytes. Faster than a native call. */
+/** Decodes a UTF-8 string of up to 12 bytes. ASCII is decoded in JavaScript, which is faster than a native call. */
 export function readTiny(bytes: Uint8Array, start: number, size: number): string {
   const a = bytes[start] as number;
   const b = bytes[start + 1] as number;

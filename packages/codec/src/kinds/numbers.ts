@@ -16,7 +16,7 @@ function fixedSizeNumber(
   const set = `set${method}` as const;
   const get = `get${method}` as const;
   const isFloat = size > 2;
-  /** Writes a value, and returns whether it is valid for this type. */
+  /** Writes a fixed-size number at `pos`. Returns false if `value` is not a number or does not fit the type. */
   const put = (view: DataView, pos: number, value: unknown): boolean => {
     if (typeof value !== "number") return false;
     view[set](pos, Number.isNaN(value) ? Number.NaN : value, true);
@@ -139,7 +139,7 @@ const intSpec: LeafSpec = {
   },
 };
 
-/** Defines the encoding of `u64` or `i64`. A value is written as a list of one: a size byte, then that many bytes. */
+/** Defines the encoding of a `u64` or `i64` value: a byte with its size, then that many bytes, as in packed lists. */
 function bigintSpec(kind: "u64" | "i64", denseList: DenseList): LeafSpec {
   return {
     minBytes: 1,

@@ -4,7 +4,7 @@ import type { Writer } from "../bytes/writer.ts";
 export interface DenseList {
   /** The element type, for error messages. */
   readonly name: string;
-  /** The minimum size of `n` values in bytes. */
+  /** Returns the minimum encoded size, in bytes, of a list of `n` values. */
   least(n: number): number;
   /** Writes `values`. Reserves space incrementally, because most lists take far less than their worst case. */
   write(out: Writer, values: readonly unknown[], n: number): void;

@@ -27,10 +27,11 @@ function groupList(name: string, signed: 0 | 1): DenseList {
 }
 
 /**
- * Writes integers below 2^31 as group varints (a byte with four sizes, then four values). Returns the first unwritten
- * index. `| 0` keeps the counters in 32 bits. Handling other values or fewer than four here would be 20 % slower.
+ * The fast path of group varint encoding (a byte with four sizes, then four integers), for values below 2^31. Returns
+ * the index of the first value that it did not write.
  */
 function writeGroups(out: Writer, values: readonly unknown[], start: number, stop: number, signed: 0 | 1): number {
+  // `| 0` keeps the counters in 32 bits. Handling other values or fewer than four here would be 20 % slower.
   out.reserve(5 * (stop - start) + 8);
   const { view } = out;
   let { pos } = out;
@@ -95,9 +96,10 @@ function writeRest(
 
 /**
  * Decodes group varints (a byte with four sizes, then four integers) into `values`, and returns the next index. Stops
- * early near the end of the buffer. `signed` is a shift count, because a branch per value would be 10 % slower.
+ * early near the end of the buffer. `signed` is 1 for zigzag-encoded integers.
  */
 function readGroups(from: ListInput, values: number[], start: number, stop: number, signed: 0 | 1): number {
+  // `signed` is used as a shift count, because a branch per value would be 10 % slower.
   const { view } = from;
   let { pos } = from;
   // The last position at which whole-word loads stay in bounds.

@@ -40,7 +40,7 @@ function asList(value: unknown): readonly unknown[] {
     : failSchema(`expected a list of at most ${maxSchemaNodes} items in schema, got ${describeValue(value)}`);
 }
 
-/** Creates a struct field or union case as a list entry, because an object would reorder names such as "1". */
+/** Creates the `[name, getType]` pair of a struct field or union case. Object keys would reorder names such as "1". */
 function memberOf(name: string, codec: { readonly "~def": Declaration }): Member<OptionalDef> {
   const def = codec["~def"] as OptionalDef;
   return [name, () => def];
@@ -64,7 +64,7 @@ export function parseSchema(schema: unknown, leaves: Readonly<Record<string, Any
   const codecs = new Map<unknown, AnyCodec>();
   let nodeCount = 0;
   let size = 0;
-  /** Checks that a member of the schema is a string, and counts it against the limits. */
+  /** Returns a string from an untrusted schema. Throws if it is not a string, or the schema exceeds its size limits. */
   const asText = (value: unknown): string => {
     if (typeof value !== "string") failSchema(`expected a name in schema, got ${describeValue(value)}`);
     size += value.length + 16;

@@ -17,7 +17,8 @@ export function resolveStruct(writer: StructNode, reader: StructNode, resolution
       : aliases.get(name)?.find((alias) => writtenNames.has(alias) && !readerIndexes.has(alias));
     if (oldName !== undefined) readerIndexes.set(oldName, index);
   });
-  /** The writer's fields, renamed to their index in the reader's struct. Unknown fields get the index past the end. */
+  // Unknown fields get the index past the end.
+  /** The fields as the sender encodes them. Each is named by its index in the receiver's struct, if it exists there. */
   const written: Field[] = [];
   const node = resolution.register(writer, reader, { ...writer, decode: decodeForReader(written, fields) });
   const base = path === "" ? "" : `${path}.`;

@@ -7,8 +7,8 @@ type Words = [number, number, number, number, number, number, number, number];
 const rotate = (x: number, n: number): number => (x >>> n) | (x << (32 - n));
 
 /**
- * The first 32 fractional bits of a root, which define the SHA-256 constants. With the integer part they use at most 35
- * of a double's 53 bits, so platform differences in rounding do not matter.
+ * Returns the first 32 fractional bits of a prime's square or cube root, which is how SHA-256 defines its constants.
+ * Roots need at most 35 of a double's 53 bits, so platform differences in rounding do not matter.
  */
 const fraction = (root: number): number => ((root % 1) * 2 ** 32) | 0;
 
