@@ -141,7 +141,7 @@ type CallOfMethod<M> = M extends MethodDef<infer K, infer Q, infer S, infer _E> 
 /** The typed proxy of a service: `Client<typeof Greeter>`. */
 export type Client<S extends Service> = { readonly [N in keyof S["methods"]]: CallOfMethod<S["methods"][N]> };
 
-/** Builds a method of kind `K`, with codecs, or without them for unvalidated values. */
+/** The type of `unary`, `bidi` and the like, which define a method of kind `K`, with or without message codecs. */
 export interface MethodMaker<K extends MethodKind> {
   <Q extends MessageSource, S extends MessageSource, const E extends Errors = {}>(
     request: Q,
@@ -214,7 +214,7 @@ function maker<K extends MethodKind>(kind: K): MethodMaker<K> {
     isMessageSource(first) ? methodOf(kind, first, second, third) : untyped(kind, first, second)) as MethodMaker<K>;
 }
 
-/** Builds a method that has no codecs. Throws if a second argument shows that the first was meant to be a codec. */
+/** Defines a method without codecs. Throws a TypeError if given two arguments: the first is then an invalid codec. */
 function untyped(kind: MethodKind, options: unknown, second: unknown): Method {
   if (second !== undefined) {
     throw new TypeError(

@@ -53,8 +53,8 @@ export function typesOf(method: Method): MethodTypes {
 }
 
 /**
- * The type of a message that has a codec. A class, since V8 is slow with all properties of an object literal that has
- * getters.
+ * Describes how a request, reply or error is encoded when the contract gives it a codec. A class, since V8 is slow with
+ * object literals that have getters.
  */
 class CodecType implements MessageType {
   readonly codec: Codec<unknown, unknown>;
@@ -100,10 +100,10 @@ const minViewBytes = 4096;
 const asView = { views: true } as const;
 
 /**
- * Whether a large message fills its buffer, except for a header of `headBytes`. A view of it then retains no more
- * memory than a copy, and can be transferred to another thread without detaching other messages.
+ * Whether a large received message has its buffer to itself, apart from a header of `headBytes`. If so, it can be
+ * decoded without copying: a view retains no extra memory, and can be transferred to another thread safely.
  *
- * Only the size is checked: a transport must copy a borrowed chunk that would pass this test before it decodes it.
+ * Only sizes are compared, so a transport that reuses its read buffer must copy such a message before decoding it.
  */
 export function ownsBuffer({ bytes, pos, end }: Reader, headBytes: number): boolean {
   const size = end - pos;

@@ -4,7 +4,7 @@ import type { MessageSource } from "./contract.ts";
 
 /** The validation of one kind of message, separated from its encoding. */
 export interface Validator {
-  /** The message type without its validation: it has the same wire format as the contract's type. */
+  /** A message type with the same wire format as the contract's, which encodes and decodes without validating. */
   readonly unvalidated: MessageSource;
   /** Runs the user's schema on `value`, and returns its output or its issues. @throws what the schema throws */
   validate(value: unknown): Validation;

@@ -11,7 +11,7 @@ const utf8 = new TextEncoder();
 
 type MetadataState = "own" | "shared" | "sealed";
 
-/** Reads the private copy-on-write state of a `Metadata` object, for this file's functions. `setState` writes it. */
+/** Returns whether a `Metadata` object's entries are its own, shared (copy-on-write), or sealed after sending. */
 let stateOf: (metadata: Metadata) => MetadataState;
 let setState: (metadata: Metadata, state: MetadataState) => void;
 
@@ -79,7 +79,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     return this.has(name) && this.#own(name).delete(name);
   }
 
-  /** Returns the entries for changing `name`, copying them first if they are shared. */
+  /** Returns the metadata's map for writing, copied first if shared. Throws, quoting `name`, if it was already sent. */
   #own(name: string): Map<string, string | Uint8Array> {
     if (this.#state === "sealed") {
       throw new Error(`Cannot change metadata "${name}": it was already sent with the first reply`);
@@ -142,7 +142,7 @@ export function isSealed(metadata: Metadata): boolean {
   return stateOf(metadata) === "sealed";
 }
 
-/** A size plus its varint length prefix, which takes one or two bytes within the metadata limit. */
+/** Returns the encoded size of a metadata name or value of `bytes` bytes, including its length prefix. */
 function withLength(bytes: number): number {
   return bytes + (bytes < 128 ? 1 : 2);
 }

@@ -30,7 +30,7 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
   #sizes: number[] = [];
   /** How many items at the front of the queue's array have already been read. */
   #taken = 0;
-  /** Calls of `next()` that wait for an item. */
+  /** The pending reads of the stream: `next()` calls that wait for an item to arrive. */
   readonly #takers: Taker<T>[] = [];
   #end: End | undefined = undefined;
   #started = false;
@@ -96,7 +96,7 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
     this.#drop();
   }
 
-  /** Whether items may have been dropped by {@link abort}. */
+  /** Whether the stream was ended by {@link abort}, which discards any unread items. */
   get aborted(): boolean {
     return this.#aborted;
   }

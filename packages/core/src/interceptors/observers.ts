@@ -46,7 +46,7 @@ export function watchServerCall(observer: Observer, call: Context): ServerCallWa
   }
 }
 
-/** Returns an observer's per-call hooks. Throws if they are a promise, whose hooks would never be called. */
+/** Returns the hooks that an observer gave for a call. Throws a TypeError for a promise: observers cannot be async. */
 function checked<T extends object>(watch: T | undefined): T | undefined {
   if (!isThenable(watch)) return watch;
   warnIfRejected(watch);

@@ -53,8 +53,8 @@ const runScoped: RunOne = async (interceptor, request, next) => {
 };
 
 /**
- * Fixes up a copied reply, such as `{ ...reply, messages }`. Metadata, trailers and `end` had not arrived when it was
- * copied, so they are read from the latest result of `next()`.
+ * Wraps a reply that an interceptor copied (`{ ...reply, messages }`), so that metadata, trailers and the call's
+ * outcome still appear on the copy when they arrive later. `given` returns the original reply.
  */
 function withLateMetadata(reply: InterceptorReply, given: () => InterceptorReply): InterceptorReply {
   const members: Record<string, PropertyDescriptor> = Object.getOwnPropertyDescriptors(reply);
@@ -75,7 +75,7 @@ function isMissing(part: Metadata | CallEnd | undefined): boolean {
   return part === undefined || ("size" in part && part.size === 0);
 }
 
-/** Binds a stream that the interceptor created to its async context. Returns other requests and replies unchanged. */
+/** Makes the message stream of an interceptor's request or reply run in that interceptor's async context, `scope`. */
 function ownItems<T extends InterceptorRequest | InterceptorReply>(part: T, scope: AsyncScope): T {
   // An untyped interceptor may return anything. The receiver validates it.
   const items = (part as { readonly messages?: Partial<AsyncIterable<unknown>> } | undefined)?.messages;

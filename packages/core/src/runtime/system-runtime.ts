@@ -82,7 +82,7 @@ export interface DiagnosticsChannel {
   publish(message: unknown): void;
 }
 
-/** Returns the diagnostics channel with this name. The fallback never has subscribers. */
+/** Returns Node's diagnostics channel with this name or, on runtimes without them, a stub with no subscribers. */
 export function diagnosticsChannel(name: string): DiagnosticsChannel {
   const node = findBuiltin("node:diagnostics_channel") as { channel(name: string): DiagnosticsChannel } | undefined;
   return node?.channel(name) ?? { hasSubscribers: false, publish() {} };

@@ -10,8 +10,8 @@ export function keepScope(): AsyncScope {
 }
 
 /**
- * Returns a factory of child scopes of `home`. A store set by `AsyncLocalStorage.enterWith` in one scope is not visible
- * in the others or in `home`. A child scope costs a tenth of {@link keepScope}.
+ * Returns a function that creates isolated async contexts that inherit from `home`: a value set in one by
+ * `AsyncLocalStorage.enterWith` is not visible in the others or in `home`. Ten times cheaper than {@link keepScope}.
  */
 export function scopesFrom(home: AsyncScope): () => AsyncScope {
   if (!storesInResource) return () => home;
@@ -22,9 +22,9 @@ export function scopesFrom(home: AsyncScope): () => AsyncScope {
 }
 
 /**
- * Whether `AsyncLocalStorage.enterWith` keeps its store on the running `AsyncResource`, as before Node 24. Each scope
- * must then be a separate object that inherits from its parent. Later versions, Bun and Deno discard the store when
- * `runInAsyncScope` returns.
+ * Whether a value set by `AsyncLocalStorage.enterWith` stays on the current `AsyncResource`, as before Node 24. Each
+ * call then needs its own async context object, or the value would leak to other calls. Later versions, Bun and Deno
+ * discard the value when `runInAsyncScope` returns.
  */
 const storesInResource =
   Number.parseInt(runtimeVersions["node"] ?? "", 10) < 24 && !("bun" in runtimeVersions || "deno" in runtimeVersions);

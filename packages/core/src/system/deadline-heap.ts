@@ -15,7 +15,7 @@ export class DeadlineHeap<T extends HeapEntry> {
   readonly #heap: T[] = [];
   #order = 0;
 
-  /** The earliest deadline. */
+  /** The heap's entry with the earliest deadline; undefined if the heap is empty. */
   get first(): T | undefined {
     return this.#heap[0];
   }

@@ -81,8 +81,8 @@ export class DeadlineWheel {
   #disarm: (() => void) | undefined;
   #size = 0;
   /**
-   * Deadline of the entry that was last placed in the timer wheel, cached with its bucket and tick. The next entry
-   * often has the same deadline, and then goes to the same bucket.
+   * The deadline most recently added to the timer wheel. The next entry often has the same deadline, and then skips the
+   * bucket lookup.
    */
   #lastMs = Number.NaN;
   #lastSlot: WheelSlot = { first: undefined };
@@ -100,11 +100,12 @@ export class DeadlineWheel {
   }
 
   /**
-   * Adds an entry to the timer wheel. A deadline of Infinity is ignored; a past deadline expires soon, but not
-   * synchronously. The clock is read only if the timer must be set, so the wheel's time may lag. The entry may then go
-   * to a coarser level of the wheel, and moves to a finer level later.
+   * Schedules `entry.onDeadline` for the entry's deadline, replacing any earlier schedule. A deadline of Infinity is
+   * ignored; a past deadline expires soon, but not synchronously.
    */
   add(entry: WheelEntry): void {
+    // The clock is read only to set the timer, so the wheel's time may lag. The entry may then go to a coarser level
+    // of the wheel, and moves to a finer level later.
     if (entry.wheelSlot !== undefined) this.remove(entry);
     if (entry.deadlineMs === Number.POSITIVE_INFINITY) return;
     if (entry.deadlineMs === this.#lastMs) link(this.#lastSlot, entry);
@@ -176,7 +177,7 @@ export class DeadlineWheel {
     this.#disarm = this.#clock.after(delayMs, () => this.#fired(), { background: true });
   }
 
-  /** Handles the timer: schedules the expiry of due entries for after the next socket reads, so replies win. */
+  /** Timer callback. Expires deadlines only after sockets are read, so a reply that has arrived does not time out. */
   #fired(): void {
     const lateMs = this.#clock.now() - this.#dueMs;
     // So that `add` sets no timer until then.
@@ -225,7 +226,7 @@ export class DeadlineWheel {
     this.#expire();
   }
 
-  /** Expires the entries that are due at the current tick, up to the limit per event loop iteration. */
+  /** Calls `onDeadline` of the timer wheel entries that are due now, up to a limit per event loop iteration. */
   #expire(): void {
     const slot = this.#slot(0, this.#tick);
     for (let entry = slot.first; entry !== undefined && this.#expiring > 0; entry = slot.first) {
@@ -273,8 +274,8 @@ function slotIndex(level: number, tick: number): number {
 }
 
 /**
- * Inserts an entry into a timer wheel bucket's linked list, in second place. The first entry is stored in the
- * long-lived bucket, and V8's write barrier has extra work for each old object that gets a reference to a young object.
+ * Adds an entry to the linked list of a timer wheel bucket. It goes after the head, so that the long-lived bucket is
+ * not modified: in V8, storing a new object in an old object causes extra work for the garbage collector.
  */
 function link(slot: WheelSlot, entry: WheelEntry): void {
   const { first } = slot;

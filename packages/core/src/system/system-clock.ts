@@ -39,7 +39,7 @@ function after(delayMs: number, fn: () => void, options: TimerOptions | undefine
   return () => clearTimeout(timer);
 }
 
-/** Chains timers for a delay beyond the limit of one timer. */
+/** Calls `fn` after a delay too long for one timer, by chaining timers. Returns a function that cancels it. */
 function afterMany(delayMs: number, fn: () => void, options: TimerOptions | undefined): () => void {
   let cancel = (): void => {};
   const rest = (): void => {

@@ -75,8 +75,8 @@ export interface ByteStream {
   pause(): void;
   resume(): void;
   /**
-   * As for Node's sockets: after `unref` the stream does not keep the process alive, until `ref`. Absent if it never
-   * does.
+   * Makes the open stream keep the process alive again after `unref`, like Node's `socket.ref()`. Absent if the stream
+   * never keeps the process alive.
    */
   ref?(): void;
   unref?(): void;

@@ -46,7 +46,7 @@ export interface SessionLimits extends ConnectionLimits {
    * method with a further such schema are refused with `resource_exhausted`. Default 1 MiB.
    */
   readonly maxForeignSchemaBytes: number;
-  /** Most cancelled calls whose end the server has not yet acknowledged; more close the connection. Default 16,384. */
+  /** Most cancellations per connection that the server has not yet acknowledged; more close it. Default 16,384. */
   readonly maxOwedEnds: number;
   /**
    * Flood limit: control frames (ping, cancel, window, bind) that a peer may send per call, per stream item in either

@@ -19,7 +19,7 @@ import type { Wire } from "./wire.ts";
 /** Connects to servers, and listens for clients. */
 export interface Transport {
   readonly name: string;
-  /** The underlying byte transport, such as TCP. With `wire`, the protocol's server side, it enables port sharing. */
+  /** The byte transport under this protocol, such as TCP. Needed, along with `wire`, to share a port with others. */
   readonly streams?: ByteTransport | undefined;
   readonly wire?: Wire | undefined;
   /**
@@ -68,8 +68,8 @@ export interface ConnectionHandler {
   /** Called when the server reports its load, at most every 100 ms. */
   onLoad(load: LoadReport): void;
   /**
-   * Called when a full connection has capacity again although no call ended, as when the server acknowledges a
-   * cancellation. Also called when {@link ClientConnection.isNarrow} becomes true.
+   * Called when the connection's capacity for calls changes although no call started or ended: the server acknowledged
+   * a cancellation, or its stream limit is now reached ({@link ClientConnection.isNarrow}).
    */
   onRoom?(): void;
   /** Called when the server starts draining: start no more calls. Unaccepted calls fail with `handled: "no"`. */
@@ -103,7 +103,7 @@ export interface ClientConnection {
   readonly server: ServerIdentity | undefined;
   /** The remote end of the connection, once known. Credentials are sent only to a peer that is `secure` or `local`. */
   readonly peer: StreamPeer | undefined;
-  /** Whether the server has sent any data. Needed only if the protocol has no server identity. */
+  /** Whether the server has sent any data on this connection. Needed only if servers send no id in the handshake. */
   readonly heard?: boolean | undefined;
   /** When data last arrived, on the clock of {@link ConnectOptions}. Default: only replies count as activity. */
   readonly receivedAtMs?: number | undefined;
@@ -117,9 +117,9 @@ export interface ClientConnection {
   /** Whether one more call may be started now. */
   readonly available: boolean;
   /**
-   * Whether the connection is at the server's max concurrent streams, and that is below `limits.maxStreams`. The client
-   * then opens another connection. Call {@link ConnectionHandler.onRoom} if this becomes true without a new call.
-   * Default: calls wait for capacity.
+   * Whether the connection has reached the server's limit of concurrent streams, and that limit is below the client's
+   * own `limits.maxStreams`. The client then opens another connection; if this is absent, calls wait instead. Call
+   * {@link ConnectionHandler.onRoom} if this becomes true without a new call.
    */
   readonly isNarrow?: boolean | undefined;
   /**
@@ -143,8 +143,8 @@ export interface OutgoingCall {
   /** The request message of a call with a single request; unused if the call streams its requests. */
   readonly request: unknown;
   /**
-   * The encoded request, from `encodeRequest` or `takeRequestBytes` of the same transport, which is sent instead of
-   * encoding `request`.
+   * The request in already encoded form, as for a delayed call or a retry. If set, the transport sends these bytes
+   * instead of encoding `request`. They come from its own `encodeRequest` or `takeRequestBytes`.
    */
   requestBytes: Uint8Array | undefined;
   /** Milliseconds until the deadline; Infinity if there is none. Read when the request is written. */
@@ -159,8 +159,8 @@ export interface OutgoingCall {
   readonly criticality: 0 | 1 | 2;
   readonly traceparent: string | undefined;
   /**
-   * The caller's async context, if user-supplied schemas validate the replies or error data. Decode them in this scope.
-   * Undefined for all other calls.
+   * The caller's async context, in which the transport must decode replies and error data so that the user's schemas
+   * run in it. Undefined if no user-supplied schema validates them.
    */
   readonly validatorScope?: AsyncScope | undefined;
 
@@ -196,7 +196,7 @@ export interface CallFailure {
   readonly handled: Handled;
   /** The server rejected the call before any interceptor or handler saw it, so it can be retried transparently. */
   readonly refused: boolean;
-  /** The server rejected the call only because it lacked the method's schemas, which a retry there will include. */
+  /** Whether the server rejected the call only because it had not received the method's schemas. A retry sends them. */
   readonly rebinds?: boolean | undefined;
   /** The unused part of the retry budget given to the server; the whole budget if the protocol does not report it. */
   readonly retriesReturned: number;
@@ -295,7 +295,7 @@ export interface IncomingHandler {
 export interface BuiltInMethod {
   /** The function that serves the method, with the handler signature for its kind (unary or streaming). */
   readonly handler: (input: unknown, context: Context) => unknown;
-  /** The method that `identify` and `authorize` are asked about. Default: the method of the call. */
+  /** The method that the server's `identify` and `authorize` hooks see for this call. Default: the called method. */
   readonly authorizeAs?: Method | undefined;
   /** Skips `authorize` and interceptors, but not `identify`. Default false. */
   readonly isPublic?: boolean | undefined;

@@ -10,7 +10,7 @@ export interface Wire {
    * The protocol's ALPN names. A TLS client that negotiates one of them gets this protocol, whatever it sends first.
    */
   readonly alpn?: readonly string[] | undefined;
-  /** Whether this protocol answers HTTP health probes and unknown protocols. Default: the shared listener does. */
+  /** Whether this protocol, not the port's listener, answers HTTP probes and unrecognized clients. Default false. */
   readonly answersStrangers?: boolean | undefined;
   /**
    * How long a new connection may stay idle before its first byte, in milliseconds. For protocols whose clients connect
@@ -24,8 +24,8 @@ export interface Wire {
   /** Whether a connection that begins with these bytes uses this protocol; undefined if more bytes are needed. */
   recognises(first: Uint8Array): boolean | undefined;
   /**
-   * Combines this protocol with others of the same ALPN name, which can be distinguished only per request. Returns
-   * undefined if that is not possible. Default: such protocols cannot share a port.
+   * Returns one server protocol that serves this protocol and `others`, which have the same ALPN name, by routing each
+   * request. If it returns undefined or is absent, such protocols cannot share a port.
    */
   join?(others: readonly Wire[]): Wire | undefined;
   /** Serves a connection. It must call `stream.start` before it returns, and `onGone` once the stream is closed. */
@@ -34,7 +34,7 @@ export interface Wire {
 
 /** Options of {@link Wire.serve}. */
 export interface ServeOptions extends ListenOptions {
-  /** What `authenticate` returned for the peer. */
+  /** The peer's identity, as returned by the server's `authenticate` hook. */
   readonly caller: unknown;
   /** Must be called when the connection's stream is closed and every call on it has ended. */
   onGone(): void;
