@@ -20,8 +20,8 @@ export interface ContractMethod {
 }
 
 /**
- * Finds each method of a contract in an IDL service, and returns the encoding plans that `match` builds, keyed by
- * method. An ambiguous name is reported, and `match` receives all candidates.
+ * Pairs each method of a contract with the IDL method of the same name, and returns the results of `match` by method.
+ * Missing and ambiguous names are reported as mismatches; for an ambiguous name, `match` gets all candidates.
  */
 export function matchMethods<Method extends Named, Plan>(
   contract: Contract,

@@ -32,7 +32,7 @@ export class Mismatches {
     this.language = language;
   }
 
-  /** Reports a mismatch at `path`, once per `owner`: the IDL declaration at fault, by default the current field. */
+  /** Records a mismatch between contract and IDL at `path`. Repeats for one declaration (`owner`) are dropped. */
   add(path: string, text: string, owner: string = this.#field.name + path.slice(this.#field.path.length)): void {
     const key = `${owner}\n${text}`;
     if (this.#reported.has(key)) return;
@@ -57,8 +57,9 @@ export class Mismatches {
     return result;
   }
 
-  /** Builds the match result. Its `mismatches` is not enumerable, so that results deep-equal `{ plan, misfits }`. */
+  /** Returns `plan`, the encoding instructions, with all mismatches found. `mismatches` is not enumerable. */
   result<Plan>(plan: Plan): MatchResult<Plan> {
+    // Not enumerable, so that results deep-equal `{ plan, misfits }`.
     const hidden = { mismatches: { value: this.#messages }, conflicts: { value: this.#conflicts } };
     return Object.defineProperties({ plan, misfits: this.#messages }, hidden) as unknown as MatchResult<Plan>;
   }

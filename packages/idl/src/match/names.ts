@@ -76,7 +76,7 @@ export function choicesOf(type: AnyEnum): readonly string[] {
   return new Set(choices).size === choices.length ? choices : names;
 }
 
-/** The string that unknown enum numbers decode to: value 0's, if it has a name like `UNSPECIFIED` or `UNKNOWN`. */
+/** The enum name for unknown numbers: that of value 0 if it is like `UNSPECIFIED` or `UNKNOWN`, else undefined. */
 export function fallbackOf(type: AnyEnum): string | undefined {
   const zero = choicesOf(type)[type.values.findIndex(({ number }) => number === 0)];
   return zero !== undefined && /(?:^|_)(?:unspecified|unknown|undefined|unrecognized)$/i.test(zero) ? zero : undefined;

@@ -12,9 +12,9 @@ export interface ScalarPlan<Wire, Type> {
 /** Maps the strings of a contract's enumeration to the numbers of an IDL enum. */
 export interface EnumPlan {
   readonly kind: "enum";
-  /** The strings that can be encoded. If several share a number, decoding returns the first. */
+  /** The enum's names in the contract, with their wire numbers. If names share a number, decoding returns the first. */
   readonly choices: readonly { readonly name: string; readonly number: number }[];
-  /** The string that unknown numbers decode to. Without a fallback they are rejected. */
+  /** The enum name that an unknown enum number decodes to. If absent, unknown numbers are rejected. */
   readonly fallback?: string | undefined;
 }
 

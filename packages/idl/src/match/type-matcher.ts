@@ -9,7 +9,7 @@ import { isKind } from "./schemas.ts";
 export interface FieldOwner<Field> {
   readonly name: string;
   readonly fields: readonly Field[];
-  /** The fields that a contract must have. */
+  /** The fields of the IDL declaration that the contract must also declare. */
   readonly required: readonly Field[];
   /** Returns a more specific error message, if there is one, for a contract field that this IDL declaration lacks. */
   readonly explainMissing?: (given: FieldSchema) => string | undefined;
@@ -28,7 +28,7 @@ export abstract class TypeMatcher<Type, Plan> {
   readonly #defaults: ReadonlyMap<FieldSchema, () => unknown>;
   readonly #plans = new Map<Schema, Map<Type, Plan>>();
 
-  /** Takes the schema from `source` if it is a codec. Otherwise, as for a Standard Schema, calls `infer` for it. */
+  /** Creates a matcher for the contract type `source`. If it is not a codec, `infer` derives a schema from the IDL. */
   constructor(source: unknown, mismatches: Mismatches, infer: () => Schema) {
     const graph = typeGraphOf(source);
     this.schema = graph?.schema ?? infer();
@@ -43,19 +43,19 @@ export abstract class TypeMatcher<Type, Plan> {
     return this.placeholder;
   }
 
-  /** Reports that `schema` is incompatible with a map. A record is compatible only if the keys are strings. */
+  /** Reports that the contract type `schema` does not match an IDL map. Returns a stand-in so matching goes on. */
   protected mapMismatch(path: string, schema: Schema, type: string): Plan {
     return this.mismatch(path, schema, type, isKind(schema, "record") ? "Use map(…): the keys are not strings" : "");
   }
 
-  /** The cache of a struct's encoding plans, by IDL type. Add a plan before matching its fields: types can recurse. */
+  /** Returns the cached match results of a struct, by IDL type. Add a result before its fields: types can recurse. */
   protected plansOf(schema: Schema): Map<Type, Plan> {
     const plans = this.#plans.get(schema) ?? new Map<Type, Plan>();
     this.#plans.set(schema, plans);
     return plans;
   }
 
-  /** Returns how to encode `schema` as the IDL scalar `wire`, or undefined if `schema` is not a type in `allowed`. */
+  /** Matches a contract type to the IDL scalar `wire`. Returns its encoding, or undefined if it is not in `allowed`. */
   protected scalarPlan<W, T>(schema: Schema, wire: W, allowed: readonly T[]): ScalarPlan<W, T | "integer"> | undefined {
     const name = isKind(schema, "typedArray") && schema.of === "Uint8Array" ? "bytes" : schema;
     const type = allowed.find((candidate) => candidate === name);
@@ -64,7 +64,7 @@ export abstract class TypeMatcher<Type, Plan> {
     return { kind: "scalar", wire, type: this.isInferred && (type === "int" || type === "uint") ? "integer" : type };
   }
 
-  /** Finds the enum value for each string of an enumeration. Undefined if `schema` is not an enumeration. */
+  /** Maps the strings of a contract's enum to the numbers of the IDL enum `type`. Undefined for other types. */
   protected enumPlan(schema: Schema, type: AnyEnum, path: string): EnumPlan | undefined {
     if (!isKind(schema, "enumeration")) return undefined;
     const report = (text: string): void => this.mismatches.add(path, text, type.name);
@@ -86,7 +86,7 @@ export abstract class TypeMatcher<Type, Plan> {
     return { kind: "enum", choices, fallback: schema.fallback };
   }
 
-  /** Splits a contract field into its value type `of`, and how it represents an absent value. */
+  /** Returns a contract field's type without `nullable` (`of`), and its name, default and optionality (`base`). */
   protected unwrapField(given: FieldSchema, path: string): { base: MemberBase; of: Schema } {
     const { name, of, optional } = given;
     const isNullable = isKind(of, "nullable");
@@ -98,7 +98,7 @@ export abstract class TypeMatcher<Type, Plan> {
     return { base: { name, absent, makeDefault: this.#defaults.get(given) }, of: isNullable ? of.of : of };
   }
 
-  /** Pairs the fields of a contract's struct with those of `owner`, and calls `match` for each pair. */
+  /** Calls `match` for each field of a contract's struct and the field of the same name in the IDL type `owner`. */
   protected pairFields<Field extends Named, Member>(
     fields: readonly FieldSchema[],
     owner: FieldOwner<Field>,

@@ -17,7 +17,7 @@ export interface Reference {
   readonly at: number;
 }
 
-/** A declaration that is still mutable, because the linker completes it. */
+/** A mutable version of `T`, for a parsed IDL declaration that is completed later, when type names are resolved. */
 export type Draft<T> = { -readonly [K in keyof T]: T[K] };
 
 /** Throws a SyntaxError with a position: `shop.proto:3:5: …`, or `line 3, column 5: …` if there is no path. */

@@ -18,7 +18,7 @@ export class TokenReader {
     return this.tokenAt(0);
   }
 
-  /** The token `count` places after the next one. */
+  /** Looks ahead without consuming: returns the next token for a `count` of 0, the token after it for 1, and so on. */
   tokenAt(count: number): Token {
     return this.#tokens[Math.min(this.position + count, this.#tokens.length - 1)] as Token;
   }
