@@ -35,7 +35,7 @@ export interface DatagramNetwork {
   deliveries(from: string, to: string): readonly number[];
   /** Draws a random one-way latency, in milliseconds. */
   latencyMs(): number;
-  /** Returns true with the probability `loss`. */
+  /** Decides at random whether one datagram is lost, using the network's configured loss probability. */
   isLost(): boolean;
   /** Whether `from` can reach `to`: false if that direction is cut, or a partition separates the addresses. */
   isOpen(from: string, to: string): boolean;

@@ -1,4 +1,4 @@
-/** The array is compacted only after this many items have been removed, to amortise the copy. */
+/** How many dequeued items may stay in the queue's array before it is compacted, which amortises the copy. */
 const maxRemovedItems = 1_024;
 
 /** A FIFO queue with amortised constant-time `push` and `shift`. */

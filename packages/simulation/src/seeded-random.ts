@@ -1,7 +1,7 @@
 import type { Random } from "@pipit/core";
 import { uniform } from "@pipit/core/internal";
 
-/** Initial draws to discard, so that similar seeds give different sequences. The count is PractRand's. */
+/** How many initial outputs the random generator discards, so similar seeds diverge. As in the reference sfc32. */
 const warmUpDraws = 12;
 
 /**

@@ -11,7 +11,7 @@ export type PieceBytes = number | "random";
 
 /** The process at one end of a connection, which may be frozen or terminated. */
 export interface LinkHost {
-  /** Calls `fn`, or defers it while the process is frozen. */
+  /** Calls `fn` now or, if the simulated process is suspended, when it resumes. */
   readonly run: (fn: () => void) => void;
   readonly isFrozen: () => boolean;
 }

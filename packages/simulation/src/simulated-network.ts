@@ -220,7 +220,7 @@ export function simulatedNetwork(options: SimulatedNetworkOptions): SimulatedNet
   };
 }
 
-/** A host and its ports. */
+/** The network's record of one simulated host: its process, its ports, and whether it is powered off. */
 interface HostEntry {
   readonly host: SimulatedHost;
   readonly ports: PortTable;
@@ -228,7 +228,7 @@ interface HostEntry {
   isPoweredOff: boolean;
 }
 
-/** A connection and the processes at its ends. */
+/** The network's record of one simulated connection, with its client and server processes. */
 interface LinkEntry {
   readonly link: SimulatedLink;
   readonly client: SimulatedHost;

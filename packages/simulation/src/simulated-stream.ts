@@ -15,7 +15,7 @@ export interface StreamEnvironment {
   readonly dropSent: () => void;
   /** Runs the application callback `fn` in a new event loop iteration. Deferred while the process is frozen. */
   readonly turn: (fn: () => void) => void;
-  /** Runs the application callback `fn` synchronously. Deferred while the process is frozen. */
+  /** Runs the application callback `fn` now or, if the simulated process is suspended, when it resumes. */
   readonly run: (fn: () => void) => void;
   readonly isFrozen: () => boolean;
   /** Returns the maximum size of the next data packet, in bytes. */
@@ -173,7 +173,7 @@ export class SimulatedStream implements ByteStream {
     return false;
   }
 
-  /** Sends as much of the unsent data as the window allows. */
+  /** Sends as many buffered bytes to the peer as the simulated TCP window allows. */
   #sendUnsent(): void {
     const { pieceBytes, windowBytes, send } = this.#environment;
     for (let first = this.#unsent.first; first !== undefined; first = this.#unsent.first) {

@@ -43,12 +43,12 @@ interface Event {
   waiting: boolean;
 }
 
-/** The `advance`, `run` or `runUntil` in progress, with its stop conditions. */
+/** A request in progress to advance the virtual clock (`advance`, `run`, `runUntil`), with its stop conditions. */
 interface Run {
   readonly untilMs: number;
   /** The stop condition, checked before each event: the virtual clock stops advancing when it returns true. */
   readonly isDone: () => boolean;
-  /** Called when no event is left up to `untilMs`, or `isDone` returned true. */
+  /** Called when the virtual clock stops advancing: it has no event left before the time limit, or `isDone` is true. */
   readonly finish: () => void;
   readonly fail: (error: unknown) => void;
 }
