@@ -58,8 +58,8 @@ WHERE pg_class.oid = to_regclass('pipit_reply')`;
 
 interface Row {
   /**
-   * The call's identity, as JSON of `[caller, method, key, valueDigest?]`. The value digest is here because older
-   * servers that share the table never read this column, and compare `digest` with the hash of the request's bytes.
+   * Identifies the stored call: JSON of `[caller, method, idempotency key, hash of the decoded request?]`. The hash is
+   * kept here, not in the `digest` column, where older servers that share the table expect a hash of the bytes.
    */
   readonly call: string;
   readonly digest: string;
@@ -93,7 +93,7 @@ export function postgresReplyStore(pool: PostgresPool, options: PostgresReplySto
 class PostgresReplyStore implements ReplyStore {
   readonly #pool: PostgresPool;
   readonly #ttlMs: number;
-  /** The table's qualified name, once it is known to exist. */
+  /** The schema-qualified name of the PostgreSQL reply table, cached once the table is known to exist. */
   #table: string | undefined;
   #claims = 0;
 
@@ -259,7 +259,7 @@ function isConflict(thrown: unknown): boolean {
   return conflict.test(String(code)) || conflict.test(String(cause?.code));
 }
 
-/** Returns false for a transaction conflict, which strict isolation raises for a duplicate call. Rethrows others. */
+/** Returns false if `error` is a transaction conflict, as concurrent attempts of a call can cause; else throws it. */
 function unlessConflict(error: unknown): false {
   if (isConflict(error)) return false;
   throw error;
@@ -280,7 +280,7 @@ function explained(error: unknown): unknown {
   return unavailable("The database of the reply store does not answer", error);
 }
 
-/** An error with `handled: "maybe"`, since an earlier attempt may have run, or the commit's outcome is unknown. */
+/** Creates an `unavailable` error that says the handler may have run, in an earlier attempt or a doubtful commit. */
 function unavailable(message: string, cause?: unknown): RpcError {
   return new RpcError("unavailable", message, { cause, handled: "maybe" });
 }

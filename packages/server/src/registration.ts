@@ -53,7 +53,7 @@ function portOf(advertise: ServerListenOptions["advertise"]): number | undefined
   return advertise?.port === 0 ? undefined : advertise?.port;
 }
 
-/** Waits for a lease for at most {@link registerTimeoutMs}. A lease that arrives later is released. */
+/** Awaits a service's registration, or rejects after {@link registerTimeoutMs}. A late registration is undone. */
 function inTime(answer: Promise<Lease>, clock: Clock, service: string): Promise<Lease> {
   return new Promise((resolve, reject) => {
     const cancel = clock.after(registerTimeoutMs, () => {

@@ -11,7 +11,7 @@ interface Check {
   ask(call: Call, method: Method): unknown;
   /** Applies the hook's result to the call. @throws if the result denies the call */
   accept(call: Call, result: unknown, method: Method): void;
-  /** The error that the caller gets when `ask` or `accept` has failed. */
+  /** Returns the error for the caller when the access hook has thrown or has denied the call. */
   toError(call: Call, thrown: unknown): RpcError;
 }
 
@@ -22,7 +22,7 @@ export class AccessControl {
   readonly #publicChecks: readonly Check[];
   readonly #run: (call: Call) => void;
 
-  /** Creates the checks. `run` is called to run an accepted call, or to free the concurrency slot of an ended call. */
+  /** Creates the access checks from the server's hooks. `run` gets each call that passed them or ended meanwhile. */
   constructor(identify: Identify<unknown> | undefined, authorize: Authorize | undefined, run: (call: Call) => void) {
     this.#publicChecks = identify === undefined ? [] : [identifyCheck(identify)];
     this.#checks = authorize === undefined ? this.#publicChecks : [...this.#publicChecks, authorizeCheck(authorize)];

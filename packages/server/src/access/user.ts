@@ -18,7 +18,7 @@ export interface IdentifyRequest {
 /** The server's `identify` option. Returns the user, or a falsy value to reject the call. */
 export type Identify<U> = Returning<U> & Returning<User>;
 
-/** A hook that returns a `U` or no user. Intersected, since TypeScript cannot infer a union `U` from `U & User`. */
+/** An authentication hook that returns a user `U` or none. A separate type so TypeScript can infer a union `U`. */
 type Returning<U> = (request: IdentifyRequest) => U | NoUser | PromiseLike<U | NoUser>;
 
 type NoUser = undefined | null | false | "";

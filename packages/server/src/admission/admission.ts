@@ -20,7 +20,7 @@ import { WaitingLane } from "./waiting-lane.ts";
 export interface Waiting {
   readonly source: CallSource;
   readonly criticality: 0 | 1 | 2;
-  /** The call's deadline; Infinity if there is none. */
+  /** The call's deadline, in milliseconds on the server's clock; Infinity if there is none. */
   readonly answerByMs: number;
 }
 
@@ -39,11 +39,11 @@ export interface AdmissionOptions<W extends Waiting> {
   readonly onEvicted: (waiting: W) => void;
 }
 
-/** Smallest weight of a new sample in the moving average of the time between call completions: about 50 samples. */
+/** Smallest weight of a new sample in the moving average that predicts queue waits. It spans about 50 samples. */
 const minWeight = 0.02;
-/** Minimum weight of the next sample in the queue's wait time estimate after an idle period, when it may be stale. */
+/** After the queue was empty, the next sample gets at least this weight in the stale average that predicts waits. */
 const freshWeight = 0.1;
-/** Safety factor on the mean handler time when predicting a missed deadline. With 1, half the calls would be late. */
+/** Safety factor on the mean handler time when deciding whether a queued call could still meet its deadline. */
 const serviceMargin = 2;
 
 /** The concurrency limit and its queue. Has no timers and no I/O. */
@@ -55,7 +55,7 @@ export class Admission<W extends Waiting> {
   readonly #slots: number;
   #running = 0;
   #queued = 0;
-  /** When a slot was last freed while calls were queued. */
+  /** When a concurrency slot was last freed while calls were queued, in milliseconds. Used to predict queue waits. */
   #lastFreeMs: number | undefined;
   /** Moving average of the time between two releases of a concurrency slot, used to predict queue waits. */
   #intervalMs = 0;
@@ -84,7 +84,7 @@ export class Admission<W extends Waiting> {
     return true;
   }
 
-  /** Runs, queues or rejects a call for which {@link tryRun} failed. */
+  /** Decides whether a call that found no free concurrency slot runs now, is added to the queue, or is rejected. */
   enter(call: W): Decision {
     if (this.tryRun(call.source)) return "run";
     // The first call always queues. The average is updated only while there is a queue, so a stale value could
@@ -140,9 +140,9 @@ export class Admission<W extends Waiting> {
   }
 
   /**
-   * Tries to evict a call from the full queue: the newest call of the connection with the most calls, at the lowest
-   * criticality that has any. At the new call's own criticality, that connection must have more queued calls than the
-   * new call's connection will have.
+   * Tries to make space in the full queue for a new call, by evicting a less critical call or, at equal criticality, a
+   * call of a connection that has more calls queued. The newest call of the busiest connection goes first. Returns
+   * whether a call was evicted.
    */
   #evictFor({ criticality, source }: W): boolean {
     for (let lane = 0; lane <= criticality; lane++) {

@@ -13,10 +13,13 @@
  * The fourth power would serve 79 holders, but is too coarse for small totals: four that share 200 would hold 36 to 53.
  */
 
-/** Fair sharing limits nobody while at least 1/`freeParts` of a resource is free. A larger number reserves less. */
+/** Tunes fair sharing: no consumer is limited while at least 1/16 of a resource is free. Larger values reserve less. */
 const freeParts = 16;
 
-/** Fair share check: whether a user of `held` out of `total` units may take `size` more while `free` are unused. */
+/**
+ * Whether a consumer may take `size` more units of a shared resource without exceeding its fair share. The consumer
+ * already has `held` units, and `free` of the resource's `total` are unused.
+ */
 export function mayTake(held: number, free: number, total: number, size: number = 1): boolean {
   return size <= free && (held === 0 || (held + size) * total <= (freeParts * free) ** 2);
 }

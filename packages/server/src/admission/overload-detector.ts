@@ -9,9 +9,9 @@ const blockSize = 16;
 
 /** An overload that {@link OverloadDetector} has detected. */
 export interface Overload {
-  /** Calls whose deadline passed while their handlers ran, in the last seconds. */
+  /** Number of calls that timed out while their handlers ran, during the last measurement window of a few seconds. */
   readonly expired: number;
-  /** Estimate of how many handlers the server can run at once. */
+  /** Estimate of how many handlers the server can run at once without contention: the suggested concurrency limit. */
   readonly slots: number;
 }
 

@@ -1,6 +1,6 @@
 import type { CallSource } from "@pipit/core";
 
-/** A queued call, reduced to the connection that it came from, which round-robin queueing needs. */
+/** Anything that names the connection it came from, such as a queued call. The queue serves connections in turn. */
 export interface FromSource {
   readonly source: CallSource;
 }
@@ -19,7 +19,7 @@ export class WaitingLane<W extends FromSource> {
     return this.#bySource.get(source)?.size ?? 0;
   }
 
-  /** Estimates how many queued calls precede a new call of this connection: its own, and as many from each other. */
+  /** Estimates how many queued calls would run before a new call of this connection, given round-robin order. */
   aheadOf(source: CallSource): number {
     return Math.min(this.#size, this.countOf(source) * this.#bySource.size);
   }
@@ -40,7 +40,7 @@ export class WaitingLane<W extends FromSource> {
     return true;
   }
 
-  /** Dequeues the next call, round-robin, of a connection that `may` accepts. That connection then goes last. */
+  /** Dequeues the next call, round-robin across connections. Skips connections for which `may` returns false. */
   take(may: (source: CallSource) => boolean): W | undefined {
     for (const [source, calls] of this.#bySource) {
       if (!may(source)) continue;
@@ -56,7 +56,7 @@ export class WaitingLane<W extends FromSource> {
     return undefined;
   }
 
-  /** The newest call of the connection with the most queued calls, if that connection has at least `minCount`. */
+  /** Picks a call to evict: the newest of the connection with the most queued calls, if it has at least `minCount`. */
   newestOfLargest(minCount: number): W | undefined {
     // Each source has at least one call, which bounds the largest count and often avoids the scan.
     if (this.#size - this.#bySource.size + 1 < minCount) return undefined;

@@ -28,7 +28,7 @@ export class CancelState {
   handlerEnded = false;
 }
 
-/** Extra state of a call that streams, queues, runs `once` or is timed, allocated on demand. See `Call`. */
+/** Server-side state needed only by streaming, queued, deduplicated (`once`) or timed calls. Allocated on demand. */
 export class RunState {
   requests: ItemStream<unknown> | undefined = undefined;
   wake: (() => void) | undefined = undefined;

@@ -14,7 +14,7 @@ import type { CallHost } from "./call-host.ts";
 import type { ClaimedCall } from "./claimed-call.ts";
 import type { HandlerEntry } from "./handler-table.ts";
 
-/** The interface of `ServerCall` for its helper functions, which import this file to avoid an import cycle. */
+/** One call on the server, as helper functions see it. Separate from `ServerCall` to avoid an import cycle. */
 export interface Call extends Context, CallContext, IncomingHandler, WheelEntry {
   readonly core: CallHost;
   readonly incoming: IncomingCall;
@@ -43,7 +43,7 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
   set claimed(claimed: ClaimedCall);
   /** When the call arrived. Set only if the call is timed, for diagnostics or overload detection. */
   readonly arrivedAtMs: number | undefined;
-  /** Whether the concurrency slot was freed while a hook such as `identify` was pending, so it is not freed twice. */
+  /** Whether the call already gave up its concurrency slot while waiting for a user hook. Prevents a second release. */
   releasedEarly: boolean;
   /** Sets the callback for when the call ends for its caller. Replaces the previous callback. */
   set whenEnded(callback: (() => void) | undefined);
@@ -58,7 +58,7 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
   run<T>(fn: () => T): T;
   /** Records the result of `identify`. */
   setUser(user: unknown, id: string): void;
-  /** Subscribes the call to cancellation, its deadline and request items. */
+  /** Starts delivering events to the call: cancellation by the caller, deadline expiry and streamed requests. */
   watch(): void;
   /** Sends the response headers, once, if the handler has set any. @throws RpcError if they are too large */
   sendMetadata(): void;

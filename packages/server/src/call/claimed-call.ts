@@ -7,9 +7,9 @@ export interface ClaimedCall {
 }
 
 /**
- * Marks a `once` call's claim on its idempotency key as handled. Must be called before the handler runs.
+ * Records that the handler of a `once` call is starting, so its idempotency key stays reserved. Call it first.
  *
- * @throws RpcError when the claim was released, since another attempt may be running by now
+ * @throws RpcError if the key was already released, since another attempt may be running by now
  */
 export function beginHandler(claimed: ClaimedCall): void {
   if (claimed.state === "released") {

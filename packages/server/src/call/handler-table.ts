@@ -11,13 +11,13 @@ export interface HandlerEntry {
   readonly method: Method;
   readonly handler: AnyHandler;
   readonly validators: MethodValidators | undefined;
-  /** Whether the method is unary and not `once`. Such calls take the fast path. */
+  /** Whether the method is unary and stores no replies (`idempotency: "once"`), so its calls take the fast path. */
   readonly isPlain: boolean;
   /** Set if the protocol itself provides the method, such as gRPC's health check. */
   readonly builtIn?: IncomingCall["builtIn"];
 }
 
-/** The entry for a call of a protocol's built-in method; undefined for any other call. */
+/** Returns the handler entry for a method that the protocol provides, such as gRPC reflection; else undefined. */
 export function builtInEntry({ method, builtIn }: IncomingCall): HandlerEntry | undefined {
   if (builtIn === undefined) return undefined;
   return { method, handler: builtIn.handler, validators: undefined, isPlain: false, builtIn };

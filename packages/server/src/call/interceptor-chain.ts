@@ -44,7 +44,7 @@ export function resultOf(call: Call, reply: InterceptorReply): unknown {
 
 const signalOf: unique symbol = Symbol("signal");
 
-/** The request that the first interceptor gets. */
+/** The request object that the server passes to the first interceptor of a call. */
 class CallRequest {
   declare readonly signal: AbortSignal;
   declare readonly method: Method;

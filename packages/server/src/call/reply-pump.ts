@@ -54,7 +54,7 @@ export class ReplyPump {
     if (this.#state === "asking" && !this.#call.open && this.#iterator.return !== undefined) this.#leave();
   }
 
-  /** Pulls the next item. Returns it if it is available synchronously. */
+  /** Pulls the next reply from the handler's iterator. Returns undefined if the reply comes later or the pull fails. */
   #ask(): IteratorResult<unknown> | undefined {
     let step: IteratorResult<unknown> | PromiseLike<IteratorResult<unknown>>;
     try {
@@ -114,8 +114,8 @@ export class ReplyPump {
   }
 
   /**
-   * Closes the iterator and then the call, after a cancellation or a failed send. The caller gets the failure at once,
-   * since the iterator's cleanup may be slow.
+   * Stops the handler's reply stream after a cancellation or a failed send: closes its iterator, then ends the call.
+   * The caller gets the failure at once, since the iterator's cleanup may be slow.
    */
   #leave(failure?: unknown): void {
     this.#state = "over";

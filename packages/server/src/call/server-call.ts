@@ -182,7 +182,7 @@ export class ServerCall implements Call {
     return !this.#ended;
   }
 
-  /** Whether new calls no longer count as nested in this call: it has ended and, if cancelled, so has its handler. */
+  /** Whether the call is over (if cancelled, its handler too). Calls started afterwards do not inherit its deadline. */
   get ended(): boolean {
     return this.#ended && (this.#cancel?.reason === undefined || this.#cancel.handlerEnded);
   }
@@ -259,7 +259,7 @@ export class ServerCall implements Call {
     this.core.wheel.add(this);
   }
 
-  /** Makes the stream that request items are pushed to. */
+  /** Creates and returns the stream from which the handler reads the call's incoming request messages. */
   openRequests(): ItemStream<unknown> {
     const { incoming } = this;
     const requests = new ItemStream<unknown>({
@@ -342,7 +342,7 @@ export class ServerCall implements Call {
     return (this.#run ??= new RunState());
   }
 
-  /** Keeps the handler running after its connection closed, until its deadline or until the server closes. */
+  /** Lets the handler run on after the caller disconnects, until the call's deadline or the server's shutdown. */
   #outlive(): void {
     if (this.#ended) return;
     this.#useRun().outlived = true;

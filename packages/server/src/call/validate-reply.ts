@@ -25,7 +25,7 @@ export function errorToSend(call: Call, failure: RpcError): RpcError {
   return new RpcError(code, message, { error, data, metadata, handled, retryAfterMs });
 }
 
-/** The method of a call without its validators, to encode and decode messages without transforming them. */
+/** Returns the call's method definition without validators, for encoding and decoding messages unchanged. */
 export function encodedMethod({ entry }: Call): Method {
   return entry.validators?.unvalidated ?? entry.method;
 }

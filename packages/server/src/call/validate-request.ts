@@ -3,7 +3,7 @@ import { describeIssues, type ItemStream, type Validator } from "@pipit/core/int
 import type { Validation } from "@pipit/codec/internal";
 import type { Call } from "./call.ts";
 
-/** A validated request. Boxed, since the output of a schema may itself have a `then`. */
+/** A validated request, wrapped in an object so that a request with a `then` field is not mistaken for a promise. */
 export interface ValidRequest {
   readonly value: unknown;
 }

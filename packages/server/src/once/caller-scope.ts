@@ -26,8 +26,9 @@ export function callerScope(callerKey: ((peer: Peer) => string) | undefined): (c
 }
 
 /**
- * The default `callerKey`. Rejects an identity that is not a string, since callers must never share keys by accident.
- * An empty identity counts as none: all certificates without a common name have it.
+ * Returns the default caller name that scopes idempotency keys: the result of `authenticate` if it is a non-empty
+ * string, else the certificate's fingerprint, else "". Throws if there is only a non-string identity, since callers
+ * must never share keys by accident. Empty identities do not count: all certificates without a common name have one.
  */
 function connectionScope({ peer, incoming }: Call): string {
   if (typeof peer.identity === "string" && peer.identity !== "") return peer.identity;
@@ -41,8 +42,8 @@ function connectionScope({ peer, incoming }: Call): string {
 }
 
 /**
- * Checks the result of `callerKey`. All callers for whom it is `undefined` or a promise would share their keys. Untyped
- * programs also return numbers and objects, which work as names if their JSON, which the store compares, differs.
+ * Returns the caller name from the `callerKey` option, or throws a TypeError for a value such as `undefined` or a
+ * promise, which would make callers share idempotency keys. Numbers and objects with distinct JSON are accepted.
  */
 function checked(name: string): string {
   ignoreRejection(name);

@@ -8,7 +8,7 @@ export class ExpiryQueue<T extends Expiring> {
   /** The entries as a binary min-heap by expiry time: the root is at index 1, the parent of `i` at `i >> 1`. */
   readonly #heap: (T | undefined)[] = [undefined];
 
-  /** The entry that expires first. */
+  /** The queue's entry with the earliest expiry time; undefined if the queue is empty. */
   get first(): T | undefined {
     return this.#heap[1];
   }

@@ -1,11 +1,11 @@
 import { printWarning } from "@pipit/core/internal";
 import { mayTake } from "../admission/fair-share.ts";
 
-/** Longest window for measuring the rate of stored replies, in milliseconds. A shorter burst is averaged over it. */
+/** Longest interval over which the rate of new replies is averaged to predict a full reply store, in milliseconds. */
 const maxWindowMs = 10_000;
-/** Cap on a reply's lifetime in the store size forecast, so one distant deadline does not look like steady load. */
+/** Longest reply lifetime, in ms, assumed when predicting a full store, so one distant deadline cannot skew it. */
 const maxLifetimeMs = 3_600_000;
-/** Safety factor on the store limits that the warning suggests, since one caller may use only 94 % of a limit. */
+/** Margin on the limits that the "reply store will fill up" warning suggests: one caller gets only 94 %. */
 const headroom = 1.25;
 
 /** The limits of a memory reply store. */
@@ -25,7 +25,7 @@ export class FillForecast {
   #hasWarned = false;
   #startMs = Number.NEGATIVE_INFINITY;
   #calls = 0;
-  /** Projected number of entries in the reply store, if every time window had as many calls as the current one. */
+  /** Predicted number of entries that the reply store will hold if calls continue at the current rate. */
   #entries = 0;
   #bytes = 0;
 
@@ -68,7 +68,7 @@ export class FillForecast {
   }
 }
 
-/** Whether `held` entries or bytes are within a single caller's fair share of the reply store's `limit`. */
+/** Whether one caller may hold `held` entries or bytes in a reply store with this `limit`, under fair sharing. */
 function fits(held: number, limit: number): boolean {
   return limit === Number.POSITIVE_INFINITY || mayTake(held, limit - held, limit, 0);
 }

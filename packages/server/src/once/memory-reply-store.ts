@@ -11,7 +11,7 @@ import {
   type StoredReply,
 } from "./reply-store.ts";
 
-/** Options of {@link memoryReplyStore}. Each caller gets its fair share of entries and bytes: 94 % when it is alone. */
+/** Options of {@link memoryReplyStore}. Its limits are shared fairly among callers; a lone caller may use 94 %. */
 export interface MemoryReplyStoreOptions {
   /** How long a reply is kept, in milliseconds, and always past the call's deadline. Default 600,000. */
   readonly ttlMs?: number | undefined;
@@ -42,7 +42,7 @@ const deadlineMarginMs = 60_000;
 
 /** Most retries that wait for one running call. Needed because the store does not learn when a retry is cancelled. */
 const maxWaiting = 64;
-/** Retry delay for an attempt evicted from a running call's wait list. Long, since on return it evicts another. */
+/** Pushback, in ms, for a retry rejected because too many wait for the same call. Long, or they displace each other. */
 const waitAgainMs = 1000;
 
 /** One caller's usage of the store. */
@@ -70,13 +70,13 @@ interface Finished extends RequestDigests {
   readonly expiresAtMs: number;
 }
 
-/** A reply that may be dropped after `expiresAtMs`, when its caller no longer waits. */
+/** A stored reply with its call's deadline. After that no caller waits for it, so it may be evicted to free memory. */
 interface Unread {
   readonly finished: Finished;
   readonly expiresAtMs: number;
 }
 
-/** The answer to retries after the reply was dropped. The key remains, so that the handler does not run again. */
+/** The error that replaces a reply evicted from the store. Retries get it, and the handler does not run again. */
 const droppedReply: StoredReply = {
   type: "error",
   code: "data_loss",
@@ -198,7 +198,7 @@ class MemoryReplyStore implements ReplyStore {
     while (this.#replies.first?.finished.reply === droppedReply) this.#replies.takeFirst();
   }
 
-  /** Whether the caller may add an entry. Drops old replies if necessary. */
+  /** Whether the reply store has space for another entry of this caller. Evicts old replies to make space if needed. */
   #makeSpace(share: Share, weightBytes: number, now: number): boolean {
     const freeEntries = this.#maxEntries - this.#running.size - this.#finished.size;
     if (!mayTake(share.entries, freeEntries, this.#maxEntries)) return false;

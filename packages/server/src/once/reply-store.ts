@@ -53,7 +53,9 @@ export type ReplyClaim =
       readonly type: "claimed";
       /** The handler's `context.transaction`. Its writes are committed atomically with the reply. */
       readonly transaction?: unknown;
-      /** Stores the reply. For `thrown`, a handler's error, a store may undo the claim and throw `unavailable`. */
+      /**
+       * Stores the call's result. After a handler error, `thrown`, it may instead roll back and throw `unavailable`.
+       */
       commit(reply: StoredReply, thrown?: unknown): Awaitable<void>;
       /**
        * Undoes the claim and rolls back its transaction, so that a retry can claim the call. Called if the call was

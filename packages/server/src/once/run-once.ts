@@ -22,7 +22,7 @@ export interface OnceHost {
 /** Ends a `once` call that holds its idempotency key: stores the reply or error, then sends it. */
 export interface OnceEnd {
   reply(value: unknown): void;
-  /** Stores `error` unless a retry may run, and fails the call. `thrown` is what the handler threw, if anything. */
+  /** Fails the call, and stores `error` unless a retry may run the handler. `thrown` is the handler's own error. */
   fail(error: RpcError, thrown?: unknown): void;
 }
 
@@ -79,7 +79,7 @@ interface DecodedRequest {
   readonly digest: string | undefined;
 }
 
-/** Decodes a `once` request, but defers any error, so a retry gets its stored reply even if it is now invalid. */
+/** Decodes and hashes a `once` call's request. Errors are deferred, so a retry can still get its stored reply. */
 function decode(incoming: IncomingCall): DecodedRequest {
   try {
     const value = incoming.decodeRequest();
@@ -216,7 +216,7 @@ function storedError(call: Call, { code, message, error, data }: RpcError): Stor
   return { type: "error", code, message, error, data: encodeMessage(call.method, { error }, data) };
 }
 
-/** Waits for the reply of an earlier attempt. That starts no work, so the slot is freed as soon as this call ends. */
+/** Answers a retry with the reply of the attempt that is still running. Frees its concurrency slot once it ends. */
 function awaitReply(call: Call, reply: PromiseLike<StoredReply>): void {
   awaitHook(
     call,
@@ -227,7 +227,7 @@ function awaitReply(call: Call, reply: PromiseLike<StoredReply>): void {
   );
 }
 
-/** Sends a stored reply. */
+/** Answers a retried call with the reply or error from the reply store, without running the handler. */
 function replay(call: Call, stored: StoredReply): void {
   answer(call, stored);
   call.core.release(call);

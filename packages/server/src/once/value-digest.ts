@@ -1,6 +1,6 @@
 import { sha256Hex } from "./digest.ts";
 
-/** Longest canonical text of an object that is kept unhashed. Hashing longer texts keeps deep nesting linear-time. */
+/** When hashing a request, nested objects with a longer text are replaced by their hash, to keep the cost linear. */
 const maxTextLength = 512;
 
 /** A cache of the hashes of large objects, since a Hessian2 message can refer to one object many times. */

@@ -1,6 +1,6 @@
-/** A repeated validation of one input, used to ignore generated defaults (ids, times) when comparing two results. */
+/** A second validation of the same input, which reveals defaults that change on each run, such as ids and times. */
 export interface Rerun {
-  /** The output of validating the same input a second time. Fields that differ from the first run are generated. */
+  /** The output of validating the same input again. Fields that differ between runs are generated, like timestamps. */
   readonly value: unknown;
   /** The names of the fields that the schema may have filled with a default value. */
   readonly defaults: ReadonlySet<string>;

@@ -3,13 +3,13 @@ import { isSentAsFields, type Part, readAll, TrackedMessage, without } from "./t
 
 /** Simulates the receiver of a message. Both functions throw if the message is invalid. */
 export interface Receiver {
-  /** Encodes and decodes a message. Returns a new copy each time. */
+  /** Returns a new copy of `message` as the receiver would see it, by encoding and then decoding it. */
   receive(message: unknown): unknown;
-  /** Returns the schema's output. */
+  /** Validates a decoded message with the receiver's schema, and returns the schema's output. */
   validate(received: unknown): unknown;
 }
 
-/** Trial validations always allowed in a search for removable fields. Small messages get more (`searchValues`). */
+/** Minimum budget of trial validations for finding the fields that a schema ignores. Small messages get more. */
 const searchTrials = 32;
 const searchValues = 32_768;
 
@@ -33,7 +33,7 @@ export function stripFields(message: unknown, receiver: Receiver): unknown {
   return searchFields(message, output, receiver);
 }
 
-/** Copies `sent` with only the keys that the schema's `output` also has, in arrays and objects at any depth. */
+/** Deep-copies the message `sent`, leaving out every key that is missing from `output`, its validated form. */
 function project(sent: unknown, output: unknown): unknown {
   if (Array.isArray(sent) && Array.isArray(output)) return sent.map((item, i) => project(item, output[i]));
   if (!isPlainObject(output) || !isSentAsFields(sent)) return sent;
@@ -42,11 +42,12 @@ function project(sent: unknown, output: unknown): unknown {
 }
 
 /**
- * Returns the message without the fields that do not affect its validated output. A field that the validator never
- * reads cannot matter. A field that it reads but omits may have been renamed, or only probed by a union member: trial
- * validations decide. Their number is bounded, so the cost is linear in the message size; undecided fields are kept.
+ * Returns the message without the fields that do not affect its validated output. Finds them by removing fields and
+ * validating again. The number of trials is bounded, so the cost is linear in the message size; fields that remain
+ * undecided are kept.
  */
 function searchFields(message: unknown, output: unknown, receiver: Receiver): unknown {
+  // An unread field cannot matter. One that is read but omitted may be renamed, or only probed by a union member.
   const accept = (value: unknown): unknown => receiver.validate(receiver.receive(value));
   const tracked = new TrackedMessage(message, receiver.receive(message));
   const candidates = new Candidates(trackReads(tracked, receiver));
@@ -81,7 +82,7 @@ function searchFields(message: unknown, output: unknown, receiver: Receiver): un
   return stripped;
 }
 
-/** Validates the tracked message. Returns a function that says whether a field may have influenced the result. */
+/** Validates a message while recording field reads. Returns a test for whether a field may affect the result. */
 function trackReads({ root }: TrackedMessage, receiver: Receiver): IsRead {
   try {
     const hasOpaque = readAll(receiver.validate(root.view));
@@ -95,16 +96,16 @@ function trackReads({ root }: TrackedMessage, receiver: Receiver): IsRead {
 
 type IsRead = (object: Part, key: string) => boolean;
 
-/** Message fields whose removal is tested together, such as the same column of all rows. */
+/** Message fields that may be removable, grouped so one validation tests many, such as a column of all rows. */
 type Groups = Map<string, Part[]>;
 
-/** The fields of a message that its schema may strip, and that may therefore be removed before sending. */
+/** Collects the fields of a reply that its schema may ignore, as candidates for removal before it is sent. */
 class Candidates {
-  /** Fields that the validator never read. */
+  /** Message fields that the validator never read, so removing them cannot change its output. */
   readonly unread: Groups = new Map();
-  /** Fields that the validator read, but left out of the corresponding object in its output. */
+  /** Message fields that the validator read but left out of its output, so they may have been stripped or renamed. */
   readonly omitted: Groups = new Map();
-  /** Fields that the validator read, in objects that a schema transform has moved or replaced. */
+  /** Message fields that the validator read, but whose parent object a schema transform has moved or replaced. */
   readonly moved: Groups = new Map();
   readonly #isRead: IsRead;
   readonly #shapes = new Map<string, number>();
@@ -113,7 +114,7 @@ class Candidates {
     this.#isRead = isRead;
   }
 
-  /** Collects the possibly removable fields under `part`, by comparing it with `output`, its validated value. */
+  /** Records which fields of the message value `part` may be removable, by comparing it with the schema's `output`. */
   add(part: Part, output: unknown): void {
     const content = isObject(output) && !ArrayBuffer.isView(output) ? contentOf(output) : undefined;
     part.items?.forEach((item, i) => this.add(item, content?.[i]));
@@ -133,7 +134,7 @@ class Candidates {
     }
   }
 
-  /** Returns an id for an object's set of keys, to tell schemas apart: one may need a field that another strips. */
+  /** Returns a number that is the same for objects with the same keys, which probably come from the same schema. */
   #shapeOf(output: Fields | undefined): number {
     const keys = Object.keys(output ?? {}).join();
     if (!this.#shapes.has(keys)) this.#shapes.set(keys, this.#shapes.size);
@@ -141,7 +142,7 @@ class Candidates {
   }
 }
 
-/** Finds removable fields by bisection: tries to drop all groups of fields, and halves each list that fails. */
+/** Searches for removable message fields: tries to drop them all at once, and on failure tries each half in turn. */
 function bisect(groups: readonly Part[][], maxTrials: number, tryDrop: (parts: readonly Part[]) => boolean): void {
   const pending = groups.length === 0 ? [] : [groups];
   for (let trial = 0; trial < maxTrials; trial++) {

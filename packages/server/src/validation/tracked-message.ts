@@ -2,11 +2,11 @@ import { contentOf, type Fields, isObject, isOpaque, isPlainObject } from "./sam
 
 /** A node in the tree of a reply message: one value, its children, and which of its fields a validator has read. */
 export interface Part {
-  /** The value as the handler gave it. */
+  /** This value of the reply message as the handler returned it, before any encoding or validation. */
   readonly sent: unknown;
   /** The value as the receiver would decode it, with proxies that record which fields are read. */
   readonly view: unknown;
-  /** The tracked child values by field name, if this value is an object. */
+  /** If this message value is an object: its fields by name, each with a record of what the validator read. */
   readonly fields?: ReadonlyMap<string, Part>;
   /** The tracked elements, if this value is an array or a `Set`; for a `Map`, alternating keys and values. */
   readonly items?: readonly Part[];
@@ -72,9 +72,9 @@ export class TrackedMessage {
 }
 
 /**
- * Reads all of a validator's output, so that objects that it passed through unread count as read.
+ * Reads every field of a validator's output, so that input that was passed through untouched is marked as used.
  *
- * @returns whether the output has opaque values, which may hold more of the message
+ * @returns whether the output has values that cannot be inspected, such as functions, which may hold more input
  */
 export function readAll(output: unknown, seen: Set<object> = new Set()): boolean {
   if (isOpaque(output)) return true;
@@ -85,7 +85,7 @@ export function readAll(output: unknown, seen: Set<object> = new Set()): boolean
   return hasOpaque;
 }
 
-/** Returns the handler's value without the `dropped` fields. Copies only the objects that change. */
+/** Returns a reply value as the handler gave it, minus the `dropped` fields. Copies only the objects that change. */
 export function without(part: Part, dropped: ReadonlySet<Part>): unknown {
   const { sent, view, fields, items } = part;
   let isChanged = false;
@@ -109,7 +109,7 @@ export function isSentAsFields(sent: unknown): sent is Fields {
   return isObject(sent) && contentOf(sent) === sent && typeof (sent as Fields)["toJSON"] !== "function";
 }
 
-/** Returns the handler's original value for each item of a decoded collection, or the decoded item if unmatched. */
+/** Lines up the items of a decoded collection with the handler's originals in `sent`, and returns the originals. */
 function itemsOf(sent: unknown, received: object): Fields {
   if (received instanceof Map) {
     // Deterministic CBOR sorts the entries.
@@ -122,7 +122,7 @@ function itemsOf(sent: unknown, received: object): Fields {
   return contentOf(Array.isArray(sent) || sent instanceof Set ? sent : received);
 }
 
-/** Builds an array, `Set` or `Map`, whichever `kind` is, from the values that `valueOf` returns for `items`. */
+/** Rebuilds a collection of the same class as `kind` (array, `Set` or `Map`), mapping each item with `valueOf`. */
 function collect(kind: unknown, items: readonly Part[], valueOf: (part: Part) => unknown): unknown {
   const values = items.map(valueOf);
   if (!(kind instanceof Map)) return kind instanceof Set ? new Set(values) : values;
