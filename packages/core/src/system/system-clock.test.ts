@@ -47,8 +47,10 @@ test("fake timers of a test tool, switched on at any time, do not stop the syste
   try {
     systemClock.soon(() => ran.push("soon"));
     await new Promise<void>((resolve) => {
-      systemClock.after(0, () => ran.push("immediate"));
-      systemClock.after(5, resolve);
+      systemClock.after(0, () => {
+        ran.push("immediate");
+        systemClock.after(5, resolve);
+      });
       systemClock.after(1, () => ran.push("cancelled"))();
     });
     assert.ok(systemClock.now() >= beganMs + 4);
