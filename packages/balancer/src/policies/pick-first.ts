@@ -4,8 +4,8 @@ import { type PickCriteria, type Selector, firstAdmitted } from "../selection/se
 import type { Backend } from "../pool/backend.ts";
 
 /**
- * Sends all calls to the first endpoint in the list, until a call to it fails or an endpoint of a better tier appears.
- * Then fails over to the next endpoint whose last call did not fail, and stays there. Suits a leader with standbys.
+ * Sends all calls to the first endpoint in the list. After a failed call, moves to the next endpoint whose last call
+ * did not fail, and stays there while it is among the most preferred endpoints. Suits a leader with standbys.
  */
 export function pickFirst<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
   return createBalancer({ createSelector: () => new PickFirstSelector<E>() }, options);

@@ -19,8 +19,8 @@ P=p;H=0;return n;
 }`;
 
 /**
- * Returns the source of `T(p,n)`, a generated function that reads a UTF-8 string of `n` bytes at `p`. Short strings are
- * sliced from a cached, decoded chunk of the input: clear it by setting `sb` and `k` to 0 before each message.
+ * Generates the JavaScript function with which a compiled decoder reads a UTF-8 string. That function caches a decoded
+ * chunk of the input in the variables `sb` and `k`, which the decoder must set to 0 before each message.
  */
 export function textReader(source: Source): string {
   const [view, text, tiny, latin1] = [viewOf, readUtf8, readTiny, readLatin1].map((one) => source.external(one));

@@ -216,7 +216,7 @@ function storedError(call: Call, { code, message, error, data }: RpcError): Stor
   return { type: "error", code, message, error, data: encodeMessage(call.method, { error }, data) };
 }
 
-/** Answers a retry with the reply of the attempt that is still running. Frees its concurrency slot once it ends. */
+/** Answers a retry with the reply of the attempt that is still running. The retry holds a slot until it ends. */
 function awaitReply(call: Call, reply: PromiseLike<StoredReply>): void {
   awaitHook(
     call,

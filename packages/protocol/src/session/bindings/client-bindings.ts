@@ -177,7 +177,10 @@ export class ClientBindings {
     return sent;
   }
 
-  /** Tells the server how many bytes of its schemas the client accepts. Sent once, and only if it may matter. */
+  /**
+   * Sends the client's limit on the size of the server's schemas, at most once per connection. Skipped while the limit
+   * is the default and the reply schemas are small.
+   */
   #sendLimit({ response, errors }: WireMethod): void {
     if (this.#hasSentLimit) return;
     for (const schema of [response, ...errors.values()]) this.#replyBytes += schema?.bytes.length ?? 0;
