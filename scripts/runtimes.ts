@@ -1,5 +1,5 @@
 // `npm run test:runtimes [-- --only node24,bun] [-- --quick]` runs the tests from sources on other runtimes: those of every package on each
-// Node version, and on Bun and Deno those of the packages that support them. `--quick`, for CI, tests every package only on the newest
+// Node version, and on Bun and Deno those of the packages that support them. `--quick` tests every package only on the newest
 // Node, and leaves out the long tests, whose results are the same everywhere. The runtimes are npm packages, installed once per
 // machine in a temporary folder.
 import { join } from "node:path";
@@ -37,10 +37,10 @@ const portable = [
   laws,
 ];
 
-/** What CI tests on Bun and Deno. */
+/** What `--quick` tests on Bun and Deno. */
 const quickPaths = [...purePackages, laws, "packages/registry/test/gossip/trace"];
 
-/** What CI tests on the Node versions between the oldest, which runs all tests, and the newest. */
+/** What `--quick` tests on the Node versions between the oldest, which runs all tests, and the newest. */
 const betweenPaths = [laws, "packages/registry/test/gossip/trace"];
 
 /** The longest first, so that the others run beside it. */
