@@ -40,7 +40,7 @@ export interface PackageSource {
   readonly entries: readonly { readonly path: string; readonly file: string }[];
 }
 
-/** The packages of a release. */
+/** The packages of a release that have an entry point. */
 export function packagesOf(release: Release): readonly PackageSource[] {
   const folders = readdirSync(join(sources[release], "packages")).map((name) => `packages/${name}`);
   return folders.flatMap((folder) => {
@@ -52,7 +52,7 @@ export function packagesOf(release: Release): readonly PackageSource[] {
     const entries = Object.entries(exports).flatMap(([path, { "pipit-source": source }]) =>
       source === undefined ? [] : [{ path, file: source.replace(/^\.\/|\.ts$/gu, "") }],
     );
-    return [{ name, folder, entries }];
+    return entries.length === 0 ? [] : [{ name, folder, entries }];
   });
 }
 
