@@ -14,7 +14,7 @@ test("picks exclude no endpoint any more when the memory of a missing method has
   const lacking = new MissingMethods({ ...systemClock, now: () => nowMs });
   const channel = {
     failing: false,
-    get hasMissingMethods() {
+    get isLacking() {
       return lacking.any;
     },
   } as EndpointChannel;
@@ -54,7 +54,7 @@ function realRoute() {
     clock: systemClock,
     waiting: {} as WaitLimit,
     openChannel: ({ address }) => (
-      open.push(address), { address, failing: false, hasMissingMethods: false } as EndpointChannel
+      open.push(address), { address, failing: false, isLacking: false } as EndpointChannel
     ),
     closeChannel: ({ address }) => void open.splice(open.indexOf(address), 1),
   });

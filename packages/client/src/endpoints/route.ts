@@ -317,5 +317,5 @@ function isFailing({ channel }: RouteEndpoint): boolean {
 }
 
 function hasMissingMethods({ channel }: RouteEndpoint): boolean {
-  return channel.hasMissingMethods;
+  return channel.isLacking;
 }

@@ -44,7 +44,7 @@ export class SharedChannels {
     if (shared?.channel !== channel || --shared.uses > 0) return;
     this.#channels.delete(key);
     channel.close();
-    if (channel.isDraining) this.#draining.add(channel);
+    if (channel.lingers) this.#draining.add(channel);
   }
 
   /** Forgets a drained channel after its last call has ended. */

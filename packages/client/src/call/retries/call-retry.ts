@@ -45,7 +45,7 @@ export class CallRetry {
     const { channel, id } = pick.endpoint;
     if (failure.rebinds === true && this.#isReplayable()) return this.#sendAtOnce(id, failure);
     this.#tried.add(id);
-    if (mayLackMethod(failure)) channel.noteMissing(call.method);
+    if (mayLackMethod(failure)) channel.learnLack(call.method);
     const instance = connection?.server;
     const verdict = this.#judge(failure, instance);
     if (verdict === "no") return this.#endOrWait(failure);
