@@ -41,6 +41,7 @@ import { QueuedCall } from "./admission/queued-call.ts";
 import { runCall } from "./run-call.ts";
 import type { CallHost } from "./call/call-host.ts";
 import type { Call } from "./call/call.ts";
+import { chargeRequest, releaseRequest } from "./call/request-memory.ts";
 import { ServerCall } from "./call/server-call.ts";
 import { beginObserving, endObserving, reportToObserver } from "./call/observe-call.ts";
 
@@ -166,6 +167,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 
   #enter(call: ServerCall): void {
     const { entry, incoming } = call;
+    chargeRequest(incoming);
     if (callStart.hasSubscribers) publishStart(call);
     if (callEnd.hasSubscribers || this.counts.started % timedEvery === 0) call.arrivedAtMs = this.clock.now();
     if (!entry.isPlain && streamsInput(entry.method)) {
@@ -276,6 +278,7 @@ function publishStart(call: Call): void {
 }
 
 function reportEnd(call: Call): void {
+  releaseRequest(call.incoming);
   if (call.observed !== undefined) endObserving(call);
   if (callEnd.hasSubscribers) publishEnd(call);
 }

@@ -275,6 +275,8 @@ export interface Listener {
 export interface CallSource {
   /** Number of running calls on the connection. Only the server's {@link CallAcceptor} changes it. */
   running: number;
+  /** The connection's part of the memory budget. The server charges it for {@link IncomingCall.requestSize}. */
+  readonly memory?: { startCall(bytes: number): void; endCall(bytes: number): void } | undefined;
 }
 
 /** Events of one call at the server. */
@@ -328,6 +330,8 @@ export interface IncomingCall {
    * then. A reader that keeps these bytes must copy them.
    */
   readonly requestBytes: Uint8Array;
+  /** The size of the one request message in bytes, after decompression. Must not change after `onCall`. */
+  readonly requestSize?: number | undefined;
   /**
    * Identifies the request of a `once` call: equal requests must have equal digests. By default two requests are equal
    * if their `requestBytes` or their decoded values are.

@@ -1,0 +1,235 @@
+import { defaultLimits, detached, type SessionLimits } from "@pipit/core";
+import { loadBuiltin } from "@pipit/core/internal";
+
+/*
+ * The memory budget of the process, shared by all protocols. Each connection has an account. Receivers apply
+ * backpressure when the budget is exhausted: they withhold credit, pause reading or delay decompression.
+ *
+ * - Fairness: a connection gets more only while it holds less than is free, so it leaves room for others.
+ * - Progress: if partial messages have filled the budget, one reservation at a time is still granted.
+ * - Replies have their own pool, because running calls may wait for the replies of nested calls.
+ */
+
+/** Bytes that a connection may always hold, so that small calls never wait for other connections. */
+const guaranteedBytes = 128 * 1024;
+
+/** The limits that a {@link MemoryAccount} uses. */
+export type MemoryLimits = Pick<SessionLimits, "maxReassemblyBytes" | "maxProcessReassemblyBytes">;
+
+/** Bytes of the budget that a receiver has asked for. */
+export interface Reservation {
+  /** Whether the bytes may be used. False while the reservation waits, and after its release. */
+  readonly isGranted: boolean;
+  /** Returns the bytes to the budget, or stops waiting for them. Later invocations do nothing. */
+  release(): void;
+}
+
+interface Request extends Reservation {
+  isGranted: boolean;
+  readonly bytes: number;
+  readonly onGranted: () => void;
+}
+
+/** The totals of all accounts on one side: requests at servers, or replies at clients. */
+class Pool {
+  heldBytes = 0;
+  /** The part of `heldBytes` that only the application can free: requests of running calls, and unread items. */
+  retainedBytes = 0;
+  /** The number of reservations that are granted and not released. */
+  granted = 0;
+  /** Accounts with waiting reservations, in round-robin order. */
+  readonly waiting = new Set<MemoryAccount>();
+  isWakeScheduled = false;
+}
+
+const pools = { server: /* @__PURE__ */ new Pool(), client: /* @__PURE__ */ new Pool() };
+
+let defaultBytes: number | undefined;
+
+/** The default budget: 256 MiB, or a quarter of the heap limit if that is less. */
+function defaultBudgetBytes(): number {
+  return (defaultBytes ??= Math.min(defaultLimits.maxProcessReassemblyBytes, Math.floor(heapLimitBytes() / 4)));
+}
+
+/** The limit of V8's heap; Infinity in runtimes that do not report it. */
+function heapLimitBytes(): number {
+  try {
+    const v8 = loadBuiltin("node:v8") as { getHeapStatistics(): { heap_size_limit: number } };
+    return v8.getHeapStatistics().heap_size_limit || Number.POSITIVE_INFINITY;
+  } catch {
+    return Number.POSITIVE_INFINITY;
+  }
+}
+
+/** One connection's part of the memory budget of the process. */
+export class MemoryAccount {
+  readonly #limits: MemoryLimits;
+  readonly #pool: Pool;
+  /** Bytes of partial messages and granted reservations. */
+  #bufferedBytes = 0;
+  #unreadBytes = 0;
+  #runningBytes = 0;
+  /** Waiting reservations, in order of arrival. Created on demand. */
+  #waiting: Set<Request> | undefined;
+  #granted = 0;
+  #closed = false;
+
+  constructor(limits: MemoryLimits, side: "client" | "server") {
+    this.#limits = limits;
+    this.#pool = pools[side];
+  }
+
+  /** The size of the budget. */
+  get limitBytes(): number {
+    const bytes = this.#limits.maxProcessReassemblyBytes;
+    return bytes === defaultLimits.maxProcessReassemblyBytes ? defaultBudgetBytes() : bytes;
+  }
+
+  /** The most bytes of messages that the peer may have begun at once, where they cannot be made to wait. */
+  get maxPartialBytes(): number {
+    const bytes = this.#limits.maxReassemblyBytes;
+    return bytes === defaultLimits.maxReassemblyBytes ? Math.max(bytes, this.limitBytes) : bytes;
+  }
+
+  get heldBytes(): number {
+    return this.#bufferedBytes + this.#unreadBytes + this.#runningBytes;
+  }
+
+  /** Whether the connection has used up its share of the budget, so that the peer must be slowed down. */
+  get isExhausted(): boolean {
+    return this.heldBytes > guaranteedBytes && !this.#hasShare();
+  }
+
+  /** Whether any connection waits for memory. */
+  get isContended(): boolean {
+    return this.#pool.waiting.size > 0;
+  }
+
+  /** Counts buffered bytes that cannot be refused. */
+  take(bytes: number): void {
+    if (this.#closed) return;
+    this.#bufferedBytes += bytes;
+    this.#add(bytes, 0);
+  }
+
+  giveBack(bytes: number): void {
+    this.take(-bytes);
+  }
+
+  /** Counts delivered stream items. Not at clients, where a reply must not wait for the reader of another call. */
+  takeUnread(bytes: number): void {
+    if (this.#closed || this.#pool === pools.client) return;
+    this.#unreadBytes += bytes;
+    this.#add(bytes, bytes);
+  }
+
+  giveBackUnread(bytes: number): void {
+    this.takeUnread(-bytes);
+  }
+
+  /** Counts the request of a queued or running call. */
+  startCall(bytes: number): void {
+    this.#runningBytes += bytes;
+    this.#add(bytes, bytes);
+  }
+
+  endCall(bytes: number): void {
+    this.startCall(-bytes);
+  }
+
+  /**
+   * Asks for `bytes`. The holder of a granted reservation must be able to finish without waiting for another one.
+   *
+   * @param onGranted runs later if the reservation is not granted at once
+   */
+  reserve(bytes: number, onGranted: () => void): Reservation {
+    const request: Request = { isGranted: false, bytes, onGranted, release: () => this.#release(request) };
+    if (this.#closed) return request;
+    const isFirst = this.#waiting === undefined || this.#waiting.size === 0;
+    // While others wait for bytes that were just freed, a new reservation must not overtake them.
+    if (this.#isGuaranteed(bytes) || (isFirst && !this.#pool.isWakeScheduled && this.#mayGrant())) this.#grant(request);
+    else {
+      (this.#waiting ??= new Set()).add(request);
+      this.#pool.waiting.add(this);
+    }
+    return request;
+  }
+
+  /** Frees everything except the requests of running calls, which may outlive their connection. */
+  close(): void {
+    if (this.#closed) return;
+    this.giveBack(this.#bufferedBytes);
+    this.giveBackUnread(this.#unreadBytes);
+    this.#closed = true;
+    this.#pool.granted -= this.#granted;
+    this.#pool.waiting.delete(this);
+    this.#waiting = undefined;
+    this.#scheduleWake();
+  }
+
+  #hasShare(): boolean {
+    return this.heldBytes < this.limitBytes - this.#pool.heldBytes;
+  }
+
+  #isGuaranteed(bytes: number): boolean {
+    return this.heldBytes + bytes <= guaranteedBytes;
+  }
+
+  #mayGrant(): boolean {
+    if (this.#hasShare()) return true;
+    const { granted, retainedBytes } = this.#pool;
+    const ownBytes = this.#unreadBytes + this.#runningBytes;
+    return granted === 0 && retainedBytes + ownBytes <= this.limitBytes;
+  }
+
+  #grant(request: Request): void {
+    request.isGranted = true;
+    this.#granted++;
+    this.#pool.granted++;
+    this.take(request.bytes);
+  }
+
+  #release(request: Request): void {
+    const { isGranted } = request;
+    request.isGranted = false;
+    if (this.#closed) return;
+    if (isGranted) {
+      this.#granted--;
+      this.#pool.granted--;
+      this.giveBack(request.bytes);
+    } else if (this.#waiting?.delete(request) === true && this.#waiting.size === 0) this.#pool.waiting.delete(this);
+    this.#scheduleWake();
+  }
+
+  #add(bytes: number, retainedBytes: number): void {
+    this.#pool.heldBytes += bytes;
+    this.#pool.retainedBytes += retainedBytes;
+    if (bytes < 0) this.#scheduleWake();
+  }
+
+  /** Grants waiting reservations in a microtask, since bytes are often freed in the middle of parsing a frame. */
+  #scheduleWake(): void {
+    const pool = this.#pool;
+    if (pool.isWakeScheduled || pool.waiting.size === 0) return;
+    pool.isWakeScheduled = true;
+    detached(() => queueMicrotask(() => MemoryAccount.#wake(pool)));
+  }
+
+  static #wake(pool: Pool): void {
+    const granted: Request[] = [];
+    // An account that is added again comes last, and this loop visits it again.
+    for (const account of pool.waiting) {
+      const waiting = account.#waiting;
+      const request = waiting?.values().next().value;
+      if (waiting === undefined || request === undefined) continue;
+      if (!account.#isGuaranteed(request.bytes) && !account.#mayGrant()) continue;
+      waiting.delete(request);
+      pool.waiting.delete(account);
+      if (waiting.size > 0) pool.waiting.add(account);
+      account.#grant(request);
+      granted.push(request);
+    }
+    pool.isWakeScheduled = false;
+    for (const request of granted) if (request.isGranted) request.onGranted();
+  }
+}
