@@ -14,6 +14,7 @@ import { addBuiltIns, userServices } from "./built-in.ts";
 import { HandlerTable } from "./call/handler-table.ts";
 import {
   checkListenOptions,
+  portNumber,
   defaultGraceMs,
   resolveServerOptions,
   type ServerListenOptions,
@@ -124,7 +125,8 @@ class PipitServer implements Server {
     const transports = [options.transport ?? tcp()].flat();
     for (const transport of transports) assertHas("listen", "transport", "a transport, such as tcp()", transport);
     const { clock, random, limits, maxConnections } = this.#core.resolved;
-    const { host, port, path } = options;
+    const { host, path } = options;
+    const port = portNumber("port", options.port);
     const { home } = this.#core;
     const listener = await home.runInAsyncScope(() =>
       listenTogether(

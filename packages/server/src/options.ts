@@ -104,10 +104,11 @@ export interface ServerListenOptions {
   /** Host to listen on. Default `127.0.0.1`: this machine only. Use `0.0.0.0` or `::` to be reachable from others. */
   readonly host?: string | undefined;
   /**
-   * Port to listen on. Default 0: an ephemeral port, also for each worker of `node:cluster` or PM2. If workers share a
-   * fixed port, all calls of a client go to one worker, since a client opens one connection per address.
+   * Port to listen on, as a number or a decimal string such as `process.env.PORT`. Default 0: an ephemeral port, also
+   * for each worker of `node:cluster` or PM2. If workers share a fixed port, all calls of a client go to one worker,
+   * since a client opens one connection per address.
    */
-  readonly port?: number | undefined;
+  readonly port?: number | string | undefined;
   /** Path of a Unix socket to listen on, instead of host and port. */
   readonly path?: string | undefined;
   /**
@@ -116,7 +117,7 @@ export interface ServerListenOptions {
    */
   readonly transport?: Transport | readonly Transport[] | undefined;
   /** Address to register if it differs from the bound address, as behind a port mapping or on `0.0.0.0`. */
-  readonly advertise?: { readonly host?: string | undefined; readonly port?: number | undefined } | undefined;
+  readonly advertise?: { readonly host?: string | undefined; readonly port?: number | string | undefined } | undefined;
 }
 
 /** Options with their defaults filled in. */
@@ -176,6 +177,13 @@ const givenToTransport = new Map([["tls", "transport: tcp({ tls })"]]);
 /** Checks the option names of `server.listen`. @throws TypeError for an unknown option */
 export function checkListenOptions(options: unknown): void {
   checkOptions("server.listen", options, listenOptionNames, givenToTransport);
+}
+
+/** Converts a port given as a string to a number. @throws RangeError unless the string is a decimal port number */
+export function portNumber(option: string, port: number | string | undefined): number | undefined {
+  if (typeof port !== "string") return port;
+  if (/^\s*\d+\s*$/.test(port) && Number(port) <= 65_535) return Number(port);
+  throw new RangeError(`Option ${option}: expected an integer between 0 and 65535, got ${describeValue(port)}`);
 }
 
 /** Validates server options and applies the defaults. @throws TypeError or RangeError that names the bad option */

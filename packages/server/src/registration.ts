@@ -1,6 +1,6 @@
 import { type Clock, type Lease, type Listener, type Registry, RpcError } from "@pipit/core";
 import { emitWarning } from "@pipit/core/internal";
-import type { ServerListenOptions, ServerOptions } from "./options.ts";
+import { portNumber, type ServerListenOptions, type ServerOptions } from "./options.ts";
 
 /** Timeout for registering one service, in milliseconds. Far longer than joining a gossip cluster (3 s by default). */
 const registerTimeoutMs = 30_000;
@@ -48,9 +48,10 @@ export async function registerServices(request: RegistrationRequest, leases: Lea
   }
 }
 
-/** The advertised port. Ignores 0, which `Number` returns for an empty environment variable. */
+/** The advertised port. Ignores an empty environment variable, and the 0 that `Number` makes of it. */
 function portOf(advertise: ServerListenOptions["advertise"]): number | undefined {
-  return advertise?.port === 0 ? undefined : advertise?.port;
+  const port = advertise?.port === "" ? undefined : portNumber("advertise.port", advertise?.port);
+  return port === 0 ? undefined : port;
 }
 
 /** Awaits a service's registration, or rejects after {@link registerTimeoutMs}. A late registration is undone. */

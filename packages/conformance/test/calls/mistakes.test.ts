@@ -82,7 +82,8 @@ const mistakes: readonly (readonly [what: string, make: () => unknown, told: Reg
   ["no options but a name", () => js.createServer("orders"), /expected an object of options, got string "orders"$/],
   ["no registry", () => js.createServer({ registry: {} }), /^Option registry: expected a registry, such as /],
   ["a port in place of options", () => server().listen(50_051), /^server\.listen: expected an object .* got 50051$/],
-  ["a port as text", () => server().listen({ port: "50051" }), /between 0 and 65535, got string "50051"$/],
+  ["a port that is not a number", () => server().listen({ port: "0x50" }), /between 0 and 65535, got string "0x50"$/],
+  ["an empty port", () => server().listen({ port: "" }), /between 0 and 65535, got string ""$/],
   [
     "an option of listen misspelled",
     () => server().listen({ prot: 1 }),

@@ -13,6 +13,8 @@ export interface Splitter {
 
 /** Buffering and timeout options for connections of unary-only protocols (those without streaming calls). */
 export interface FramingOptions {
+  /** For clients of a binary protocol: its name. The client then reports a server that answers in another protocol. */
+  readonly binaryProtocol?: string;
   /** Buffered output is written early once it has this many bytes. Default 32 KiB for clients, 4 KiB for servers. */
   readonly firstBatchBytes?: number;
   /** The pool that `limits.maxProcessReassemblyBytes` applies to. Default: one pool for the process. */

@@ -13,6 +13,7 @@ import { BaseClientConnection } from "../lifecycle/client-connection.ts";
 import { WriteBuffer } from "../output/write-buffer.ts";
 import { CallTable } from "./call-table.ts";
 import { FrameInput, type FramingOptions, type Splitter } from "./frame-input.ts";
+import { detectServerProtocol } from "./server-protocol.ts";
 
 /** A client call with one request and at most one reply. */
 export class UnaryClientCall implements OutgoingStream {
@@ -68,12 +69,14 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
   protected readonly calls: CallTable<C> = new CallTable();
   protected readonly session: FrameInput;
   protected abstract readonly splitter: Splitter;
+  readonly #binaryProtocol: string | undefined;
   #lastId = 0;
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, framing: FramingOptions = {}) {
     super(streams, address, options);
     this.maxMessageBytes = options.limits.maxMessageBytes;
     this.session = new FrameInput((message) => this.fault(message), framing);
+    this.#binaryProtocol = framing.binaryProtocol;
     const { firstBatchBytes = 32 * 1024 } = framing;
     const flush = (): void => this.output.flush();
     this.output = new WriteBuffer(() => options.clock.soon(flush), { firstBatchBytes });
@@ -165,7 +168,14 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
 
   protected receive(chunk: Uint8Array): void {
     const hadCalls = this.calls.count > 0;
-    this.heard = true;
+    if (!this.heard) {
+      this.heard = true;
+      const other = this.#binaryProtocol === undefined ? undefined : detectServerProtocol(chunk);
+      if (other !== undefined)
+        return this.fault(
+          `the server answers in ${other}, not ${this.#binaryProtocol}; check the port and the transport`,
+        );
+    }
     this.session.push(this.splitter, chunk, this.options.limits);
     if (hadCalls) this.#checkIdle();
   }

@@ -25,14 +25,27 @@ export function detectForeignProtocol(bytes: Uint8Array): ForeignProtocol {
 /** A TLS alert (fatal, protocol_version), which a TLS client can report when it connects to a port without TLS. */
 export const tlsAlert: Uint8Array = new Uint8Array([0x15, 0x03, 0x01, 0x00, 0x02, 0x02, 0x46]);
 
-/** The HTTP response of a Pipit port: 200 or 503 for health probes, and an explanation for other requests. */
-export function httpAnswer(request: Uint8Array, ready: boolean): Uint8Array {
+/** Display names of protocols, by their names in registries. */
+const displayNames: ReadonlyMap<string, string> = new Map([
+  ["pipit", "Pipit RPC"],
+  ["grpc", "gRPC (HTTP/2)"],
+  ["tri", "Dubbo Triple (HTTP/2)"],
+  ["dubbo", "Dubbo"],
+  ["thrift", "Thrift"],
+]);
+
+/**
+ * The response to an HTTP/1 request: 200 or 503 for health probes, and an explanation for other requests.
+ *
+ * @param protocols the protocols that the port serves, as registries name them
+ */
+export function httpAnswer(request: Uint8Array, ready: boolean, protocols: readonly string[] = ["pipit"]): Uint8Array {
   const [, method = "", path = ""] = /^(\S+) (\S+)/.exec(ascii.decode(request.subarray(0, maxHttpHeadBytes))) ?? [];
-  const [status, body] = answerTo(path, ready);
+  const [status, body] = answerTo(path, ready, protocols);
   const head = [
     `HTTP/1.1 ${status}`,
     "content-type: text/plain; charset=utf-8",
-    `content-length: ${body.length}`,
+    `content-length: ${new TextEncoder().encode(body).length}`,
     "connection: close",
     "",
     "",
@@ -48,12 +61,13 @@ export function probeStatus(path: string, ready: boolean): 200 | 503 | undefined
   return undefined;
 }
 
-function answerTo(path: string, ready: boolean): readonly [string, string] {
+function answerTo(path: string, ready: boolean, protocols: readonly string[]): readonly [string, string] {
   const status = probeStatus(path, ready);
   if (status === 200) return ["200 OK", "ok\n"];
   if (status === 503) return ["503 Service Unavailable", "draining\n"];
+  const names = protocols.map((protocol) => displayNames.get(protocol) ?? protocol).join(" and ");
   return [
     "400 Bad Request",
-    "This port speaks Pipit RPC, not HTTP. Only GET /livez and GET /readyz are answered here.\n",
+    `This port speaks ${names}, not HTTP/1. Only GET /livez and GET /readyz are answered here.\n`,
   ];
 }

@@ -53,7 +53,8 @@ export class SharedConnection implements WireConnection, Peek {
     }
     if (isUndecided) return this.#awaitMore();
     const host = this.#wires.find((wire) => wire.answersStrangers === true);
-    if (host === undefined) this.#answer(bytes);
+    // Only the port knows all of its protocols, which the HTTP response lists.
+    if (host === undefined || detectForeignProtocol(bytes).startsWith("http")) this.#answer(bytes);
     else this.#serve(host);
   }
 
@@ -80,7 +81,8 @@ export class SharedConnection implements WireConnection, Peek {
     const protocol = detectForeignProtocol(bytes);
     if (protocol === "http_partial") return;
     this.#isAnswered = true;
-    if (protocol === "http") this.#stream.write(httpAnswer(bytes, this.#options.acceptor.ready()));
+    const served = this.#wires.map((wire) => wire.protocol);
+    if (protocol === "http") this.#stream.write(httpAnswer(bytes, this.#options.acceptor.ready(), served));
     if (protocol === "tls") this.#stream.write(tlsAlert);
     const greeting = this.#wires.find((wire) => wire.greeting !== undefined)?.greeting;
     if (protocol === "unknown" && greeting !== undefined) this.#stream.write(greeting);

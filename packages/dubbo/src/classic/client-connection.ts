@@ -43,7 +43,7 @@ export class ClassicClientConnection
   #stopLeaving: (() => void) | undefined;
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: DubboContext) {
-    super(streams, address, options, { pool: context.held, timesWholeFrame: true });
+    super(streams, address, options, { pool: context.held, timesWholeFrame: true, binaryProtocol: "Dubbo" });
     this.#context = context;
   }
 

@@ -9,11 +9,26 @@ export function assertSize(chars: number, file: string): void {
   if (chars > maxChars) throw new RangeError(`${file} and its imports have more than ${maxChars} characters`);
 }
 
-/** Reads and decodes a file. @throws Error if it does not exist */
-export function readText(path: string, read: ReadFile): string {
-  const bytes = read(path);
-  if (bytes === undefined) throw new Error(`There is no file ${path}`);
-  return decodeText(bytes);
+/** Matches IDL source text, as opposed to a path: a line break, a syntax statement, or a declaration with a body. */
+const sourceText = /\n.*\S|^\s*(?:syntax|edition)\s*=|\b(?:service|message|struct|enum)\s[^{]*\{/;
+
+/**
+ * Reads and decodes a file.
+ *
+ * @param parser the function that takes source text, for the error if `path` is source text
+ * @throws Error if the file does not exist, TypeError if `path` is source text
+ */
+export function readText(path: string, read: ReadFile, parser: string): string {
+  let bytes: Uint8Array | undefined;
+  try {
+    bytes = read(path);
+  } catch (error) {
+    // Long source text fails with ENAMETOOLONG.
+    if (!sourceText.test(path)) throw error;
+  }
+  if (bytes !== undefined) return decodeText(bytes);
+  if (sourceText.test(path)) throw new TypeError(`Expected a file path, got source text; pass ${parser}(text) instead`);
+  throw new Error(`There is no file ${path}`);
 }
 
 interface Globals {

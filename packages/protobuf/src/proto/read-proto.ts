@@ -12,7 +12,7 @@ import type { Proto } from "./model/proto.ts";
  * @throws SyntaxError as {@link parseProto}, Error if the file does not exist
  */
 export function readProto(path: string, read: ReadFile, cwd = ""): Proto {
-  const text = readText(path, read);
+  const text = readText(path, read, "parseProto");
   const imports = new Imports(path, read, cwd);
   return parseFiles(
     path,

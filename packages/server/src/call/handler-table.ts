@@ -2,6 +2,7 @@ import type { Context, IncomingCall, Method, Service } from "@pipit/core";
 import { assertContract, describeValue } from "@pipit/core/internal";
 import { type MethodValidators, validatorsOf } from "../validation/method-validators.ts";
 import { isPlainObject } from "../validation/same-value.ts";
+import { warnIfCallbackStyle } from "./callback-style.ts";
 
 /** A handler of any method kind. The contract's types define its argument and result. */
 export type AnyHandler = (input: unknown, context: Context) => unknown;
@@ -59,6 +60,7 @@ export class HandlerTable {
           `Handler "${name}" of service "${contract.name}": expected a function, got ${typeof handler}`,
         );
       }
+      warnIfCallbackStyle(method, handler as AnyHandler);
       const isPlain = method.kind === "unary" && method.idempotency !== "once";
       entries.set(name, {
         method,

@@ -10,7 +10,7 @@ import { parseFiles } from "./parse-thrift.ts";
  * @throws SyntaxError as {@link parseThrift}, Error if the file does not exist
  */
 export function readThrift(path: string, read: ReadFile): Thrift {
-  const text = readText(path, read);
+  const text = readText(path, read, "parseThrift");
   const roots = new Set<string>();
   return parseFiles(joinPath("", path), text, (name, importer) => {
     for (const folder of [...foldersAbove(folderOf(importer)), ...roots]) {

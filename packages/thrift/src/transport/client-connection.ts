@@ -35,7 +35,7 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
   #idleSinceMs = 0;
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: ThriftContext) {
-    super(streams, address, options);
+    super(streams, address, options, { binaryProtocol: "Thrift" });
     this.#context = context;
     const { isFramed, protocol } = context.style;
     this.splitter = isFramed ? new LengthPrefixedSplitter(this) : new BufferedSplitter(protocol, this);

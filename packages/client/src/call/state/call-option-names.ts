@@ -16,7 +16,12 @@ export const callOptionNames: OptionNames<CallOptions> = {
   onEnd: 1,
 };
 
+/** The hint for a caller who passes a callback, as in grpc-js. */
+export const noCallbacks = "calls take no callback; await the returned promise, or use for await on a stream";
+
 /** Checks the option names of a call. @throws TypeError for an unknown option */
 export function checkCallOptions(where: string, options: CallOptions): void {
+  if (typeof options === "function")
+    throw new TypeError(`${where}: expected an object of options, got function: ${noCallbacks}`);
   checkOptions(where, options, callOptionNames);
 }
