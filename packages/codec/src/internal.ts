@@ -3,6 +3,17 @@
  * public API: any release may change them.
  */
 export { classNameOf, describeValue, fieldSegment } from "./bytes/codec-error.ts";
+export {
+  boxedWords,
+  chargeMemory,
+  decodedSize,
+  entryWords,
+  grownArrayWords,
+  heavyWords,
+  objectWords,
+  propertyWords,
+} from "./bytes/decoded-size.ts";
+export { chargedDefault } from "./engine/default-size.ts";
 export { mayCompile } from "./engine/compile.ts";
 export { newRecord } from "./engine/fast-objects.ts";
 export { expected, expectedNumber, fail, failTruncated, toCodecError, withSegment } from "./bytes/fault.ts";

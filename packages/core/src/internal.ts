@@ -9,6 +9,7 @@ export {
   runsForOther,
 } from "./contract/call-context.ts";
 export { assertContract, maxDeclaredErrors } from "./contract/contract.ts";
+export { beginDecoding, endDecoding, lastDecodedBytes, tooLargeError } from "./contract/decoded-size.ts";
 export { assertIdempotencyKey } from "./contract/idempotency-key.ts";
 export {
   validatesReplies,

@@ -3,6 +3,7 @@
  * and take about 100 times their encoded size in memory, so a message full of empty ones could take gigabytes. The
  * encoder applies the same limit, so that every encoded message can be decoded.
  */
+import { chargeMemory, heavyWords } from "./decoded-size.ts";
 import { fail } from "./fault.ts";
 
 /**
@@ -27,6 +28,7 @@ function reject(): never {
 
 /** Counts a byte string, typed array, Map or Set against the per-message limit. Call before creating or writing it. */
 export function countHeavyValue(): void {
+  chargeMemory(heavyWords);
   if (++seen.count > seen.stop) reject();
 }
 

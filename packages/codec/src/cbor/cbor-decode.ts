@@ -1,3 +1,4 @@
+import { decodedSize } from "../bytes/decoded-size.ts";
 import { type CborInput, close, faultPos, open, pos } from "./cbor-input.ts";
 import { readMessage } from "./cbor-items.ts";
 import { closePages } from "./cbor-strings.ts";
@@ -16,6 +17,7 @@ import { hadTooManyHeavyValues, heavyValuesSoFar, recountHeavyValues } from "../
  */
 export function readCbor(from: CborInput, stop: number, views: boolean, maxDepth: number = cborMaxDepth): unknown {
   const heavyBefore = heavyValuesSoFar();
+  const { wordsLeft } = decodedSize;
   try {
     open(from, stop, views, maxDepth);
     const value = readMessage();
@@ -27,7 +29,8 @@ export function readCbor(from: CborInput, stop: number, views: boolean, maxDepth
     const at = faultPos;
     const fault =
       error instanceof RangeError && !/call stack/.test(error.message) ? new Fault("limit", error.message) : error;
-    if (!hadTooManyHeavyValues()) {
+    if (!hadTooManyHeavyValues() && decodedSize.wordsLeft >= 0) {
+      decodedSize.wordsLeft = wordsLeft;
       recountHeavyValues(heavyBefore);
       try {
         open(from, stop, views, maxDepth);

@@ -1,4 +1,13 @@
 /** Decodes CBOR items of all types. cbor-input.ts holds the decoder state and explains item headers. */
+import {
+  boxedWords,
+  chargeMemory,
+  entryWords,
+  grownArrayWords,
+  heavyWords,
+  objectWords,
+  propertyWords,
+} from "../bytes/decoded-size.ts";
 import { fromHalf } from "./cbor-half.ts";
 import {
   bytes,
@@ -52,13 +61,16 @@ import {
 } from "./cbor-tags.ts";
 import { describeValue, fieldSegment } from "../bytes/codec-error.ts";
 import { doublesArray, valuesPerCall } from "../lists/lists.ts";
-import { setOwn } from "../engine/own-properties.ts";
+import { isSmallIndex, setOwn } from "../engine/own-properties.ts";
 import { readLatin1 } from "../bytes/text-encodings.ts";
 
 /** Arrays of at least this length are preallocated. Shorter arrays are faster to grow. */
 const longArray = 16;
 /** Arrays up to this length are created as literals. */
 const tinyArray = 4;
+const stringWords = /* @__PURE__ */ boxedWords("string");
+/** The machine words of the value that a tag stands for, such as a date or a big integer. */
+const tagWords = /* @__PURE__ */ boxedWords("date");
 /** Bit masks of CBOR major types, with one bit per type. */
 const isNumber = 0b1000_0011;
 const isBytes = 0b100;
@@ -89,7 +101,10 @@ function readItem(place: Place): unknown {
   seek(at + 1);
   // The most frequent types first: small integers, and short text.
   if (head < 24) return head;
-  if (head >= 0x60 && head < 0x78) return readText(head - 0x60);
+  if (head >= 0x60 && head < 0x78) {
+    chargeMemory(stringWords);
+    return readText(head - 0x60);
+  }
   const info = head & 31;
   switch (head >> 5) {
     case 0:
@@ -139,12 +154,14 @@ function readSimple(info: number, at: number): unknown {
       return view.getFloat64(start);
   }
   if (info === 24 && (bits as number) < 32) expected("a simple value in its shortest encoding", at);
+  chargeMemory(objectWords);
   return new Simple(bits as number);
 }
 
 function readArray(info: number, at: number, place: Place): unknown[] {
   enter(at);
   const length = readLength(info, at, 1);
+  chargeMemory(length > 0 && length <= tinyArray ? objectWords + length : grownArrayWords(length));
   if (length > 0 && length <= tinyArray && path === undefined) {
     const tiny = readTiny(length, place);
     leave();
@@ -153,8 +170,10 @@ function readArray(info: number, at: number, place: Place): unknown[] {
   const grows = length < longArray || (elementsLeft -= length) < 0 || path !== undefined;
   const items: unknown[] = grows ? [] : isDoubleNext() ? doublesArray(length) : new Array(length);
   if (length === indefiniteLength || path) {
-    while (length === indefiniteLength ? !takeBreak() : items.length < length)
+    while (length === indefiniteLength ? !takeBreak() : items.length < length) {
+      if (length === indefiniteLength) chargeMemory(1);
       items.push(readValue(items.length, place));
+    }
   } else {
     for (let i = 0; i < length; ) {
       const head = bytes[pos]!;
@@ -191,6 +210,7 @@ function readValue(key: unknown, place: Place): unknown {
 function readMap(info: number, at: number, place: Place, asMap: boolean): unknown {
   enter(at);
   const length = readLength(info, at, 2);
+  chargeMemory(objectWords + 1 + Math.max(length, 0));
   if (length === 0 && !asMap) {
     leave();
     return {};
@@ -288,13 +308,14 @@ function readEntries(
   while (length === indefiniteLength ? !takeBreak() : keys.length < length) {
     const start = pos;
     setFaultPos(start);
+    chargeMemory(propertyWords);
     let key: unknown = findKey(bytes, view, start, end);
     if (key === undefined) key = readItem(otherPlace);
     else seek(start + bytes[start]! - 0x5f);
     if (typeof key !== "string") isPlain = false;
     if (typeof key === "object" && key !== null) objectKeys.push(readLatin1(bytes, start, pos));
     keys.push(key);
-    isLearning &&= pos - start <= maxShapeKeyBytes;
+    isLearning &&= pos - start <= maxShapeKeyBytes && !(typeof key === "string" && isSmallIndex(key));
     if (isLearning) {
       rawKeys.push(rawKey(bytes, start, pos));
       places.push(newPlace());
@@ -303,6 +324,7 @@ function readEntries(
   }
   if (new Set(objectKeys).size < objectKeys.length) expected("unique keys", first);
   if (!isPlain) {
+    chargeMemory(heavyWords);
     const map = new Map(keys.map((key, i) => [key, values[i]]));
     return map.size < keys.length ? expected("unique keys", first) : map;
   }
@@ -323,6 +345,7 @@ function readEntries(
 function readTag(info: number, at: number, place: Place): unknown {
   const number = readArgument(info, at);
   const start = pos;
+  chargeMemory(tagWords);
   switch (number) {
     case tagDateText:
       return (
@@ -342,6 +365,7 @@ function readTag(info: number, at: number, place: Place): unknown {
     }
     case tagSet: {
       const values = readTagContent(isArray, "an array", place) as unknown[];
+      chargeMemory(heavyWords + values.length * entryWords);
       const set = new Set(values);
       return set.size < values.length ? expected("unique set elements", start) : set;
     }

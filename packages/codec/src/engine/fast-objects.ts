@@ -43,6 +43,11 @@ export function objectMaker(): () => object {
   });
 }
 
+/** The property slots of an object from {@link objectMaker}. V8 reserves up to 20, even for absent members. */
+export function slotsOf(members: number, absent: number): number {
+  return Math.max(members - absent, Math.min(members, 20));
+}
+
 function makerOf(constructor: unknown): () => object {
   const Maker = constructor as new () => object;
   Maker.prototype = Object.prototype;

@@ -1,4 +1,5 @@
 /** Generates the code for lists, maps and unions. generator.ts lists the variables. */
+import { objectWords } from "../bytes/decoded-size.ts";
 import { getBits, putBits } from "./bits.ts";
 import type { Generator } from "./generator.ts";
 import { minElementBits, type Node } from "./node.ts";
@@ -76,6 +77,7 @@ function genEncodeRow(
 /**
  * Emits the code that reads a count, and then that many array elements or map entries (rows).
  *
+ * @param words the machine words that each row adds to the decoded size
  * @param create returns the expression for a container of `n` rows
  * @param put emits the code that stores the values of row `i` in the container
  * @returns the variables that hold the container and the row count
@@ -83,6 +85,7 @@ function genEncodeRow(
 export function genDecodeRows(
   g: Generator,
   nodes: readonly Node[],
+  words: number,
   create: (n: string) => string,
   put: (rows: string, values: readonly string[], i: string) => void,
 ): { rows: string; n: string } {
@@ -100,6 +103,7 @@ export function genDecodeRows(
     const total = g.bind(`${n}*${rowBits}`);
     g.line(`p+=Math.ceil(${total}/8);if(p>E||(${total}&7)&&B[p-1]>>(${total}&7))bad();`);
   }
+  g.charge(`${objectWords}+${n}*${words}`);
   const rows = g.bind(create(n));
   genLoop(g, n, (i) => {
     const values = eachHead(nodes, i, rowBits, (node, offset) =>

@@ -1,4 +1,5 @@
 /** Generates the code for structs and tuples. generator.ts lists the variables. */
+import { boxedWords, objectWords } from "../bytes/decoded-size.ts";
 import type { Generator } from "./generator.ts";
 import { type Field, headBitsOf } from "./members.ts";
 import { defineOwn, getOwn } from "./own-properties.ts";
@@ -80,8 +81,11 @@ function genDecodeMembers(g: Generator, fields: readonly Field[]): { values: str
   if ((total & 7) !== 0) g.line(`if(${bytes[size - 1]}>>${total & 7})bad();`);
   const conditions: string[] = [];
   let offset = 0;
+  let words = objectWords;
+  let optionalWords = "";
   const values = fields.map((field) => {
     const { node, optional, makeDefault } = field;
+    const boxed = boxedWords(node.kind);
     const width = headBitsOf(field);
     let head = "0";
     if (width > 0) {
@@ -92,21 +96,25 @@ function genDecodeMembers(g: Generator, fields: readonly Field[]): { values: str
       offset += width;
     }
     if (!optional) {
+      words += 1 + boxed;
       conditions.push("");
       return g.bind(g.decode(node, node.kind === "bool" || head === "0" ? head : g.bind(head)));
     }
     const h = g.bind(head);
     const x = g.newName();
+    optionalWords += `+(${h}&1)*${1 + boxed}`;
     conditions.push(makeDefault === undefined ? `${h}&1` : "");
     g.line(`let ${x};`);
     g.block(`if(${h}&1)`, () => g.line(`${x}=${g.decode(node, node.headBits > 0 ? `(${h}>>1)` : "0")};`));
     if (node.headBits > 0) g.line(`else if(${h})bad();`);
     if (makeDefault !== undefined) {
+      words++;
       // If creating the default used this same codec, the decoder's state was cleared, so bail out.
       g.line(`if(!(${h}&1)){if(--Q<0)bad();${x}=${g.external(makeDefault)}();if(!B)bad();}`);
     }
     return x;
   });
+  g.charge(words + optionalWords);
   return { values, conditions };
 }
 

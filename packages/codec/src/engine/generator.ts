@@ -43,6 +43,7 @@
  * Reads past the end of `B` are not checked one by one: they leave `p` past `E`, which is checked once, at the end of
  * the message. Counts are checked before memory is allocated.
  */
+import { chargeMemory } from "../bytes/decoded-size.ts";
 import type { Node } from "./node.ts";
 import { Source } from "./source.ts";
 import { maxDepth, writeVarint } from "./state.ts";
@@ -72,6 +73,11 @@ export class Generator extends Source {
   /** Adds a statement that the decoder runs at the start of each message. Ignores duplicates. */
   addPrologue(statement: string): void {
     if (!this.prologue.includes(statement)) this.prologue += statement;
+  }
+
+  /** Emits the code that charges `words` machine words to the decoded size of the message. */
+  charge(words: string | number): void {
+    if (words !== 0) this.line(`${this.external(chargeMemory)}(${words});`);
   }
 
   /** Returns a string literal that is safe to embed in source text. */

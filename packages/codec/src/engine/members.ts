@@ -1,6 +1,7 @@
 /** The interpreter for structs and tuples: values with a fixed number of members, each with its own type. */
+import { boxedWords, chargeMemory, objectWords } from "../bytes/decoded-size.ts";
 import { getBits, putBits, reserveHeadBits, skipHeadBits } from "./bits.ts";
-import { takeSetter } from "./fast-objects.ts";
+import { slotsOf, takeSetter } from "./fast-objects.ts";
 import { checkAbsent, expected, withSegment } from "../bytes/fault.ts";
 import type { Node } from "./node.ts";
 import { getOwn } from "./own-properties.ts";
@@ -43,6 +44,8 @@ class MemberStep {
   /** The bit offset of this member's flags within the header bits of its struct or tuple. */
   declare readonly offset: number;
   declare readonly width: number;
+  /** The machine words that a value of this member takes, if it is a scalar, besides the reference to it. */
+  declare readonly words: number;
   declare readonly head: Node["headOf"];
   declare readonly encode: Node["encode"];
   declare readonly decode: Node["decode"];
@@ -55,6 +58,7 @@ class MemberStep {
     this.optional = field.optional;
     this.offset = offset;
     this.width = headBitsOf(field);
+    this.words = boxedWords(field.node.kind);
     ({ headOf: this.head, encode: this.encode, decode: this.decode } = field.node);
   }
 }
@@ -148,26 +152,34 @@ function decodeMembers(
   value: Record<string, unknown>,
 ): Record<string, unknown> {
   const { pos } = from;
+  let size = objectWords;
+  let absent = 0;
   const start = bits > 0 ? skipHeadBits(from, bits) : 0;
   let i = 0;
   try {
     for (; i < steps.length; i++) {
-      const { name, optional, offset, width, field, decode } = steps[i] as MemberStep;
+      const { name, optional, offset, width, words, field, decode } = steps[i] as MemberStep;
       const head = width > 0 ? getBits(from.bytes, start, offset, width) : 0;
       let item: unknown;
       if (!optional) item = decode(from, head);
       else if ((head & 1) === 1) item = decode(from, head >> 1);
       else {
         checkAbsent(head);
-        if (field.makeDefault === undefined) continue;
+        if (field.makeDefault === undefined) {
+          absent++;
+          continue;
+        }
         from.charge(1);
         item = field.makeDefault();
+        size -= words;
       }
+      size += words;
       ((steps[i] as MemberStep).set ??= takeSetter(name))(value, name, item);
     }
   } catch (error) {
     throw withSegment(error, (steps[i] as MemberStep).field.segment);
   }
+  chargeMemory(size + slotsOf(steps.length, absent));
   // An untrusted schema can nest members so that a short message has very many. So charge each value to the free-value
   // budget, and each of its members too if it consumed no bytes.
   if (from.foreign) from.charge(from.pos === pos ? steps.length : 1);

@@ -7,8 +7,24 @@ export function defineOwn(object: object, name: string, value: unknown): void {
 
 /** Sets an own property. Uses `defineProperty` for inherited names: assignment throws if the prototype is frozen. */
 export function setOwn(object: Record<string, unknown>, name: string, value: unknown): void {
+  avoidSparseArray(object, name);
   if (name in object) defineOwn(object, name, value);
   else object[name] = value;
+}
+
+/** Whether a property name is a number for which V8 may allocate an array of that length: 12 kB for `{ 1000: 0 }`. */
+export function isSmallIndex(name: string): boolean {
+  return name.charCodeAt(0) < 58 && Number(name) > 4 && Number(name) < 8192;
+}
+
+/** V8 switches an object's numeric keys to a hash table for good once it has had a key this large. */
+const hugeIndex = 2 ** 30;
+
+/** Call before adding a key from a message to an object, so that a numeric key cannot allocate a sparse array. */
+export function avoidSparseArray(object: Record<string, unknown>, name: string): void {
+  if (!isSmallIndex(name) || Number(name) - 1 in object || hugeIndex in object) return;
+  object[hugeIndex] = 0;
+  delete object[hugeIndex];
 }
 
 /** Reads a property, ignoring properties inherited from `Object.prototype`. */

@@ -1,3 +1,4 @@
+import { decodedSize } from "../bytes/decoded-size.ts";
 import type { DecodeOptions, EncodeOptions } from "../engine/types.ts";
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
@@ -92,10 +93,13 @@ export class CompilingCodec<I extends { readonly pos: number }> {
 
   #read(bytes: Uint8Array, view: DataView | undefined, start: number, end: number, views: boolean): unknown {
     if (this.#decode !== undefined) {
+      const { wordsLeft } = decodedSize;
       try {
         return this.#decode(bytes, view, start, end, views);
-      } catch {
+      } catch (error) {
+        if (decodedSize.wordsLeft < 0) throw toCodecError(error);
         // Fall back to the interpreter.
+        decodedSize.wordsLeft = wordsLeft;
       }
     } else if (--this.#decodesLeft < 0) {
       this.#decode = this.#engine.compileDecoder();

@@ -1,3 +1,4 @@
+import { chargeMemory, entryWords, heavyWords } from "../bytes/decoded-size.ts";
 import { classNameOf } from "../bytes/codec-error.ts";
 import { expected } from "../bytes/fault.ts";
 import { mapPairs, setElements } from "../engine/values.ts";
@@ -42,10 +43,13 @@ export function toContainer(container: ListContainer, items: unknown[]): unknown
     case "array":
       return items;
     case "set":
+      chargeMemory(heavyWords + items.length * entryWords);
       return new Set(items);
     case "entries":
+      chargeMemory(heavyWords + items.length * entryWords);
       return new Map(items as [unknown, unknown][]);
     default:
+      chargeMemory(heavyWords);
       return (globalThis as unknown as Record<string, { from(items: unknown[]): unknown }>)[container]?.from(items);
   }
 }

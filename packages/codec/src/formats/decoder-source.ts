@@ -1,5 +1,14 @@
+import {
+  boxedWords,
+  chargeMemory,
+  entryWords,
+  grownArrayWords,
+  heavyWords,
+  objectWords,
+  propertyWords,
+} from "../bytes/decoded-size.ts";
 import { viewOf } from "../bytes/reader.ts";
-import { defineOwn } from "../engine/own-properties.ts";
+import { avoidSparseArray, defineOwn } from "../engine/own-properties.ts";
 import { runProgram, Source } from "../engine/source.ts";
 import { copyBytes } from "../engine/values.ts";
 import { toUuid } from "../kinds/uuid.ts";
@@ -56,8 +65,19 @@ export class DecoderSource extends Source {
   /** Whether any field has a default. Defaults run user code, so the generated decoder must guard against re-entry. */
   #usesDefaults = false;
 
-  /** Returns the source expression that reads the next `n` input bytes as a string, a UUID or a byte string. */
+  /** Returns the source statement that charges `words` machine words to the decoded size of the message. */
+  charge(words: string | number): string {
+    return words === 0 ? "" : `${this.external(chargeMemory)}(${words});`;
+  }
+
+  /** Returns the source expression for the machine words of an array that grew to `length` elements. */
+  arrayWords(length: string): string {
+    return `${this.external(grownArrayWords)}(${length})`;
+  }
+
+  /** Emits the charge for a string, UUID or byte string of `n` input bytes. Returns the expression that reads it. */
   contentOf(type: "string" | "uuid" | "bytes", n: string): string {
+    this.line(this.charge(type === "bytes" ? heavyWords : boxedWords(type)));
     if (type === "bytes") return `views?B.subarray(p,p+${n}):${this.external(copyBytes)}(B,p,${n})`;
     return type === "uuid" ? `${this.external(toUuid)}(T(p,${n}))` : `T(p,${n})`;
   }
@@ -69,8 +89,10 @@ export class DecoderSource extends Source {
 
   /** Returns the source statement that adds the key `k` with the value `x` to a decoded `Map` or record. */
   setEntry(container: "record" | "map", map: string, k: string, x: string): string {
-    if (container === "map") return `${map}.set(${k},${x});`;
-    return `if(${k}==="__proto__")${this.external(defineOwn)}(${map},${k},${x});else ${map}[${k}]=${x};`;
+    const charge = this.charge(container === "map" ? entryWords : propertyWords);
+    if (container === "map") return `${charge}${map}.set(${k},${x});`;
+    const set = `if(${k}==="__proto__")${this.external(defineOwn)}(${map},${k},${x});else ${map}[${k}]=${x};`;
+    return `${charge}${this.external(avoidSparseArray)}(${map},${k});${set}`;
   }
 
   /** Returns the source statement that sets the variable `f` to an absent field's default, `null` or `undefined`. */
@@ -93,6 +115,8 @@ export class DecoderSource extends Source {
   assemble(form: MessageForm, members: readonly MemberBase[]): string {
     this.#usesDefaults ||= members.some(({ makeDefault }) => makeDefault !== undefined);
     if (form === "value") return "f0";
+    const optionalWords = members.map((member, i) => (mayBeLeftOut(member) ? `+(f${i}===undefined?0:1)` : "")).join("");
+    this.line(this.charge(objectWords + members.filter((member) => !mayBeLeftOut(member)).length + optionalWords));
     if (form === "tuple") return `[${members.map((_, i) => `f${i}`).join()}]`;
     const key = (name: string): string => (isPlainName(name) ? name : `[${this.external(name)}]`);
     const literal = (list: readonly MemberBase[]): string =>

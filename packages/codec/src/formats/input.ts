@@ -1,9 +1,12 @@
+import { boxedWords, chargeMemory, heavyWords } from "../bytes/decoded-size.ts";
 import { fail, failTruncated } from "../bytes/fault.ts";
 import { viewOf } from "../bytes/reader.ts";
 import { readUtf8 } from "../bytes/text-encodings.ts";
 import { maxDepth } from "../engine/state.ts";
 import { copyBytes } from "../engine/values.ts";
 import { budgetFor } from "./budget.ts";
+
+const stringWords = /* @__PURE__ */ boxedWords("string");
 
 /** An interpreter's cursor over `bytes[pos … end)`. Enforces the bounds, the depth limit and the memory budget. */
 export abstract class MessageInput {
@@ -58,12 +61,14 @@ export abstract class MessageInput {
   /** Reads a length-prefixed UTF-8 string. */
   string(): string {
     const start = this.take(this.length());
+    chargeMemory(stringWords);
     return readUtf8(this.bytes, start, this.pos);
   }
 
   /** Reads a length-prefixed byte string. */
   byteString(): Uint8Array {
     const start = this.take(this.length());
+    chargeMemory(heavyWords);
     return this.views ? this.bytes.subarray(start, this.pos) : copyBytes(this.bytes, start, this.pos - start);
   }
 

@@ -1,6 +1,7 @@
+import { chargeMemory, objectWords } from "../bytes/decoded-size.ts";
 import { classNameOf, fieldSegment } from "../bytes/codec-error.ts";
 import { expected, fail } from "../bytes/fault.ts";
-import { objectMaker } from "../engine/fast-objects.ts";
+import { objectMaker, slotsOf } from "../engine/fast-objects.ts";
 import { defineOwn, getOwn } from "../engine/own-properties.ts";
 
 /** A field of a Protobuf or Thrift message, as the TypeScript contract represents it. */
@@ -106,14 +107,20 @@ export class MemberLayout {
   /** Builds a message's JavaScript value from its field values, given in declaration order. */
   assemble(parts: unknown[]): unknown {
     if (this.#form === "value") return parts[0];
-    if (this.#form === "tuple") return parts;
+    chargeMemory(objectWords);
+    if (this.#form === "tuple") {
+      chargeMemory(parts.length);
+      return parts;
+    }
+    let absent = 0;
     const object = this.#createObject() as Record<string, unknown>;
     for (let i = 0; i < parts.length; i++) {
       const member = this.#members[i] as MemberBase;
-      if (parts[i] === undefined && mayBeLeftOut(member)) continue;
-      if (this.#inherited[i]) defineOwn(object, member.name, parts[i]);
+      if (parts[i] === undefined && mayBeLeftOut(member)) absent++;
+      else if (this.#inherited[i]) defineOwn(object, member.name, parts[i]);
       else object[member.name] = parts[i];
     }
+    chargeMemory(slotsOf(parts.length, absent));
     return object;
   }
 

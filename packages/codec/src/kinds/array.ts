@@ -1,3 +1,4 @@
+import { boxedWords, chargeMemory, entryWords, objectWords } from "../bytes/decoded-size.ts";
 import { getBits, putBits, reserveHeadBits, skipHeadBits } from "../engine/bits.ts";
 import { childDef, containerDef } from "../engine/children.ts";
 import { makeCodec } from "../engine/codec.ts";
@@ -61,7 +62,7 @@ export function set<C extends AnyCodec>(codec: C): SetCodec<C> {
 function arrayNode(children: readonly Node[], isSet: boolean): Node {
   const kind = isSet ? "set" : "array";
   let known: Element | undefined;
-  const element = (): Element => (known ??= elementOf(children[0] as Node));
+  const element = (): Element => (known ??= elementOf(children[0] as Node, isSet));
   return {
     kind,
     children,
@@ -97,7 +98,7 @@ function arrayNode(children: readonly Node[], isSet: boolean): Node {
     },
     genDecode(g) {
       if (isSet) g.line(`${g.external(countHeavyValue)}();`);
-      const values = genDecodeElements(g, children[0] as Node);
+      const values = genDecodeElements(g, children[0] as Node, element().words);
       return isSet ? g.bind(`${g.external(toSet)}(${values})`) : values;
     },
   };
@@ -121,15 +122,19 @@ interface Element {
   readonly headBits: number;
   /** The minimum size of an element in bits. */
   readonly minBits: number;
+  /** The machine words that each element adds to the decoded size. */
+  readonly words: number;
   readonly denseList: DenseList | undefined;
   readonly headOf: Node["headOf"];
   readonly encode: Node["encode"];
   readonly decode: Node["decode"];
 }
 
-function elementOf(node: Node): Element {
-  const { headBits, headOf, encode, decode } = node;
-  return { headBits, minBits: minElementBits([node]), denseList: denseListOf(node), headOf, encode, decode };
+function elementOf(node: Node, isSet: boolean): Element {
+  const { kind, headBits, headOf, encode, decode } = node;
+  // V8 stores the numbers of an array unboxed.
+  const words = isSet ? entryWords + boxedWords(kind) : 1 + (kind === "f32" || kind === "f64" ? 0 : boxedWords(kind));
+  return { headBits, minBits: minElementBits([node]), words, denseList: denseListOf(node), headOf, encode, decode };
 }
 
 function encodeElements(
@@ -174,14 +179,16 @@ function writeDenseList({ writer }: EncodeState, list: DenseList, values: readon
   }
 }
 
-function decodeElements(from: DecodeState, { headBits, minBits, denseList, decode }: Element): unknown[] {
+function decodeElements(from: DecodeState, { headBits, minBits, words, denseList, decode }: Element): unknown[] {
   if (denseList !== undefined) {
     const n = from.varint();
     if (denseList.least(n) > from.end - from.pos) failTruncated();
+    chargeMemory(objectWords + n * words);
     return denseList.read(from, n);
   }
   const n = from.elementCount(minBits);
   const start = headBits > 0 ? skipHeadBits(from, n * headBits) : 0;
+  chargeMemory(objectWords + n * words);
   const values = new Array<unknown>(n);
   let i = 0;
   try {
@@ -205,15 +212,16 @@ function genEncodeElements(g: Generator, node: Node, values: string): void {
   genEncodeRows(g, [node], [values], n);
 }
 
-function genDecodeElements(g: Generator, node: Node): string {
+function genDecodeElements(g: Generator, node: Node, words: number): string {
   const dense = denseListOf(node);
   if (dense === undefined) {
     const put = (rows: string, [x]: readonly string[], i: string): void => g.line(`${rows}[${i}]=${x};`);
-    return genDecodeRows(g, [node], (n) => `new Array(${n})`, put).rows;
+    return genDecodeRows(g, [node], words, (n) => `new Array(${n})`, put).rows;
   }
   const n = g.readVarint();
   const list = g.external(dense);
   g.line(`if(!(${list}.least(${n})<=E-p))bad();I.pos=p;`);
+  g.charge(`${objectWords}+${n}*${words}`);
   const x = g.bind(`${list}.read(I,${n})`);
   g.line("p=I.pos;");
   return x;

@@ -1,3 +1,4 @@
+import { boxedWords, chargeMemory, entryWords, objectWords, propertyWords } from "../bytes/decoded-size.ts";
 import { getBits, putBits, reserveHeadBits, skipHeadBits } from "../engine/bits.ts";
 import { childDef, containerDef } from "../engine/children.ts";
 import { makeCodec } from "../engine/codec.ts";
@@ -8,7 +9,7 @@ import { countHeavyValue } from "../bytes/heavy-values.ts";
 import { rejectLoneSurrogates } from "../bytes/text-encodings.ts";
 import { genDecodeRows, genEncodeRows, genRejectCollisions } from "../engine/generator-lists.ts";
 import { minElementBits, type Node } from "../engine/node.ts";
-import { defineOwn } from "../engine/own-properties.ts";
+import { avoidSparseArray, defineOwn } from "../engine/own-properties.ts";
 import { string } from "./scalars.ts";
 import type { DecodeState, EncodeState } from "../engine/state.ts";
 import type { AnyCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
@@ -90,10 +91,10 @@ function pairsNode(children: readonly Node[], isRecord: boolean): Node {
     genDecode(g) {
       if (!isRecord) g.line(`${g.external(countHeavyValue)}();`);
       const create = (n: string): string => (isRecord ? `${g.external(newRecord)}(${n})` : "new Map()");
-      const { rows, n } = genDecodeRows(g, children, create, (pairs, [k, x]) => {
+      const { rows, n } = genDecodeRows(g, children, wordsOfEntry(children, isRecord), create, (pairs, [k, x]) => {
         // Checking each key is ten times as fast as counting the keys at the end, which sorts them.
         if (isRecord) {
-          g.line(`if(Object.hasOwn(${pairs},${k}))bad();`);
+          g.line(`if(Object.hasOwn(${pairs},${k}))bad();${g.external(avoidSparseArray)}(${pairs},${k});`);
           g.line(`if(${k}==="__proto__")${g.external(defineOwn)}(${pairs},${k},${x});else ${pairs}[${k}]=${x};`);
         } else g.line(`${pairs}.set(${k},${x});`);
       });
@@ -101,6 +102,11 @@ function pairsNode(children: readonly Node[], isRecord: boolean): Node {
       return rows;
     },
   };
+}
+
+/** The machine words that each entry of a record or `Map` adds to the decoded size. */
+function wordsOfEntry(children: readonly Node[], isRecord: boolean): number {
+  return children.reduce((sum, { kind }) => sum + boxedWords(kind), isRecord ? propertyWords : entryWords);
 }
 
 function encodePairs(
@@ -146,6 +152,7 @@ function decodePairs(
   const pairBits = keyNode.headBits + valueNode.headBits;
   const n = from.elementCount(minElementBits(children));
   const start = skipHeadBits(from, n * pairBits);
+  chargeMemory(objectWords + n * wordsOfEntry(children, isRecord));
   const pairs: Record<string, unknown> | Map<unknown, unknown> = isRecord ? newRecord(n) : new Map();
   // With a frozen `Object.prototype`, assigning to an inherited name throws, so use `defineProperty` for all keys.
   const isPrototypeFrozen = Object.isFrozen(Object.prototype);
@@ -159,6 +166,7 @@ function decodePairs(
         valueNode.headBits > 0 ? getBits(from.bytes, start, i * pairBits + keyNode.headBits, valueNode.headBits) : 0;
       key = keyNode.decode(from, keyHead);
       const value = valueNode.decode(from, valueHead);
+      if (isRecord) avoidSparseArray(pairs as Record<string, unknown>, key as string);
       if (pairs instanceof Map) pairs.set(key, value);
       else if (Object.hasOwn(pairs, key as string)) break;
       else if (key === "__proto__" || isPrototypeFrozen) defineOwn(pairs, key as string, value);

@@ -1,3 +1,4 @@
+import { boxedWords, chargeMemory } from "../bytes/decoded-size.ts";
 import { childDef } from "../engine/children.ts";
 import { makeCodec } from "../engine/codec.ts";
 import { checkAbsent, fail } from "../bytes/fault.ts";
@@ -35,6 +36,7 @@ export function nullable<C extends AnyCodec>(codec: C): NullableCodec<C> {
 /** Creates the encoder/decoder of a nullable type. `children` receives the wrapped type once that is built. */
 function nullableNode(children: readonly Node[]): Node {
   const child = (): Node => children[0] as Node;
+  let words: number | undefined;
   return {
     kind: "nullable",
     children,
@@ -60,7 +62,10 @@ function nullableNode(children: readonly Node[]): Node {
       if ((head & 1) === 1) child().encode(out, value, head >> 1);
     },
     decode(from, head) {
-      if ((head & 1) === 1) return child().decode(from, head >> 1);
+      if ((head & 1) === 1) {
+        chargeMemory((words ??= boxedWords(child().kind)));
+        return child().decode(from, head >> 1);
+      }
       checkAbsent(head);
       return null;
     },
@@ -78,7 +83,10 @@ function nullableNode(children: readonly Node[]): Node {
       const x = g.newName();
       const h = g.bind(head);
       g.line(`let ${x}=null;`);
-      g.block(`if(${h}&1)`, () => g.line(`${x}=${g.decode(child(), child().headBits > 0 ? `(${h}>>1)` : "0")};`));
+      g.block(`if(${h}&1)`, () => {
+        g.charge(boxedWords(child().kind));
+        g.line(`${x}=${g.decode(child(), child().headBits > 0 ? `(${h}>>1)` : "0")};`);
+      });
       if (child().headBits > 0) g.line(`else if(${h})bad();`);
       return x;
     },

@@ -1,3 +1,4 @@
+import { chargedDefault } from "../engine/default-size.ts";
 import { assertOptions } from "../engine/assert-options.ts";
 import { childDef, type OptionalDef } from "../engine/children.ts";
 import { makeField } from "../engine/codec.ts";
@@ -27,7 +28,9 @@ export function optional<C extends AnyCodec>(
     assertOptions("optional", options, "default");
     const value = options.default;
     makeDefault =
-      typeof value === "function" ? () => syncResult("Option default", (value as () => unknown)()) : () => value;
+      typeof value === "function"
+        ? chargedDefault(() => syncResult("Option default", (value as () => unknown)()))
+        : () => value;
   }
   const def: OptionalDef = {
     kind: "optional",

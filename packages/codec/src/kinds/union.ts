@@ -1,3 +1,4 @@
+import { boxedWords, chargeMemory, objectWords } from "../bytes/decoded-size.ts";
 import { assertOptions } from "../engine/assert-options.ts";
 import { decodeWithHead, encodeWithHead } from "../engine/bits.ts";
 import { childDef, type Member, membersOf } from "../engine/children.ts";
@@ -105,6 +106,7 @@ function unionNode(tags: readonly string[], children: readonly Node[], fallback:
       if (type === undefined) fail("variant", `union has no case number ${head}`);
       // As for structs: see `decodeMembers`.
       if (from.foreign) from.charge(1);
+      chargeMemory(objectWords + boxedWords((children[head] as Node).kind));
       try {
         return { type, value: decodeWithHead(from, children[head] as Node) };
       } catch (error) {
@@ -125,6 +127,7 @@ function unionNode(tags: readonly string[], children: readonly Node[], fallback:
       const x = g.newName();
       g.line(`let ${x};`);
       genSwitch(g, headBits === 0 ? "0" : head, children, (node, i) => {
+        g.charge(objectWords + boxedWords(node.kind));
         const value = g.decodeWithHead(node);
         g.line(`${x}={type:${g.quote(tags[i] as string)},value:${value}};`);
       });

@@ -9,8 +9,9 @@ export function toUuid(value: unknown): string {
   return value.toLowerCase();
 }
 
-/** Two hexadecimal digits for each byte. */
-const hex: readonly string[] = /* @__PURE__ */ Array.from({ length: 256 }, (_, i) => (i + 256).toString(16).slice(1));
+const hexDigits = "0123456789abcdef";
+/** The characters of the UUID that is being decoded. The hyphens are never overwritten. */
+const charCodes: number[] = /* @__PURE__ */ Array.from({ length: 36 }, () => 0x2d);
 
 /** The value of a hexadecimal digit, upper or lower case, by its character code. */
 function digit(code: number): number {
@@ -31,10 +32,12 @@ export function writeUuid(bytes: Uint8Array, start: number, value: unknown): num
 /** Reads the 16 bytes at `start` as a lower-case UUID. */
 export function readUuid(bytes: Uint8Array, start: number): string {
   if (bytes.length - start < 16) failTruncated();
-  let text = "";
-  for (let i = 0; i < 16; i++) {
-    if (i === 4 || i === 6 || i === 8 || i === 10) text += "-";
-    text += hex[bytes[start + i] as number] as string;
+  // Concatenation would leave a tree of partial strings, which takes eight times the memory.
+  for (let i = 0, at = 0; i < 16; i++) {
+    if (i === 4 || i === 6 || i === 8 || i === 10) at++;
+    const byte = bytes[start + i] as number;
+    charCodes[at++] = hexDigits.charCodeAt(byte >> 4);
+    charCodes[at++] = hexDigits.charCodeAt(byte & 15);
   }
-  return text;
+  return String.fromCharCode(...charCodes);
 }

@@ -1,3 +1,4 @@
+import { chargeMemory } from "../bytes/decoded-size.ts";
 import { type Field, fieldOf, membersNode } from "../engine/members.ts";
 import type { Node } from "../engine/node.ts";
 import { setOwn } from "../engine/own-properties.ts";
@@ -62,6 +63,7 @@ function decodeForReader(written: readonly Field[], fields: readonly Field[]): N
       if (value === undefined && !(index in values)) {
         if (makeDefault === undefined) continue;
         from.charge(1);
+        chargeMemory(1);
         value = makeDefault();
       }
       setOwn(object, name, value);

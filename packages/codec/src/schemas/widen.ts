@@ -1,3 +1,4 @@
+import { boxedWords, chargeMemory } from "../bytes/decoded-size.ts";
 import { denseListOf } from "../kinds/array.ts";
 import type { Node } from "../engine/node.ts";
 import type { DenseList } from "../lists/dense-list.ts";
@@ -24,9 +25,14 @@ export function widens(from: string, to: string): boolean {
 export function widened(writer: Node, { kind }: Node): Node {
   if (kind !== "u64" && kind !== "i64") return writer;
   const list = denseListOf(writer) as DenseList;
+  const words = boxedWords(kind);
+  const toBigint = (value: number): bigint => {
+    chargeMemory(words);
+    return BigInt(value);
+  };
   return {
     ...writer,
-    decode: (from, head) => BigInt(writer.decode(from, head) as number),
-    denseList: { ...list, read: (from, n) => (list.read(from, n) as number[]).map(BigInt) },
+    decode: (from, head) => toBigint(writer.decode(from, head) as number),
+    denseList: { ...list, read: (from, n) => (list.read(from, n) as number[]).map(toBigint) },
   };
 }

@@ -1,5 +1,5 @@
 import { CodecError, Reader, Writer } from "@pipit/codec";
-import { notDecoded } from "@pipit/core/internal";
+import { beginDecoding, endDecoding, notDecoded } from "@pipit/core/internal";
 import { type OutgoingCall, RpcError } from "@pipit/core";
 
 /** Encodes and decodes one type of message. Every codec implements this interface. */
@@ -33,6 +33,7 @@ export function decodeWhole(
   end: number,
   code: "invalid_argument" | "internal",
 ): unknown {
+  const outer = beginDecoding();
   try {
     return format.decodeFrom(setReader(reader, bytes, start, end));
   } catch (error) {
@@ -40,6 +41,7 @@ export function decodeWhole(
     if (error instanceof RpcError || (code !== "internal" && !(error instanceof CodecError))) throw error;
     throw notDecoded(error, code, code === "internal" ? "Reply" : "Request");
   } finally {
+    endDecoding(outer);
     if (bytes.length > maxRetainedBytes) reader.reset(noBytes);
   }
 }

@@ -9,6 +9,7 @@ import {
 } from "@pipit/codec";
 import { AsyncSchemaError, requireSync, runSchema } from "@pipit/codec/internal";
 import type { MessageSource, Method } from "./contract.ts";
+import { beginDecoding, endDecoding, tooLargeError } from "./decoded-size.ts";
 import { RpcError } from "../errors/rpc-error.ts";
 import { isPrintableError } from "../errors/user-function.ts";
 import { describeIssues, isCodec } from "./validator.ts";
@@ -124,17 +125,22 @@ export function decodeMessage(
   code: "invalid_argument" | "internal",
   what: string,
 ): unknown {
+  const outer = beginDecoding();
   try {
     const isView = ownsBuffer(reader, 0) && type.schema === "bytes";
     const value = decoder.decodeFrom(reader, isView ? asView : undefined);
     return type.validate === undefined ? value : type.validate(value);
   } catch (error) {
     throw notDecoded(error, code, what);
+  } finally {
+    endDecoding(outer);
   }
 }
 
 /** The error for an undecodable message. A validator's exception may be confidential, so it is only the `cause`. */
 export function notDecoded(error: unknown, code: "invalid_argument" | "internal", what: string): RpcError {
+  const tooLarge = tooLargeError(what);
+  if (tooLarge !== undefined) return tooLarge;
   if (!isPrintableError(error)) return new RpcError("internal", `${what} could not be validated`, { cause: error });
   if (error instanceof CodecError || error instanceof RpcError) {
     return new RpcError(code, `${what} ${error.message}`, { cause: error });

@@ -12,6 +12,16 @@ export function loadBuiltin(id: `node:${string}`): unknown {
   return loaded;
 }
 
+/** The size to which the JavaScript heap may grow (`--max-old-space-size`). 2 GiB if the runtime does not report it. */
+export function heapLimitBytes(): number {
+  try {
+    const v8 = loadBuiltin("node:v8") as { getHeapStatistics(): { heap_size_limit: number } };
+    return v8.getHeapStatistics().heap_size_limit || 2 ** 31;
+  } catch {
+    return 2 ** 31;
+  }
+}
+
 interface Host {
   readonly process?: {
     readonly versions?: Readonly<Record<string, string | undefined>>;

@@ -1,6 +1,6 @@
 import { CodecError } from "@pipit/codec";
 import { type Method, RpcError } from "@pipit/core";
-import { notDecoded } from "@pipit/core/internal";
+import { beginDecoding, endDecoding, notDecoded } from "@pipit/core/internal";
 import { roundTrip } from "@pipit/connection/unstable";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";
 import { classOf } from "../hessian/java-classes.ts";
@@ -110,11 +110,14 @@ function encoding(code: "invalid_argument" | "internal", write: () => void): voi
 }
 
 function decoding(code: "invalid_argument" | "internal", what: string, read: () => unknown): unknown {
+  const outer = beginDecoding();
   try {
     return read();
   } catch (error) {
     // The server logs unexpected errors in decoding a request, so it must get them unchanged.
     if (code !== "internal" && !(error instanceof CodecError)) throw error;
     throw notDecoded(error, code, what);
+  } finally {
+    endDecoding(outer);
   }
 }

@@ -1,5 +1,6 @@
 import { toCodecError } from "@pipit/codec/internal";
 import { type Code, type Handled, RpcError } from "@pipit/core";
+import { beginDecoding, endDecoding, tooLargeError } from "@pipit/core/internal";
 import { readReplyAttachments, type ReplyAttachments, toAttachments } from "../calls/attachments.ts";
 import { toRpcError } from "../calls/exceptions.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
@@ -20,13 +21,19 @@ const noFacts = { metadata: undefined, trailers: undefined, retriesUsed: 0, isRe
 export function readReply(frame: Frame, types: MethodTypes): ReadReply {
   const { bytes, start, end, status } = frame;
   const from = new HessianReader(bytes, start, end);
+  const outer = beginDecoding();
   try {
     if (status !== Status.ok) return failure(status, from.readText() ?? "no message");
     return readResult(from, types, end - start);
   } catch (thrown) {
+    const tooLarge =
+      thrown instanceof RpcError && thrown.code === "resource_exhausted" ? thrown : tooLargeError("Reply");
+    if (tooLarge !== undefined) return { ...noFacts, error: tooLarge };
     const error = thrown instanceof RpcError ? thrown : toCodecError(thrown, from.pos - start);
     const text = error instanceof RpcError ? error.message : `The response is malformed: ${error.message}`;
     return { ...noFacts, error: new RpcError("internal", text, { handled: "yes", cause: error }) };
+  } finally {
+    endDecoding(outer);
   }
 }
 

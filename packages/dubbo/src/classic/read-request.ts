@@ -1,5 +1,6 @@
 import { toCodecError } from "@pipit/codec/internal";
 import { RpcError } from "@pipit/core";
+import { beginDecoding, endDecoding, tooLargeError } from "@pipit/core/internal";
 import { type Attachments, toAttachments } from "../calls/attachments.ts";
 import { genericNames, type Invocation, unwrapGeneric } from "../calls/find-method.ts";
 import { typesOfDescriptor } from "../calls/signatures.ts";
@@ -28,6 +29,7 @@ const withReplyAttachments = /^2\.0\.(?:[2-9]|\d\d)$/;
 /** Parses a request frame. @throws RpcError `invalid_argument` if the frame is malformed */
 export function readRequest({ bytes, start, end }: Frame): ReadRequest {
   const from = new HessianReader(bytes, start, end);
+  const outer = beginDecoding();
   try {
     const protocol = from.readText() ?? "";
     const service = from.readText() ?? "";
@@ -48,6 +50,11 @@ export function readRequest({ bytes, start, end }: Frame): ReadRequest {
     };
   } catch (error) {
     const { message } = toCodecError(error, from.pos - start);
-    throw new RpcError("invalid_argument", `Request ${message}`, { cause: error, handled: "no" });
+    throw (
+      tooLargeError("Request") ??
+      new RpcError("invalid_argument", `Request ${message}`, { cause: error, handled: "no" })
+    );
+  } finally {
+    endDecoding(outer);
   }
 }

@@ -1,5 +1,20 @@
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
-import { expected, fail, fieldSegment, setOwn, toUuid, withSegment } from "@pipit/codec/internal";
+import {
+  boxedWords,
+  chargeMemory,
+  entryWords,
+  expected,
+  fail,
+  fieldSegment,
+  grownArrayWords,
+  heavyWords,
+  objectWords,
+  propertyWords,
+  setOwn,
+  toContainer,
+  toUuid,
+  withSegment,
+} from "@pipit/codec/internal";
 import { integers } from "./integers.ts";
 import { arrayTypes, classOf, elementsOf, isSet, isValueClass, plainMapValue, plainValue } from "./java-classes.ts";
 import { parseInstantDate } from "./java-time.ts";
@@ -68,7 +83,11 @@ export class ValueDecoder {
   }
 
   #convert(schema: Schema, sent: unknown): unknown {
-    if (typeof schema === "string") return this.#leaf(schema, sent);
+    if (typeof schema === "string") {
+      const value = this.#leaf(schema, sent);
+      if (typeof value !== "number") chargeMemory(leafWords(value));
+      return value;
+    }
     switch (schema.type) {
       case "nullable":
         return sent === null ? null : this.read(schema.of, sent);
@@ -82,6 +101,7 @@ export class ValueDecoder {
         return this.#union(schema, sent);
       case "tuple": {
         const { items } = listOf(sent, "tuple");
+        chargeMemory(objectWords + items.length);
         if (items.length !== schema.of.length)
           fail("type", `expected ${schema.of.length} elements, got ${items.length}`);
         return items.map((item, i) => this.#inside(`[${i}]`, schema.of[i] as Schema, item));
@@ -89,7 +109,7 @@ export class ValueDecoder {
       case "array":
         return this.#items(schema.of, listOf(sent, "array"));
       case "set":
-        return new Set(this.#items(schema.of, listOf(sent, "set")));
+        return toContainer("set", this.#items(schema.of, listOf(sent, "set")));
       case "record":
         return this.#record(schema.of, sent);
       case "map":
@@ -131,6 +151,7 @@ export class ValueDecoder {
   }
 
   #items(schema: Schema, { items }: JavaList): unknown[] {
+    chargeMemory(grownArrayWords(items.length));
     const values: unknown[] = [];
     try {
       for (const item of items) values.push(this.read(schema, item));
@@ -141,6 +162,7 @@ export class ValueDecoder {
   }
 
   #typedArray(name: string, sent: unknown): unknown {
+    chargeMemory(heavyWords);
     if (name === "Uint8Array") return this.#leaf("bytes", sent);
     const type = (globalThis as unknown as Record<string, { from(items: readonly unknown[]): unknown }>)[name];
     const { of } = arrayTypes[name] ?? fail("type", `${name} has no Java equivalent`);
@@ -149,15 +171,19 @@ export class ValueDecoder {
 
   #struct(schema: SchemaOf<"struct">, sent: unknown): unknown {
     const { fields } = schema;
+    chargeMemory(objectWords);
     if (isValueClass(schema)) return { value: this.#inside(".value", (fields[0] as FieldSchema).of, sent) };
     const values = sent instanceof JavaObject ? this.#objectValues(fields, sent) : this.#mapValues(fields, sent);
     if (values.includes(absent)) {
       const object = {};
       fields.forEach(({ name }, i) => {
-        if (values[i] !== absent) setOwn(object, name, values[i]);
+        if (values[i] === absent) return;
+        chargeMemory(1);
+        setOwn(object, name, values[i]);
       });
       return object;
     }
+    chargeMemory(fields.length);
     let maker = makers.get(fields);
     if (maker === undefined) makers.set(fields, (maker = new ObjectMaker(fields.map(({ name }) => name))));
     return maker.make(values);
@@ -205,6 +231,7 @@ export class ValueDecoder {
   #union({ of: cases, fallback }: SchemaOf<"union">, sent: unknown): unknown {
     const name = sent instanceof JavaObject ? sent.type.name : sent instanceof JavaMap ? sent.get("class") : undefined;
     if (name === undefined) reject("object", sent);
+    chargeMemory(objectWords);
     const found = cases.find(({ of }) => typeof of === "object" && of.type === "struct" && classOf(of.name) === name);
     if (found !== undefined) return { type: found.tag, value: this.#inside(".value", found.of, sent) };
     if (fallback !== undefined) return { type: fallback, value: undefined };
@@ -213,6 +240,7 @@ export class ValueDecoder {
 
   #record(schema: Schema, sent: unknown): unknown {
     const [keys, values] = pairsOf(sent, "record");
+    chargeMemory(objectWords + keys.length * propertyWords);
     const object = {};
     keys.forEach((one, i) => {
       const key = textOf(one) ?? expected("a string as record key", one);
@@ -225,6 +253,7 @@ export class ValueDecoder {
 
   #map(key: Schema, of: Schema, sent: unknown): unknown {
     const [keys, values] = pairsOf(sent, "map");
+    chargeMemory(heavyWords + keys.length * entryWords);
     const map = new Map<unknown, unknown>();
     keys.forEach((one, i) => {
       const segment = typeof one === "string" ? fieldSegment(one) : `[${i}]`;
@@ -242,11 +271,19 @@ export class ValueDecoder {
     const elements = elementsOf(sent);
     if (elements !== undefined) {
       const items = this.#items("any", elements);
-      return isSet(sent) ? new Set(items) : items;
+      return isSet(sent) ? toContainer("set", items) : items;
     }
     const isRecord = sent instanceof JavaObject || (sent as JavaMap).keys.every((key) => typeof key === "string");
     return isRecord ? this.#record("any", sent) : this.#map("any", "any", sent);
   }
+}
+
+/** The machine words that a scalar adds to the decoded size, besides the reference to it. */
+function leafWords(value: unknown): number {
+  if (typeof value === "string") return boxedWords("string");
+  if (typeof value === "bigint") return boxedWords("i64");
+  if (value instanceof Date) return boxedWords("date");
+  return value instanceof Uint8Array ? heavyWords : 0;
 }
 
 /** Converts an object of a built-in Java class, such as `BigDecimal` or `Instant`, to a scalar such as a string. */

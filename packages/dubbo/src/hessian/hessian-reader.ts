@@ -1,8 +1,13 @@
 import {
+  boxedWords,
+  chargeMemory,
   fail,
   failTruncated,
   fieldSegment,
+  grownArrayWords,
+  heavyWords,
   maxDepth,
+  objectWords,
   toCodecError,
   toDate,
   viewOf,
@@ -25,6 +30,9 @@ const plainTags: ReadonlySet<number> = new Set([0x49, 0x4e, 0x52, 0x53]);
 
 /** The Hessian2 tag byte ("C") that starts a class definition, which precedes the first object of that class. */
 const classTag = 0x43;
+
+const stringWords = /* @__PURE__ */ boxedWords("string");
+const dateWords = /* @__PURE__ */ boxedWords("date");
 
 /**
  * Reads consecutive Hessian2 values from one message. They share class definitions, type names and references. Every
@@ -104,8 +112,10 @@ export class HessianReader {
       case 0x49: // I
         return this.#view.getInt32(this.#skip(4));
       case 0x4a: // J
+        chargeMemory(dateWords);
         return toDate(Number(this.#view.getBigInt64(this.#skip(8))));
       case 0x4b: // K
+        chargeMemory(dateWords);
         return toDate(this.#view.getInt32(this.#skip(4)) * 60_000);
       case 0x4c: // L
         return toNumber(this.#view.getBigInt64(this.#skip(8)));
@@ -165,10 +175,12 @@ export class HessianReader {
 
   #copy(size: number): Uint8Array {
     const start = this.#skip(size);
+    chargeMemory(heavyWords);
     return new Uint8Array(this.#bytes.subarray(start, this.pos));
   }
 
   #text(length: number): string {
+    chargeMemory(stringWords);
     const ascii = readAscii(this.#bytes, this.pos, this.#end, length);
     if (ascii !== undefined) {
       this.pos += length;
@@ -195,7 +207,11 @@ export class HessianReader {
   #longBytes(first: number): Uint8Array {
     // The start and end of each chunk.
     const bounds: number[] = [];
-    const add = (size: number): void => void bounds.push(this.#skip(size), this.pos);
+    const add = (size: number): void => {
+      chargeMemory(2);
+      bounds.push(this.#skip(size), this.pos);
+    };
+    chargeMemory(heavyWords);
     add(this.#u16());
     for (let tag = first; tag === 0x41; ) {
       tag = this.#byte();
@@ -232,6 +248,7 @@ export class HessianReader {
 
   #defineClass(): void {
     const start = this.pos;
+    chargeMemory(2 * objectWords);
     const known = findCachedClass(this.#bytes, this.#view, start, this.#end);
     if (known !== undefined) {
       this.pos += known.size;
@@ -253,7 +270,10 @@ export class HessianReader {
     const found =
       this.#containers[index as number] ??
       fail("malformed", "Hessian back-reference to an object that is not earlier in the message");
-    found.converted ??= new Map();
+    if (found.converted === undefined) {
+      chargeMemory(heavyWords + objectWords);
+      found.converted = new Map();
+    }
     return found;
   }
 
@@ -263,6 +283,7 @@ export class HessianReader {
     }
     // The innermost value may be a container only in Java: a UUID, an enum constant or an array of numbers.
     if (++this.#depth > maxDepth + 1) fail("depth", `Hessian value is nested deeper than ${maxDepth} levels`);
+    chargeMemory(objectWords + 1);
     this.#containers.push(container);
     return container;
   }
@@ -270,13 +291,16 @@ export class HessianReader {
   #object(index: number): JavaObject {
     const type =
       this.#classes[index] ?? fail("malformed", "Hessian object refers to a class definition that was not sent");
-    const object = this.#enter(new JavaObject(type));
-    const { values } = object;
     const { fields } = type;
+    chargeMemory(objectWords + fields.length);
+    // An array that grows would take at least 17 slots.
+    const values = fields.length < 17 ? new Array<unknown>(fields.length) : [];
+    const object = this.#enter(new JavaObject(type, values));
+    let i = 0;
     try {
-      for (let i = 0; i < fields.length; i++) values.push(this.read());
+      for (; i < fields.length; i++) values[i] = this.read();
     } catch (error) {
-      throw withSegment(error, segmentOf(fields[values.length]));
+      throw withSegment(error, segmentOf(fields[i]));
     }
     if (type.causeAt >= 0 && values[type.causeAt] === object) values[type.causeAt] = null;
     this.#depth--;
@@ -287,8 +311,14 @@ export class HessianReader {
     const list = this.#enter(new JavaList(type));
     const { items } = list;
     try {
-      if (length === undefined) while (!this.#isOver()) items.push(this.read());
-      else for (let i = 0; i < length; i++) items.push(this.read());
+      chargeMemory(grownArrayWords(length ?? 1));
+      if (length !== undefined) for (let i = 0; i < length; i++) items.push(this.read());
+      else {
+        while (!this.#isOver()) {
+          chargeMemory(1);
+          items.push(this.read());
+        }
+      }
     } catch (error) {
       throw withSegment(error, `[${items.length}]`);
     }
@@ -299,8 +329,10 @@ export class HessianReader {
   #map(type: string | undefined): JavaMap {
     const map = this.#enter(new JavaMap(type));
     const { keys, values } = map;
+    chargeMemory(2 * grownArrayWords(0));
     try {
       while (!this.#isOver()) {
+        chargeMemory(keys.length === 0 ? 2 * grownArrayWords(1) : 2);
         keys.push(this.read());
         values.push(this.read());
       }

@@ -1,3 +1,4 @@
+import { chargedDefault } from "@pipit/codec/internal";
 import type { FieldSchema, Schema } from "@pipit/codec";
 import type { MemberBase, ScalarType } from "@pipit/codec/internal";
 import {
@@ -204,7 +205,7 @@ function isEntry(type: ProtoType): type is ProtoMessage {
 /** Returns a factory for the field's `[default = …]`, converted to the contract's type. Undefined if it has none. */
 function defaultMaker({ default: value }: ProtoField, plan: ValuePlan): (() => unknown) | undefined {
   if (value === undefined) return undefined;
-  if (value instanceof Uint8Array) return () => convertDefault(value, "bytes");
+  if (value instanceof Uint8Array) return chargedDefault(() => convertDefault(value, "bytes"));
   const converted = plan.kind === "enum" ? choiceOf(value, plan) : convertDefault(value, (plan as ScalarPlan).type);
   return converted === undefined ? undefined : () => converted;
 }

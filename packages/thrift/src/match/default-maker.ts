@@ -1,3 +1,4 @@
+import { chargedDefault } from "@pipit/codec/internal";
 import { choiceOf, convertDefault } from "@pipit/idl/internal";
 import type { ThriftField, ThriftList, ThriftMap, ThriftStruct, ThriftType, ThriftValue } from "../idl/model.ts";
 import type { MemberPlan, StructPlan, ValuePlan } from "./plan.ts";
@@ -5,7 +6,7 @@ import type { MemberPlan, StructPlan, ValuePlan } from "./plan.ts";
 /** Returns a factory that creates the field's default anew, in the contract's type. Undefined if it has none. */
 export function defaultMaker(field: Pick<ThriftField, "default" | "type">, plan: ValuePlan): MemberPlan["makeDefault"] {
   const { default: value, type } = field;
-  return value === undefined ? undefined : () => convert(value, type, plan);
+  return value === undefined ? undefined : chargedDefault(() => convert(value, type, plan));
 }
 
 function convert(value: ThriftValue, type: ThriftType, plan: ValuePlan): unknown {

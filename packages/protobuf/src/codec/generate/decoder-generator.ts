@@ -11,7 +11,15 @@
  * Rare encodings fall back to the interpreter: a message split over several fields, a group where the `.proto` declares
  * a length-delimited message or the reverse, and a map entry with a repeated key or value field.
  */
-import { DecoderSource, isBigintType, isOutside, maxDepth, mayBeLeftOut } from "@pipit/codec/internal";
+import {
+  boxedWords,
+  DecoderSource,
+  isBigintType,
+  isOutside,
+  maxDepth,
+  mayBeLeftOut,
+  objectWords,
+} from "@pipit/codec/internal";
 import type {
   CasePlan,
   EnumPlan,
@@ -23,7 +31,7 @@ import type {
   ScalarPlan,
   ValuePlan,
 } from "../../match/plan.ts";
-import { costOf } from "../wire/costs.ts";
+import { checkPackedSize, costOf, emptyMapWords } from "../wire/costs.ts";
 import { isZeroIfAbsent } from "../nodes/fields.ts";
 import { joinHalves, type WireInteger, wireIntegers } from "../nodes/integers.ts";
 import { createNodes } from "../nodes/create-nodes.ts";
@@ -130,7 +138,7 @@ export class DecoderGenerator {
       tag: tagOf(plan.number, wireTypeOf(plan.value, plan.delimited)),
       read: () => {
         source.line(`if(${f}!==undefined)bad();`);
-        this.#keep(plan, (x) => `${f}={type:${source.external(plan.tag)},value:${x}};`);
+        this.#keep(plan, (x) => `${source.charge(objectWords)}${f}={type:${source.external(plan.tag)},value:${x}};`);
       },
     };
   }
@@ -143,7 +151,7 @@ export class DecoderGenerator {
       tag: tagOf(number, wireTypeOf(value, delimited)),
       isRepeated: true,
       isRare: packed && wire !== Wire.delimited,
-      read: () => this.#keep(plan, (x) => `${f}.push(${x});`),
+      read: () => this.#keep(plan, (x) => `${source.charge(1)}${f}.push(${x});`),
     };
     if (wire === Wire.delimited) return [one];
     const block: Case = {
@@ -151,9 +159,10 @@ export class DecoderGenerator {
       isRare: !packed,
       read: () => {
         const z = source.bind(`p+${this.#length()}`);
-        source.line(`while(p<${z}){`);
+        const before = source.bind(`${f}.length`);
+        source.line(`${source.external(checkPackedSize)}(B,p,${z},${wire});while(p<${z}){`);
         this.#keep(plan, (x) => `${f}.push(${x});`);
-        source.line(`}if(p!==${z})bad();`);
+        source.line(`}if(p!==${z})bad();${source.charge(`${f}.length-${before}`)}`);
       },
     };
     return [one, block];
@@ -193,7 +202,7 @@ export class DecoderGenerator {
   /** Emits decoder code that reads a field's value and stores it. Unlisted numbers of a closed enum are not stored. */
   #keep({ number, value, delimited }: FieldPlan | CasePlan | ListPlan, statement: (x: string) => string): void {
     const x = this.#value(value, delimited === true && isMessage(value) ? number : 0);
-    this.source.line(mayBeUnknown(value) ? `if(${x}!==undefined)${statement(x)}` : statement(x));
+    this.source.line(mayBeUnknown(value) ? `if(${x}!==undefined){${statement(x)}}` : statement(x));
   }
 
   /** Emits code that reads a value, and returns its expression. `group` is the field number of a proto2 group, or 0. */
@@ -262,6 +271,7 @@ export class DecoderGenerator {
     const { form, is64, isSigned } = wireIntegers[wire] as WireInteger;
     const isNumber = !isBigintType(type) && type !== "integer";
     const x = source.newName();
+    source.line(source.charge(boxedWords(type)));
     if (is64) {
       const join = source.external(joinHalves(plan));
       if (form === "fixed64") {
@@ -323,6 +333,12 @@ export class DecoderGenerator {
         const isEmpty = member.kind === "list" ? `${f}.length===0` : isEmptyMap(member, f);
         source.line(`if(${isEmpty})${source.setAbsent(member, f)}else{`);
       }
+      // The elements were charged as they were read.
+      source.line(
+        source.charge(
+          member.kind === "map" ? emptyMapWords(member) : `${source.arrayWords(`${f}.length`)}-${f}.length`,
+        ),
+      );
       if (member.kind === "list" && member.container !== "array") {
         source.line(`${f}=${source.containerOf(member.container, f)};`);
       }

@@ -1,5 +1,5 @@
 /** Encodes and decodes singular fields and oneofs. A message value that occurs several times in either is merged. */
-import { absentValue, caseOf, fail, isAbsent, withSegment } from "@pipit/codec/internal";
+import { absentValue, caseOf, chargeMemory, fail, isAbsent, objectWords, withSegment } from "@pipit/codec/internal";
 import type { CasePlan, FieldPlan, OneofPlan } from "../../match/plan.ts";
 import type { Input } from "../wire/input.ts";
 import type { MemberNode, NodeOf, Pieces, ValueNode } from "./node.ts";
@@ -124,6 +124,7 @@ export function oneofNode(plan: OneofPlan, nodeOf: NodeOf): MemberNode {
     },
     finish(from, slot) {
       if (slot === undefined) return absentValue(plan);
+      chargeMemory(objectWords);
       const { one, slot: inner } = slot as Chosen;
       try {
         return { type: one.tag, value: valueOf(from, one.node, inner) };

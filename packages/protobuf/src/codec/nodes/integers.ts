@@ -1,4 +1,6 @@
 import {
+  boxedWords,
+  chargeMemory,
   contractRanges,
   highHalf,
   integerChecker,
@@ -68,6 +70,7 @@ export function integerNode(plan: ScalarPlan): ValueNode {
   const { form, check, put, join } = integerParts(plan);
   const { isSigned, is64 } = wireIntegers[plan.wire] as WireInteger;
   const isBigint = isBigintType(plan.type);
+  const words = boxedWords(plan.type);
   return {
     wire: wireOf[form],
     write({ writer }, value) {
@@ -76,6 +79,7 @@ export function integerNode(plan: ScalarPlan): ValueNode {
       writer.pos = put(writer.bytes, writer.view, writer.pos, checked);
     },
     read(from) {
+      if (isBigint) chargeMemory(words);
       readHalves(from, form, isSigned, is64);
       return join(from.low, from.high);
     },

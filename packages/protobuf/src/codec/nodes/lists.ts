@@ -1,8 +1,17 @@
 /** Encodes and decodes repeated fields in the Protobuf interpreter. */
-import { absentValue, isAbsent, itemsOf, toContainer, withSegment } from "@pipit/codec/internal";
+import {
+  absentValue,
+  chargeMemory,
+  grownArrayWords,
+  isAbsent,
+  itemsOf,
+  toContainer,
+  withSegment,
+} from "@pipit/codec/internal";
 import type { ListPlan } from "../../match/plan.ts";
 import { readPiece, writeField } from "./fields.ts";
 import type { MemberNode, NodeOf } from "./node.ts";
+import { checkPackedSize } from "../wire/costs.ts";
 import { Wire, tagOf } from "../wire/wire-type.ts";
 
 /** Builds the interpreter's encoder and decoder for a repeated field, packed or not. */
@@ -32,13 +41,13 @@ export function listNode(plan: ListPlan, nodeOf: NodeOf): MemberNode {
     },
     read(from, tag, slots, i) {
       const items = (slots[i] ??= []) as unknown[];
+      const before = items.length;
       try {
         if (node.message !== undefined) {
           const piece = readPiece(from, tag);
-          if (piece !== undefined) items.push(node.message.readPieces(from, piece));
-          return piece !== undefined;
-        }
-        if ((tag & 7) === node.wire) {
+          if (piece === undefined) return false;
+          items.push(node.message.readPieces(from, piece));
+        } else if ((tag & 7) === node.wire) {
           const item = node.read(from);
           if (item === undefined) return false;
           items.push(item);
@@ -46,6 +55,7 @@ export function listNode(plan: ListPlan, nodeOf: NodeOf): MemberNode {
           const { end } = from;
           const size = from.length();
           from.end = from.pos + size;
+          checkPackedSize(from.bytes, from.pos, from.end, node.wire);
           while (from.pos < from.end) {
             const item = node.read(from);
             if (item !== undefined) items.push(item);
@@ -55,11 +65,14 @@ export function listNode(plan: ListPlan, nodeOf: NodeOf): MemberNode {
       } catch (error) {
         throw withSegment(error, `[${items.length}]`);
       }
+      chargeMemory(items.length - before);
       return true;
     },
     finish(_from, slot) {
       const items = (slot ?? []) as unknown[];
       if (items.length === 0 && plan.absent !== "refused" && plan.makeDefault === undefined) return absentValue(plan);
+      // The elements were charged as they were read.
+      chargeMemory(grownArrayWords(items.length) - items.length);
       return toContainer(container, items);
     },
   };

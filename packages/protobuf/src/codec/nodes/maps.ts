@@ -1,16 +1,20 @@
 /** Encodes and decodes map fields, which on the wire are repeated messages with the fields `key` and `value`. */
 import {
   absentValue,
+  chargeMemory,
   describeValue,
+  entryWords,
   isAbsent,
   mapPairs,
   newRecord,
+  propertyWords,
   recordPairs,
   setOwn,
   withSegment,
 } from "@pipit/codec/internal";
 import type { MapPlan } from "../../match/plan.ts";
 import { readPiece, writeField } from "./fields.ts";
+import { emptyMapWords } from "../wire/costs.ts";
 import type { Input } from "../wire/input.ts";
 import type { MemberNode, NodeOf, Pieces, ValueNode } from "./node.ts";
 import { Wire, tagOf } from "../wire/wire-type.ts";
@@ -50,6 +54,7 @@ export function mapNode(plan: MapPlan, nodeOf: NodeOf): MemberNode {
       const [key, value] = readEntry(from, piece, keyNode, valueNode);
       if (value === undefined) return false;
       const pairs = (slots[i] ??= { keys: [], values: [] }) as Pairs;
+      chargeMemory(container === "map" ? entryWords : propertyWords);
       pairs.keys.push(key);
       pairs.values.push(value);
       return true;
@@ -57,6 +62,7 @@ export function mapNode(plan: MapPlan, nodeOf: NodeOf): MemberNode {
     finish(_from, slot) {
       const { keys, values } = (slot ?? { keys: [], values: [] }) as Pairs;
       if (keys.length === 0 && plan.absent !== "refused" && plan.makeDefault === undefined) return absentValue(plan);
+      chargeMemory(emptyMapWords(plan));
       // The last value for a key wins.
       if (container === "map") return new Map(keys.map((key, i) => [key, values[i]]));
       const record = newRecord(keys.length);

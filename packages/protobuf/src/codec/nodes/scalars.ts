@@ -1,6 +1,8 @@
 import {
+  chargeMemory,
   expected,
   fail,
+  heavyWords,
   highHalf,
   isBytes,
   maxVarintBytes,
@@ -120,7 +122,10 @@ const bytesNode: ValueNode = {
   },
   read: (from) => from.byteString(),
   isZero: (value) => isBytes(value) && value.length === 0,
-  zero: () => new Uint8Array(0),
+  zero() {
+    chargeMemory(heavyWords);
+    return new Uint8Array(0);
+  },
 };
 
 /** Builds the interpreter's encoder and decoder for an enum, which converts between value names and numbers. */

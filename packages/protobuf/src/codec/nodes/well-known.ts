@@ -2,7 +2,16 @@
  * Converts Protobuf's well-known types (`google/protobuf`) to and from other contract types, such as `Timestamp` and
  * `Date`. Each type has a description of its actual fields, and a conversion in each direction.
  */
-import { classNameOf, expected, expectedNumber, fail, recordPairs, setOwn, toMs } from "@pipit/codec/internal";
+import {
+  chargeMemory,
+  classNameOf,
+  expected,
+  expectedNumber,
+  fail,
+  recordPairs,
+  setOwn,
+  toMs,
+} from "@pipit/codec/internal";
 import type { MemberPlan, MessagePlan, ValuePlan, WellKnownPlan } from "../../match/plan.ts";
 
 /** The fields of a well-known Protobuf message, such as `Timestamp`, and conversions to and from a contract value. */
@@ -49,6 +58,8 @@ const timestamp: Conversion = {
   },
   receive(value) {
     const [seconds, nanos] = value as [number, number];
+    // Together with the pair of fields, which is garbage now, this is the size of a `Date`.
+    chargeMemory(4);
     return new Date(checkDate(seconds * 1000 + Math.floor(nanos / 1e6)));
   },
 };

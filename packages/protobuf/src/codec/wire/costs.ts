@@ -2,8 +2,9 @@
  * Estimates the memory of a decoded message. An empty message takes two bytes on the wire, but becomes an object with a
  * property or list per member, so without a budget a short input could exhaust memory.
  */
-import { budgetPerByte } from "@pipit/codec/internal";
-import type { MemberPlan, MessagePlan } from "../../match/plan.ts";
+import { budgetPerByte, chargeMemory, decodedSize, heavyWords, objectWords } from "@pipit/codec/internal";
+import type { MapPlan, MemberPlan, MessagePlan } from "../../match/plan.ts";
+import { Wire } from "./wire-type.ts";
 
 /** The size in machine words up to which an empty decoded message is not counted against the memory limit. */
 const freeCost = 2 * budgetPerByte;
@@ -27,4 +28,18 @@ function costOfAbsent(member: MemberPlan): number {
   if (member.absent !== "refused" || member.kind === "field" || member.kind === "oneof") return 1;
   if (member.container === "array") return 5;
   return member.container === "record" ? 8 : 24;
+}
+
+/** The machine words of a decoded map without its entries. */
+export function emptyMapWords({ container }: MapPlan): number {
+  return container === "map" ? heavyWords : objectWords;
+}
+
+/** Throws if the packed list in `bytes[start … end)` exceeds the limit on the decoded size, before it is allocated. */
+export function checkPackedSize(bytes: Uint8Array, start: number, end: number, wire: number): void {
+  if (end - start <= decodedSize.wordsLeft) return;
+  let count = 0;
+  if (wire !== Wire.varint) count = (end - start) / (wire === Wire.fixed32 ? 4 : 8);
+  else for (let i = start; i < end; i++) if ((bytes[i] as number) < 128) count++;
+  if (count > decodedSize.wordsLeft) chargeMemory(count);
 }

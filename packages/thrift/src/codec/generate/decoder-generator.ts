@@ -1,9 +1,18 @@
 /** Generates the JavaScript source of a Thrift decoder. Its variables are listed at `DecoderSource` and `Dialect`. */
-import { DecoderSource, isOutside, maxDepth, mayBeLeftOut, readUuid, withUnzigzag } from "@pipit/codec/internal";
+import {
+  DecoderSource,
+  heavyWords,
+  isOutside,
+  maxDepth,
+  mayBeLeftOut,
+  objectWords,
+  readUuid,
+  withUnzigzag,
+} from "@pipit/codec/internal";
 import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { minBytes, type WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isPlain } from "../values/integers.ts";
-import { costOf, inOrder, tableCost } from "../values/members.ts";
+import { costOf, inOrder, scalarWords, tableCost } from "../values/members.ts";
 import { type Dialect, isShort } from "./dialect.ts";
 
 /** Generates the JavaScript source of a Thrift decoder, with one function per struct type. */
@@ -99,6 +108,7 @@ export class DecoderGenerator {
     const dialect = this.#dialect;
     const { wire, type } = plan;
     const x = source.newName();
+    source.line(source.charge(scalarWords(plan)));
     switch (wire) {
       case "bool":
         source.line(`const ${x}=${dialect.readBool};`);
@@ -144,6 +154,7 @@ export class DecoderGenerator {
     const [n, i, items] = [source.newName(), source.newName(), source.newName()];
     source.line(this.#dialect.readListHeader(wireTypeOf(item), n));
     source.line(`${this.#checkCount(n, wireTypeOf(item))}${charge(container === "array" ? 0 : tableCost)}`);
+    source.line(source.charge(source.arrayWords(n)));
     source.line(`const ${items}=[];for(let ${i}=0;${i}<${n};${i}++){`);
     source.line(`${items}.push(${this.#value(item)});}`);
     return container === "array" ? items : source.bind(source.containerOf(container, items));
@@ -155,6 +166,7 @@ export class DecoderGenerator {
     const [keyType, valueType] = [wireTypeOf(key), wireTypeOf(value)];
     source.line(this.#dialect.readMapHeader(keyType, valueType, n));
     source.line(`${this.#checkCount(n, keyType, valueType)}${charge(container === "record" ? 0 : tableCost)}`);
+    source.line(source.charge(container === "map" ? heavyWords : objectWords));
     source.line(`const ${map}=${container === "map" ? "new Map()" : "{}"};for(let ${i}=0;${i}<${n};${i}++){`);
     const k = source.bind(this.#value(key));
     const x = source.bind(this.#value(value));
@@ -172,7 +184,7 @@ export class DecoderGenerator {
   #assemble({ form, members }: StructPlan): string {
     const { source } = this;
     if (form === "union") {
-      source.line("if(u===undefined)bad();");
+      source.line(`if(u===undefined)bad();${source.charge(objectWords)}`);
       return "{type:u,value:f0}";
     }
     members.forEach((member, i) => {

@@ -1,8 +1,14 @@
 import {
   absentValue,
+  chargeMemory,
   describeValue,
+  entryWords,
   fail,
+  grownArrayWords,
+  heavyWords,
   newRecord,
+  objectWords,
+  propertyWords,
   readUuid,
   setOwn,
   toContainer,
@@ -13,7 +19,7 @@ import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } f
 import type { Input } from "../../protocol/input.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isInteger } from "../values/integers.ts";
-import { byId, costOf, enumTables, layoutOf, tableCost } from "../values/members.ts";
+import { byId, costOf, enumTables, layoutOf, scalarWords, tableCost } from "../values/members.ts";
 
 /** The result of looking up a field id that the contract does not declare. The decoder skips such a field. */
 const unknown = { member: undefined, index: -1 } as const;
@@ -51,6 +57,7 @@ export function readStruct(from: Input, plan: StructPlan): unknown {
 
 function unionOf({ name, members }: StructPlan, index: number, parts: readonly unknown[]): unknown {
   const member = members[index];
+  chargeMemory(objectWords);
   if (member !== undefined) return { type: member.name, value: parts[index] };
   const names = members.map((one) => one.name).join(", ");
   return fail("variant", `union ${name} has no known field set: expected one of ${names}`);
@@ -86,6 +93,7 @@ function readValue(from: Input, plan: ValuePlan): unknown {
 
 function readScalar(from: Input, plan: ScalarPlan): unknown {
   const { wire, type } = plan;
+  chargeMemory(scalarWords(plan));
   if (isInteger(wire)) {
     if (wire === "i64") {
       from.i64();
@@ -133,6 +141,7 @@ function readList(from: Input, { item, container }: ListPlan): unknown {
   from.list();
   const { count } = from;
   checkType(from, from.itemType, item);
+  chargeMemory(grownArrayWords(count));
   const items: unknown[] = [];
   try {
     while (items.length < count) items.push(readValue(from, item));
@@ -148,6 +157,7 @@ function readMap(from: Input, { key: keyPlan, value: valuePlan, container }: Map
   const { count } = from;
   checkType(from, from.keyType, keyPlan);
   checkType(from, from.itemType, valuePlan);
+  chargeMemory(container === "map" ? heavyWords + count * entryWords : objectWords + count * propertyWords);
   const map = new Map<unknown, unknown>();
   const record = newRecord(count);
   for (let i = 0; i < count; i++) {

@@ -1,6 +1,6 @@
 /** Cached lookup tables for a struct's fields, shared by the Thrift interpreter and the code generator. */
-import { MemberLayout, tablesOf } from "@pipit/codec/internal";
-import type { EnumPlan, MemberPlan, StructPlan } from "../../match/plan.ts";
+import { boxedWords, MemberLayout, tablesOf } from "@pipit/codec/internal";
+import type { EnumPlan, MemberPlan, ScalarPlan, StructPlan } from "../../match/plan.ts";
 import { memoize } from "./memoize.ts";
 
 /** A struct field, with its index in the contract's order of fields. */
@@ -39,3 +39,8 @@ export const costOf: (plan: StructPlan) => number = /* @__PURE__ */ memoize(({ m
 
 /** The estimated memory of an empty `Map` or `Set` in machine words. V8 allocates a hash table for each. */
 export const tableCost = 24;
+
+/** The machine words that a decoded scalar adds to the decoded size. Strings and bytes are charged as they are read. */
+export function scalarWords({ wire, type }: ScalarPlan): number {
+  return wire === "string" || wire === "double" ? 0 : boxedWords(type);
+}

@@ -1,0 +1,29 @@
+import { boxedWords, chargeMemory, heavyWords, objectWords } from "../bytes/decoded-size.ts";
+
+/** The nesting levels of a default value that are measured. */
+const maxLevels = 8;
+
+/** Wraps a function that creates a field's default value, so that each new value counts towards the decoded size. */
+export function chargedDefault(create: () => unknown): () => unknown {
+  let first: unknown;
+  let words: number | undefined;
+  return () => {
+    const value = create();
+    if (words === undefined) words = estimateWords((first = value), maxLevels, new Set());
+    // A value that is shared by all messages takes no further memory.
+    else if (value !== first) chargeMemory(words);
+    return value;
+  };
+}
+
+function estimateWords(value: unknown, levels: number, seen: Set<unknown>): number {
+  if (typeof value === "string") return boxedWords("string") + (value.length >> 3);
+  if (typeof value !== "object" || value === null || levels === 0 || seen.has(value)) return 0;
+  seen.add(value);
+  if (value instanceof Date) return boxedWords("date");
+  if (ArrayBuffer.isView(value)) return heavyWords + (value.byteLength >> 3);
+  const isTable = value instanceof Map || value instanceof Set;
+  const parts: unknown[] = isTable ? [...value] : Object.values(value);
+  const own = isTable ? heavyWords : objectWords;
+  return parts.reduce<number>((sum, part) => sum + 1 + estimateWords(part, levels - 1, seen), own);
+}

@@ -1,0 +1,47 @@
+/** Limits the decoded size of each received message to a part of the heap. The codecs estimate the size as they go. */
+import { decodedSize } from "@pipit/codec/internal";
+import { RpcError } from "../errors/rpc-error.ts";
+import { heapLimitBytes } from "../runtime/system-runtime.ts";
+
+/** One decoded message may take the heap limit divided by this number. */
+const heapDivisor = 5;
+const bytesPerWord = 8;
+
+let maxWords = 0;
+let lastWords = 0;
+
+/** Starts limiting the decoded size of a message. Pass the result to {@link endDecoding} in a `finally` block. */
+export function beginDecoding(): number {
+  const outer = decodedSize.wordsLeft;
+  if (outer === Infinity) lastWords = 0;
+  decodedSize.wordsLeft = maxWords ||= Math.floor(heapLimitBytes() / heapDivisor / bytesPerWord);
+  return outer;
+}
+
+/** Ends the limit that {@link beginDecoding} set. */
+export function endDecoding(outer: number): void {
+  // Decoding nests if a format parses first and converts afterwards, as Hessian does.
+  lastWords = Math.max(lastWords, maxWords - decodedSize.wordsLeft);
+  decodedSize.wordsLeft = outer;
+}
+
+/** The estimated heap bytes of the message that was decoded last, without the contents of its strings and bytes. */
+export function lastDecodedBytes(): number {
+  return lastWords * bytesPerWord;
+}
+
+/**
+ * Returns the error for a message whose decoding has just failed, if it exceeded the limit on the decoded size. Call it
+ * before {@link endDecoding}.
+ *
+ * @param what the start of the error message, such as "Request"
+ */
+export function tooLargeError(what: string): RpcError | undefined {
+  if (decodedSize.wordsLeft >= 0) return undefined;
+  const mebibytes = Math.floor((maxWords * bytesPerWord) / 2 ** 20);
+  return new RpcError(
+    "resource_exhausted",
+    `${what} would take more than ${mebibytes} MiB of memory when decoded, a fifth of the receiver's heap limit. ` +
+      "Send fewer values per message, or raise the receiver's --max-old-space-size",
+  );
+}
