@@ -67,3 +67,4 @@ export { DeadlineHeap, type HeapEntry } from "./system/deadline-heap.ts";
 export { DeadlineWheel, type DeadlineWheelOptions, type WheelEntry, type WheelSlot } from "./system/deadline-wheel.ts";
 export { uniform } from "./system/random.ts";
 export type { BuiltInMethod } from "./transport/transport.ts";
+export { hasExplicitKeepalive } from "./transport/limits.ts";

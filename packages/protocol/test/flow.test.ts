@@ -141,7 +141,7 @@ test("frames that return credit for received items do not count as a flood", asy
   assert.equal(stranger.ended(), false);
   const frames = framesOf(stranger.received());
   assert.equal(frames.filter(({ type }) => type === 0x02).length, 200);
-  assert.equal(frames.at(-1)?.type, 0x04);
+  assert.equal(frames.findLast(({ type }) => type !== 0x0d)?.type, 0x04);
 });
 
 test("the buffer of a long message is used again only when nothing can read it any more", async () => {

@@ -292,7 +292,8 @@ test("keepalive ends all calls to a server that never reads, of which there are 
     calls.push(call);
   }
   assert.ok(calls.length <= defaultLimits.maxStreams);
-  await world.clock.advance(16_000);
+  // The ping is queued behind unsent requests.
+  await world.clock.advance(61_000);
   assert.equal(world.connection.state, "closed");
   for (const { end } of calls) assert.ok(end?.type === "failure" && end.failure.error.code === "unavailable");
   await assertFailed(world, /Keepalive timeout/);

@@ -19,8 +19,6 @@ export interface FramingOptions {
   readonly firstBatchBytes?: number;
   /** The pool that `limits.maxProcessReassemblyBytes` applies to. Default: one pool for the process. */
   readonly pool?: BytePool;
-  /** Whether a whole frame, not just its first 64 bytes, must arrive in `limits.handshakeTimeoutMs`. Default false. */
-  readonly timesWholeFrame?: boolean;
 }
 
 /** Bytes at the start of a frame that must arrive promptly, as peers send them together. The rest may be slow. */
@@ -31,23 +29,21 @@ const processPool = /* @__PURE__ */ new BytePool();
 /** Accounts for the memory of a connection's partly received frame, and reports progress to the stall detector. */
 export class FrameInput implements StallTarget {
   closed = false;
-  /** Number of frames received, for stall detection. With `timesWholeFrame`, the protocol must increment it. */
+  /** Number of frames received, for stall detection. */
   frames = 0;
   chunks = 0;
   readonly fault: (message: string) => void;
   readonly #held: HeldBytes;
-  readonly #timesWholeFrame: boolean;
   #splitter: Splitter | undefined;
 
-  constructor(fault: (message: string) => void, { pool = processPool, timesWholeFrame = false }: FramingOptions) {
+  constructor(fault: (message: string) => void, { pool = processPool }: FramingOptions) {
     this.fault = fault;
     this.#held = new HeldBytes(pool);
-    this.#timesWholeFrame = timesWholeFrame;
   }
 
   get partial(): boolean {
     const heldBytes = this.#splitter?.heldBytes ?? 0;
-    return this.#timesWholeFrame ? this.unfinished : heldBytes > 0 && heldBytes < frameStartBytes;
+    return heldBytes > 0 && heldBytes < frameStartBytes;
   }
 
   get unfinished(): boolean {
@@ -59,7 +55,7 @@ export class FrameInput implements StallTarget {
     this.chunks++;
     const heldIfIncomplete = splitter.heldBytes + chunk.length;
     splitter.push(chunk);
-    if (!this.#timesWholeFrame && splitter.heldBytes !== heldIfIncomplete) this.frames++;
+    if (splitter.heldBytes !== heldIfIncomplete) this.frames++;
     if (!this.#held.change(splitter.heldBytes, max)) return;
     this.fault(`Partly received messages exceed ${max} bytes in this process (limits.maxProcessReassemblyBytes)`);
   }

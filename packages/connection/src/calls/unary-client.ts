@@ -66,6 +66,8 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
   readonly maxMessageBytes: number;
   readonly output: WriteBuffer;
   heard = false;
+  /** When bytes were last received, on the connection's clock. 0 until then. */
+  receivedAtMs = 0;
   protected readonly calls: CallTable<C> = new CallTable();
   protected readonly session: FrameInput;
   protected abstract readonly splitter: Splitter;
@@ -168,6 +170,7 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
 
   protected receive(chunk: Uint8Array): void {
     const hadCalls = this.calls.count > 0;
+    this.receivedAtMs = this.options.clock.now();
     if (!this.heard) {
       this.heard = true;
       const other = this.#binaryProtocol === undefined ? undefined : detectServerProtocol(chunk);

@@ -143,7 +143,7 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     const { firstBatchBytes = 4 * 1024 } = framing;
     const flush = (): void => this.output.flush();
     this.output = new WriteBuffer(() => options.clock.soon(flush), { firstBatchBytes });
-    this.output.attach(stream);
+    this.output.attach(this.stream);
   }
 
   get openCalls(): number {

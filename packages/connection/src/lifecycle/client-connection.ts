@@ -126,10 +126,10 @@ export abstract class BaseClientConnection extends Connection<ConnectOptions> {
     }
     this.#connecting = undefined;
     if (this.closed) return stream.destroy();
-    this.stream = stream;
+    this.stream = this.meter(stream);
     stream.start(this);
     this.checkStall();
-    this.onConnect(stream);
+    this.onConnect(this.stream);
   }
 
   #destroyIfIdle(): void {

@@ -1,6 +1,7 @@
-import type { ByteStreamHandler, EndOptions, RpcError } from "@pipit/core";
+import type { ByteStream, ByteStreamHandler, EndOptions, RpcError } from "@pipit/core";
 import type { Keepalive } from "../liveness/keepalive.ts";
 import { StallDetector, type StallTarget } from "../liveness/stall-detector.ts";
+import { Traffic } from "../liveness/traffic.ts";
 
 /**
  * The part of a connection that clients and servers share: reading, stall detection, keepalive and closing once.
@@ -9,6 +10,7 @@ import { StallDetector, type StallTarget } from "../liveness/stall-detector.ts";
 export abstract class Connection<O extends Pick<EndOptions, "clock" | "limits">> implements ByteStreamHandler {
   /** True once the connection has closed and ended its calls. Later input is ignored. */
   closed = false;
+  readonly traffic: Traffic = new Traffic();
   protected readonly options: O;
   /** The keepalive monitor, if the protocol supports pings. It is stopped when the connection closes. */
   protected readonly keepalive: Keepalive | undefined = undefined;
@@ -45,13 +47,23 @@ export abstract class Connection<O extends Pick<EndOptions, "clock" | "limits">>
 
   protected read(chunk: Uint8Array, isBorrowed: boolean): void {
     if (this.closed) return;
+    this.traffic.countRead(chunk.length);
     this.receive(chunk, isBorrowed);
     this.checkStall();
+    if (!this.closed) this.keepalive?.heartbeat.onRead();
+  }
+
+  /** Wraps the connection's stream, so that keepalive and stall detection see its writes and pauses. */
+  protected meter(stream: ByteStream): ByteStream {
+    return this.traffic.meter(stream, () => {
+      if (!this.closed) this.keepalive?.heartbeat.onPause();
+    });
   }
 
   /** Starts the stall timeout if the rest of a handshake, frame or message has yet to arrive from the peer. */
   protected checkStall(): void {
-    this.#stallDetector ??= new StallDetector(this.options.clock, this.options.limits.handshakeTimeoutMs, this.session);
+    const { clock, limits } = this.options;
+    this.#stallDetector ??= new StallDetector(clock, limits.handshakeTimeoutMs, this.session, this.traffic);
     this.#stallDetector.check();
   }
 
@@ -64,6 +76,7 @@ export abstract class Connection<O extends Pick<EndOptions, "clock" | "limits">>
     if (this.closed) return;
     this.closed = true;
     this.keepalive?.stop();
+    this.keepalive?.heartbeat.stop();
     this.stopStallTimer();
     this.endCalls(reason);
   }

@@ -18,8 +18,8 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
 
   constructor(stream: ByteStream, options: ServeOptions) {
     super(options);
-    this.stream = stream;
-    this.closeTimer = new CloseTimer(stream, options.clock);
+    this.stream = this.meter(stream);
+    this.closeTimer = new CloseTimer(this.stream, options.clock, this.traffic);
     stream.start(this);
   }
 

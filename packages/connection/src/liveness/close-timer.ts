@@ -1,4 +1,5 @@
 import type { ByteStream, Clock } from "@pipit/core";
+import type { Traffic } from "./traffic.ts";
 
 /** How long a half-closed connection waits for the peer to close its half, in milliseconds. */
 export const lingerMs = 2000;
@@ -15,19 +16,21 @@ export class CloseTimer {
   isPaused = false;
   readonly #stream: ByteStream;
   readonly #clock: Clock;
+  readonly #traffic: Traffic | undefined;
   #cancel: (() => void) | undefined;
 
-  constructor(stream: ByteStream, clock: Clock) {
+  constructor(stream: ByteStream, clock: Clock, traffic?: Traffic) {
+    this.#traffic = traffic;
     this.#stream = stream;
     this.#clock = clock;
   }
 
-  /** Pauses reading. The stream is destroyed unless {@link resume} follows within {@link unreadTimeoutMs}. */
+  /** Pauses reading. Until {@link resume}, the stream is destroyed if it sends nothing for {@link unreadTimeoutMs}. */
   pause(): void {
     if (this.isPaused) return;
     this.isPaused = true;
     this.#stream.pause();
-    this.destroyAfter(unreadTimeoutMs);
+    this.#destroyWhenStalled(unreadTimeoutMs);
   }
 
   /** Resumes reading. Returns false if reading was not paused. */
@@ -43,12 +46,14 @@ export class CloseTimer {
    * Half-closes the stream, and reads until the client closes its half. Closing a socket with unread input would reset
    * the connection, and the last replies could be lost.
    *
-   * @param timeoutMs the longest wait for the client. Default 30 s if data is unsent, otherwise 2 s
+   * @param timeoutMs the longest wait for the client. Default 30 s without progress if data may be unread, else 2 s
    */
   end(timeoutMs?: number): void {
     this.#stream.end();
     this.resume();
-    this.destroyAfter(timeoutMs ?? (this.#stream.unsentBytes > 0 ? unreadTimeoutMs : lingerMs));
+    const hasBacklog = this.#traffic?.hasBacklog ?? this.#stream.unsentBytes > 0;
+    if (timeoutMs === undefined && hasBacklog) this.#destroyWhenStalled(unreadTimeoutMs);
+    else this.destroyAfter(timeoutMs ?? lingerMs);
   }
 
   /** Replaces the running timer with one that destroys the stream. */
@@ -65,5 +70,16 @@ export class CloseTimer {
   stop(): void {
     this.#cancel?.();
     this.#cancel = undefined;
+  }
+
+  /** Replaces the running timer with one that destroys the stream after a period in which it has sent nothing. */
+  #destroyWhenStalled(periodMs: number): void {
+    const sentBytes = this.#traffic?.sentBytes ?? 0;
+    const hadUnsent = this.#stream.unsentBytes > 0;
+    this.stop();
+    this.wait(periodMs, () => {
+      if (hadUnsent && (this.#traffic?.sentBytes ?? 0) > sentBytes) this.#destroyWhenStalled(periodMs);
+      else this.#stream.destroy();
+    });
   }
 }

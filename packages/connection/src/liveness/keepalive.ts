@@ -1,15 +1,20 @@
 import { type Clock, type ConnectionLimits, RpcError } from "@pipit/core";
+import { Heartbeat, type HeartbeatTarget } from "./heartbeat.ts";
 import { afterReads } from "./stall-detector.ts";
 
 type KeepaliveTimes = Pick<ConnectionLimits, "keepaliveMs" | "keepaliveTimeoutMs">;
 
+/** How many times `keepaliveTimeoutMs` a ping may take while it may be queued behind data: 60 s in all by default. */
+const backlogFactor = 10;
+
 /** The connection that a {@link Keepalive} monitors. */
-export interface KeepaliveTarget {
-  /** When bytes were last received, on the connection's clock. */
-  readonly receivedAtMs: number;
+export interface KeepaliveTarget extends HeartbeatTarget {
   /** Whether the connection has calls that wait for the peer. Keepalive pings are sent only then. */
   readonly busy: boolean;
-  sendKeepalive(): void;
+  /** Whether output waits for flow-control credit. A proxy may then have stopped reading, and answer no pings. */
+  readonly isBlocked?: boolean;
+  /** Sends a keepalive ping even if `ping` would not. Default: `ping`. */
+  sendKeepalive?(): void;
   /** Keepalive has started, or has stopped because no call is waiting for the peer. */
   onKeepaliveChange?(isRunning: boolean): void;
   /** The peer did not respond to a ping in time. */
@@ -23,9 +28,13 @@ export function keepaliveTimeout(address: string, silentMs: number): RpcError {
 
 /**
  * Detects dead peers while calls are open: pings after `keepaliveMs` without input, and times out if nothing arrives
- * within `keepaliveTimeoutMs` after that. Uses one timer per busy connection, and none after `keepaliveMs` of idleness.
+ * within `keepaliveTimeoutMs` after that. A ping that may be queued behind data gets ten times as long, counted from
+ * the last progress of that data. Time in which this side has paused reading does not count.
+ *
+ * Uses one timer per busy connection, and none after `keepaliveMs` of idleness.
  */
 export class Keepalive {
+  readonly heartbeat: Heartbeat;
   readonly #clock: Clock;
   readonly #times: KeepaliveTimes;
   readonly #target: KeepaliveTarget;
@@ -34,17 +43,25 @@ export class Keepalive {
   #startedAtMs = 0;
   /** When the outstanding ping was sent. */
   #pingedAtMs: number | undefined;
+  /** When the outstanding ping was sent, or the socket last sent data that was queued before it. */
+  #progressAtMs = 0;
+  /** Sent bytes at the last check. Infinite if none were waiting: a socket accepts some for a dead peer too. */
+  #sentBytes = Number.POSITIVE_INFINITY;
+  /** The number of pauses that had ended at the last check. */
+  #pauses = 0;
 
   constructor(clock: Clock, times: KeepaliveTimes, target: KeepaliveTarget) {
     this.#clock = clock;
     this.#times = times;
     this.#target = target;
+    this.heartbeat = new Heartbeat(clock, target);
   }
 
   /** Starts monitoring. Cheap enough to invoke for every call: it does nothing while keepalive is running. */
   start(): void {
     if (this.#cancel !== undefined) return;
     this.#startedAtMs = this.#clock.now();
+    this.#wasPaused();
     this.#pingedAtMs = undefined;
     this.#schedule(this.#times.keepaliveMs);
     this.#target.onKeepaliveChange?.(true);
@@ -74,11 +91,14 @@ export class Keepalive {
     if (!target.busy) return target.onKeepaliveChange?.(false);
     const { keepaliveMs, keepaliveTimeoutMs } = this.#times;
     const now = this.#clock.now();
+    if (this.#wasPaused()) this.#startedAtMs = now;
     const activeAtMs = Math.max(target.receivedAtMs, this.#startedAtMs);
     if (this.#pingedAtMs !== undefined && activeAtMs < this.#pingedAtMs) {
-      const waitedMs = now - this.#pingedAtMs;
-      if (waitedMs >= keepaliveTimeoutMs) return target.onKeepaliveTimeout(now - activeAtMs);
-      return this.#schedule(keepaliveTimeoutMs - waitedMs);
+      if (this.#hasSentMore()) this.#progressAtMs = now;
+      const factor = target.traffic.hasBacklog || target.isBlocked === true ? backlogFactor : 1;
+      const leftMs = this.#progressAtMs + factor * keepaliveTimeoutMs - now;
+      if (leftMs <= 0) return target.onKeepaliveTimeout(now - activeAtMs);
+      return this.#schedule(Math.min(leftMs, keepaliveTimeoutMs));
     }
     this.#pingedAtMs = undefined;
     const silentMs = now - activeAtMs;
@@ -87,8 +107,28 @@ export class Keepalive {
   }
 
   #ping(nowMs: number): void {
-    this.#pingedAtMs = nowMs;
-    this.#target.sendKeepalive();
+    const target = this.#target;
+    this.#pingedAtMs = this.#progressAtMs = nowMs;
+    this.#hasSentMore();
+    target.traffic.endBurst();
+    if (target.sendKeepalive === undefined) target.ping();
+    else target.sendKeepalive();
     this.#schedule(this.#times.keepaliveTimeoutMs);
+  }
+
+  /** Whether reading was paused at any time since the last invocation. */
+  #wasPaused(): boolean {
+    const { pauses, isPaused } = this.#target.traffic;
+    const wasPaused = pauses !== this.#pauses;
+    this.#pauses = isPaused ? pauses - 1 : pauses;
+    return wasPaused;
+  }
+
+  /** Whether the socket has sent bytes that were waiting at the last invocation. */
+  #hasSentMore(): boolean {
+    const { sentBytes, unsentBytes } = this.#target.traffic;
+    const hasSentMore = sentBytes > this.#sentBytes;
+    this.#sentBytes = unsentBytes > 0 ? sentBytes : Number.POSITIVE_INFINITY;
+    return hasSentMore;
   }
 }

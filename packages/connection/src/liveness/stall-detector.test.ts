@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Clock } from "@pipit/core";
 import { StallDetector } from "./stall-detector.ts";
+import { Traffic } from "./traffic.ts";
 
 /** A guard for a session that has received a part of a frame. The test runs its timers. */
 function guarded(): { session: { partial: boolean; frames: number }; runTimer: () => void; faults: string[] } {
@@ -18,7 +19,7 @@ function guarded(): { session: { partial: boolean; frames: number }; runTimer: (
     },
     fault: (text: string) => void faults.push(text),
   };
-  new StallDetector(clock, 10_000, session).check();
+  new StallDetector(clock, 10_000, session, new Traffic()).check();
   return { session, runTimer: () => timers.shift()?.(), faults };
 }
 

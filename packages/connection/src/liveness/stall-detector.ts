@@ -1,10 +1,14 @@
 import type { Clock } from "@pipit/core";
+import type { Traffic } from "./traffic.ts";
 
 /**
  * The longest time without progress on a partly transferred message, in milliseconds. Longer than the timeout for a
  * frame, because the chunks of many messages are interleaved on a slow connection.
  */
 const stalledMessageMs = 30_000;
+
+/** A long frame makes progress if this many bytes arrive per timeout. Fewer are a slowloris attack. */
+const minProgressBytes = 4096;
 
 /** The transfer progress that a {@link StallDetector} monitors. */
 export interface StallTarget {
@@ -39,13 +43,15 @@ export class StallDetector {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #target: StallTarget;
+  readonly #traffic: Traffic;
   #cancel: (() => void) | undefined;
 
   /** Creates a stall detector. @param timeoutMs the longest wait for the rest of the handshake or of a frame */
-  constructor(clock: Clock, timeoutMs: number, target: StallTarget) {
+  constructor(clock: Clock, timeoutMs: number, target: StallTarget, traffic: Traffic) {
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#target = target;
+    this.#traffic = traffic;
   }
 
   /** Starts a timer if a transfer is incomplete. Call it when the stream opens, and after each read. */
@@ -64,10 +70,15 @@ export class StallDetector {
   /** Starts a timer that reports a stalled peer if a partly transferred frame or message makes no progress. */
   #expect(flag: "partial" | "unfinished", counter: "frames" | "chunks", timeoutMs: number, problem: string): void {
     const target = this.#target;
+    const traffic = this.#traffic;
     const count = target[counter];
+    const { receivedBytes, pauses, isPaused } = traffic;
     this.#cancel = afterReads(this.#clock, timeoutMs, () => {
       this.#cancel = undefined;
-      if (target[flag] && target[counter] === count) target.fault(`Peer stalled: ${problem} for ${timeoutMs} ms`);
+      const isArriving = flag === "partial" && traffic.receivedBytes - receivedBytes >= minProgressBytes;
+      const wasPaused = isPaused || traffic.pauses !== pauses;
+      const isStalled = target[flag] && target[counter] === count && !isArriving && !wasPaused;
+      if (isStalled) target.fault(`Peer stalled: ${problem} for ${timeoutMs} ms`);
       this.check();
     });
   }

@@ -13,7 +13,7 @@ export interface ConnectionLimits {
   readonly handshakeTimeoutMs: number;
   /** Keepalive: idle time before a ping is sent while calls are open, in milliseconds. Default 10 s. */
   readonly keepaliveMs: number;
-  /** Longest wait for the answer to a ping, in milliseconds. Default 5 s. */
+  /** Longest wait for the answer to a ping, in milliseconds; ten times as long behind queued data. Default 5 s. */
   readonly keepaliveTimeoutMs: number;
 }
 
@@ -75,6 +75,13 @@ export const defaultLimits: SessionLimits = {
   keepaliveTimeoutMs: 5_000,
 };
 
+const withExplicitKeepalive = /* @__PURE__ */ new WeakSet<object>();
+
+/** Whether the user has set `keepaliveMs` in these limits, even if to its default value. */
+export function hasExplicitKeepalive(limits: ConnectionLimits): boolean {
+  return limits.keepaliveMs !== defaultLimits.keepaliveMs || withExplicitKeepalive.has(limits);
+}
+
 /**
  * Applies the default limits.
  *
@@ -92,5 +99,6 @@ export function resolveLimits(where: string, given: Partial<SessionLimits> | und
     }
     limits[name] = value;
   }
+  if (given.keepaliveMs !== undefined) withExplicitKeepalive.add(limits);
   return limits as unknown as SessionLimits;
 }

@@ -31,7 +31,6 @@ export class ClassicClientConnection
   extends UnaryClientConnection<ClassicClientCall>
   implements FrameSink, KeepaliveTarget
 {
-  receivedAtMs: number = this.options.clock.now();
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this.options.limits, this);
   protected readonly splitter: FrameSplitter = new FrameSplitter(this);
   readonly #context: DubboContext;
@@ -43,7 +42,7 @@ export class ClassicClientConnection
   #stopLeaving: (() => void) | undefined;
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: DubboContext) {
-    super(streams, address, options, { pool: context.held, timesWholeFrame: true, binaryProtocol: "Dubbo" });
+    super(streams, address, options, { pool: context.held, binaryProtocol: "Dubbo" });
     this.#context = context;
   }
 
@@ -73,10 +72,6 @@ export class ClassicClientConnection
     sendEvent(this, cancelEvent, BigInt(id));
   }
 
-  sendKeepalive(): void {
-    this.ping();
-  }
-
   ping(): boolean {
     if (this.state !== "ready" && this.state !== "draining") return false;
     sendHeartbeat(this);
@@ -84,7 +79,6 @@ export class ClassicClientConnection
   }
 
   onFrame(frame: Frame): void {
-    this.session.frames++;
     if (this.state === "connecting") {
       this.#stopTimer?.();
       this.#scheduleHeartbeat();
@@ -97,7 +91,6 @@ export class ClassicClientConnection
   }
 
   onTooLong({ id }: Frame, size: number): void {
-    this.session.frames++;
     this.failTooLong(Number(id), size);
   }
 
@@ -111,11 +104,6 @@ export class ClassicClientConnection
     sendHeartbeat(this);
     const onTimeout = (): void => this.fault("Handshake timeout: the server sent nothing; check the port");
     this.#stopTimer = clock.after(limits.handshakeTimeoutMs, onTimeout);
-  }
-
-  protected override receive(chunk: Uint8Array): void {
-    this.receivedAtMs = this.options.clock.now();
-    super.receive(chunk);
   }
 
   protected override endCalls(reason: RpcError): void {

@@ -1,4 +1,5 @@
 import type { Writer } from "@pipit/codec";
+import type { KeepaliveTarget } from "@pipit/connection/unstable";
 import { HessianReader } from "../hessian/hessian-reader.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
 import { Flag, type Frame, hessian2, Status } from "./frames.ts";
@@ -13,6 +14,8 @@ export const drainedEvent = "D";
 /** Text of the event frame by which a client cancels the call with the frame's id. A Pipit extension to Dubbo. */
 export const cancelEvent = "C";
 
+type Pinger = FrameSender & Pick<KeepaliveTarget, "traffic">;
+
 const eventFlags = Flag.event | hessian2;
 const writeNull = (out: Writer): void => new HessianWriter(out).null();
 
@@ -20,14 +23,18 @@ export function sendEvent(sender: FrameSender, event: string, id = 0n): void {
   sendFrame(sender, Flag.request | eventFlags, 0, id, (out) => new HessianWriter(out).text(event));
 }
 
-export function sendHeartbeat(sender: FrameSender): void {
-  sendFrame(sender, Flag.request | Flag.twoWay | eventFlags, 0, 0n, writeNull);
+/** Sends a heartbeat request. Its id, which the response repeats, counts the bursts of output before it. */
+export function sendHeartbeat(sender: Pinger): void {
+  sendFrame(sender, Flag.request | Flag.twoWay | eventFlags, 0, BigInt(sender.traffic.mark), writeNull);
 }
 
 /** Handles a Dubbo event frame: replies if required, and returns its text. Undefined for heartbeats and responses. */
-export function receiveEvent(sender: FrameSender, frame: Frame): string | undefined {
+export function receiveEvent(sender: Pinger, frame: Frame): string | undefined {
   const { flags, id, bytes, start, end } = frame;
-  if ((flags & Flag.request) === 0) return undefined;
+  if ((flags & Flag.request) === 0) {
+    sender.traffic.acknowledgedMark = Number(id);
+    return undefined;
+  }
   if ((flags & Flag.twoWay) !== 0) sendFrame(sender, eventFlags, Status.ok, id, writeNull);
   try {
     return start === end ? undefined : new HessianReader(bytes, start, end).readText();

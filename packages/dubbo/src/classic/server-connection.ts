@@ -47,13 +47,8 @@ export class ClassicServerConnection
   #isStreamClosed = false;
 
   constructor(stream: ByteStream, options: ServeOptions, context: DubboContext) {
-    super(stream, options, { pool: context.held, timesWholeFrame: true, firstBatchBytes: 32 * 1024 });
+    super(stream, options, { pool: context.held, firstBatchBytes: 32 * 1024 });
     this.context = context;
-  }
-
-  /** Whether the connection has calls in progress. Keepalive runs only then, even if reading is paused. */
-  override get busy(): boolean {
-    return this.openCalls > 0;
   }
 
   override drain(why?: RpcError): void {
@@ -70,12 +65,11 @@ export class ClassicServerConnection
     super.destroy();
   }
 
-  sendKeepalive(): void {
+  ping(): void {
     sendHeartbeat(this);
   }
 
   onFrame(frame: Frame): void {
-    this.session.frames++;
     const { flags, id } = frame;
     if ((flags & Flag.event) !== 0) {
       if (receiveEvent(this, frame) === cancelEvent) this.cancel(id);
@@ -91,7 +85,6 @@ export class ClassicServerConnection
   }
 
   onTooLong({ id, flags }: Frame, size: number): void {
-    this.session.frames++;
     if ((flags & Flag.twoWay) !== 0) this.refuse(id, this.tooLong(size));
   }
 

@@ -63,6 +63,11 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     return this.session.isReady;
   }
 
+  /** Pipit servers, which send their identity, accept pings at any time. */
+  override get limitsPings(): boolean {
+    return this.server === undefined;
+  }
+
   get isNarrow(): boolean {
     return this.session.isNarrow;
   }

@@ -1,17 +1,22 @@
 import { BaseClientConnection, Keepalive, type KeepaliveTarget } from "@pipit/connection/unstable";
-import { type ByteStream, type ByteTransport, type ConnectOptions, RpcError } from "@pipit/core";
+import { type ByteStream, type ByteTransport, type ConnectOptions, type ConnectionLimits, RpcError } from "@pipit/core";
+import { hasExplicitKeepalive } from "@pipit/core/internal";
 import { type ClientEvents, Http2ClientSession } from "./client-session.ts";
 import { ErrorCode, type Http2Fault, nameOfError } from "./frames.ts";
 import type { HeaderFields } from "./hpack-decoder.ts";
 import type { HeaderBlock } from "./hpack-encoder.ts";
 import type { Http2Host, Http2SessionOptions } from "./http2-session.ts";
 import type { Http2Stream, StreamHandler } from "./http2-stream.ts";
+import { acknowledgeKeepalive, keepalivePayload } from "./keepalive-ping.ts";
 
 /**
  * The minimum time between two pings if the server has sent no HEADERS or DATA in between, in milliseconds. gRPC
  * servers close connections that ping more often (gRFC A8).
  */
 const minPingIntervalMs = 310_000;
+
+/** The keepalive time of each client, identified by its limits, that a server has sent `too_many_pings` to. */
+const throttledKeepaliveMs = new WeakMap<ConnectionLimits, number>();
 
 /** Runs an {@link Http2ClientSession} over a byte stream. */
 export class Http2ClientConnection extends BaseClientConnection implements Http2Host, ClientEvents, KeepaliveTarget {
@@ -27,6 +32,10 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
   #contentAtPing = -1;
   /** The error from the server's GOAWAY frame, as text to append to the "connection closed" error message. */
   #goAwayHint = "";
+  /** `limits.keepaliveMs`, doubled for each `too_many_pings` that the client got before this connection (gRFC A8). */
+  readonly #keepaliveMs = throttledKeepaliveMs.get(this.options.limits) ?? this.options.limits.keepaliveMs;
+  /** Whether the user has set `limits.keepaliveMs`, which then applies to quiet streams too. */
+  readonly #isKeepaliveExplicit = hasExplicitKeepalive(this.options.limits);
 
   constructor(
     streams: ByteTransport,
@@ -39,8 +48,12 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
   }
 
   get keepaliveMs(): number {
-    const { keepaliveMs } = this.options.limits;
-    return this.#isPingRestricted() ? Math.max(keepaliveMs, minPingIntervalMs) : keepaliveMs;
+    return this.#isPingRestricted() ? Math.max(this.#keepaliveMs, minPingIntervalMs) : this.#keepaliveMs;
+  }
+
+  /** Whether the server may enforce gRFC A8's limits on pings. Override it for servers that are known not to. */
+  get limitsPings(): boolean {
+    return true;
   }
 
   get keepaliveTimeoutMs(): number {
@@ -57,6 +70,10 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
 
   get busy(): boolean {
     return this.session.openStreams > 0;
+  }
+
+  get isBlocked(): boolean {
+    return this.session.sender.queue.heldBytes > 0;
   }
 
   protected override get isIdle(): boolean {
@@ -90,15 +107,15 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
 
   sendKeepalive(): void {
     this.#contentAtKeepalive = this.session.contentFrames;
-    this.session.ping();
+    this.session.ping(keepalivePayload(this.traffic));
   }
 
-  /** Sends an on-demand PING. Skips it and returns false if no HEADERS or DATA have arrived since the previous one. */
+  /** Sends an on-demand PING. Returns false instead if the server could count it as a ping strike (gRFC A8). */
   ping(): boolean {
     const { contentFrames } = this.session;
-    if (contentFrames === this.#contentAtPing) return false;
+    if (this.limitsPings && (contentFrames === this.#contentAtPing || !this.busy)) return false;
     this.#contentAtPing = contentFrames;
-    this.session.ping();
+    this.session.ping(keepalivePayload(this.traffic));
     return true;
   }
 
@@ -120,7 +137,10 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
   onReady(): void {}
   onRead(): void {}
   onExtension(_type: number, _payload: Uint8Array): void {}
-  onPong(): void {}
+
+  onPong(data: Uint8Array): void {
+    acknowledgeKeepalive(this.traffic, data);
+  }
 
   onRoom(): void {
     this.options.handler.onRoom?.();
@@ -128,6 +148,10 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
 
   onGoAway(code: number, reason: string): void {
     if (code !== ErrorCode.noError) this.#goAwayHint = `: it reported ${nameOfError(code)}${reason && `, "${reason}"`}`;
+    if (code === ErrorCode.enhanceYourCalm && reason === "too_many_pings" && this.#isKeepaliveExplicit) {
+      const { limits } = this.options;
+      throttledKeepaliveMs.set(limits, Math.max(2 * this.#keepaliveMs, throttledKeepaliveMs.get(limits) ?? 0));
+    }
     this.markDraining();
     if (this.isIdle) this.destroy();
   }
@@ -171,6 +195,6 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
   }
 
   #isPingRestricted(): boolean {
-    return this.session.contentFrames === this.#contentAtKeepalive;
+    return this.session.contentFrames === this.#contentAtKeepalive && this.limitsPings && !this.#isKeepaliveExplicit;
   }
 }

@@ -10,6 +10,7 @@ import { ErrorCode, type Http2Fault } from "./frames.ts";
 import type { RequestHeaders } from "./headers.ts";
 import type { Http2Host, Http2SessionOptions } from "./http2-session.ts";
 import type { Http2Stream } from "./http2-stream.ts";
+import { acknowledgeKeepalive, keepalivePayload } from "./keepalive-ping.ts";
 import { Http2ServerSession, type RequestAcceptor } from "./server-session.ts";
 
 /** The payload of the pings that follow the first GOAWAY. Their acks show that the client has read the GOAWAY. */
@@ -34,7 +35,7 @@ export abstract class Http2ServerConnection
   constructor(stream: ByteStream, options: ServeOptions, http2: Omit<Http2SessionOptions, "host">) {
     super(stream, options);
     this.session = new Http2ServerSession({ ...http2, host: this }, this);
-    this.session.sender.attach(stream);
+    this.session.sender.attach(this.stream);
     this.checkStall();
   }
 
@@ -46,6 +47,10 @@ export abstract class Http2ServerConnection
 
   get receivedAtMs(): number {
     return this.session.receivedAtMs;
+  }
+
+  get isBlocked(): boolean {
+    return this.session.sender.queue.heldBytes > 0;
   }
 
   protected override get isEncoding(): boolean {
@@ -69,8 +74,8 @@ export abstract class Http2ServerConnection
     this.closeTimer.wait(lingerMs, () => this.end(why));
   }
 
-  sendKeepalive(): void {
-    this.session.ping();
+  ping(): void {
+    this.session.ping(keepalivePayload(this.traffic));
   }
 
   scheduleFlush(): void {
@@ -91,6 +96,7 @@ export abstract class Http2ServerConnection
   }
 
   onPong(data: Uint8Array): void {
+    acknowledgeKeepalive(this.traffic, data);
     if (!this.#isDraining || data[0] !== drainPing[0]) return;
     if (this.#drainAcks++ === 0) this.session.ping(drainPing);
     else this.#finishDrain();

@@ -15,8 +15,8 @@ export class Pings {
   }
 
   /** Sends a ping whose payload starts with `kind`. The pong echoes the payload. */
-  send(kind: number): void {
-    this.#output.append(pingFrame(kind, this.#output.lastMark));
+  send(kind: number, trafficMark = 0): void {
+    this.#output.append(pingFrame(kind, this.#output.lastMark, trafficMark));
   }
 
   /** Answers the ping at `bytes[from … end)`. @throws ProtocolFault */

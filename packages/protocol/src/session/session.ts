@@ -18,7 +18,7 @@ import {
 } from "./messages/outgoing-messages.ts";
 import { Output, type OutputHost } from "./output/output.ts";
 import type { SchemaPool } from "./bindings/foreign-schemas.ts";
-import { readMark } from "./flow/pace-mark.ts";
+import { readMark, readTrafficMark } from "./flow/pace-mark.ts";
 import { Pings } from "./pings.ts";
 import { assertCommonVersion, decodePreface, encodePreface, matchMagic, type Preface } from "./frames/preface.ts";
 import { type SessionStream, StreamState, type Waiting } from "./messages/stream-state.ts";
@@ -44,6 +44,8 @@ const nothing = new Uint8Array(0);
 
 /** The connection that gives a session (the protocol state machine, which does no I/O) its clock and its socket. */
 export interface SessionHost {
+  /** The mark that keepalive pings carry, and the last one that a pong has returned. */
+  readonly traffic?: { readonly mark: number; acknowledgedMark: number };
   /** Returns the current time in milliseconds, from the clock that also timestamps received data. */
   nowMs(): number;
   /** Must arrange a call of {@link Session.flush} at the end of this event loop turn. */
@@ -165,7 +167,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   /** Sends a ping for the keepalive. */
   ping(): void {
-    this.#pings.send(keepalivePing);
+    this.#pings.send(keepalivePing, this.host.traffic?.mark);
   }
 
   onFrame(type: number, streamId: number, bytes: Uint8Array, start: number, end: number): void {
@@ -192,6 +194,9 @@ export abstract class Session<S extends SessionStream = SessionStream>
         return this.#pings.answer(bytes, pos, reader.end);
       case FrameType.pong:
         if (bytes[pos] === measuringPing) this.#flow.onMeasured(this.receivedAtMs);
+        if (bytes[pos] === keepalivePing && this.host.traffic !== undefined) {
+          this.host.traffic.acknowledgedMark = readTrafficMark(bytes, pos);
+        }
         return this.output.onMark(readMark(bytes, pos), this.receivedAtMs);
       default:
         if (type < firstSkippableType) throw new ProtocolFault(`Frame of unknown type ${type}`);

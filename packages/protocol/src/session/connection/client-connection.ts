@@ -97,10 +97,6 @@ export class SessionClientConnection
     this.end(error);
   }
 
-  sendKeepalive(): void {
-    this.ping();
-  }
-
   ping(): boolean {
     this.session.ping();
     return true;

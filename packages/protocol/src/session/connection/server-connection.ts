@@ -61,7 +61,7 @@ export class SessionServerConnection
     this.#checkDrained();
   }
 
-  sendKeepalive(): void {
+  ping(): void {
     this.session.ping();
   }
 

@@ -14,14 +14,20 @@ export function markFrame(number: number): Uint8Array {
 }
 
 /** Builds a ping frame. Its payload holds its purpose (`kind`) and the number of the last data-tracking ping. */
-export function pingFrame(kind: number, lastMark: number): Uint8Array {
+export function pingFrame(kind: number, lastMark: number, trafficMark = 0): Uint8Array {
   const frame = new Uint8Array(frameHeadBytes + pingBytes);
   const view = new DataView(frame.buffer);
   view.setUint32(0, frame.length - 4, true);
   frame[4] = FrameType.ping;
   frame[frameHeadBytes] = kind;
   view.setUint32(frameHeadBytes + 1, lastMark, true);
+  view.setUint16(frameHeadBytes + 5, trafficMark, true);
   return frame;
+}
+
+/** Reads from a keepalive pong's payload how many bursts of output preceded its ping. */
+export function readTrafficMark(bytes: Uint8Array, start: number): number {
+  return (bytes[start + 5] ?? 0) | ((bytes[start + 6] ?? 0) << 8);
 }
 
 /** Reads a ping sequence number from a pong's payload. The peer has read all data sent before that ping. */

@@ -1,0 +1,88 @@
+import type { Clock } from "@pipit/core";
+import type { Traffic } from "./traffic.ts";
+
+/** The time between heartbeats, in milliseconds. Shorter than the 2 s after which a client suspects a stall. */
+const intervalMs = 1_000;
+
+/** Less input than this needs no heartbeat, so that two peers never keep each other pinging. */
+const minInputBytes = 1024;
+
+/** The delay of the ping that follows a burst of output, in milliseconds. Bursts in this time share one ping. */
+const acknowledgeAfterMs = 100;
+
+/** The connection that a {@link Heartbeat} sends pings on. */
+export interface HeartbeatTarget {
+  readonly traffic: Traffic;
+  /** When bytes were last received, on the connection's clock. */
+  readonly receivedAtMs: number;
+  /** Whether the peer closes connections that ping often, as gRPC servers do. Such a peer gets no heartbeats. */
+  readonly limitsPings?: boolean;
+  /** Sends a ping that carries `traffic.mark`, if the peer allows it. Its pong must set `traffic.acknowledgedMark`. */
+  ping(): unknown;
+}
+
+/**
+ * Sends the pings that no timeout depends on. A heartbeat shows the peer that this side is alive while the peer's own
+ * pings cannot get through: they are queued behind its data, or reading is paused. A ping after a burst of output
+ * finds out when the peer has read the burst.
+ */
+export class Heartbeat {
+  readonly #clock: Clock;
+  readonly #target: HeartbeatTarget;
+  #cancel: (() => void) | undefined;
+  #pingedMark = 0;
+  /** The traffic counters and the time at the first read after the last write. */
+  #writtenBytes = -1;
+  #receivedBytes = 0;
+  #sinceMs = 0;
+
+  constructor(clock: Clock, target: HeartbeatTarget) {
+    this.#clock = clock;
+    this.#target = target;
+  }
+
+  /** Call it after each read. */
+  onRead(): void {
+    const { traffic, receivedAtMs } = this.#target;
+    if (traffic.mark !== this.#pingedMark) this.#schedule(acknowledgeAfterMs);
+    if (traffic.writtenBytes === this.#writtenBytes) {
+      if (receivedAtMs - this.#sinceMs < intervalMs) return;
+      if (traffic.receivedBytes - this.#receivedBytes < minInputBytes) return;
+      this.#beat();
+    }
+    this.#writtenBytes = traffic.writtenBytes;
+    this.#receivedBytes = traffic.receivedBytes;
+    this.#sinceMs = receivedAtMs;
+  }
+
+  /** Call it when reading is paused. */
+  onPause(): void {
+    this.#schedule(intervalMs);
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+  }
+
+  #schedule(delayMs: number): void {
+    this.#cancel ??= this.#clock.after(delayMs, () => this.#onTimer(), { background: true });
+  }
+
+  #onTimer(): void {
+    this.#cancel = undefined;
+    const { mark, acknowledgedMark, isPaused } = this.#target.traffic;
+    if (isPaused) {
+      this.#schedule(intervalMs);
+      return this.#beat();
+    }
+    // A ping that the peer does not allow now is tried again after the next read.
+    if (mark === acknowledgedMark || this.#target.ping() !== false) this.#pingedMark = mark;
+  }
+
+  #beat(): void {
+    const target = this.#target;
+    // Unsent bytes reach the peer before a heartbeat would.
+    if (target.limitsPings !== true && target.traffic.unsentBytes === 0) target.ping();
+  }
+}

@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type ByteStream, defaultLimits } from "@pipit/core";
+import { virtualClock } from "@pipit/simulation";
+import { Keepalive } from "./keepalive.ts";
+import { StallDetector } from "./stall-detector.ts";
+import { Traffic } from "./traffic.ts";
+
+const ignore = (): void => undefined;
+
+/** A busy connection whose peer sends nothing. */
+function silentPeer() {
+  const clock = virtualClock();
+  const traffic = new Traffic();
+  const seen = { pings: 0, timeouts: 0 };
+  const target = { traffic, receivedAtMs: 0, busy: true, ping: () => seen.pings++ };
+  const keepalive = new Keepalive(clock, defaultLimits, { ...target, onKeepaliveTimeout: () => void seen.timeouts++ });
+  const socket = { unsentBytes: 0, write: ignore, pause: ignore, resume: ignore };
+  const stream = traffic.meter(socket as unknown as ByteStream, () => keepalive.heartbeat.onPause());
+  keepalive.start();
+  return { clock, traffic, seen, socket, stream };
+}
+
+test("while reading is paused, heartbeats are sent and the peer does not time out", async () => {
+  const { clock, seen, stream } = silentPeer();
+  await clock.advance(12_000);
+  stream.pause();
+  await clock.advance(100_500);
+  assert.deepEqual(seen, { pings: 101, timeouts: 0 });
+  stream.resume();
+  await clock.advance(14_000);
+  assert.equal(seen.timeouts, 0);
+  await clock.advance(11_000);
+  assert.equal(seen.timeouts, 1);
+});
+
+test("a silent peer does not time out while the socket keeps sending queued data", async () => {
+  const { clock, seen, socket, stream } = silentPeer();
+  stream.write(new Uint8Array(1000));
+  for (socket.unsentBytes = 1000; socket.unsentBytes > 100; socket.unsentBytes -= 100) await clock.advance(30_000);
+  assert.equal(seen.timeouts, 0);
+  await clock.advance(60_000);
+  assert.equal(seen.timeouts, 1);
+});
+
+test("a partly received frame does not time out while reading is paused", async () => {
+  const { clock, traffic, stream } = silentPeer();
+  const faults: string[] = [];
+  const session = { closed: false, partial: true, unfinished: false, frames: 0, chunks: 0 };
+  new StallDetector(clock, 10_000, { ...session, fault: (text) => void faults.push(text) }, traffic).check();
+  stream.pause();
+  await clock.advance(95_000);
+  stream.resume();
+  await clock.advance(10_000);
+  assert.equal(faults.length, 0);
+  await clock.advance(10_000);
+  assert.equal(faults.length, 1);
+});
