@@ -200,19 +200,22 @@ const abuses: readonly Abuse[] = [
     also: (stranger) => assert.equal(stranger.resetCode(1), flowControlError),
   },
   {
-    name: "more DATA than the window of the connection",
+    name: "DATA that ignores the reduced initial window",
     limits: { connectionWindowBytes: 65_535 },
     serve: never,
     onHead: leaveUnread,
-    send(stranger) {
-      for (let i = 0; i < 5; i++) {
-        stranger.send(
-          stranger.request(2 * i + 1, 0, unread),
-          frame(FrameType.data, 0, 2 * i + 1, Buffer.alloc(16_384)),
-        );
+    async send(stranger, { clock }) {
+      for (let id = 1; id < 20; id += 2) {
+        stranger.send(stranger.request(id, 0, unread), frame(FrameType.data, 0, id, Buffer.alloc(16_384)));
+        await clock.advance(5);
       }
     },
-    code: flowControlError,
+    code: undefined,
+    also(stranger) {
+      // Credit from before the SETTINGS stays valid, so less than two connection windows are accepted.
+      const codes = Array.from({ length: 10 }, (_, index) => stranger.resetCode(2 * index + 1));
+      assert.deepEqual(codes, [...new Array(6).fill(undefined), ...new Array(4).fill(flowControlError)]);
+    },
   },
   {
     name: "responses that are held by a closed window",
@@ -228,8 +231,8 @@ const abuses: readonly Abuse[] = [
       stranger.send(frame(FrameType.settings, 0, 0, Buffer.of(0, Setting.initialWindowSize, 0, 0, 0, 0)));
       for (let i = 0; i < 10; i++) stranger.send(stranger.request(2 * i + 1));
       await clock.advance(100);
-      assert.equal(requests.length, 3);
-      assert.equal(stranger.resetCode(7), refusedStream);
+      // The gRPC layer delays the calls: see flow-control.long.test.ts.
+      assert.equal(requests.length, 10);
       // The client is alive, and still takes nothing.
       for (let i = 0; i < 42; i++) {
         if (i < 29) assert.equal(stranger.goAwayCode(), undefined);

@@ -198,6 +198,11 @@ export interface CallFailure {
   readonly refused: boolean;
   /** Whether the server rejected the call only because it had not received the method's schemas. A retry sends them. */
   readonly rebinds?: boolean | undefined;
+  /**
+   * Whether the server's HTTP/2 layer refused the stream. The client retries such a call a few times at once, outside
+   * the retry budget and the attempt count (gRFC A6).
+   */
+  readonly streamRefused?: boolean | undefined;
   /** The unused part of the retry budget given to the server; the whole budget if the protocol does not report it. */
   readonly retriesReturned: number;
 }

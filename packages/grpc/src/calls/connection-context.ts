@@ -1,17 +1,20 @@
 import type { Reader } from "@pipit/codec";
-import type { HeldBytes } from "@pipit/connection/unstable";
 import type { Http2Session } from "../http2/http2-session.ts";
 import type { Compress, Decompress } from "../rules/compression.ts";
+import type { ConnectionMemory } from "./connection-memory.ts";
+import type { StalledMessages } from "./stalled-messages.ts";
 
 /** The state that the calls of one connection share for sending and receiving messages. */
 export interface ConnectionContext {
   readonly session: Http2Session;
   readonly maxMessageBytes: number;
-  /** Half the stream's flow-control window, in bytes. Larger messages get WINDOW_UPDATEs while still incomplete. */
-  readonly halfWindowBytes: number;
-  /** Counts the bytes of the connection's partly received messages. */
-  readonly held: HeldBytes;
-  readonly maxHeldBytes: number;
+  readonly side: "client" | "server";
+  /** A stream's next message stays compressed while this many decompressed bytes are unread. */
+  readonly streamWindowBytes: number;
+  /** The longest wait for END_STREAM after a call's only request message, in milliseconds. */
+  readonly endTimeoutMs: number;
+  readonly memory: ConnectionMemory;
+  readonly stalled: StalledMessages;
   readonly decompress: Decompress;
   readonly compress: Compress;
   /** The reusable byte reader for decoding messages. One suffices, since messages are decoded one at a time. */

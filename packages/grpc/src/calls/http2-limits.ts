@@ -10,12 +10,19 @@ export function http2Limits(limits: SessionLimits): Http2Limits {
   return bounds;
 }
 
+/** Converts a limit to a valid window size, with headroom below HTTP/2's maximum for WINDOW_UPDATE frames. */
+function toWindow(bytes: number): number {
+  return Math.min(Math.floor(bytes), 2 ** 30);
+}
+
 function toHttp2(limits: SessionLimits): Http2Limits {
-  const { maxStreams, connectionWindowBytes, maxUnsentBytes, maxControlFramesPerCall, handshakeTimeoutMs } = limits;
+  const { maxStreams, maxStreamWindowBytes, maxUnsentBytes, maxControlFramesPerCall, handshakeTimeoutMs } = limits;
   return {
     ...defaultHttp2Limits,
     maxStreams,
-    connectionWindowBytes,
+    streamWindowBytes: toWindow(Math.max(limits.streamWindowBytes, defaultHttp2Limits.streamWindowBytes)),
+    maxStreamWindowBytes,
+    connectionWindowBytes: toWindow(limits.connectionWindowBytes),
     maxUnsentBytes,
     maxControlFramesPerCall,
     handshakeTimeoutMs,

@@ -1,8 +1,23 @@
+import type { Reservation } from "@pipit/connection/unstable";
 import { RpcError } from "@pipit/core";
 import { warn } from "@pipit/core/internal";
 import type { Http2Stream } from "../http2/http2-stream.ts";
+import { minWindowBytes } from "../http2/receive-window.ts";
 import { messagePrefixBytes, type MessageSink, type PartialMessage, readMessages } from "../rules/envelope.ts";
 import type { ConnectionContext } from "./connection-context.ts";
+import type { AwaitedMessage } from "./stalled-messages.ts";
+
+/** Largest message, in bytes, that fits the smallest flow-control window and therefore needs no reservation. */
+const maxUnreservedBytes = minWindowBytes / 2;
+
+/** The output limit of the first attempt to decompress a short message, which needs only this much memory. */
+const firstOutputBytes = 64 * 1024;
+
+/** An upper bound on the compression ratio of DEFLATE, which is 1032:1. */
+const maxRatio = 1100;
+
+/** The longest time without progress on a message that has memory reserved, in milliseconds. */
+const stalledMessageMs = 30_000;
 
 /** A client or server call, as a receiver of messages. */
 export interface MessageReceiver {
@@ -22,20 +37,33 @@ export interface MessageReceiver {
   onUnreadable(error: RpcError): void;
 }
 
-/** Receives split, compressed or streamed messages. Delivers them in order, and applies backpressure. */
-export class MessageIntake implements MessageSink {
+/**
+ * Receives split, compressed or streamed messages. Delivers them in order, and applies backpressure: a long message
+ * gets flow-control credit, and a compressed message is decompressed, only once memory is reserved for it.
+ */
+export class MessageIntake implements MessageSink, AwaitedMessage {
+  silentMs = 0;
   readonly #call: MessageReceiver;
   readonly #context: ConnectionContext;
   #partial: PartialMessage | undefined;
-  /** Buffered bytes of the partly received message, as counted towards the `maxReassemblyBytes` limit. */
-  #heldBytes = 0;
-  /** Bytes of the partial message that were already returned as flow-control credit. */
-  #creditedBytes = 0;
-  /** Bytes of messages that are delivered but not consumed. */
+  /** Memory for the message that is being received or decompressed. A call has at most one reservation at a time. */
+  #reservation: Reservation | undefined;
+  /** Buffered bytes that are counted in the memory budget without a reservation. */
+  #countedBytes = 0;
+  /** Bytes of complete messages that are not passed to the application yet. */
+  #queuedBytes = 0;
+  /** Bytes of stream messages that are delivered but not consumed, after decompression. */
   #unreadBytes = 0;
-  /** Queued actions, such as delivering later messages, that wait for the current decompression to preserve order. */
+  /** Queued actions, such as delivering later messages, that wait to preserve order. */
   #later: (() => void)[] | undefined;
-  #isDecompressing = false;
+  /** Whether the queued actions wait: for a decompression, or for {@link resume}. */
+  #isBusy = false;
+  /** A decompression that waits for the stream's reader, or until less is unread in the process. */
+  #blocked: (() => void) | undefined;
+  #hasMessage = false;
+  #isAwaitingEnd = false;
+  #isDropped = false;
+  #onNotFull: (() => void) | undefined;
 
   constructor(call: MessageReceiver) {
     this.#call = call;
@@ -56,36 +84,37 @@ export class MessageIntake implements MessageSink {
   }
 
   onData(bytes: Uint8Array, start: number, end: number): void {
-    const call = this.#call;
-    // A single message is bounded by `maxMessageBytes`, and flow control must not block its own completion.
-    if (!call.isStream) this.#context.session.consume(call.stream, end - start);
+    if (this.silentMs > 0) this.silentMs = 0;
     try {
-      this.#partial = readMessages(this.#partial, bytes, start, end, this);
-      if (this.#partial !== undefined || this.#heldBytes > 0) this.#hold();
+      const partial = readMessages(this.#partial, bytes, start, end, this);
+      if (this.#isDropped) return;
+      this.#partial = partial;
+      if (this.#reservation?.isGranted !== true) this.#count();
+      this.#reservePartial();
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       this.#fail(error);
     }
   }
 
-  #fail(error: RpcError): void {
-    this.#later = undefined;
-    this.#call.onUnreadable(error);
-  }
-
   onMessage(bytes: Uint8Array, start: number, end: number, isCompressed: boolean): void {
+    const call = this.#call;
+    const size = end - start + messagePrefixBytes;
+    if (!call.isStream && this.#hasMessage && (isCompressed || this.#later !== undefined)) throw secondMessage();
     this.#partial = undefined; // any partial message is now complete
-    const charge = this.#call.isStream ? end - start + messagePrefixBytes - this.#creditedBytes : 0;
-    this.#creditedBytes = 0;
-    this.#unreadBytes += charge;
+    this.#hasMessage = true;
+    if (!call.isStream) this.#context.session.consume(call.stream, size);
     // Some peers set the compressed flag on an empty payload, which is not valid gzip.
-    if (isCompressed && end > start) this.#decompress(new Uint8Array(bytes.subarray(start, end)), charge);
-    else if (this.#later === undefined) this.#call.deliver(bytes, start, end, charge);
-    else this.#deliverLater(this.#later, new Uint8Array(bytes.subarray(start, end)), charge);
-  }
-
-  #deliverLater(later: (() => void)[], message: Uint8Array, charge: number): void {
-    later.push(() => this.#call.deliver(message, 0, message.length, charge));
+    const mustDecompress = isCompressed && end > start;
+    if (this.#later === undefined && !mustDecompress) return this.#deliver(bytes, start, end, size);
+    const message = new Uint8Array(bytes.subarray(start, end));
+    if (this.#later === undefined) this.#unreserve();
+    this.#queuedBytes += size;
+    this.#count();
+    const isFirst = this.#later === undefined;
+    const later = (this.#later ??= []);
+    later.push(mustDecompress ? () => this.#decompress(message) : () => this.#deliverQueued(message, size));
+    if (isFirst) this.#runPending();
   }
 
   /** Runs `step` once all messages received so far have been delivered. */
@@ -94,69 +123,184 @@ export class MessageIntake implements MessageSink {
     else this.#later.push(step);
   }
 
+  /** Queues all messages until {@link resume}. Call before any DATA arrives. */
+  pause(): void {
+    this.#later = [];
+    this.#isBusy = true;
+  }
+
+  resume(): void {
+    this.#isBusy = false;
+    this.#runPending();
+  }
+
+  /** Counts a complete request of `bytes` whose stream is not ended yet, and limits the wait for END_STREAM. */
+  awaitEnd(bytes: number): void {
+    if (this.#isAwaitingEnd || this.#isDropped) return;
+    this.#hasMessage = true;
+    this.#isAwaitingEnd = true;
+    this.#queuedBytes += bytes;
+    if (this.#reservation === undefined) this.#count();
+    this.#context.stalled.add(this);
+  }
+
+  checkSilence(): void {
+    const timeoutMs = this.#isAwaitingEnd ? this.#context.endTimeoutMs : stalledMessageMs;
+    if (this.silentMs < timeoutMs) return;
+    const problem = this.#isAwaitingEnd ? "no END_STREAM after the request message" : "no progress on a message";
+    this.#fail(new RpcError("unavailable", `Peer stalled: ${problem} for ${timeoutMs} ms`));
+  }
+
   /** Returns flow-control credit for consumed messages. */
   release(bytes: number): void {
+    if (this.#isDropped) return;
     this.#unreadBytes -= bytes;
+    this.#context.memory.giveBackUnread(bytes);
     this.#context.session.consume(this.#call.stream, bytes);
-    if (this.#partial !== undefined) this.#creditPartial(this.#partial);
+    this.#proceed();
   }
 
-  /** Discards all undelivered data, after the call has ended. */
+  /** Discards all undelivered data and frees its memory, after the call has ended or has started with its request. */
   drop(): void {
+    if (this.#isDropped) return;
+    const { memory } = this.#context;
+    this.#isDropped = true;
     this.#partial = undefined;
     this.#later = undefined;
-    if (this.#heldBytes > 0) this.#hold();
+    this.#blocked = undefined;
+    this.#queuedBytes = 0;
+    this.#count();
+    memory.giveBackUnread(this.#unreadBytes);
+    if (this.#onNotFull !== undefined) memory.cancelWait(this.#onNotFull);
+    if (this.#isAwaitingEnd) this.#context.stalled.delete(this);
+    // A running decompression keeps its reservation until it is done, so that resets cannot start unbounded work.
+    if (!this.#isBusy || this.#reservation?.isGranted !== true) this.#unreserve();
   }
 
-  #hold(): void {
-    const size = this.#partial?.heldBytes ?? 0;
-    const { held, maxHeldBytes } = this.#context;
-    if (size >= this.#heldBytes) held.take(size - this.#heldBytes);
-    else held.giveBack(this.#heldBytes - size);
-    this.#heldBytes = size;
-    if (this.#partial === undefined) return;
-    if (held.heldBytes > maxHeldBytes) {
-      const text = `Partly received messages exceed ${maxHeldBytes} bytes (limits.maxReassemblyBytes)`;
-      throw new RpcError("resource_exhausted", text);
+  #fail(error: RpcError): void {
+    this.drop();
+    this.#call.onUnreadable(error);
+  }
+
+  /** Passes a message to the call. `wireBytes` is the size that flow control has counted for it. */
+  #deliver(bytes: Uint8Array, start: number, end: number, wireBytes: number): void {
+    const call = this.#call;
+    const { memory, session } = this.#context;
+    if (!call.isStream) {
+      call.deliver(bytes, start, end, 0);
+      // A server keeps the reservation until END_STREAM starts the call, which is then charged for its request.
+      if (this.#context.side === "client") this.#unreserve();
+      return;
     }
-    this.#creditPartial(this.#partial);
+    const charge = Math.max(wireBytes, end - start);
+    if (charge > wireBytes) session.window.charge(call.stream, charge - wireBytes);
+    this.#unreadBytes += charge;
+    memory.takeUnread(charge);
+    this.#unreserve();
+    call.deliver(bytes, start, end, charge);
   }
 
-  /** Sends flow-control credit for a large, partly received message, which could otherwise never arrive in full. */
-  #creditPartial(partial: PartialMessage): void {
-    if (!this.#call.isStream || this.#unreadBytes > 0 || partial.expectedBytes <= this.#context.halfWindowBytes) return;
-    this.#context.session.consume(this.#call.stream, partial.heldBytes - this.#creditedBytes);
-    this.#creditedBytes = partial.heldBytes;
+  #deliverQueued(message: Uint8Array, wireBytes: number): void {
+    this.#queuedBytes -= wireBytes;
+    this.#count();
+    this.#deliver(message, 0, message.length, wireBytes);
   }
 
-  #decompress(compressed: Uint8Array, charge: number): void {
-    const later = (this.#later ??= []);
-    const isFirst = later.length === 0 && !this.#isDecompressing;
-    const run = (): void => {
-      this.#isDecompressing = true;
-      this.#context.decompress(this.#call.encoding, compressed, this.maxMessageBytes, (result) => {
-        this.#isDecompressing = false;
-        if (this.#later !== later || !this.isReading) return;
-        if (result instanceof RpcError) return this.#fail(result);
-        try {
-          this.#call.deliver(result, 0, result.length, charge);
-          this.#runPending(later);
-        } catch (error) {
-          // This runs in zlib's callback, outside the error boundary of the byte stream.
-          warn(error);
-          this.#fail(new RpcError("internal", "Failed to process a decompressed message", { cause: error }));
-        }
+  /** Updates the memory budget with the bytes that are buffered. */
+  #count(): void {
+    const bytes = this.#queuedBytes + (this.#partial?.heldBytes ?? 0);
+    if (bytes !== this.#countedBytes) this.#context.memory.take(bytes - this.#countedBytes);
+    this.#countedBytes = bytes;
+  }
+
+  #reserve(bytes: number, onGranted: () => void): void {
+    this.#reservation = this.#context.memory.reserve(bytes, onGranted);
+    if (this.#reservation.isGranted) onGranted();
+  }
+
+  #unreserve(): void {
+    if (this.#reservation === undefined) return;
+    this.#reservation.release();
+    this.#reservation = undefined;
+    if (!this.#isAwaitingEnd) this.#context.stalled.delete(this);
+  }
+
+  /** Continues with whatever waited for the reader or for memory. */
+  #proceed(): void {
+    const blocked = this.#blocked;
+    this.#blocked = undefined;
+    if (blocked === undefined) this.#reservePartial();
+    else blocked();
+  }
+
+  /** Whether a stream must wait because of `maxProcessUnreadBytes`. If so, it proceeds later by itself. */
+  #waitsForProcess(): boolean {
+    const { memory } = this.#context;
+    if (!this.#call.isStream || !memory.isFull) return false;
+    memory.whenNotFull((this.#onNotFull ??= () => this.#proceed()));
+    return true;
+  }
+
+  /** Reserves memory for the rest of a long message, once the earlier messages are consumed, and then asks for it. */
+  #reservePartial(): void {
+    const partial = this.#partial;
+    if (partial === undefined || partial.expectedBytes <= maxUnreservedBytes) return;
+    if (!this.#call.isStream && this.#hasMessage) throw secondMessage();
+    if (this.#reservation !== undefined || this.#later !== undefined || this.#unreadBytes > 0) return;
+    if (this.#waitsForProcess()) return;
+    this.#reserve(partial.expectedBytes - partial.heldBytes, () => {
+      this.#context.stalled.add(this);
+      this.#context.session.window.request(this.#call.stream, partial.expectedBytes - partial.heldBytes);
+    });
+  }
+
+  /** Decompresses a message, once the stream's reader has caught up and memory is reserved for the result. */
+  #decompress(compressed: Uint8Array): void {
+    this.#isBusy = true;
+    if (this.#unreadBytes >= this.#context.streamWindowBytes || this.#waitsForProcess()) {
+      this.#blocked = () => this.#decompress(compressed);
+      return;
+    }
+    const isShort = compressed.length < firstOutputBytes / 2;
+    this.#inflate(compressed, Math.min(this.maxMessageBytes, isShort ? firstOutputBytes : Number.POSITIVE_INFINITY));
+  }
+
+  #inflate(compressed: Uint8Array, maxBytes: number): void {
+    this.#reserve(Math.min(maxBytes, compressed.length * maxRatio), () => {
+      this.#context.decompress(this.#call.encoding, compressed, maxBytes, (result) => {
+        if (this.#isDropped || result instanceof RpcError) this.#unreserve();
+        if (this.#isDropped) return;
+        if (!(result instanceof RpcError)) return this.#onDecompressed(result, compressed.length + messagePrefixBytes);
+        if (result.code !== "resource_exhausted" || maxBytes === this.maxMessageBytes) return this.#fail(result);
+        this.#inflate(compressed, this.maxMessageBytes);
       });
-    };
-    if (isFirst) run();
-    else later.push(run);
+    });
   }
 
-  #runPending(later: (() => void)[]): void {
-    while (this.#later === later && !this.#isDecompressing) {
-      const next = later.shift();
-      if (next === undefined) this.#later = undefined;
-      else next();
+  #onDecompressed(message: Uint8Array, wireBytes: number): void {
+    this.#isBusy = false;
+    try {
+      this.#deliverQueued(message, wireBytes);
+      this.#runPending();
+    } catch (error) {
+      // This runs in zlib's callback, outside the error boundary of the byte stream.
+      warn(error);
+      this.#fail(new RpcError("internal", "Failed to process a decompressed message", { cause: error }));
     }
   }
+
+  #runPending(): void {
+    while (this.#later !== undefined && !this.#isBusy) {
+      const next = this.#later.shift();
+      if (next !== undefined) next();
+      else {
+        this.#later = undefined;
+        this.#reservePartial();
+      }
+    }
+  }
+}
+
+function secondMessage(): RpcError {
+  return new RpcError("internal", "Received more than one message on a call that takes only one");
 }

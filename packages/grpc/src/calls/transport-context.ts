@@ -1,12 +1,13 @@
 import { Reader } from "@pipit/codec";
-import type { SessionLimits } from "@pipit/core";
-import { BytePool, HeldBytes } from "@pipit/connection/unstable";
+import type { EndOptions } from "@pipit/core";
 import type { Http2Session } from "../http2/http2-session.ts";
-import { defaultHttp2Limits } from "../http2/limits.ts";
 import type { Compress, Decompress } from "../rules/compression.ts";
 import { zlibCompress, zlibDecompress } from "../rules/system-compression.ts";
 import type { Formats } from "../formats/formats.ts";
 import type { ConnectionContext } from "./connection-context.ts";
+import { ConnectionMemory } from "./connection-memory.ts";
+import { http2Limits } from "./http2-limits.ts";
+import { StalledMessages } from "./stalled-messages.ts";
 
 /** Options of a gRPC transport over any byte streams. */
 export interface GrpcTransportOptions {
@@ -22,8 +23,9 @@ export interface GrpcTransportOptions {
   readonly compress?: Compress | undefined;
 }
 
-/** Counts the bytes of partly received messages across all gRPC transports, since their limit is per process. */
-const processBytes = new BytePool();
+/** The interval between checks for messages that make no progress, in milliseconds. */
+const stallCheckMs = 2500;
+
 /** The byte reader for frames and messages. All connections share it, since only one decodes at a time. */
 const reader = new Reader();
 
@@ -33,6 +35,8 @@ export class TransportContext {
   readonly formats: Formats;
   readonly scheme: "http" | "https";
   readonly options: GrpcTransportOptions;
+  /** Client: the low max concurrent streams of connected servers, by address. Further connections start with it. */
+  readonly lowMaxStreams: Map<string, number> = new Map();
 
   constructor(formats: Formats, options: GrpcTransportOptions) {
     this.formats = formats;
@@ -41,13 +45,17 @@ export class TransportContext {
   }
 
   /** Creates the state that the calls of one connection share. */
-  messages(session: Http2Session, limits: SessionLimits): ConnectionContext {
+  messages(session: Http2Session, side: "client" | "server", { clock, limits }: EndOptions): ConnectionContext {
+    const memory = new ConnectionMemory(limits, side, clock);
+    session.window.pressure = memory;
     return {
       session,
       maxMessageBytes: limits.maxMessageBytes,
-      halfWindowBytes: defaultHttp2Limits.streamWindowBytes / 2,
-      held: new HeldBytes(processBytes),
-      maxHeldBytes: limits.maxReassemblyBytes,
+      side,
+      streamWindowBytes: http2Limits(limits).streamWindowBytes,
+      endTimeoutMs: limits.handshakeTimeoutMs,
+      memory,
+      stalled: new StalledMessages(clock, stallCheckMs, session.window),
       decompress: this.options.decompress ?? zlibDecompress,
       compress: this.options.compress ?? zlibCompress,
       reader,

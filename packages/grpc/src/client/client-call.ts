@@ -281,12 +281,13 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     const { lostBy } = this.#owner;
     if (lostBy !== undefined) return this.#fail(lostBy, lostBy.handled ?? "maybe", false);
     // A server that has begun its response has processed the stream, whatever it says later.
-    const isRefused = code === ErrorCode.refusedStream && this.#headers === undefined;
-    this.#fail(
-      new RpcError(resetCodes[code] ?? "internal", `${reason}: ${nameOfError(code)}`),
-      isRefused ? "no" : "maybe",
-      isRefused,
-    );
+    const refused = code === ErrorCode.refusedStream && this.#headers === undefined;
+    const handled = refused ? "no" : "maybe";
+    const error = new RpcError(resetCodes[code] ?? "internal", `${reason}: ${nameOfError(code)}`, { handled });
+    this.#end();
+    // After GOAWAY the server may be restarting, which takes a backoff.
+    const streamRefused = refused && this.#owner.state !== "draining";
+    this.#call.onFailure({ error, handled, refused, streamRefused, retriesReturned: this.#call.retriesLent });
   }
 
   onWritable(): void {

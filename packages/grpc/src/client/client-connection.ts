@@ -56,7 +56,8 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: TransportContext) {
     super(streams, address, options, { limits: http2Limits(options.limits), reader: context.reader });
     this.#context = context;
-    this.#messages = context.messages(this.session, options.limits);
+    this.#messages = context.messages(this.session, "client", options);
+    this.session.assumeMaxStreams(context.lowMaxStreams.get(address) ?? Number.POSITIVE_INFINITY);
   }
 
   get heard(): boolean {
@@ -79,6 +80,8 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   }
 
   override onReady(): void {
+    const { lowMaxStreams } = this.session;
+    if (lowMaxStreams !== undefined) this.#context.lowMaxStreams.set(this.address, lowMaxStreams);
     this.#confirmSoon();
     if (this.isNarrow) this.onRoom();
   }
@@ -125,8 +128,10 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   }
 
   protected override endCalls(reason: RpcError): void {
+    this.#context.lowMaxStreams.delete(this.address);
     super.endCalls(reason);
-    this.#messages.held.close();
+    // The memory account stays open: complete responses may still wait to be decompressed. Each call frees its part.
+    this.#messages.stalled.stop();
   }
 
   /**

@@ -169,7 +169,7 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
   }
 
   protected onConnect(stream: ByteStream): void {
-    this.session.sender.attach(stream);
+    this.session.attach(stream, this.options.clock.now());
     this.keepalive.start();
     if (this.isIdle) stream.unref?.();
     this.markReady();

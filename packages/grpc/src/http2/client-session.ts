@@ -75,6 +75,16 @@ export class Http2ClientSession extends Http2Session {
     return !this.#isFull;
   }
 
+  /** The server's max concurrent streams, if it is lower than a new connection assumes until SETTINGS arrive. */
+  get lowMaxStreams(): number | undefined {
+    return this.#hasMaxStreams && this.#maxStreams < firstMaxStreams ? this.#maxStreams : undefined;
+  }
+
+  /** Lowers the max concurrent streams that apply until the server's SETTINGS arrive. */
+  assumeMaxStreams(count: number): void {
+    this.#maxStreams = Math.min(this.#maxStreams, Math.max(1, count));
+  }
+
   /** Opens a stream. Its request headers must be sent next. */
   begin(handler: StreamHandler): Http2Stream {
     const stream = this.openStream(this.#nextId);
@@ -91,6 +101,11 @@ export class Http2ClientSession extends Http2Session {
    */
   confirmRead(): void {
     writeSettings(this.sender.reserve(0), []);
+  }
+
+  /** Always false: a server may withhold credit for as long as its memory is in use, and calls have deadlines. */
+  override get unfinished(): boolean {
+    return false;
   }
 
   protected override get lastPeerStream(): number {
@@ -117,7 +132,7 @@ export class Http2ClientSession extends Http2Session {
     const trailers = this.#lastTrailers.find(bytes, tail + frameHeaderBytes, next);
     if (headers === undefined || trailers === undefined) return pos;
     this.countContent(3);
-    this.window.pass(tail - body - frameHeaderBytes);
+    this.window.take(tail - body - frameHeaderBytes);
     stream.hasResponse = true;
     stream.remoteEnded = true;
     this.forget(stream);

@@ -11,9 +11,13 @@ import type { BodyEnd, Http2Stream, Unsent } from "./http2-stream.ts";
 /** Largest DATA frame sent, so that frames of other streams do not wait long. */
 const maxSentFrameBytes = 64 * 1024;
 
+/** Largest message, in bytes, that does not wait for long messages. */
+const maxShortBytes = 64 * 1024;
+
 /**
- * Queues DATA that is blocked by flow control or too long for the write buffer. Streams send one frame each, in round
- * robin. Small messages that fit the flow-control windows bypass the queue.
+ * Queues DATA that is blocked by flow control or too long for the write buffer. Long messages are sent one after the
+ * other, so that the receiver holds few partial messages. Their frames alternate with those of short messages. Small
+ * messages that fit the flow-control windows bypass the queue.
  */
 export class DataQueue {
   /** The connection's send window, in bytes. */
@@ -22,10 +26,14 @@ export class DataQueue {
   maxFrameBytes: number = defaultMaxFrameBytes;
   /** Total bytes of DATA that wait in the queue to be sent. */
   heldBytes = 0;
+  /** The part of {@link heldBytes} that belongs to streams whose reader may pause. */
+  pausableBytes = 0;
   /** Total number of DATA frames dequeued for sending so far. */
   takenFrames = 0;
-  /** Streams with queued data and an open stream window, in sending order. */
-  readonly #ready = new Set<Http2Stream>();
+  /** Streams with an open stream window whose next message is long, in sending order. */
+  readonly #long = new Set<Http2Stream>();
+  /** Streams with an open stream window whose next message is short, in sending order. */
+  readonly #short = new Set<Http2Stream>();
   readonly #onSent: (stream: Http2Stream, end: BodyEnd | undefined) => void;
 
   /** Creates the DATA queue. `onSent` is called when a stream has no queued data left, to send any trailers. */
@@ -35,7 +43,7 @@ export class DataQueue {
 
   /** Whether a queued DATA frame can be sent now, within the connection's and its stream's flow-control windows. */
   get isReady(): boolean {
-    return this.#ready.size > 0 && this.connectionWindow > 0;
+    return this.#long.size + this.#short.size > 0 && this.connectionWindow > 0;
   }
 
   /** Queues at least one byte for a stream. The queue takes ownership of `data`. */
@@ -43,27 +51,30 @@ export class DataQueue {
     const unsent = (stream.unsent ??= { parts: [], offset: 0, bytes: 0, end: undefined });
     unsent.parts.push(data);
     unsent.bytes += data.length;
-    this.heldBytes += data.length;
+    this.#hold(stream, data.length);
     this.onWindow(stream);
   }
 
   /** Updates whether a stream's queued DATA is eligible for sending. Call when its send window has changed. */
   onWindow(stream: Http2Stream): void {
-    if (stream.unsent !== undefined && stream.sendWindow > 0) this.#ready.add(stream);
-    else this.#ready.delete(stream); // SETTINGS can shrink a window
+    const message = stream.unsent?.parts[0];
+    // SETTINGS can shrink a window.
+    if (message === undefined || stream.sendWindow <= 0) this.#unschedule(stream);
+    else (message.length > maxShortBytes ? this.#long : this.#short).add(stream);
   }
 
   /** Discards the queued data of a closed stream. */
   drop(stream: Http2Stream): void {
     if (stream.unsent === undefined) return;
-    this.heldBytes -= stream.unsent.bytes;
+    this.#hold(stream, -stream.unsent.bytes);
     stream.unsent = undefined;
-    this.#ready.delete(stream);
+    this.#unschedule(stream);
   }
 
   /** Appends the next DATA frame to `output`, as its header and a view of the data. Returns the frame's size. */
   take(output: Uint8Array[]): number {
-    const [stream] = this.#ready;
+    const isShortNext = this.#long.size === 0 || (this.#short.size > 0 && this.takenFrames % 2 === 0);
+    const [stream] = isShortNext ? this.#short : this.#long;
     const unsent = stream?.unsent;
     const part = unsent?.parts[0];
     if (stream === undefined || unsent === undefined || part === undefined)
@@ -77,16 +88,25 @@ export class DataQueue {
     putFrameHeader(new DataView(header.buffer), 0, size, FrameType.data, endsStream ? Flag.endStream : 0, stream.id);
     output.push(header, part.subarray(offset, offset + size));
     this.#count(stream, unsent, size);
-    this.#ready.delete(stream);
+    if (offset + size === part.length) this.#unschedule(stream);
     if (isLast) this.#onSent(stream, unsent.end);
     else this.onWindow(stream);
     return frameHeaderBytes + size;
   }
 
+  #unschedule(stream: Http2Stream): void {
+    if (!this.#long.delete(stream)) this.#short.delete(stream);
+  }
+
+  #hold(stream: Http2Stream, bytes: number): void {
+    this.heldBytes += bytes;
+    if (stream.isPausable) this.pausableBytes += bytes;
+  }
+
   #count(stream: Http2Stream, unsent: Unsent, size: number): void {
     stream.sendWindow -= size;
     this.connectionWindow -= size;
-    this.heldBytes -= size;
+    this.#hold(stream, -size);
     unsent.bytes -= size;
     unsent.offset += size;
     if (unsent.offset === unsent.parts[0]?.length) {

@@ -1,5 +1,6 @@
 import type { Reader } from "@pipit/codec";
 import { CallTable, FloodGuard, ProtocolFault, type StallTarget } from "@pipit/connection/unstable";
+import type { ByteStream } from "@pipit/core";
 import { FrameParser, type FrameSink } from "./frame-parser.ts";
 import {
   defaultMaxFrameBytes,
@@ -18,7 +19,7 @@ import { HpackDecoder } from "./hpack-decoder.ts";
 import { Http2Sender, type SenderHost } from "./http2-sender.ts";
 import { Http2Stream } from "./http2-stream.ts";
 import type { Http2Limits } from "./limits.ts";
-import { ReceiveWindow, windowExceeded } from "./receive-window.ts";
+import { ReceiveWindow, type WindowHost } from "./receive-window.ts";
 import { SendWindow } from "./send-window.ts";
 import { readSettings, Setting, writeSettings } from "./settings.ts";
 
@@ -55,7 +56,7 @@ export interface Http2SessionOptions {
 }
 
 /** One side of an HTTP/2 connection. */
-export abstract class Http2Session implements FrameSink, StallTarget, SenderHost {
+export abstract class Http2Session implements FrameSink, StallTarget, SenderHost, WindowHost {
   /** Whether the session has ended: it reads and sends nothing more. */
   closed = false;
   /** When bytes were last received, in milliseconds on the connection's clock. */
@@ -71,11 +72,13 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   protected readonly decoder: HpackDecoder;
   readonly #host: Http2Host;
   readonly #parser: FrameParser;
-  protected readonly window: ReceiveWindow;
+  readonly window: ReceiveWindow;
   readonly #sendWindow: SendWindow;
   /** The partly received header block. */
   #headers: HeaderAssembly | undefined;
   #hasSettings = false;
+  /** When the first SETTINGS were sent; undefined once the peer has acknowledged them. */
+  #settingsSentAtMs: number | undefined;
   /** Number of sent DATA frames already reported to flood protection, where each lets the peer send control frames. */
   #countedFrames = 0;
 
@@ -84,7 +87,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     this.#parser = new FrameParser(limits.maxFrameBytes, reader);
     this.limits = limits;
     this.sender = new Http2Sender(end, this);
-    this.window = new ReceiveWindow(this.sender, limits);
+    this.window = new ReceiveWindow(this, limits);
     this.#sendWindow = new SendWindow(this.sender);
     this.flood = new FloodGuard(limits);
     this.decoder = new HpackDecoder(limits.maxHeaderListBytes);
@@ -105,14 +108,19 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     return this.#parser.partial || this.#headers !== undefined || !this.#hasSettings;
   }
 
-  /** Whether the DATA that waits to be sent exceeds `maxUnsentBytes`, for example as the peer is not reading. */
-  get unfinished(): boolean {
-    return this.sender.queue.heldBytes > this.limits.maxUnsentBytes;
-  }
-
   /** Number of queued DATA frames sent so far. The stall detector reads it as progress. */
   get chunks(): number {
     return this.sender.queue.takenFrames;
+  }
+
+  allStreams(): readonly Http2Stream[] {
+    return this.streams.all();
+  }
+
+  /** Sets the socket, and starts the handshake. */
+  attach(stream: ByteStream, nowMs: number): void {
+    this.#settingsSentAtMs = nowMs;
+    this.sender.attach(stream);
   }
 
   scheduleFlush(): void {
@@ -125,6 +133,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     this.receivedAtMs = nowMs;
     try {
       this.#parser.push(chunk, this);
+      if (!this.closed) this.window.adjust();
     } catch (error) {
       const fault = error instanceof ProtocolFault ? new Http2Fault(ErrorCode.enhanceYourCalm, error.message) : error;
       if (!(fault instanceof Http2Fault)) throw error;
@@ -216,11 +225,10 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   ): void {
     this.#expect(FrameType.data, streamId);
     const charge = end - start + padding;
-    if (!this.window.take(charge)) throw windowExceeded();
+    this.window.take(charge);
     const stream = this.streams.get(streamId);
     const endsStream = isLast && (flags & Flag.endStream) !== 0;
     if (stream === undefined || stream.remoteEnded) {
-      this.window.give(charge);
       // Much DATA may be in flight when a stream is reset, so only empty frames count towards flood protection.
       if (end === start) this.flood.countControl(this.receivedAtMs);
       if (stream !== undefined) return this.failStream(stream, ErrorCode.streamClosed, "DATA after END_STREAM");
@@ -237,6 +245,8 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     if (endsStream) this.endRemote(stream, undefined);
   }
 
+  /** Whether so much DATA waits for the peer that the connection is closed unless it makes progress. */
+  abstract get unfinished(): boolean;
   /** Fast path: parses all frames of a request or response at once. Returns the end offset, or `pos` if it cannot. */
   protected abstract readWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number;
   /** Receives a header block; `isEnd` is END_STREAM. Must always decode it, to keep the HPACK tables in sync. */
@@ -311,7 +321,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     stream.closed = true;
     this.streams.take(stream.id);
     this.sender.drop(stream);
-    if (stream.unreadBytes > 0 && !this.closed) this.window.giveFor(stream, stream.unreadBytes);
+    this.window.drop(stream);
     this.onForgotten(stream);
   }
 
@@ -391,6 +401,8 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     this.flood.countControl(this.receivedAtMs);
     if ((flags & Flag.ack) !== 0) {
       assertLength("SETTINGS ack", end - start, 0);
+      if (this.#settingsSentAtMs !== undefined) this.window.roundTripMs = this.receivedAtMs - this.#settingsSentAtMs;
+      this.#settingsSentAtMs = undefined;
       return this.onSettingsRead();
     }
     readSettings(bytes, start, end, (name, value) => this.#applySetting(name, value));

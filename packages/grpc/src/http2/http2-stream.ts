@@ -46,6 +46,15 @@ export interface Unsent {
   end: BodyEnd | undefined;
 }
 
+/** The auto-tuning state of a stream's receive window. */
+interface WindowTuning {
+  /** Bytes by which the window exceeds the initial window. */
+  grownBytes: number;
+  /** Bytes consumed since `sinceMs`. */
+  consumedBytes: number;
+  sinceMs: number;
+}
+
 /** The state of one HTTP/2 stream: a request and its response. Only the session changes its fields. */
 export class Http2Stream {
   readonly id: number;
@@ -54,8 +63,13 @@ export class Http2Stream {
   sendWindow: number;
   /** Bytes of DATA that are received but not consumed. */
   unreadBytes = 0;
-  /** Consumed bytes that no WINDOW_UPDATE has returned to the peer yet. */
+  /** WINDOW_UPDATE increments sent, minus DATA received. The peer's send window is the initial window plus this. */
   creditBytes = 0;
+  /** Bytes that the peer may send regardless of the window's size: the rest of a message that has memory reserved. */
+  neededBytes = 0;
+  tuning: WindowTuning | undefined = undefined;
+  /** Whether this side sends a stream of messages, whose reader may pause for any time. Set before sending DATA. */
+  isPausable = false;
   /** Bytes of DATA still expected according to `content-length`; undefined without that header. */
   expectedBytes: number | undefined = undefined;
   unsent: Unsent | undefined = undefined;

@@ -2,9 +2,11 @@
 export interface Http2Limits {
   /** Max concurrent streams, counting reset ones whose handler still runs. More are refused. Default 4,096. */
   readonly maxStreams: number;
-  /** Flow-control window of each stream: the most unread DATA, in bytes, before the peer must wait. Default 4 MiB. */
+  /** Initial window of each stream: the most unread DATA, in bytes, before the peer must wait. Default 256 KiB. */
   readonly streamWindowBytes: number;
-  /** Flow-control window of the connection: the most unread DATA of all streams, in bytes. Default 32 MiB. */
+  /** Largest window that a stream grows to on a high-latency path, in bytes. Default 16 MiB. */
+  readonly maxStreamWindowBytes: number;
+  /** Most DATA in flight, in bytes. Stream windows shrink when 3/4 of this amount is unread. Default 32 MiB. */
   readonly connectionWindowBytes: number;
   /** Largest frame accepted, in bytes (at least 16 KiB). A larger frame closes the connection. Default 1 MiB. */
   readonly maxFrameBytes: number;
@@ -14,8 +16,8 @@ export interface Http2Limits {
    */
   readonly maxHeaderListBytes: number;
   /**
-   * Maximum bytes of DATA blocked by flow control or by a peer that does not read. Above the limit, new streams are
-   * refused, and the connection is closed after 30 s without progress. Default 16 MiB.
+   * Maximum bytes of DATA blocked by flow control or by a peer that does not read. Above the limit, a server
+   * delays new calls, and closes the connection after 30 s without progress. Default 16 MiB.
    */
   readonly maxUnsentBytes: number;
   /**
@@ -34,7 +36,8 @@ export interface Http2Limits {
 
 export const defaultHttp2Limits: Http2Limits = {
   maxStreams: 4096,
-  streamWindowBytes: 4 * 1024 * 1024,
+  streamWindowBytes: 256 * 1024,
+  maxStreamWindowBytes: 16 * 1024 * 1024,
   connectionWindowBytes: 32 * 1024 * 1024,
   maxFrameBytes: 1024 * 1024,
   maxHeaderListBytes: 16 * 1024,

@@ -1,76 +1,231 @@
-import { defaultWindowBytes, ErrorCode, FrameType, Http2Fault, writeNumberFrame } from "./frames.ts";
+import { defaultWindowBytes, FrameType, max31, writeNumberFrame } from "./frames.ts";
 import type { Http2Stream } from "./http2-stream.ts";
 import type { Http2Limits } from "./limits.ts";
 import type { Http2Sender } from "./http2-sender.ts";
+import { Setting, writeSettings } from "./settings.ts";
 
-/** Inbound flow control. Only consumed bytes are returned as credit, which bounds the unread data. */
+/** SETTINGS_INITIAL_WINDOW_SIZE under memory pressure. Small calls still need no extra credit. */
+export const minWindowBytes: number = 4 * 1024;
+
+/** The connection window at first and under memory pressure. It bounds the DATA in flight when SETTINGS are sent. */
+const minConnectionBytes = 1024 * 1024;
+
+/** The shortest time for which the initial window stays reduced, in ms. Peers treat frequent SETTINGS as a flood. */
+const minReducedMs = 1000;
+
+/** A stream gets a WINDOW_UPDATE once this fraction of its window is consumed, so that the rest stays in use. */
+const updateFraction = 1 / 8;
+
+/** A stream's window doubles if its reader consumes this fraction of the window per round trip. */
+const growthFraction = 1 / 3;
+
+/** The memory use of the whole process, as flow control sees it. */
+export interface MemoryPressure {
+  /** Whether memory is scarce, so that windows must be small. */
+  readonly isHigh: boolean;
+  /** Whether memory is so far above the limit that DATA which ignores the reduced window is no longer tolerated. */
+  readonly isCritical: boolean;
+  /** Receives the connection's total of unread bytes when it changes. */
+  onUnread(bytes: number): void;
+}
+
+const noPressure: MemoryPressure = { isHigh: false, isCritical: false, onUnread: () => undefined };
+
+/** The session's state that a {@link ReceiveWindow} reads. */
+export interface WindowHost {
+  readonly sender: Http2Sender;
+  readonly receivedAtMs: number;
+  allStreams(): readonly Http2Stream[];
+}
+
+/**
+ * Inbound flow control (RFC 9113, section 5.2).
+ *
+ * Connection credit is returned on receipt, as in grpc-go, so that a paused reader never blocks another stream. Stream
+ * credit is returned on consumption, which bounds the unread data. When much is unread, SETTINGS reduce the initial
+ * window of all streams, as in gRPC's C core. A window grows with the bandwidth-delay product. The round-trip time
+ * comes from the SETTINGS handshake, since gRPC servers close connections that send many pings (gRFC A8).
+ */
 export class ReceiveWindow {
-  readonly #sender: Http2Sender;
-  readonly #streamBytes: number;
+  /** The round-trip time in milliseconds; 0 until it is known. */
+  roundTripMs = 0;
+  pressure: MemoryPressure = noPressure;
+  /** Bytes of DATA received so far. */
+  receivedBytes = 0;
+  readonly #host: WindowHost;
+  readonly #limits: Http2Limits;
   readonly #connectionBytes: number;
+  /** The current SETTINGS_INITIAL_WINDOW_SIZE. */
+  #initialBytes: number;
   /** Bytes of DATA on all streams that are received but not consumed. */
   #unreadBytes = 0;
-  /** Consumed bytes that no connection-level WINDOW_UPDATE has returned to the peer yet. */
-  #creditBytes = 0;
+  /** The current size of the connection window. */
+  #inFlightBytes: number;
+  /** The value of `receivedBytes` at which the peer has used all connection credit. */
+  #creditedBytes = defaultWindowBytes;
+  /** `receivedBytes` and the time at the start of the current throughput measurement. */
+  #measuredFromBytes = 0;
+  #measuredFromMs = 0;
+  /** Bytes by which the windows of all streams have grown. */
+  #grownBytes = 0;
+  /** The value of `receivedBytes` beyond which the peer uses credit that it got after the reduced initial window. */
+  #enforcedFromBytes = Number.POSITIVE_INFINITY;
+  #reducedAtMs = 0;
 
-  constructor(sender: Http2Sender, limits: Http2Limits) {
-    this.#sender = sender;
-    this.#streamBytes = limits.streamWindowBytes;
+  constructor(host: WindowHost, limits: Http2Limits) {
+    this.#host = host;
+    this.#limits = limits;
+    this.#initialBytes = limits.streamWindowBytes;
     this.#connectionBytes = Math.max(limits.connectionWindowBytes, defaultWindowBytes);
+    this.#inFlightBytes = Math.min(this.#connectionBytes, minConnectionBytes);
   }
 
-  /** Enlarges the connection window with a WINDOW_UPDATE, since SETTINGS affect only stream windows. */
+  /** Opens the connection window to its full size with a WINDOW_UPDATE. */
   open(): void {
-    const more = this.#connectionBytes - defaultWindowBytes;
-    if (more > 0) writeNumberFrame(this.#sender.reserve(0), FrameType.windowUpdate, 0, more);
+    const more = this.receivedBytes + this.#inFlightBytes - this.#creditedBytes;
+    if (more <= 0) return;
+    this.#creditedBytes += more;
+    this.#writeUpdate(0, more);
   }
 
-  /** Charges received DATA to the connection's flow-control window. Returns false if the peer exceeded the window. */
-  take(bytes: number): boolean {
-    this.#unreadBytes += bytes;
-    return this.#unreadBytes + this.#creditBytes <= this.#connectionBytes;
+  /** Counts DATA against the connection window, and sends WINDOW_UPDATE once a quarter of the window is used. */
+  take(bytes: number): void {
+    this.receivedBytes += bytes;
+    if ((this.#creditedBytes - this.receivedBytes) * 4 > this.#inFlightBytes * 3) return;
+    const { receivedAtMs } = this.#host;
+    const measuredBytes = this.receivedBytes - this.#measuredFromBytes;
+    if (measuredBytes * 2 >= this.#inFlightBytes) {
+      const isFast = this.#isFast(measuredBytes, receivedAtMs - this.#measuredFromMs, this.#inFlightBytes / 2);
+      if (isFast && !this.#isReduced) this.#inFlightBytes = Math.min(this.#inFlightBytes * 2, this.#connectionBytes);
+      this.#measuredFromBytes = this.receivedBytes;
+      this.#measuredFromMs = receivedAtMs;
+    }
+    this.open();
   }
 
-  /** Charges DATA to the connection's flow-control window and frees it at once. @throws Http2Fault on overflow */
-  pass(bytes: number): void {
-    this.#creditBytes += bytes;
-    if (this.#unreadBytes + this.#creditBytes > this.#connectionBytes) throw windowExceeded();
-    if (this.#creditBytes * 2 >= this.#connectionBytes) this.#returnCredit();
-  }
-
-  /** Counts received DATA for a stream. Returns whether it fits the stream window. */
+  /** Counts DATA against a stream's window, as unread. Returns false if the peer exceeded the window. */
   takeFor(stream: Http2Stream, bytes: number): boolean {
+    stream.creditBytes -= bytes;
+    if (stream.neededBytes > 0) stream.neededBytes = Math.max(0, stream.neededBytes - bytes);
+    this.charge(stream, bytes);
+    const isEnforced = this.receivedBytes > this.#enforcedFromBytes || (this.#isReduced && this.pressure.isCritical);
+    const allowedBytes = isEnforced ? this.#initialBytes : Math.max(this.#limits.streamWindowBytes, defaultWindowBytes);
+    return bytes === 0 || allowedBytes + stream.creditBytes >= 0;
+  }
+
+  /** Adds to a stream's unread bytes, for which credit is withheld until {@link giveFor}. */
+  charge(stream: Http2Stream, bytes: number): void {
+    if (stream.closed) return;
     stream.unreadBytes += bytes;
-    return stream.unreadBytes + stream.creditBytes <= Math.max(this.#streamBytes, defaultWindowBytes);
+    this.#addUnread(bytes);
   }
 
-  /** Frees consumed DATA in the connection's flow-control window. Sends WINDOW_UPDATE once half the window is freed. */
-  give(bytes: number): void {
-    this.#unreadBytes -= bytes;
-    this.#creditBytes += bytes;
-    if (this.#creditBytes * 2 >= this.#connectionBytes) this.#returnCredit();
-  }
-
-  #returnCredit(): void {
-    writeNumberFrame(this.#sender.reserve(0), FrameType.windowUpdate, 0, this.#creditBytes);
-    this.#creditBytes = 0;
-  }
-
-  /** Returns flow-control credit for a stream's consumed DATA. Closing a stream has already returned all its credit. */
+  /** Returns flow-control credit for a stream's consumed DATA. */
   giveFor(stream: Http2Stream, bytes: number): void {
     const consumed = Math.min(bytes, stream.unreadBytes);
     if (consumed === 0) return;
     stream.unreadBytes -= consumed;
-    this.give(consumed);
-    if (stream.remoteEnded || stream.closed) return;
-    stream.creditBytes += consumed;
-    if (stream.creditBytes * 2 < this.#streamBytes) return;
-    writeNumberFrame(this.#sender.reserve(0), FrameType.windowUpdate, stream.id, stream.creditBytes);
-    stream.creditBytes = 0;
+    this.#addUnread(-consumed);
+    // Most calls end before their window needs any attention.
+    const isUntouched =
+      stream.tuning === undefined && Math.abs(stream.creditBytes) < this.#initialBytes * updateFraction;
+    if (stream.remoteEnded || isUntouched) return;
+    this.#tune(stream, consumed);
+    this.#update(stream);
   }
-}
 
-/** The error for DATA that exceeds the connection window. */
-export function windowExceeded(): Http2Fault {
-  return new Http2Fault(ErrorCode.flowControlError, "DATA exceeds the connection's flow-control window");
+  /** Lets the peer send the next `bytes` of a stream, however small the window is and however much is unread. */
+  request(stream: Http2Stream, bytes: number): void {
+    stream.neededBytes = bytes;
+    this.#update(stream);
+  }
+
+  /** Stops counting a stream that has closed. */
+  drop(stream: Http2Stream): void {
+    if (stream.unreadBytes > 0) this.#addUnread(-stream.unreadBytes);
+    stream.unreadBytes = 0;
+    if (stream.tuning !== undefined) this.#grownBytes -= stream.tuning.grownBytes;
+  }
+
+  /** Reduces or restores the initial window of all streams, according to the memory in use. Call after each read. */
+  adjust(): void {
+    const { receivedAtMs } = this.#host;
+    const share = this.#unreadBytes / this.#connectionBytes;
+    if (this.#isReduced) {
+      if (share > 1 / 4 || this.pressure.isHigh || receivedAtMs - this.#reducedAtMs < minReducedMs) return;
+      this.#enforcedFromBytes = Number.POSITIVE_INFINITY;
+      this.#setInitial(this.#limits.streamWindowBytes);
+    } else if ((share > 3 / 4 || this.pressure.isHigh) && this.#initialBytes > minWindowBytes) {
+      this.#reducedAtMs = receivedAtMs;
+      this.#enforcedFromBytes = this.#creditedBytes;
+      this.#inFlightBytes = Math.min(this.#inFlightBytes, minConnectionBytes);
+      this.#setInitial(minWindowBytes);
+    }
+  }
+
+  get #isReduced(): boolean {
+    return this.#initialBytes < this.#limits.streamWindowBytes;
+  }
+
+  #addUnread(bytes: number): void {
+    this.#unreadBytes += bytes;
+    this.pressure.onUnread(this.#unreadBytes);
+  }
+
+  /** Whether `bytes` in `elapsedMs` is a rate at which a window of `windowBytes` limits the throughput. */
+  #isFast(bytes: number, elapsedMs: number, windowBytes: number): boolean {
+    return bytes * this.roundTripMs > windowBytes * growthFraction * elapsedMs;
+  }
+
+  #setInitial(bytes: number): void {
+    this.#initialBytes = bytes;
+    writeSettings(this.#host.sender.reserve(0), [[Setting.initialWindowSize, bytes]]);
+    for (const stream of this.#host.allStreams()) this.#update(stream);
+  }
+
+  #sizeOf(stream: Http2Stream): number {
+    return this.#initialBytes + (stream.tuning?.grownBytes ?? 0);
+  }
+
+  /** Sends a WINDOW_UPDATE if enough of the stream's window is free, or if the peer cannot send what is awaited. */
+  #update(stream: Http2Stream): void {
+    if (stream.remoteEnded || stream.closed) return;
+    const size = this.#sizeOf(stream);
+    const leftBytes = this.#initialBytes + stream.creditBytes;
+    const freeBytes = size - stream.unreadBytes;
+    // A negative window must stay negative while the reader is behind.
+    const more = (stream.neededBytes > 0 ? Math.max(freeBytes, stream.neededBytes) : freeBytes) - leftBytes;
+    const isBlocked = stream.neededBytes > 0 && leftBytes < stream.neededBytes;
+    if (more <= 0 || (more < size * updateFraction && !isBlocked)) return;
+    const increment = Math.min(more, max31 - this.#limits.streamWindowBytes - stream.creditBytes, max31);
+    stream.creditBytes += increment;
+    if (increment > 0) this.#writeUpdate(stream.id, increment);
+  }
+
+  /** Measures how fast a stream is consumed, and doubles its window if the window limits the throughput. */
+  #tune(stream: Http2Stream, consumedBytes: number): void {
+    const { receivedAtMs } = this.#host;
+    const tuning = stream.tuning;
+    if (tuning === undefined) {
+      stream.tuning = { grownBytes: 0, consumedBytes: 0, sinceMs: receivedAtMs };
+      return;
+    }
+    const size = this.#sizeOf(stream);
+    tuning.consumedBytes += consumedBytes;
+    if (tuning.consumedBytes * 2 < size) return;
+    const isFast = this.#isFast(tuning.consumedBytes, receivedAtMs - tuning.sinceMs, size);
+    tuning.consumedBytes = 0;
+    tuning.sinceMs = receivedAtMs;
+    if (!isFast || stream.unreadBytes * 2 > size || this.pressure.isHigh) return;
+    // A stream takes at most half of what the other streams have left, so that later streams can grow too.
+    const shareBytes = (this.#connectionBytes - this.#grownBytes + tuning.grownBytes) / 2;
+    const more = Math.floor(Math.min(size * 2, shareBytes, this.#limits.maxStreamWindowBytes)) - size;
+    if (more <= 0) return;
+    tuning.grownBytes += more;
+    this.#grownBytes += more;
+  }
+
+  #writeUpdate(streamId: number, bytes: number): void {
+    writeNumberFrame(this.#host.sender.reserve(0), FrameType.windowUpdate, streamId, bytes);
+  }
 }

@@ -35,7 +35,7 @@ export abstract class Http2ServerConnection
   constructor(stream: ByteStream, options: ServeOptions, http2: Omit<Http2SessionOptions, "host">) {
     super(stream, options);
     this.session = new Http2ServerSession({ ...http2, host: this }, this);
-    this.session.sender.attach(this.stream);
+    this.session.attach(this.stream, options.clock.now());
     this.checkStall();
   }
 
@@ -80,7 +80,7 @@ export abstract class Http2ServerConnection
 
   scheduleFlush(): void {
     this.options.clock.soon(() => {
-      this.session.sender.flush();
+      this.flush();
       this.applyBackpressure();
     });
   }

@@ -60,6 +60,12 @@ export class Http2ServerSession extends Http2Session {
     return this.#busyCount;
   }
 
+  /** Whether the unsent DATA exceeds `maxUnsentBytes`. Message streams do not count, since readers may pause. */
+  override get unfinished(): boolean {
+    const { heldBytes, pausableBytes } = this.sender.queue;
+    return heldBytes - pausableBytes > this.limits.maxUnsentBytes;
+  }
+
   override receive(chunk: Uint8Array, nowMs: number): void {
     let pos = 0;
     for (; this.#prefaceRead < preface.length && pos < chunk.length; pos++) {
@@ -103,7 +109,7 @@ export class Http2ServerSession extends Http2Session {
     if (headers === undefined) return pos;
     this.#lastId = id;
     this.countContent(2);
-    this.window.pass(next - start);
+    this.window.take(next - start);
     const stream = this.#take(id);
     stream.remoteEnded = true;
     this.#acceptor.onRequest(stream, headers, true);
@@ -113,7 +119,7 @@ export class Http2ServerSession extends Http2Session {
 
   /** Whether another stream can be accepted. */
   #hasCapacity(): boolean {
-    return this.#busyCount < this.limits.maxStreams && !this.unfinished && !this.isFinal;
+    return this.#busyCount < this.limits.maxStreams && !this.isFinal;
   }
 
   #take(id: number): Http2Stream {

@@ -22,7 +22,7 @@ import { encodeStatusDetails } from "../rules/status-details.ts";
 import { failureFields, noFields, replyFields } from "../calls/call-fields.ts";
 import type { FoundMethod } from "../formats/formats.ts";
 import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
-import type { MessageIntake, MessageReceiver } from "../calls/message-intake.ts";
+import { MessageIntake, type MessageReceiver } from "../calls/message-intake.ts";
 import type { GrpcServerConnection } from "./server-connection.ts";
 import { acceptedFrame } from "../calls/extension-frames.ts";
 import type { ConnectionContext } from "../calls/connection-context.ts";
@@ -63,11 +63,15 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   #start = 0;
   #end = 0;
   #hasRequest = false;
+  /** Whether the request was copied to wait for END_STREAM. */
+  #isKept = false;
+  requestSize = 0;
 
   constructor(connection: GrpcServerConnection, stream: Http2Stream, route: Route, nowMs: number) {
     this.context = connection.messages;
     this.isStream = streamsInput(route.method);
     this.stream = stream;
+    stream.isPausable = streamsOutput(route.method);
     this.#connection = connection;
     this.#route = route;
     this.deadlineMs = nowMs + route.timeoutMs;
@@ -149,8 +153,19 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     return format === undefined ? message : roundTrip(format, message);
   }
 
-  /** Dispatches the call to the server. */
+  /** Dispatches the call to the server, unless the client must first read earlier replies. */
   begin(): void {
+    if (!this.#connection.delayed.delay(this)) this.#dispatch();
+    else if (this.isStream) (this.intake ??= new MessageIntake(this)).pause();
+  }
+
+  /** Dispatches a call that was delayed. */
+  resume(): void {
+    this.#dispatch();
+    if (this.isStream) this.intake?.resume();
+  }
+
+  #dispatch(): void {
     const { serve } = this.#route;
     const { acceptor } = this.#connection;
     if (serve === undefined) acceptor.onCall(this);
@@ -174,6 +189,9 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     this.#request = bytes;
     this.#start = start;
     this.#end = end;
+    this.requestSize = end - start;
+    // A decompressed request arrives after its DATA frame was handled.
+    if (!this.stream.remoteEnded) this.intake?.awaitEnd(this.requestSize);
   }
 
   #deliverItem(bytes: Uint8Array, start: number, end: number, charge: number): void {
@@ -201,7 +219,10 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   onData(bytes: Uint8Array, start: number, end: number, isLast = false): void {
     receiveData(this, bytes, start, end);
     // Usually the stream ends with its message, which is then decoded before the read buffer is reused.
-    if (!isLast) this.#keepRequest();
+    if (isLast || !this.#hasRequest || !this.open || this.#isKept) return;
+    this.#isKept = true;
+    this.#keepRequest();
+    (this.intake ??= new MessageIntake(this)).awaitEnd(this.requestSize);
   }
 
   /** Dispatches the call in one step if its body is exactly one uncompressed message. Returns false otherwise. */
@@ -210,6 +231,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     this.#request = bytes;
     this.#start = start + messagePrefixBytes;
     this.#end = end;
+    this.requestSize = end - this.#start;
     this.begin();
     if (this.#request !== noBytes) this.#keepRequest();
     return true;
@@ -235,7 +257,8 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     if (this.isStream) return this.handler?.onInputEnd();
     if (!this.#hasRequest) return this.onUnreadable(new RpcError("internal", "The call has no request message"));
     this.begin();
-    this.#keepRequest();
+    this.intake?.drop();
+    if (!this.#isKept) this.#keepRequest();
   }
 
   /** Copies a request that is not decoded yet out of the connection's read buffer, which will be reused. */
@@ -252,6 +275,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     // Keeps the request: a one-way or `once` call that is still waiting runs later.
     this.open = false;
     this.intake?.drop();
+    this.#connection.delayed.delete(this);
     this.context.session.reset(this.stream, ErrorCode.cancel);
     const code = this.context.session.closed ? "unavailable" : "cancelled";
     handler?.onCancel(new RpcError(code, reason, { handled: "maybe" }));
@@ -368,5 +392,6 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     this.open = false;
     this.#request = noBytes;
     this.intake?.drop();
+    this.#connection.delayed.delete(this);
   }
 }

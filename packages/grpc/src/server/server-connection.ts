@@ -17,6 +17,7 @@ import { findHealth, type HealthSource } from "../services/health.ts";
 import { encodeIdentity, identityFrame } from "../calls/extension-frames.ts";
 import { http2Limits } from "../calls/http2-limits.ts";
 import type { ConnectionContext } from "../calls/connection-context.ts";
+import { DelayedCalls } from "./delayed-calls.ts";
 import { GrpcServerCall, type Route } from "./server-call.ts";
 
 // Shared by all connections, to keep the memory of idle connections low.
@@ -37,7 +38,8 @@ const noticeMs = 1_000;
 export class GrpcServerConnection extends Http2ServerConnection implements HealthSource {
   readonly acceptor: CallAcceptor;
   readonly identity: unknown;
-  readonly source: CallSource = { running: 0 };
+  readonly source: CallSource;
+  readonly delayed: DelayedCalls;
   readonly messages: ConnectionContext;
   /** The standard gRPC response headers (`:status` 200, content type), shared by all calls of the connection. */
   readonly okHeaders: HeaderBlock = new HeaderBlock(okFields);
@@ -61,7 +63,9 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     const jitter = 0.9 + 0.2 * uniform(options.random);
     if (ageMs !== undefined) this.#stopAging = clock.after(ageMs * jitter, () => this.drain(), { background: true });
     this.session.sender.writeExtension(identityFrame, 0, encodeIdentity(options.identity));
-    this.messages = context.messages(this.session, limits);
+    this.messages = context.messages(this.session, "server", options);
+    this.source = { running: 0, memory: this.messages.memory };
+    this.delayed = new DelayedCalls(this.session, this.messages.memory, limits.maxUnsentBytes);
   }
 
   /** The response headers for compressed replies. */
@@ -77,8 +81,23 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     this.options.clock.after(noticeMs, () => super.drain(), { background: true });
   }
 
+  protected override receive(chunk: Uint8Array): void {
+    super.receive(chunk);
+    this.delayed.resume(); // a reset discards unsent data
+  }
+
+  protected override flush(): void {
+    super.flush();
+    if (!this.isEnded) this.delayed.resume();
+  }
+
+  protected override endCalls(reason: RpcError): void {
+    super.endCalls(reason);
+    this.messages.memory.close();
+    this.messages.stalled.stop();
+  }
+
   protected override onGone(): void {
-    this.messages.held.close();
     this.#stopAging?.();
     super.onGone();
   }

@@ -52,24 +52,32 @@ export interface GrpcWorld {
    * come.
    */
   settle(): Promise<void>;
+  /** Total size of the messages that clients and servers have decompressed. */
+  decompressedBytes(): number;
   /** Connects as a client that can break all rules. */
   stranger(address: string): Promise<RawHttp2>;
 }
 
-export function grpcWorld(pieceBytes?: number | "random"): GrpcWorld {
+export function grpcWorld(
+  pieceBytes?: number | "random",
+  link: { readonly latencyMs?: number; readonly bytesPerSecond?: number } = {},
+): GrpcWorld {
   const clock = virtualClock();
   const network = simulatedNetwork({
     clock,
     random: seededRandom(5),
     latencyMs: 1,
+    ...link,
     ...(pieceBytes === undefined ? {} : { pieceBytes }),
   });
   const random = seededRandom(6);
   const decompressions: Promise<void>[] = [];
+  let decompressedBytes = 0;
   const decompress: Decompress = (encoding, packed, maxBytes, done) =>
     void decompressions.push(
       new Promise((resolve) => {
         zlibDecompress(encoding, packed, maxBytes, (result) => {
+          if (result instanceof Uint8Array) decompressedBytes += result.length;
           done(result);
           resolve();
         });
@@ -90,9 +98,10 @@ export function grpcWorld(pieceBytes?: number | "random"): GrpcWorld {
         target,
         clock,
         random,
-        transport: createGrpcTransport(network.host("client"), codecFormats),
+        transport: createGrpcTransport(network.host("client"), codecFormats, { decompress }),
         ...options,
       }),
+    decompressedBytes: () => decompressedBytes,
     async settle() {
       await clock.advance(20);
       while (decompressions.length > 0) {

@@ -18,6 +18,9 @@ import { startStreamTimeout } from "../waiting/stream-timeout.ts";
 /** Poll interval for the server's process identity, in milliseconds. A `once` call retries only on the same process. */
 const identityPollMs = 5;
 
+/** Most transparent retries of one call after refused streams. Further refusals get a backoff and use the budget. */
+const maxTransparentRetries = 3;
+
 /**
  * Handles a call's failed attempts. `retry-policy.ts` decides whether a retry is safe; this class applies the retry
  * budgets, waits for the backoff and picks the endpoint. Created at the first failure.
@@ -27,6 +30,7 @@ export class CallRetry {
   /** Ids of the endpoints that have had an attempt. */
   readonly #tried = new Set<string>();
   #retryCount = 0;
+  #transparentCount = 0;
   /** Whether the connection stalled and is treated as lost, although it stays open for other calls. */
   #isLost = false;
   /** Whether the call has used the one retry after a lost connection that is not charged to the retry budgets. */
@@ -51,6 +55,7 @@ export class CallRetry {
     if (verdict === "no") return this.#endOrWait(failure);
     this.#keep();
     if (verdict === "elsewhere") this.#sendElsewhere(failure);
+    else if (verdict === "again" && this.#isTransparent(failure)) this.#sendTransparently(id, failure);
     else if (this.#waitsForReady(failure)) this.#endOrWait(failure);
     else this.#sendLater(failure, verdict, id, instance);
   }
@@ -110,6 +115,26 @@ export class CallRetry {
     const rare = call.useRare();
     rare.requestBytes ??= call.latest?.stream?.takeRequestBytes();
     if (rare.stream?.timer?.isRunning === false) startStreamTimeout(call);
+  }
+
+  #isTransparent({ streamRefused }: CallFailure): boolean {
+    return streamRefused === true && this.#transparentCount < maxTransparentRetries;
+  }
+
+  /** Resends a call whose stream was refused, without backoff, retry budget or attempt count (gRFC A6). */
+  #sendTransparently(id: string, { error }: CallFailure): void {
+    const call = this.#call;
+    const { route } = call.plan;
+    const routing = call.useRouting();
+    this.#transparentCount++;
+    call.attempt--;
+    routing.reason = "retry";
+    call.state = "new";
+    const isChosen = routing.only !== undefined;
+    call.sendTo(
+      isChosen ? route.pickSame(id) : route.pickAgain(call.options?.hashKey, this.#tried, call.method),
+      error,
+    );
   }
 
   #sendElsewhere({ error }: CallFailure): void {
