@@ -1,7 +1,7 @@
 // Runs test files with node:test, and reports progress, skipped tests and a true count. On Node 20, `node --test` runs
 // nothing and succeeds when it is given a folder or a pattern, counts an empty file as a passed test, and cannot let files
 // share a process.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { run } from "node:test";
@@ -13,12 +13,11 @@ import { root } from "./repository.ts";
 /** A process that runs this long counts as hung. Generous, because the machine may be busy. */
 const processTimeoutMs = 900_000;
 /**
- * Folders whose tests run in memory and leave their process unchanged, so that several files can share one. Starting a
- * process and loading the packages costs up to a second of CPU time, more than most of these files need.
+ * Test files of one workspace share a process, because loading the packages takes longer than most files need. A file
+ * that depends on the state of its process opts out with a comment that starts like this.
  */
-const sharing =
-  /^(?:\w+\/[^/]+\/src|packages\/(?:client|codec|protobuf)\/test|packages\/conformance\/test\/guarantees)\//;
-const maxFilesPerProcess = 15;
+const ownProcessMarker = "// Runs in its own process";
+const maxFilesPerProcess = 30;
 
 interface FileReport {
   readonly path: string;
@@ -67,14 +66,19 @@ export async function runTests(files: readonly string[], { name, repeat }: RunTe
 
 function batchesOf(files: readonly string[]): string[][] {
   const batches: string[][] = [];
-  const folderOf = (file = ""): string | undefined => sharing.exec(file)?.[0];
+  const open = new Map<string, string[]>();
   for (const file of files) {
-    const last = batches.at(-1) ?? [];
-    const shares = folderOf(file) !== undefined && folderOf(file) === folderOf(last[0]);
-    if (shares && last.length < maxFilesPerProcess) last.push(file);
-    else batches.push([file]);
+    const workspace = canShareProcess(file) ? file.split("/", 2).join("/") : file;
+    const batch = open.get(workspace) ?? [];
+    if (batch.length === 0) batches.push(batch);
+    open.set(workspace, batch.push(file) < maxFilesPerProcess ? batch : []);
   }
   return batches;
+}
+
+function canShareProcess(file: string): boolean {
+  if (file.endsWith(".long.test.ts") || file.includes("/peers/")) return false;
+  return !readFileSync(file, "utf8").includes(ownProcessMarker);
 }
 
 /** Runs files in one process, and prints each failure when it happens. Adds node:test's totals to `counts`. */

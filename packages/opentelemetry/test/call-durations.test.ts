@@ -1,3 +1,4 @@
+// Runs in its own process: it sets global providers.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { context, metrics, ROOT_CONTEXT, type SpanContext, trace } from "@opentelemetry/api";

@@ -1,3 +1,4 @@
+// Runs in its own process: it sets global providers.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { context, createContextKey, SpanKind, propagation, trace, metrics } from "@opentelemetry/api";

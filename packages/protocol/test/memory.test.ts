@@ -1,3 +1,4 @@
+// Runs in its own process: it watches garbage collection.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";

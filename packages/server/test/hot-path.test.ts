@@ -1,3 +1,4 @@
+// Runs in its own process: it replaces a global class.
 import assert from "node:assert/strict";
 import { createHook } from "node:async_hooks";
 import { test } from "node:test";

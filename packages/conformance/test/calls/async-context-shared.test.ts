@@ -1,3 +1,4 @@
+// Runs in its own process: async context tracking is process-wide.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";

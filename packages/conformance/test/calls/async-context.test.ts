@@ -1,3 +1,4 @@
+// Runs in its own process: async context tracking is process-wide.
 import assert from "node:assert/strict";
 import { checked, type StandardSchemaV1 } from "@pipit/codec";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";

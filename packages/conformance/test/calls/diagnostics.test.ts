@@ -1,3 +1,4 @@
+// Runs in its own process: it observes every call of the process.
 import assert from "node:assert/strict";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { RpcError, type ServerCallFinish, type ServerConnectionRefused } from "pipit";

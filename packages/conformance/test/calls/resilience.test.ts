@@ -1,3 +1,4 @@
+// Runs in its own process: it listens for process warnings.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { broadcast, type EndpointResult, failback, failfast, failover, failsafe, forking } from "@pipit/client";
