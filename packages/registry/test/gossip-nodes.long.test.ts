@@ -52,7 +52,10 @@ test("an observer sees everything and is seen by nobody", { timeout }, (t) =>
         .sort(),
       ["a", "b"],
     );
-    await assert.rejects(observer.registry.register(greeter("o")), /^TypeError: Cannot register "o".* is an observer/);
+    await assert.rejects(
+      observer.registry.register(greeter("o")),
+      /^TypeError: Cannot register "o".* allows only watching/,
+    );
   }),
 );
 
@@ -328,7 +331,7 @@ test("a stall is told when others may have missed an ack by it, and once a secon
 test("close before, during and after open is fine, and ends what waits", { timeout }, async () => {
   const unopened = gossipRegistry();
   await unopened.close();
-  await assert.rejects(unopened.open(), /Cannot open gossip: the registry is closed/);
+  await assert.rejects(unopened.open(), /Cannot start gossip: the registry is closed/);
   const opening = gossipRegistry();
   const opened = opening.open();
   await opening.close();

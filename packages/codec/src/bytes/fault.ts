@@ -71,12 +71,12 @@ function toFault(error: unknown): Fault {
   if (error instanceof RangeError && /call stack/i.test(error.message)) {
     return new Fault("depth", "nested deeper than the stack allows");
   }
-  const fault = new Fault("getter", "a getter of the value threw");
+  const fault = new Fault("getter", "a property getter threw during encoding");
   fault.cause = error;
   return fault;
 }
 
 /** Throws unless the header bits of an absent optional or `null` value are all zero. */
 export function checkAbsent(head: number): void {
-  if (head !== 0) fail("malformed", "non-zero header bits for an absent or null value");
+  if (head !== 0) fail("malformed", "malformed message: an absent or null field has its value bits set");
 }

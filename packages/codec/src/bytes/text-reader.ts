@@ -76,7 +76,7 @@ export class TextReader {
       const size = Math.floor(wide / 2);
       this.#utf16 = wide % 2 === 1;
       if (size === 0 || (this.#utf16 && size % 2 === 1))
-        fail("malformed", "invalid size of the message's non-ASCII text section");
+        fail("malformed", "malformed message: invalid total length of its non-ASCII strings");
       this.#wideEnd = this.#lengthStart;
       this.#wideStart = this.#lengthStart - size;
     }

@@ -64,7 +64,7 @@ function enumerationNode(values: readonly string[], fallback: string | undefined
     return indexOf(value, "");
   };
   const valueAt = (index: number): string =>
-    values[index] ?? fail("variant", `enumeration has no value number ${index}`);
+    values[index] ?? fail("variant", `enumeration has no value at index ${index}`);
   return {
     kind: "enumeration",
     values,

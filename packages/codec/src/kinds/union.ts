@@ -103,7 +103,7 @@ function unionNode(tags: readonly string[], children: readonly Node[], fallback:
     },
     decode(from, head) {
       const type = tags[head];
-      if (type === undefined) fail("variant", `union has no case number ${head}`);
+      if (type === undefined) fail("variant", `union has no case at index ${head}`);
       // As for structs: see `decodeMembers`.
       if (from.foreign) from.charge(1);
       chargeMemory(objectWords + boxedWords((children[head] as Node).kind));

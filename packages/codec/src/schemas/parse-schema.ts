@@ -84,7 +84,7 @@ export function parseSchema(schema: unknown, leaves: Readonly<Record<string, Any
     const raw = Object(value) as Raw;
     const { id } = raw;
     const type = asText(raw.type);
-    if (type === "ref") return codecs.get(id) ?? failSchema("ref to an id that is not defined earlier in the schema");
+    if (type === "ref") return codecs.get(id) ?? failSchema("schema refers to a type id before its definition");
     if (id === undefined) return create(type, raw, depth + 1);
     if (!Number.isSafeInteger(id) || codecs.has(id)) failSchema("schema id must be a unique integer");
     // Until the codec exists, refs to it inside itself are lazy.

@@ -158,7 +158,7 @@ function causeOf(sent: unknown, depth = 0): Error | undefined {
 }
 
 const noException = /* @__PURE__ */ new JavaObject(/* @__PURE__ */ new JavaClass("Exception", ["detailMessage"]), [
-  "The server sent no exception",
+  "The Dubbo response is marked as an exception, but contains none",
 ]);
 
 /**

@@ -58,7 +58,7 @@ function readValues(reader: Reader): JavaRequest {
 }
 
 function onlyDecodes(): never {
-  throw new TypeError("Cannot encode with a decode-only Triple message format");
+  throw new TypeError("Internal error: tried to encode a Triple message with a codec that can only decode");
 }
 
 /** Decode-only format for Triple requests whose path does not identify the method, such as `$invoke` calls. */
@@ -103,7 +103,7 @@ export function responseFormat(types: MethodTypes | undefined, isStream = false)
     encodeTo(out, value) {
       const typed = value instanceof TypedReply ? value : undefined;
       const own = typed?.types ?? types;
-      if (own === undefined) throw new TypeError("Cannot encode a reply before the call's method is resolved");
+      if (own === undefined) throw new TypeError("Internal error: a Triple reply was encoded before its request");
       const reply = typed === undefined ? value : typed.reply;
       writeSerialization(out);
       writeField(out, 2, () => {

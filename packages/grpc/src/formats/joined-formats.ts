@@ -19,7 +19,7 @@ export class JoinedFormats implements Formats {
   }
 
   of({ name }: Method): MethodFormat {
-    throw new TypeError(`Cannot call ${name}: only servers can combine several protocols on a connection`);
+    throw new TypeError(`Cannot call ${name}: a client needs a transport with exactly one protocol`);
   }
 
   find(path: string, lookup: Lookup): FoundMethod | undefined {

@@ -186,7 +186,7 @@ const refused: readonly [what: string, text: string, message: string][] = [
   [
     "a map of an enum without zero",
     "enum E { A = 1; } message M { map<string, E> a = 1; }",
-    "a cannot have values of E: its first value must be 0",
+    "a cannot be a map with values of E: the first value of that enum must be 0",
   ],
   ["a default in proto3", 'syntax = "proto3"; message A { int32 a = 1 [default = 5]; }', "a cannot have a default"],
   [

@@ -231,7 +231,7 @@ class SocketGossipRegistry implements GossipRegistry {
       case "open":
         return Promise.resolve(state.node);
       case "closed":
-        return Promise.reject(new Error("Cannot open gossip: the registry is closed"));
+        return Promise.reject(new Error("Cannot start gossip: the registry is closed"));
       default:
         return state satisfies never;
     }
@@ -267,7 +267,7 @@ class SocketGossipRegistry implements GossipRegistry {
     }
     if (this.#state.type !== "opening") {
       await node.close();
-      throw new Error("Cannot open gossip: the registry is closed");
+      throw new Error("Cannot start gossip: the registry is closed");
     }
     this.#state = { type: "open", node };
     this.#join(node);

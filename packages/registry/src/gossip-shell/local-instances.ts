@@ -43,7 +43,7 @@ export class LocalInstances {
     const { service, id } = instance;
     instanceKey(service, id);
     if (!member)
-      throw new TypeError(`Cannot register "${id}" for "${service}": this registry is an observer (member: false)`);
+      throw new TypeError(`Cannot register "${id}" for "${service}": option member: false allows only watching`);
     // In a loopback-only cluster, every address is reachable.
     if (!isLoopback(advertise)) assertReachable(instance);
   }

@@ -92,7 +92,7 @@ function checkField({ source, file }: ParsedFile, field: ProtoField): void {
     reject(`cannot be ${closed.name}: a field with implicit presence needs an open enum`);
   }
   if (cardinality === "map" && closed.values[0]?.number !== 0) {
-    reject(`cannot have values of ${closed.name}: its first value must be 0, the default for an absent field`);
+    reject(`cannot be a map with values of ${closed.name}: the first value of that enum must be 0`);
   }
 }
 

@@ -45,7 +45,7 @@ export function sentSchemas({ response, errors }: ReplyDescriptions): KnownSchem
  */
 export function resolveAtServer(method: Method, frame: BindFrame): ServerBindingTypes {
   if (method.kind !== frame.kind) {
-    throw mismatch(`the caller declares it as ${frame.kind}, this server as ${method.kind}`);
+    throw mismatch(`the client declares the method as ${frame.kind}, this server as ${method.kind}`);
   }
   const own = wireMethodOf(method);
   const foreignRequest = otherSchema(own.request, frame.request, "request");

@@ -65,7 +65,7 @@ export class RecordStore {
 
   put(key: string, value: Uint8Array, nowMs: number): void {
     const node = this.#node;
-    if (node.observer) throw new TypeError(`Cannot register "${key}": an observer (member: false) has no records`);
+    if (node.observer) throw new TypeError(`Cannot register "${key}": option member: false allows only watching`);
     if (key.length < 1 || key.length > 255 || !/^[\x20-\x7e]*$/.test(key))
       throw new RangeError(
         `Cannot register ${JSON.stringify(key)}: expected a key of 1 to 255 printable ASCII characters`,
