@@ -1,3 +1,4 @@
+// Runs in its own process: it fills the process-wide limit on unread items.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { any, string, struct, u32 } from "@pipit/codec";
