@@ -146,9 +146,11 @@ test("unsent replies delay new calls of all kinds, and refuse none", async () =>
 });
 
 test("a slow reader of compressed messages applies backpressure by their decompressed size", async () => {
-  const { clock, serve, client, settle } = grpcWorld();
+  const world = grpcWorld();
+  const { clock, serve, client, settle } = world;
+  let compressed: Uint8Array | undefined; // all messages are equal
   const compress = (message: Uint8Array, done: (result: Uint8Array) => void): void =>
-    void clock.after(1, () => done(gzipSync(message, { level: 1 })));
+    void clock.after(1, () => done((compressed ??= gzipSync(message, { level: 1 }))));
   const { handlers, produced } = files();
   const address = await serve((server) => server.handle(Files, handlers), {}, { compress });
   const reader = client(address).service(Files).readCompressed(miB, noDeadline);
@@ -161,7 +163,13 @@ test("a slow reader of compressed messages applies backpressure by their decompr
   const before = produced.bytes;
   await clock.advance(1000);
   assert.equal(produced.bytes, before);
-  assert.ok(before < 80 * miB, `${before} bytes`);
+  assert.ok(before <= 32 * miB, `${before} bytes`);
+  assert.ok(world.decompressedBytes() < 5 * miB, "only one message is decompressed ahead of the reader");
+  for (let i = 0; i < 40; i++) {
+    const next = reader.next();
+    await settle();
+    assert.equal((await next).value?.length, miB);
+  }
   await reader.return?.();
 });
 

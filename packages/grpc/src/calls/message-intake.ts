@@ -3,6 +3,7 @@ import { RpcError } from "@pipit/core";
 import { warn } from "@pipit/core/internal";
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import { minWindowBytes } from "../http2/receive-window.ts";
+import { declaredSize } from "../rules/compression.ts";
 import { messagePrefixBytes, type MessageSink, type PartialMessage, readMessages } from "../rules/envelope.ts";
 import type { ConnectionContext } from "./connection-context.ts";
 import type { AwaitedMessage } from "./stalled-messages.ts";
@@ -54,6 +55,8 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   #queuedBytes = 0;
   /** Bytes of stream messages that are delivered but not consumed, after decompression. */
   #unreadBytes = 0;
+  /** The declared size of the stream messages that are still compressed. */
+  #expansionBytes = 0;
   /** Queued actions, such as delivering later messages, that wait to preserve order. */
   #later: (() => void)[] | undefined;
   /** Whether the queued actions wait: for a decompression, or for {@link resume}. */
@@ -111,6 +114,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     if (this.#later === undefined) this.#unreserve();
     this.#queuedBytes += size;
     this.#count();
+    if (mustDecompress) this.#expand(this.#expansionOf(message));
     const isFirst = this.#later === undefined;
     const later = (this.#later ??= []);
     later.push(mustDecompress ? () => this.#decompress(message) : () => this.#deliverQueued(message, size));
@@ -170,6 +174,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     this.#blocked = undefined;
     this.#queuedBytes = 0;
     this.#count();
+    this.#expand(-this.#expansionBytes);
     memory.giveBackUnread(this.#unreadBytes);
     if (this.#onNotFull !== undefined) memory.cancelWait(this.#onNotFull);
     if (this.#isAwaitingEnd) this.#context.stalled.delete(this);
@@ -270,17 +275,27 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
       this.#context.decompress(this.#call.encoding, compressed, maxBytes, (result) => {
         if (this.#isDropped || result instanceof RpcError) this.#unreserve();
         if (this.#isDropped) return;
-        if (!(result instanceof RpcError)) return this.#onDecompressed(result, compressed.length + messagePrefixBytes);
+        if (!(result instanceof RpcError)) return this.#onDecompressed(result, compressed);
         if (result.code !== "resource_exhausted" || maxBytes === this.maxMessageBytes) return this.#fail(result);
         this.#inflate(compressed, this.maxMessageBytes);
       });
     });
   }
 
-  #onDecompressed(message: Uint8Array, wireBytes: number): void {
+  #expansionOf(compressed: Uint8Array): number {
+    return this.#call.isStream ? Math.min(declaredSize(compressed), this.maxMessageBytes) : 0;
+  }
+
+  #expand(bytes: number): void {
+    this.#expansionBytes += bytes;
+    this.#context.session.window.expansionBytes += bytes;
+  }
+
+  #onDecompressed(message: Uint8Array, compressed: Uint8Array): void {
     this.#isBusy = false;
+    this.#expand(-this.#expansionOf(compressed));
     try {
-      this.#deliverQueued(message, wireBytes);
+      this.#deliverQueued(message, compressed.length + messagePrefixBytes);
       this.#runPending();
     } catch (error) {
       // This runs in zlib's callback, outside the error boundary of the byte stream.

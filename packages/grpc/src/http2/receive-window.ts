@@ -52,6 +52,8 @@ export class ReceiveWindow {
   pressure: MemoryPressure = noPressure;
   /** Bytes of DATA received so far. */
   receivedBytes = 0;
+  /** Bytes by which unread compressed messages will grow. They count as unread, so that their producers slow down. */
+  expansionBytes = 0;
   readonly #host: WindowHost;
   readonly #limits: Http2Limits;
   readonly #connectionBytes: number;
@@ -150,7 +152,7 @@ export class ReceiveWindow {
   /** Reduces or restores the initial window of all streams, according to the memory in use. Call after each read. */
   adjust(): void {
     const { receivedAtMs } = this.#host;
-    const share = this.#unreadBytes / this.#connectionBytes;
+    const share = (this.#unreadBytes + this.expansionBytes) / this.#connectionBytes;
     if (this.#isReduced) {
       if (share > 1 / 4 || this.pressure.isHigh || receivedAtMs - this.#reducedAtMs < minReducedMs) return;
       this.#enforcedFromBytes = Number.POSITIVE_INFINITY;

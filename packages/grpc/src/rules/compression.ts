@@ -25,5 +25,11 @@ export function acceptsGzip(fields: readonly string[]): boolean {
   return fieldOf(fields, "grpc-accept-encoding")?.split(/ *, */).includes(sentEncoding) === true;
 }
 
+/** The decompressed size that a gzip message declares in its ISIZE field (RFC 1952). Untrusted. 0 if not gzip. */
+export function declaredSize(message: Uint8Array): number {
+  if (message.length < 18 || message[0] !== 0x1f) return 0;
+  return new DataView(message.buffer, message.byteOffset).getUint32(message.length - 4, true);
+}
+
 /** The value of `grpc-accept-encoding`: the encodings that {@link Decompress} must support. */
 export const acceptedEncodings = "identity,deflate,gzip";
