@@ -45,6 +45,11 @@ export interface ServerOptions<U = unknown> {
   /** Longest time that a call waits in the queue, in milliseconds. Default 500. */
   readonly maxQueueWaitMs?: number | undefined;
   /**
+   * Whether the server recovers from overload by itself: it skips expired calls, yields to the event loop during long
+   * batches, and sheds excess load once calls time out. Default true. The limits above apply either way.
+   */
+  readonly overloadProtection?: boolean | undefined;
+  /**
    * Authenticates a new connection by its certificate, Unix peer or address. The result becomes
    * `context.peer.identity`. Throwing rejects the connection, which is reported only on the diagnostics channel
    * `pipit:server:connection:refused`.
@@ -127,6 +132,7 @@ export interface ResolvedServerOptions {
   readonly maxConcurrentCalls: number;
   readonly maxQueuedCalls: number;
   readonly maxQueueWaitMs: number;
+  readonly overloadProtection: boolean;
   readonly limits: SessionLimits;
   readonly clock: Clock;
   readonly random: Random;
@@ -138,6 +144,7 @@ const serverOptionNames = {
   maxConcurrentCalls: 1,
   maxQueuedCalls: 1,
   maxQueueWaitMs: 1,
+  overloadProtection: 1,
   authenticate: 1,
   identify: 1,
   authorize: 1,
@@ -197,13 +204,17 @@ export function resolveServerOptions(options: ServerOptions): ResolvedServerOpti
   }
   const { clock = systemClock, random = systemRandom, maxConnections = defaultMaxConnections } = options;
   const { maxConcurrentCalls = defaultMaxConcurrentCalls, maxQueuedCalls = defaultMaxQueuedCalls } = options;
-  const { maxQueueWaitMs = defaultMaxQueueWaitMs } = options;
+  const { maxQueueWaitMs = defaultMaxQueueWaitMs, overloadProtection = true } = options;
+  if (typeof overloadProtection !== "boolean") {
+    throw new TypeError(`Option overloadProtection: expected true or false, got ${describeValue(overloadProtection)}`);
+  }
   return {
     id: options.id || toHex(random.bytes(8)), // an empty id would be shared by many servers
     maxConnections: checkedInteger("maxConnections", maxConnections, 1),
     maxConcurrentCalls: checkedInteger("maxConcurrentCalls", maxConcurrentCalls, 1),
     maxQueuedCalls: checkedInteger("maxQueuedCalls", maxQueuedCalls, 0),
     maxQueueWaitMs: checkedInteger("maxQueueWaitMs", maxQueueWaitMs, 1),
+    overloadProtection,
     limits: resolveLimits("createServer({ limits })", options.limits),
     clock,
     random,

@@ -22,13 +22,16 @@ import {
   printWarning,
   scopesFrom,
   toHex,
+  untraced,
   type WheelEntry,
 } from "@pipit/core/internal";
 import { AccessControl } from "./access/access-control.ts";
 import { Admission, type Decision } from "./admission/admission.ts";
+import { CallScheduler } from "./admission/call-scheduler.ts";
+import { MethodLimiters } from "./admission/method-limiters.ts";
 import { callEnd, callStart, connectionRefused } from "./diagnostics.ts";
 import { judgeHandlerError, printHandlerError } from "./call/handler-error.ts";
-import { userServices } from "./built-in.ts";
+import { Health, userServices } from "./built-in.ts";
 import { builtInEntry, type HandlerTable } from "./call/handler-table.ts";
 import { LoopDelayMeter } from "./admission/loop-delay-meter.ts";
 import type { ResolvedServerOptions, ServerOptions } from "./options.ts";
@@ -73,6 +76,9 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly resolved: ResolvedServerOptions;
   readonly #access: AccessControl | undefined;
   readonly #admission: Admission<QueuedCall>;
+  /** Both are undefined if `overloadProtection` is off. */
+  readonly #scheduler: CallScheduler | undefined;
+  readonly #limiters: MethodLimiters | undefined;
   readonly #delay: LoopDelayMeter;
   readonly #overload = new OverloadDetector();
   readonly #observers: Observers;
@@ -94,7 +100,10 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     this.replyStore = options.replyStore ?? memoryReplyStore({ clock: resolved.clock });
     this.callerOf = callerScope(options.callerKey);
     if (options.identify !== undefined || options.authorize !== undefined) {
-      this.#access = new AccessControl(options.identify, options.authorize, (call) => runCall(call, this));
+      this.#access = new AccessControl(options.identify, options.authorize, (call) => {
+        this.#expireIfLate(call);
+        runCall(call, this);
+      });
     }
     this.#observers = new Observers(options.observer);
     this.clock = resolved.clock;
@@ -104,7 +113,10 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     if (authenticate !== undefined) {
       this.authenticate = (peer) => this.#newScope().runInAsyncScope(authenticate, undefined, peer);
     }
-    const admit = (call: Call): void => this.#admit(call);
+    const admit = (call: Call): void => {
+      this.#expireIfLate(call);
+      this.#admit(call);
+    };
     this.#admission = new Admission<QueuedCall>({
       maxConcurrentCalls: resolved.maxConcurrentCalls,
       maxQueuedCalls: resolved.maxQueuedCalls,
@@ -117,6 +129,15 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
       onEvicted: (queued) =>
         this.#refuse(queued.leave(), "evicted from the queue by a more critical call or a less busy client"),
     });
+    if (!resolved.overloadProtection) return;
+    this.#limiters = new MethodLimiters();
+    this.#scheduler = new CallScheduler({
+      clock: resolved.clock,
+      maxStreams: resolved.limits.maxStreams,
+      onReady: (call) => call.scope.runInAsyncScope(this.#start, this, call),
+      onExpired: (call) => this.#skip(call),
+      onShed: (call, retryAfterMs) => this.#shed(call, "the event loop is saturated", retryAfterMs),
+    });
   }
 
   get hookGraceMs(): number {
@@ -128,7 +149,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   get queued(): number {
-    return this.#admission.queued;
+    return this.#admission.queued + (this.#scheduler?.size ?? 0);
   }
 
   lookup(service: string, method: string): Method | undefined {
@@ -148,7 +169,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   load(): LoadReport {
-    return { eventLoopDelayMs: this.#delay.meanMs(), inFlight: this.#admission.running + this.#admission.queued };
+    return { eventLoopDelayMs: this.#delay.meanMs(), inFlight: this.inFlight + this.queued };
   }
 
   onCall(incoming: IncomingCall): void {
@@ -169,13 +190,22 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     const { entry, incoming } = call;
     chargeRequest(incoming);
     if (callStart.hasSubscribers) publishStart(call);
-    if (callEnd.hasSubscribers || this.counts.started % timedEvery === 0) call.arrivedAtMs = this.clock.now();
+    const nowMs = this.#scheduler?.sample();
+    if (nowMs !== undefined) call.arrivedAtMs = nowMs;
+    else if (callEnd.hasSubscribers || this.counts.started % timedEvery === 0) call.arrivedAtMs = this.clock.now();
     if (!entry.isPlain && streamsInput(entry.method)) {
       // Items may arrive before the handler starts. The stream's flow control window limits them.
       call.openRequests();
       call.watch();
     }
-    if (this.#admission.tryRun(incoming.source)) this.#admit(call);
+    if (this.#scheduler?.isSlicing === true && !isProbe(call)) this.#scheduler.defer(call);
+    else this.#start(call);
+  }
+
+  #start(call: Call): void {
+    const pushbackMs = this.#limiters?.pushbackMs(call);
+    if (pushbackMs !== undefined) this.#shed(call, "calls of this method are timing out", pushbackMs);
+    else if (this.#admission.tryRun(call.incoming.source)) this.#admit(call);
     else this.#queue(call);
   }
 
@@ -186,12 +216,17 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     if (call.failedWith !== undefined) this.counts.failed++;
     const { arrivedAtMs, entry } = call;
     if (arrivedAtMs !== undefined && entry.isPlain) this.#overload.ended(this.clock.now() - arrivedAtMs);
+    this.#limiters?.ended(call);
     if (call.holdsSlot) this.#admission.free(call.incoming.source);
   }
 
   releaseSlot(call: Call): void {
     call.holdsSlot = false;
     this.#admission.free(call.incoming.source);
+  }
+
+  countCancel(call: Call): void {
+    this.#limiters?.cancelled(call);
   }
 
   countDeadline(): void {
@@ -204,6 +239,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 
   /** Cancels the calls that still run without a connection after the server has closed. */
   end(): void {
+    this.#scheduler?.flush();
     const closing = new RpcError("unavailable", "The server is closing");
     const left: WheelEntry[] = [];
     this.wheel.clear((entry) => left.push(entry));
@@ -231,7 +267,14 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     else call.run(() => callListener(() => onError(error, { method: call.method, id, peer: call.peer })));
   }
 
+  /** Ends a call whose deadline passed while it waited. The deadline timer is late when the event loop is busy. */
+  #expireIfLate(call: Call): void {
+    if (this.#scheduler === undefined || !call.open || call.method.kind === "oneway") return;
+    if (call.deadlineMs <= this.clock.now()) call.onDeadline();
+  }
+
   #admit(call: Call): void {
+    this.#limiters?.started(call);
     if (this.#access === undefined) runCall(call, this);
     else this.#access.check(call);
   }
@@ -251,9 +294,33 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     else reportEnd(queued.call);
   }
 
+  /** Ends a call that expired or was cancelled before it started. */
+  #skip(call: Call): void {
+    if (!call.open) return reportEnd(call);
+    this.counts.deadlinesExceeded++;
+    const message = "The deadline passed before the handler started: the server is overloaded";
+    this.#reject(
+      call,
+      untraced(() => new RpcError("deadline_exceeded", message)),
+    );
+  }
+
+  #shed(call: Call, why: string, retryAfterMs: number): void {
+    const message = `The server is overloaded: ${why} (overloadProtection)`;
+    const options = { retryAfterMs: Math.ceil(retryAfterMs) };
+    this.#reject(
+      call,
+      untraced(() => new RpcError("resource_exhausted", message, options)),
+    );
+  }
+
   #refuse(call: Call, why: string): void {
+    this.#reject(call, this.#refusal(why));
+  }
+
+  #reject(call: Call, error: RpcError): void {
     this.counts.refused++;
-    call.refuse(this.#refusal(why));
+    call.refuse(error);
     reportEnd(call);
   }
 
@@ -271,6 +338,11 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     this.#refusals.set(why, { error, untilMs: nowMs + refusalLifeMs });
     return error;
   }
+}
+
+/** Whether the call is a health check, which must not wait behind other calls. */
+function isProbe({ entry }: Call): boolean {
+  return entry.builtIn?.isPublic === true || entry.method.service === Health.name;
 }
 
 function publishStart(call: Call): void {

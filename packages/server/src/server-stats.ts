@@ -6,7 +6,7 @@ export interface ServerStats {
   readonly connections: number;
   /** Number of calls that are running. */
   readonly inFlight: number;
-  /** Number of calls that are queued because the server is at its concurrency limit. */
+  /** Number of calls that are queued because the server is at its concurrency limit or its event loop is busy. */
   readonly queued: number;
   readonly eventLoopDelayMs: number;
   /** Counts of calls by outcome since the server was created. */

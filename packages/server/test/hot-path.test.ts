@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { createHook } from "node:async_hooks";
 import { test } from "node:test";
 import { serverStream, service, unary } from "@pipit/protocol";
+import { virtualClock } from "@pipit/simulation";
 import { createServer } from "../src/index.ts";
 import { ListeningTransport, type ScriptedCall } from "./support/listening-transport.ts";
 
@@ -34,7 +35,11 @@ function made(fn: () => void): Record<string, number> {
 
 test("a handler that returns a value is answered before onCall returns, without a promise, timer or controller", async () => {
   const transport = new ListeningTransport();
-  const server = createServer().handle(Echo, { now: (text) => text, later: async (text) => text, *items() {} });
+  const server = createServer({ clock: virtualClock() }).handle(Echo, {
+    now: (text) => text,
+    later: async (text) => text,
+    *items() {},
+  });
   await server.listen({ transport });
   transport.call(Echo.methods.now, "warm");
   const counts = made(() => {
@@ -49,7 +54,11 @@ test("a handler that returns a value is answered before onCall returns, without 
 
 test("an asynchronous handler takes its own promise and one more, and a controller only if it uses its signal", async () => {
   const transport = new ListeningTransport();
-  const server = createServer().handle(Echo, { now: (text) => text, later: async (text) => text, *items() {} });
+  const server = createServer({ clock: virtualClock() }).handle(Echo, {
+    now: (text) => text,
+    later: async (text) => text,
+    *items() {},
+  });
   await server.listen({ transport });
   transport.call(Echo.methods.later, "warm", { deadlineMs: 1e12 });
   const counts = made(() => {
@@ -61,7 +70,7 @@ test("an asynchronous handler takes its own promise and one more, and a controll
 
 test("items of a synchronous iterable are sent without a promise for each", async () => {
   const transport = new ListeningTransport();
-  const server = createServer().handle(Echo, {
+  const server = createServer({ clock: virtualClock() }).handle(Echo, {
     now: (text) => text,
     later: (text) => text,
     *items(count) {
@@ -82,7 +91,11 @@ test("items of a synchronous iterable are sent without a promise for each", asyn
 test("an interceptor adds its own promise, that of its next and one of the server, and a controller only if it reads the signal", async () => {
   for (const reads of [false, true]) {
     const transport = new ListeningTransport();
-    const server = createServer().handle(Echo, { now: (text) => text, later: async (text) => text, *items() {} });
+    const server = createServer({ clock: virtualClock() }).handle(Echo, {
+      now: (text) => text,
+      later: async (text) => text,
+      *items() {},
+    });
     server.use(async (request, next) => next(reads ? { ...request } : request));
     await server.listen({ transport });
     transport.call(Echo.methods.now, "warm", { deadlineMs: 1e12 });

@@ -46,7 +46,10 @@ async function answered(options: ServerOptions): Promise<number> {
 
 test("an overloaded server logs the number to set, and with that number it answers as many calls as it can", async () => {
   const warned = once(process, "warning") as Promise<[Error]>;
-  assert.ok((await answered({})) < 0.2, "without a limit hardly any call is answered in time");
+  assert.ok(
+    (await answered({ overloadProtection: false })) < 0.2,
+    "without a limit hardly any call is answered in time",
+  );
   const [{ message }] = await warned;
   const places = Number(/maxConcurrentCalls: (\d+) }/.exec(message)?.[1]);
   assert.equal(places, connections, message);

@@ -26,12 +26,12 @@ export class QueuedCall implements Waiting, WheelEntry {
     this.#onGone = onGone;
   }
 
-  /** Subscribes to the call's cancellation, and starts the queue timeout. */
-  wait(): void {
+  /** Subscribes to the call's cancellation, and starts the queue timeout unless `expires` is false. */
+  wait(expires = true): void {
     const { call } = this;
     call.incoming.handler = call;
     call.whenEnded = () => this.#gone();
-    call.core.wheel.add(this);
+    if (expires) call.core.wheel.add(this);
   }
 
   /** Stops waiting, because the call was admitted or evicted. Returns the call. */

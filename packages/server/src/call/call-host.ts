@@ -15,6 +15,8 @@ export interface CallHost {
   readonly hookGraceMs: number;
   createId(): string;
   countDeadline(): void;
+  /** Records that a call was cancelled or timed out. */
+  countCancel(call: Call): void;
   /** Converts a value thrown by a handler to the caller's error. Reports unexpected errors to `onError`. */
   judge(call: Call, thrown: unknown): RpcError;
   reportError(call: Call, error: unknown, id: string): void;

@@ -318,6 +318,7 @@ export class ServerCall implements Call {
     if (this.#ended) return;
     const state = this.#useCancel();
     state.reason = reason;
+    this.core.countCancel(this);
     this.fail(reason);
     this.failedWith = code;
     if (this.observed !== undefined) endObserving(this);

@@ -7,13 +7,16 @@ import type { ReplyClaimRequest } from "./reply-store.ts";
 
 const Orders = service("once.Orders", { place: unary<string, string>({ idempotency: "once" }) });
 
+/** These tests expect calls to start at once, which time slicing does not promise on a slow machine. */
+const inSameTurn = { overloadProtection: false } as const;
+
 test("a stored reply counts for its caller's identity, or else for its host, which for IPv6 is the /64 network", async () => {
   const asked: [caller: string, owner: string][] = [];
   const claim = ({ caller, owner }: ReplyClaimRequest) => {
     asked.push([caller, owner]);
     return { type: "full", retryAfterMs: 1 } as const;
   };
-  const server = createServer({ replyStore: { claim } }).handle(Orders, { place: () => assert.fail() });
+  const server = createServer({ ...inSameTurn, replyStore: { claim } }).handle(Orders, { place: () => assert.fail() });
   const transport = new ListeningTransport();
   await server.listen({ transport });
   const place = (address: string, identity: unknown): void => {
@@ -45,7 +48,7 @@ test("a once call without a key runs, and each sending is a call of its own", as
     keys.add(key);
     return { type: "claimed", transaction: "of the store", commit() {} } as const;
   };
-  const server = createServer({ replyStore: { claim } });
+  const server = createServer({ ...inSameTurn, replyStore: { claim } });
   server.handle(Orders, { place: (_, { transaction }) => `in the transaction ${String(transaction)}` });
   const transport = new ListeningTransport();
   await server.listen({ transport });
@@ -60,7 +63,7 @@ test("a once call without a key runs, and each sending is a call of its own", as
 });
 
 test("the server refuses a key of more than 256 bytes from any protocol, before it asks the store", async () => {
-  const server = createServer({ replyStore: { claim: () => assert.fail() } });
+  const server = createServer({ ...inSameTurn, replyStore: { claim: () => assert.fail() } });
   server.handle(Orders, { place: () => assert.fail() });
   const transport = new ListeningTransport();
   await server.listen({ transport });
@@ -72,7 +75,7 @@ test("the server refuses a key of more than 256 bytes from any protocol, before 
 });
 
 test("a retry gets its stored reply even if its request no longer validates", async () => {
-  const server = createServer().handle(Orders, { place: () => "placed" });
+  const server = createServer(inSameTurn).handle(Orders, { place: () => "placed" });
   const transport = new ListeningTransport();
   await server.listen({ transport });
   const decodeRequest = (): never => {
@@ -89,6 +92,7 @@ test("callers whom callerKey does not name are refused, and get no reply of each
   let name: unknown;
   const reported: string[] = [];
   const server = createServer({
+    ...inSameTurn,
     callerKey: () => name as string,
     onError: (error) => void reported.push(String(error)),
   }).handle(Orders, { place: () => `for ${JSON.stringify(name)}` });
@@ -106,7 +110,7 @@ test("callers whom callerKey does not name are refused, and get no reply of each
 
 test("a stored reply that cannot be sent fails each call that repeats it, and keeps no place", async () => {
   const reported: string[] = [];
-  const server = createServer({ onError: (error) => void reported.push(String(error)) });
+  const server = createServer({ ...inSameTurn, onError: (error) => void reported.push(String(error)) });
   server.handle(Orders, { place: () => "longer than the caller takes" });
   const transport = new ListeningTransport();
   await server.listen({ transport });
@@ -124,7 +128,7 @@ test("a stored reply that cannot be sent fails each call that repeats it, and ke
 });
 
 test("of an error that the method does not declare, code and message are stored", async () => {
-  const server = createServer().handle(Orders, {
+  const server = createServer(inSameTurn).handle(Orders, {
     place: () => {
       throw new RpcError("not_found", "No such order", { error: "noOrder", data: { id: 7 } });
     },
@@ -141,7 +145,7 @@ test("of an error that the method does not declare, code and message are stored"
 
 test("closing the server ends a once call without a deadline, even if its connection was lost", async () => {
   const aborted: unknown[] = [];
-  const server = createServer().handle(Orders, {
+  const server = createServer(inSameTurn).handle(Orders, {
     place: (_, { signal }) =>
       new Promise<never>((_resolve, reject) => {
         signal.addEventListener("abort", () => (aborted.push(signal.reason), reject(signal.reason)));
@@ -164,7 +168,7 @@ test("a once call that is cancelled while its key is claimed does not run, and r
   const done: string[] = [];
   const [commit, release] = [(): void => void done.push("commit"), (): void => void done.push("release")];
   const claim = async () => ({ type: "claimed", commit, release }) as const;
-  const server = createServer({ replyStore: { claim } }).handle(Orders, { place: () => assert.fail() });
+  const server = createServer({ ...inSameTurn, replyStore: { claim } }).handle(Orders, { place: () => assert.fail() });
   const transport = new ListeningTransport();
   await server.listen({ transport });
   const call = transport.call(Orders.methods.place, "", { idempotencyKey: "k" });
@@ -179,6 +183,7 @@ test("a store that answers no claim fails its call, and ends neither the server 
   let answer: unknown;
   const reported: unknown[] = [];
   const server = createServer({
+    ...inSameTurn,
     replyStore: { claim: () => answer as never },
     onError: (error) => void reported.push(error),
   }).handle(Orders, { place: () => assert.fail() });
@@ -202,6 +207,7 @@ test("a store gets what the handler threw, may have the call sent again, and tel
     throw new RpcError("unavailable", "The store is down", { cause: broken });
   };
   const server = createServer({
+    ...inSameTurn,
     replyStore: { claim: () => ({ type: "claimed", commit }) },
     onError: (error) => void reported.push(error),
   }).handle(Orders, {
@@ -222,6 +228,7 @@ test("the error of a handler that was told to stop is stored, unless a transacti
   let transaction: unknown;
   const [commit, release] = [(): void => void done.push("commit"), (): void => void done.push("release")];
   const server = createServer({
+    ...inSameTurn,
     replyStore: { claim: () => ({ type: "claimed", transaction, commit, release }) },
   }).handle(Orders, {
     place: (_, { signal }) =>

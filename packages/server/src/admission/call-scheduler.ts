@@ -1,0 +1,193 @@
+import type { Clock } from "@pipit/core";
+import type { Call } from "../call/call.ts";
+import { QueuedCall } from "./queued-call.ts";
+import { WaitingLane } from "./waiting-lane.ts";
+
+/*
+ * Time slicing for CPU-bound handlers. Calls start as they are read, until one iteration of the event loop has taken
+ * `sliceMs`. Further calls join a backlog, which runs one slice per iteration. So sockets are still read: probes are
+ * answered, cancellations arrive, and a deadline starts when its call arrives and not seconds later.
+ *
+ * A burst only waits. But once calls expire in the backlog, first-in-first-out order would start every call just before
+ * its deadline. So then calls that have waited for half of their timeout are shed. The other half is left for what the
+ * server cannot see: the network, the socket's buffer and the handler.
+ */
+
+/** How long calls may start without a return to the event loop, in milliseconds. */
+const sliceMs = 25;
+/** The clock is read for each of the first `denseReads` calls of a window, and then for one call in `stride`. */
+const windowMs = 250;
+const denseReads = 256;
+const stride = 32;
+/** Bounds of the backlog. Beyond them calls run without yielding, which applies backpressure to the sockets. */
+const maxCalls = 16_384;
+const maxBytes = 32 * 1024 * 1024;
+
+/** Options of {@link CallScheduler}. */
+export interface CallSchedulerOptions {
+  readonly clock: Clock;
+  /** Most open calls of one connection. */
+  readonly maxStreams: number;
+  /** Starts a call that waited in the backlog. */
+  readonly onReady: (call: Call) => void;
+  /** Ends a call that expired or was cancelled in the backlog. */
+  readonly onExpired: (call: Call) => void;
+  /** Rejects a call that is unlikely to meet its deadline. */
+  readonly onShed: (call: Call, retryAfterMs: number) => void;
+}
+
+class DeferredCall extends QueuedCall {
+  readonly sinceMs: number = this.call.core.clock.now();
+  readonly timeoutMs: number = this.deadlineMs - this.sinceMs;
+  readonly bytes: number = this.call.incoming.requestBytes.length;
+}
+
+/** Decides whether a call starts in this iteration of the event loop, and runs or sheds the calls that do not. */
+export class CallScheduler {
+  readonly #options: CallSchedulerOptions;
+  /** The backlog, most critical calls first. */
+  readonly #lanes: readonly WaitingLane<DeferredCall>[] = [new WaitingLane(), new WaitingLane(), new WaitingLane()];
+  #size = 0;
+  #bytes = 0;
+  /** `measuring`: a callback at the end of this event loop iteration is pending. `slicing`: new calls are deferred. */
+  #state: "idle" | "measuring" | "slicing" = "idle";
+  #sliceStartMs = 0;
+  #windowStartMs = Number.NEGATIVE_INFINITY;
+  #reads = 0;
+  #untilRead = 1;
+  /** Until when calls are shed, and the longest timeout of the calls whose expiry caused it. */
+  #shedUntilMs = Number.NEGATIVE_INFINITY;
+  #expiredTimeoutMs = 0;
+
+  constructor(options: CallSchedulerOptions) {
+    this.#options = options;
+  }
+
+  /** The number of calls in the backlog. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Counts a new call. Returns the time if the clock was read for this call; otherwise undefined. */
+  sample(): number | undefined {
+    if (--this.#untilRead > 0) return undefined;
+    const nowMs = this.#options.clock.now();
+    if (nowMs - this.#windowStartMs > windowMs) {
+      this.#windowStartMs = nowMs;
+      this.#reads = 0;
+    }
+    this.#untilRead = ++this.#reads < denseReads ? 1 : stride;
+    if (this.#state === "idle") {
+      this.#state = "measuring";
+      this.#sliceStartMs = nowMs;
+      this.#options.clock.after(0, this.#onIterationEnd, background);
+    } else if (nowMs - this.#sliceStartMs > sliceMs) this.#state = "slicing";
+    return nowMs;
+  }
+
+  /** Whether new calls must go to {@link defer}. */
+  get isSlicing(): boolean {
+    return this.#state === "slicing";
+  }
+
+  /** Adds a call to the backlog. */
+  defer(call: Call): void {
+    const deferred: DeferredCall = new DeferredCall(call, Number.POSITIVE_INFINITY, () => this.#onGone(deferred));
+    this.#laneOf(deferred).add(deferred);
+    this.#size++;
+    this.#bytes += deferred.bytes;
+    // A one-way call has no caller that could retry it, so it runs however late it is.
+    const isOneWay = call.method.kind === "oneway";
+    deferred.wait(!isOneWay);
+    // Calls that cannot expire gain little by waiting, and must not fill their connection, which would reject more.
+    const limit = isOneWay || deferred.timeoutMs === Number.POSITIVE_INFINITY ? this.#options.maxStreams / 2 : maxCalls;
+    if (this.#size > limit) this.#runNext();
+    while (this.#bytes > maxBytes) this.#runNext();
+  }
+
+  /** Runs the whole backlog without yielding. */
+  flush(): void {
+    while (this.#size > 0) this.#runNext();
+  }
+
+  readonly #onIterationEnd = (): void => {
+    const isLong = this.#options.clock.now() - this.#sliceStartMs > sliceMs;
+    if (isLong || this.#size > 0) this.#scheduleSlice(Math.min(this.#size, stride));
+    else this.#state = "idle";
+  };
+
+  /**
+   * Schedules a slice of at most `steps` calls for the next event loop iteration. Each call gets its own callback, so
+   * that the work that its handler does in promise callbacks is measured before the next call starts.
+   */
+  #scheduleSlice(steps: number): void {
+    const { clock } = this.#options;
+    this.#state = "slicing";
+    let step = 0;
+    let started = 0;
+    const onStep = (): void => {
+      if (step++ === 0) this.#sliceStartMs = clock.now();
+      const hasTime = clock.now() - this.#sliceStartMs <= sliceMs;
+      if (step > steps) {
+        if (hasTime && this.#size === 0) this.#state = "idle";
+        else this.#scheduleSlice(2 * started + 1);
+      } else if (hasTime && this.#size > 0) {
+        started++;
+        this.#runNext();
+      }
+    };
+    for (let count = 0; count <= steps; count++) clock.after(0, onStep, background);
+  }
+
+  #runNext(): void {
+    let next: DeferredCall | undefined;
+    for (const lane of this.#lanes) next ??= lane.take(always);
+    if (next === undefined) return;
+    this.#forget(next);
+    const call = next.leave();
+    const nowMs = this.#options.clock.now();
+    if (call.method.kind === "oneway") this.#options.onReady(call);
+    else if (nowMs >= next.deadlineMs) this.#expire(next, nowMs);
+    else if (this.#shouldShed(next, nowMs)) {
+      this.#shedUntilMs = nowMs + this.#expiredTimeoutMs;
+      this.#options.onShed(call, next.timeoutMs / 4);
+    } else this.#options.onReady(call);
+  }
+
+  #shouldShed({ sinceMs, timeoutMs }: DeferredCall, nowMs: number): boolean {
+    // The expiry of calls with a short timeout says nothing about calls with a much longer one.
+    if (nowMs >= this.#shedUntilMs || timeoutMs > 2 * this.#expiredTimeoutMs) return false;
+    return nowMs - sinceMs > timeoutMs / 2 && this.#size > 0;
+  }
+
+  #onGone(deferred: DeferredCall): void {
+    this.#laneOf(deferred).delete(deferred);
+    this.#forget(deferred);
+    this.#expire(deferred, this.#options.clock.now());
+  }
+
+  #expire({ call, sinceMs, timeoutMs }: DeferredCall, nowMs: number): void {
+    // The caller's timer started before the call was read, so an expiry often arrives as an earlier cancellation.
+    if (nowMs - sinceMs >= 0.75 * timeoutMs) {
+      this.#expiredTimeoutMs = nowMs < this.#shedUntilMs ? Math.max(this.#expiredTimeoutMs, timeoutMs) : timeoutMs;
+      this.#shedUntilMs = Math.max(this.#shedUntilMs, nowMs + timeoutMs);
+    }
+    this.#options.onExpired(call);
+  }
+
+  #forget({ bytes }: DeferredCall): void {
+    this.#size--;
+    this.#bytes -= bytes;
+  }
+
+  #laneOf({ criticality }: DeferredCall): WaitingLane<DeferredCall> {
+    return this.#lanes[2 - criticality] as WaitingLane<DeferredCall>;
+  }
+}
+
+/** Runs the scheduler's callbacks outside the async context of the call that scheduled them. */
+const background = { background: true } as const;
+
+function always(): boolean {
+  return true;
+}

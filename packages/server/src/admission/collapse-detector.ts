@@ -1,0 +1,102 @@
+/*
+ * Detects congestion collapse: handlers queue for a scarce resource, such as a connection pool, until nearly every call
+ * times out. Timeouts alone prove nothing, since long polls time out too. So two observations must follow each other:
+ *
+ * 1. A queue grows: the handlers' durations rise steadily towards the timeout, and none is short.
+ * 2. Goodput collapses: calls time out, and far fewer succeed than handlers completed while the queue grew.
+ *
+ * Events answer long polls of any age, and at a rate that does not change when other polls time out.
+ */
+
+/** Fewest consecutive slow handlers that count as a growing queue. */
+const minSlowCount = 12;
+/** Fewest successes that must have been expected in a period to judge that goodput has collapsed. */
+const minExpected = 6;
+/** Weight of a new sample in the moving average of the durations. */
+const weight = 0.25;
+
+/** Running totals of one method's calls. */
+export interface CallTotals {
+  /** Handlers that returned or threw before their deadline. */
+  readonly inTime: number;
+  /** Handlers that ran on well past their deadline. */
+  readonly late: number;
+}
+
+/** Detects congestion collapse of one method, from a sample of its handlers' durations. Has no timers. */
+export class CollapseDetector {
+  readonly #totals: CallTotals;
+  /** The current run of slow handlers: its length, and its first and last samples. */
+  #slowCount = 0;
+  #firstAtMs = 0;
+  #firstDurationMs = 0;
+  #firstTotal = 0;
+  #lastAtMs = 0;
+  #lastTotal = 0;
+  #meanMs = 0;
+  #timeoutMs = 0;
+  /** The period in which timeouts are compared with successes. It starts with a timeout. */
+  #periodStartMs = 0;
+  #periodInTime = 0;
+  #periodExpired = 0;
+
+  constructor(totals: CallTotals) {
+    this.#totals = totals;
+  }
+
+  /** The timeout of the last slow call, in milliseconds. */
+  get timeoutMs(): number {
+    return this.#timeoutMs;
+  }
+
+  /** Records the duration of a handler that completed its work, and the timeout of its call. */
+  completed(nowMs: number, durationMs: number, timeoutMs: number): void {
+    const isShort = durationMs < timeoutMs / 4;
+    if (isShort || durationMs < this.#meanMs - timeoutMs / 5 || nowMs - this.#lastAtMs > timeoutMs) this.reset();
+    if (isShort) return;
+    this.#lastAtMs = nowMs;
+    this.#lastTotal = this.#totals.inTime + this.#totals.late;
+    this.#timeoutMs = timeoutMs;
+    if (this.#slowCount++ === 0) {
+      this.#firstAtMs = nowMs;
+      this.#firstTotal = this.#lastTotal;
+      this.#firstDurationMs = this.#meanMs = durationMs;
+    }
+    this.#meanMs += weight * (durationMs - this.#meanMs);
+  }
+
+  /** Records a timeout. If goodput has collapsed, returns the method's capacity in calls per millisecond. */
+  expired(nowMs: number): number | undefined {
+    if (nowMs - this.#lastAtMs > this.#timeoutMs) this.reset();
+    if (!this.#hasQueueGrown()) return undefined;
+    if (this.#periodExpired++ === 0) {
+      this.#periodStartMs = nowMs;
+      this.#periodInTime = this.#totals.inTime;
+    }
+    const capacity = (this.#lastTotal - this.#firstTotal) / (this.#lastAtMs - this.#firstAtMs);
+    const elapsedMs = nowMs - this.#periodStartMs;
+    const expected = capacity * elapsedMs;
+    if (elapsedMs < this.#timeoutMs / 4 || expected < minExpected) return undefined;
+    // Many samples leave no doubt about a smaller loss.
+    const threshold = Math.min(0.7 * expected, expected - 2 * Math.sqrt(expected));
+    const hasCollapsed = this.#totals.inTime - this.#periodInTime < threshold && this.#periodExpired > expected / 2;
+    this.#periodExpired = 0;
+    return hasCollapsed ? capacity : undefined;
+  }
+
+  /** Forgets all samples. */
+  reset(): void {
+    this.#slowCount = 0;
+    this.#meanMs = 0;
+    this.#periodExpired = 0;
+  }
+
+  #hasQueueGrown(): boolean {
+    const timeoutMs = this.#timeoutMs;
+    return (
+      this.#slowCount >= minSlowCount &&
+      this.#lastAtMs - this.#firstAtMs >= timeoutMs / 4 &&
+      this.#meanMs >= Math.max(0.6 * timeoutMs, this.#firstDurationMs + timeoutMs / 4)
+    );
+  }
+}

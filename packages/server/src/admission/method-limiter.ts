@@ -1,0 +1,120 @@
+import { CollapseDetector } from "./collapse-detector.ts";
+
+/** The share of the limit that calls may fill, by criticality: sheddable, default, critical. */
+const shareByCriticality = [0.75, 1, 1.25] as const;
+/** The limit is lifted after this many timeouts' worth of time without a rejection. */
+const calmTimeouts = 1.5;
+/** A handler that ends later than this multiple of its timeout did not stop because of the deadline. */
+const lateFactor = 1.1;
+
+/** The state of a {@link MethodLimiter} during an overload. */
+interface Limit {
+  readonly sinceMs: number;
+  readonly timeoutMs: number;
+  /** The handler duration that the limit aims at. */
+  readonly targetMs: number;
+  /** Calls per millisecond: when the overload was detected, and the moving average since. */
+  readonly firstCapacity: number;
+  capacity: number;
+  /** When a call was last rejected, or one of the calls that piled up last timed out. */
+  overloadedAtMs: number;
+  /** Whether the handlers that piled up before the limit still exceed it. */
+  isDraining: boolean;
+  /** The period over which throughput is measured: its start, and the totals at that time. */
+  periodStartMs: number;
+  periodInTime: number;
+  periodRunning: number;
+}
+
+/**
+ * An adaptive concurrency limit for one unary method. There is no limit until goodput collapses. Then, by Little's law,
+ * as many handlers may run as complete in a quarter to a half of the callers' timeout. The limit is lifted when it
+ * rejects no more calls, or if it does not restore goodput. Has no timers.
+ */
+export class MethodLimiter {
+  /** Handlers that are running, including those whose call has timed out. */
+  running = 0;
+  inTime = 0;
+  late = 0;
+  readonly #detector = new CollapseDetector(this);
+  #shortestMs = Number.POSITIVE_INFINITY;
+  #limit: Limit | undefined = undefined;
+
+  /** Whether a limit applies, so that new calls must pass {@link pushbackMs}. */
+  get isLimiting(): boolean {
+    return this.#limit !== undefined;
+  }
+
+  /** Returns undefined if a new call may run; otherwise the time after which its caller may retry. */
+  pushbackMs(nowMs: number, criticality: 0 | 1 | 2): number | undefined {
+    const limit = this.#limit;
+    if (limit === undefined) return undefined;
+    if (nowMs - limit.overloadedAtMs > calmTimeouts * limit.timeoutMs || !this.#adjust(limit, nowMs))
+      return this.#lift();
+    if (this.running > limit.capacity * limit.targetMs * shareByCriticality[criticality]) {
+      limit.overloadedAtMs = nowMs;
+      return limit.targetMs;
+    }
+    if (limit.isDraining) this.#startPeriod(limit, nowMs);
+    limit.isDraining = false;
+    return undefined;
+  }
+
+  /** Records the end of a sampled call's handler. `wasCancelled` is also true after a timeout. */
+  sampled(nowMs: number, startMs: number, deadlineMs: number, wasCancelled: boolean): void {
+    const durationMs = nowMs - startMs;
+    const timeoutMs = deadlineMs - startMs;
+    if (timeoutMs === Number.POSITIVE_INFINITY) return;
+    if (durationMs > lateFactor * timeoutMs) this.late++;
+    else if (wasCancelled) return;
+    else this.#shortestMs = Math.min(this.#shortestMs, durationMs);
+    if (this.#limit === undefined) this.#detector.completed(nowMs, durationMs, timeoutMs);
+    // A call that overtakes those that piled up shows that they are not in a queue.
+    else if (startMs < this.#limit.sinceMs && durationMs < timeoutMs / 4) this.#lift();
+  }
+
+  /** Records that a call timed out or was cancelled while its handler ran. */
+  cancelled(nowMs: number, deadlineMs: number): void {
+    // The caller's timer started before the call was read, so a timeout often arrives as an earlier cancellation.
+    if (deadlineMs - nowMs > this.#detector.timeoutMs / 4) return;
+    if (this.#limit?.isDraining === true) this.#limit.overloadedAtMs = nowMs;
+    const capacity = this.#limit === undefined ? this.#detector.expired(nowMs) : undefined;
+    if (capacity === undefined) return;
+    const { timeoutMs } = this.#detector;
+    this.#limit = {
+      sinceMs: nowMs,
+      timeoutMs,
+      targetMs: Math.min(timeoutMs / 2, Math.max(timeoutMs / 4, 2 * this.#shortestMs)),
+      firstCapacity: capacity,
+      capacity,
+      overloadedAtMs: nowMs,
+      isDraining: true,
+      periodStartMs: nowMs,
+      periodInTime: this.inTime,
+      periodRunning: this.running,
+    };
+  }
+
+  /** Updates the capacity once per timeout. Returns false if the limit does not help. */
+  #adjust(limit: Limit, nowMs: number): boolean {
+    const elapsedMs = nowMs - limit.periodStartMs;
+    if (elapsedMs < limit.timeoutMs) return true;
+    const goodput = (this.inTime - limit.periodInTime) / elapsedMs;
+    const isStuck = limit.isDraining && this.running >= limit.periodRunning;
+    if (!limit.isDraining) limit.capacity = (limit.capacity + goodput) / 2;
+    this.#startPeriod(limit, nowMs);
+    return !isStuck && limit.capacity > limit.firstCapacity / 3;
+  }
+
+  #startPeriod(limit: Limit, nowMs: number): void {
+    limit.periodStartMs = nowMs;
+    limit.periodInTime = this.inTime;
+    limit.periodRunning = this.running;
+  }
+
+  #lift(): undefined {
+    this.#limit = undefined;
+    this.#detector.reset();
+    return undefined;
+  }
+}

@@ -1,0 +1,54 @@
+import type { Method } from "@pipit/core";
+import type { Call } from "../call/call.ts";
+import { MethodLimiter } from "./method-limiter.ts";
+
+/** Reports the unary calls of a server to one {@link MethodLimiter} per method. */
+export class MethodLimiters {
+  readonly #byMethod = new WeakMap<Method, MethodLimiter>();
+  /** The result of the last lookup. Consecutive calls usually have the same method. */
+  #lastMethod: Method | undefined = undefined;
+  #last: MethodLimiter | undefined = undefined;
+
+  /** Returns undefined if the call may start; otherwise the time after which its caller may retry. */
+  pushbackMs(call: Call): number | undefined {
+    const limiter = this.#of(call);
+    if (limiter?.isLimiting !== true || call.deadlineMs === Number.POSITIVE_INFINITY) return undefined;
+    return limiter.pushbackMs(call.core.clock.now(), call.criticality);
+  }
+
+  started(call: Call): void {
+    const limiter = this.#of(call);
+    if (limiter !== undefined) limiter.running++;
+  }
+
+  /** Records the end of a started call's handler. */
+  ended(call: Call): void {
+    const limiter = this.#of(call);
+    if (limiter === undefined) return;
+    limiter.running--;
+    const { arrivedAtMs, deadlineMs } = call;
+    const wasCancelled = call.cancelled !== undefined;
+    if (arrivedAtMs === undefined) {
+      if (!wasCancelled) limiter.inTime++;
+      return;
+    }
+    const nowMs = call.core.clock.now();
+    if (!wasCancelled && nowMs <= deadlineMs) limiter.inTime++;
+    limiter.sampled(nowMs, arrivedAtMs, deadlineMs, wasCancelled);
+    // A busy event loop delays the deadline timer.
+    if (!wasCancelled && nowMs > deadlineMs) limiter.cancelled(nowMs, deadlineMs);
+  }
+
+  cancelled(call: Call): void {
+    this.#of(call)?.cancelled(call.core.clock.now(), call.deadlineMs);
+  }
+
+  #of({ entry }: Call): MethodLimiter | undefined {
+    const { method } = entry;
+    if (method === this.#lastMethod) return this.#last;
+    let limiter = this.#byMethod.get(method);
+    if (limiter === undefined && method.kind === "unary") this.#byMethod.set(method, (limiter = new MethodLimiter()));
+    this.#lastMethod = method;
+    return (this.#last = limiter);
+  }
+}
