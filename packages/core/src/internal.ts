@@ -45,6 +45,7 @@ export {
   diagnosticsChannel,
   type DiagnosticsChannel,
   eventLoop,
+  heapLimitBytes,
   loadBuiltin,
   printWarning,
   runtimeVersions,

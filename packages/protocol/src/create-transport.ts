@@ -28,14 +28,13 @@ export interface TransportOptions {
 /** The write buffer pool. Shared by all transports, since each may have just one mostly idle connection. */
 const slabs = new SlabPool();
 
-/** Counts the bytes of partly received messages across all connections, to enforce the per-process limit. */
-const reassembly = new BytePool();
+/** Counts unread stream items across all connections, for `limits.maxProcessUnreadBytes`. */
 const unread = new BytePool();
 const schemas = new SchemaPool();
 
 /** Creates a transport for the native protocol over any byte streams: TCP, TLS, Unix sockets or memory. */
 export function createTransport(streams: ByteTransport, { compression, limits }: TransportOptions = {}): Transport {
-  const context: TransportContext = { slabs, reassembly, unread, schemas, compression };
+  const context: TransportContext = { slabs, unread, schemas, compression };
   const confirmed = new ConfirmedMethods();
   const bounded = boundedBy(limits);
   const wire: Wire = {

@@ -450,8 +450,10 @@ test("large schemas that differ from the server's are accepted up to a limit", a
   assert.equal(kinds[20], 0, "the server's own is always taken");
 });
 
-test("unfinished messages of all connections together stay within the memory limit of the process", async () => {
-  const { network, clock, listener, connection } = await scene();
+test("messages that are only announced take no memory from other connections", async () => {
+  const { network, clock, listener, connection } = await scene({
+    serverLimits: { maxProcessReassemblyBytes: 1 << 20 },
+  });
   const strangers: RawPeer[] = [];
   for (let i = 0; i < 17; i++) {
     const stranger = await rawClient(network, clock, listener.address);
@@ -460,22 +462,13 @@ test("unfinished messages of all connections together stay within the memory lim
     for (let slot = 0; slot < 4; slot++) stranger.send(frame(0x01, slot, [0, 3, 0, 0, 0x40, 0]));
   }
   await clock.advance(100);
-  const refusedOf = (stranger: RawPeer | undefined): Buffer[] =>
-    framesOf(stranger?.received() ?? Buffer.alloc(0)).flatMap(({ type, payload }) => (type === 0x06 ? [payload] : []));
-  const refused = strangers.flatMap(refusedOf);
-  assert.ok(refused.length >= 4, `${refused.length} refused`);
-  assert.match(
-    String(refused[0]),
-    /of all connections: at most 268435456 are held \(limits\.maxProcessReassemblyBytes of the receiver\)/,
-  );
+  const honest = await rawClient(network, clock, listener.address);
+  const message = Buffer.concat([Buffer.of(0x7a, 0, 0x07, 0xff, 0xfb), Buffer.alloc(0x7_fffb, 0x61)]);
+  honest.send(clientPreface, bindAny(0, "any.Any", "echo"), frame(0x01, 0, [0, 3, 0, 0, 0x08, 0]));
+  for (let at = 0; at < message.length; at += 65_536) honest.send(frame(0x09, 0, message.subarray(at, at + 65_536)));
+  await clock.advance(1000);
+  assert.ok(framesOf(honest.received()).some(({ type }) => type === 0x04));
   await assertServed(clock, connection);
-  // The memory of a closed connection is available to the others.
-  strangers[0]?.stream.destroy();
-  await clock.advance(10);
-  const before = refusedOf(strangers.at(-1)).length;
-  strangers.at(-1)?.send(frame(0x01, 9, [0, 3, 0, 0, 0x40, 0]));
-  await clock.advance(10);
-  assert.equal(refusedOf(strangers.at(-1)).length, before);
   for (const { stream } of strangers) stream.destroy();
   await clock.advance(10);
 });

@@ -246,10 +246,13 @@ export const backpressureGuarantee: Guarantee = (it) => {
     assert.deepEqual(await world.run(client.call(Flow.methods.take, { chunk })), { bytes: chunk.length });
   });
 
-  it("of a thousand unfinished messages of 4 MiB, those that fit into the memory limit are received, and the others refused", {
+  it("of a thousand unfinished messages of 4 MiB, those that fit into maxReassemblyBytes are received, and the others refused", {
     needs: ["room"],
   }, async (world) => {
-    const server = world.server().handle(Flow, { length: (text: string) => text.length, hold: () => ({}) } as never);
+    const limits = { maxReassemblyBytes: 17 * 1024 * 1024 };
+    const server = world
+      .server({ limits })
+      .handle(Flow, { length: (text: string) => text.length, hold: () => ({}) } as never);
     const address = await world.listen(server);
     const stranger = await world.stranger(address);
     const answers = (type: number): number =>

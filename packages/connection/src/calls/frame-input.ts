@@ -1,5 +1,4 @@
-import type { SessionLimits } from "@pipit/core";
-import { BytePool, HeldBytes } from "../limits/held-bytes.ts";
+import type { MemoryAccount } from "../limits/memory-budget.ts";
 import type { StallTarget } from "../liveness/stall-detector.ts";
 
 /** Splits received bytes into frames, and passes each frame to its connection. */
@@ -17,14 +16,10 @@ export interface FramingOptions {
   readonly binaryProtocol?: string;
   /** Buffered output is written early once it has this many bytes. Default 32 KiB for clients, 4 KiB for servers. */
   readonly firstBatchBytes?: number;
-  /** The pool that `limits.maxProcessReassemblyBytes` applies to. Default: one pool for the process. */
-  readonly pool?: BytePool;
 }
 
 /** Bytes at the start of a frame that must arrive promptly, as peers send them together. The rest may be slow. */
 const frameStartBytes = 64;
-
-const processPool = /* @__PURE__ */ new BytePool();
 
 /** Accounts for the memory of a connection's partly received frame, and reports progress to the stall detector. */
 export class FrameInput implements StallTarget {
@@ -33,12 +28,13 @@ export class FrameInput implements StallTarget {
   frames = 0;
   chunks = 0;
   readonly fault: (message: string) => void;
-  readonly #held: HeldBytes;
+  readonly memory: MemoryAccount;
+  #heldBytes = 0;
   #splitter: Splitter | undefined;
 
-  constructor(fault: (message: string) => void, { pool = processPool }: FramingOptions) {
+  constructor(fault: (message: string) => void, memory: MemoryAccount) {
     this.fault = fault;
-    this.#held = new HeldBytes(pool);
+    this.memory = memory;
   }
 
   get partial(): boolean {
@@ -50,18 +46,22 @@ export class FrameInput implements StallTarget {
     return this.#splitter?.isPartial === true;
   }
 
-  push(splitter: Splitter, chunk: Uint8Array, { maxProcessReassemblyBytes: max }: SessionLimits): void {
+  push(splitter: Splitter, chunk: Uint8Array): void {
     this.#splitter = splitter;
     this.chunks++;
     const heldIfIncomplete = splitter.heldBytes + chunk.length;
     splitter.push(chunk);
     if (splitter.heldBytes !== heldIfIncomplete) this.frames++;
-    if (!this.#held.change(splitter.heldBytes, max)) return;
+    if (splitter.heldBytes === this.#heldBytes) return;
+    this.memory.take(splitter.heldBytes - this.#heldBytes);
+    this.#heldBytes = splitter.heldBytes;
+    if (!this.memory.exceedsReplyLimit(0)) return;
+    const max = this.memory.limitBytes;
     this.fault(`Partly received messages exceed ${max} bytes in this process (limits.maxProcessReassemblyBytes)`);
   }
 
   close(): void {
     this.closed = true;
-    this.#held.close();
+    this.memory.close();
   }
 }

@@ -10,6 +10,7 @@ import {
   RpcError,
 } from "@pipit/core";
 import { BaseClientConnection } from "../lifecycle/client-connection.ts";
+import { MemoryAccount } from "../limits/memory-budget.ts";
 import { WriteBuffer } from "../output/write-buffer.ts";
 import { CallTable } from "./call-table.ts";
 import { FrameInput, type FramingOptions, type Splitter } from "./frame-input.ts";
@@ -77,7 +78,7 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, framing: FramingOptions = {}) {
     super(streams, address, options);
     this.maxMessageBytes = options.limits.maxMessageBytes;
-    this.session = new FrameInput((message) => this.fault(message), framing);
+    this.session = new FrameInput((message) => this.fault(message), new MemoryAccount(options.limits, "client"));
     this.#binaryProtocol = framing.binaryProtocol;
     const { firstBatchBytes = 32 * 1024 } = framing;
     const flush = (): void => this.output.flush();
@@ -179,7 +180,7 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
           `the server answers in ${other}, not ${this.#binaryProtocol}; check the port and the transport`,
         );
     }
-    this.session.push(this.splitter, chunk, this.options.limits);
+    this.session.push(this.splitter, chunk);
     if (hadCalls) this.#checkIdle();
   }
 

@@ -9,6 +9,8 @@ import {
   type ServeOptions,
   type StreamPeer,
 } from "@pipit/core";
+import { MemoryAccount } from "../limits/memory-budget.ts";
+import { ReadGate } from "../limits/read-gate.ts";
 import { WriteBuffer } from "../output/write-buffer.ts";
 import { BaseServerConnection, serverClosing } from "../lifecycle/server-connection.ts";
 import { type CallId, CallTable } from "./call-table.ts";
@@ -29,6 +31,8 @@ export abstract class UnaryServerCall<O extends CallOwner = CallOwner, Id extend
   readonly writable = false;
   handler: IncomingHandler | undefined = undefined;
   open = true;
+  /** The size of the encoded request, for the memory budget. Default: the length of `requestBytes`. */
+  requestSize = 0;
   // Defaults for protocols whose requests do not carry these values.
   metadata: Metadata | undefined = undefined;
   idempotencyKey: string | undefined = undefined;
@@ -122,15 +126,16 @@ export abstract class UnaryServerCall<O extends CallOwner = CallOwner, Id extend
 
 /**
  * The server side of a protocol without streams. A subclass parses each request and passes it to {@link dispatch}.
- * This class enforces `maxStreams`, `maxUnsentBytes` and `maxProcessReassemblyBytes`, and drains the connection.
+ * This class enforces `maxStreams`, `maxUnsentBytes` and the memory budget, and drains the connection.
  */
 export abstract class UnaryServerConnection<C extends UnaryServerCall = UnaryServerCall> extends BaseServerConnection {
-  readonly source: CallSource = { running: 0 };
+  readonly source: CallSource;
   readonly identity: unknown;
   readonly maxMessageBytes: number;
   readonly output: WriteBuffer;
   protected readonly calls: CallTable<C> = new CallTable();
   protected readonly session: FrameInput;
+  protected override readonly gate: ReadGate;
   protected abstract readonly splitter: Splitter;
   /** The error with which new calls are rejected during graceful shutdown. Undefined until draining starts. */
   protected drainError: RpcError | undefined;
@@ -139,7 +144,10 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     super(stream, options);
     this.identity = options.caller;
     this.maxMessageBytes = options.limits.maxMessageBytes;
-    this.session = new FrameInput((message) => this.#fault(message), framing);
+    const memory = new MemoryAccount(options.limits, "server");
+    this.source = { running: 0, memory };
+    this.gate = new ReadGate(memory, options.clock, this);
+    this.session = new FrameInput((message) => this.fault(message), memory);
     const { firstBatchBytes = 4 * 1024 } = framing;
     const flush = (): void => this.output.flush();
     this.output = new WriteBuffer(() => options.clock.soon(flush), { firstBatchBytes });
@@ -154,6 +162,14 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     return !this.closed;
   }
 
+  get isMidMessage(): boolean {
+    return this.session.unfinished;
+  }
+
+  get completedMessages(): number {
+    return this.session.frames;
+  }
+
   drain(why: RpcError = new RpcError("unavailable", "The server is shutting down")): void {
     this.drainError ??= why;
     this.endIfDrained();
@@ -166,7 +182,7 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
 
   /** The client violated the protocol: closes the connection. */
   onFault(message: string): void {
-    this.#fault(`Protocol error from the client: ${message}`);
+    this.fault(`Protocol error from the client: ${message}`);
   }
 
   /** Returns the error that rejects a new call if the connection is draining or full; otherwise undefined. */
@@ -182,6 +198,7 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     if (this.calls.get(call.id) !== undefined) return this.onFault("a request reuses the id of an open call");
     const refusal = this.refusal(ignoresDrain);
     this.calls.add(call.id, call);
+    call.requestSize ||= call.requestBytes.length;
     if (refusal === undefined) this.options.acceptor.onCall(call);
     else call.refuse(refusal);
   }
@@ -202,12 +219,13 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
   }
 
   protected receive(chunk: Uint8Array): void {
-    this.session.push(this.splitter, chunk, this.options.limits);
+    this.session.push(this.splitter, chunk);
   }
 
   protected override read(chunk: Uint8Array, isBorrowed: boolean): void {
     super.read(chunk, isBorrowed);
     this.applyBackpressure();
+    if (!this.closed) this.gate.onRead(chunk.length);
   }
 
   protected endIfDrained(): void {
@@ -229,7 +247,8 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     for (const call of calls) call.cancel(error);
   }
 
-  #fault(message: string): void {
+  /** Closes the connection at once. */
+  fault(message: string): void {
     this.end(new RpcError("unavailable", message));
     this.stream.destroy();
   }

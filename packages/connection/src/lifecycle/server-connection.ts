@@ -2,6 +2,7 @@ import { type ByteStream, RpcError, type ServeOptions, type StreamPeer, type Wir
 import { Connection } from "./connection.ts";
 import { CloseTimer } from "../liveness/close-timer.ts";
 import { keepaliveTimeout } from "../liveness/keepalive.ts";
+import type { ReadGate } from "../limits/read-gate.ts";
 import { lostConnection } from "./lost-connection.ts";
 
 /** The error of calls that are open when the server closes their connection. */
@@ -15,6 +16,8 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
   protected readonly closeTimer: CloseTimer;
   /** True once this side has ended the stream, or the stream has closed. */
   protected isEnded = false;
+  /** Pauses reading when memory is short. Undefined for protocols that withhold flow-control credit instead. */
+  protected readonly gate: ReadGate | undefined = undefined;
 
   constructor(stream: ByteStream, options: ServeOptions) {
     super(options);
@@ -46,7 +49,9 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
   }
 
   onDrain(): void {
-    if (this.closeTimer.resume()) this.onResume();
+    if (!this.closeTimer.resume()) return;
+    if (this.gate?.isPaused === true) this.stream.pause();
+    this.onResume();
   }
 
   /** The client has half-closed the stream, and reads no more replies. */
@@ -59,6 +64,18 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
     this.closeTimer.stop();
     if (!this.closed) this.release(lostConnection(this.peer.address, error));
     this.onGone();
+  }
+
+  /** Pauses or resumes reading on behalf of the {@link gate}. */
+  setPaused(isPaused: boolean): boolean {
+    if (isPaused) this.stream.pause();
+    else if (!this.closeTimer.isPaused) this.stream.resume();
+    return true;
+  }
+
+  protected override release(reason: RpcError): void {
+    super.release(reason);
+    this.gate?.open();
   }
 
   /** Closes the connection on behalf of {@link destroy}. Override it to notify the client first. */

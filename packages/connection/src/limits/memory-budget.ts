@@ -1,5 +1,5 @@
 import { defaultLimits, detached, type SessionLimits } from "@pipit/core";
-import { loadBuiltin } from "@pipit/core/internal";
+import { heapLimitBytes, warn } from "@pipit/core/internal";
 
 /*
  * The memory budget of the process, shared by all protocols. Each connection has an account. Receivers apply
@@ -51,16 +51,6 @@ function defaultBudgetBytes(): number {
   return (defaultBytes ??= Math.min(defaultLimits.maxProcessReassemblyBytes, Math.floor(heapLimitBytes() / 4)));
 }
 
-/** The limit of V8's heap; Infinity in runtimes that do not report it. */
-function heapLimitBytes(): number {
-  try {
-    const v8 = loadBuiltin("node:v8") as { getHeapStatistics(): { heap_size_limit: number } };
-    return v8.getHeapStatistics().heap_size_limit || Number.POSITIVE_INFINITY;
-  } catch {
-    return Number.POSITIVE_INFINITY;
-  }
-}
-
 /** One connection's part of the memory budget of the process. */
 export class MemoryAccount {
   readonly #limits: MemoryLimits;
@@ -103,6 +93,24 @@ export class MemoryAccount {
   /** Whether any connection waits for memory. */
   get isContended(): boolean {
     return this.#pool.waiting.size > 0;
+  }
+
+  /** Whether all connections together hold more than twice the budget. */
+  get isOverdrawn(): boolean {
+    return this.#pool.heldBytes > 2 * this.limitBytes;
+  }
+
+  /** Whether the peer may begin a message of `bytes` while it has `begunBytes` of others to finish. */
+  mayBegin(begunBytes: number, bytes: number): boolean {
+    if (begunBytes === 0 && this.#limits.maxReassemblyBytes === defaultLimits.maxReassemblyBytes) return true;
+    return begunBytes + bytes <= this.maxPartialBytes;
+  }
+
+  /** Whether `bytes` more exceed a `maxProcessReassemblyBytes` that was set for a client, which does not pause. */
+  exceedsReplyLimit(bytes: number): boolean {
+    const max = this.#limits.maxProcessReassemblyBytes;
+    const isSet = this.#pool === pools.client && max !== defaultLimits.maxProcessReassemblyBytes;
+    return isSet && this.#pool.heldBytes + bytes > max;
   }
 
   /** Counts buffered bytes that cannot be refused. */
@@ -176,6 +184,7 @@ export class MemoryAccount {
   }
 
   #mayGrant(): boolean {
+    if (this.#granted > 0 && this.#bufferedBytes >= this.maxPartialBytes) return false;
     if (this.#hasShare()) return true;
     const { granted, retainedBytes } = this.#pool;
     const ownBytes = this.#unreadBytes + this.#runningBytes;
@@ -212,7 +221,7 @@ export class MemoryAccount {
     const pool = this.#pool;
     if (pool.isWakeScheduled || pool.waiting.size === 0) return;
     pool.isWakeScheduled = true;
-    detached(() => queueMicrotask(() => MemoryAccount.#wake(pool)));
+    detached(() => void Promise.resolve().then(() => MemoryAccount.#wake(pool)));
   }
 
   static #wake(pool: Pool): void {
@@ -230,6 +239,13 @@ export class MemoryAccount {
       granted.push(request);
     }
     pool.isWakeScheduled = false;
-    for (const request of granted) if (request.isGranted) request.onGranted();
+    for (const request of granted) {
+      try {
+        if (request.isGranted) request.onGranted();
+      } catch (error) {
+        // One connection's failure must not leave the others waiting.
+        warn(error);
+      }
+    }
   }
 }

@@ -22,9 +22,15 @@ export interface ConnectionLimits {
  * those that apply to them, and have their own options for the rest.
  */
 export interface SessionLimits extends ConnectionLimits {
-  /** Most bytes of partly received messages per connection; beyond it, `resource_exhausted`. Default 16 MiB. */
+  /**
+   * Most bytes of messages that a peer may have begun on one connection. Beyond it, gRPC waits and the native protocol
+   * fails the call with `resource_exhausted`. The default, 16 MiB, is raised to the size of the memory budget.
+   */
   readonly maxReassemblyBytes: number;
-  /** Most bytes of partly received messages in the whole process; beyond it, `resource_exhausted`. Default 256 MiB. */
+  /**
+   * The memory budget of the process, for partial messages, decompression, unread items and running requests. Beyond
+   * it, peers are slowed down. The default, 256 MiB, is lowered to a quarter of the heap limit.
+   */
   readonly maxProcessReassemblyBytes: number;
   /** Initial flow control window of a stream, in bytes. Default 256 KiB, and never less. */
   readonly streamWindowBytes: number;
@@ -33,8 +39,8 @@ export interface SessionLimits extends ConnectionLimits {
   /** Flow control window of a connection, in bytes. Default 32 MiB, and never less than 1 MiB. */
   readonly connectionWindowBytes: number;
   /**
-   * Bytes of unread stream items in the whole process. Windows stop growing at half of it. Beyond it, a new item fails
-   * its stream if its connection holds more than `streamWindowBytes`, with `resource_exhausted`. Default 256 MiB.
+   * Bytes of unread stream items in the whole process. Windows stop growing at half of it. Default 256 MiB. Beyond any
+   * other value, a new item fails its native stream if its connection holds more than `streamWindowBytes`.
    */
   readonly maxProcessUnreadBytes: number;
   /** Most bytes buffered for a slow peer before reading from that peer pauses. Default 16 MiB, at least 64 KiB. */

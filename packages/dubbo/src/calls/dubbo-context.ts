@@ -1,5 +1,4 @@
 import type { Method } from "@pipit/core";
-import { BytePool } from "@pipit/connection/unstable";
 import { AttachmentNames } from "./attachment-names.ts";
 import { MethodTypes } from "./method-types.ts";
 import type { Signatures } from "./signatures.ts";
@@ -10,7 +9,6 @@ export class DubboContext {
   readonly group: string | undefined;
   readonly version: string | undefined;
   readonly attachments: AttachmentNames;
-  readonly held: BytePool = new BytePool();
   readonly #types = new WeakMap<Method, MethodTypes>();
 
   constructor(

@@ -42,7 +42,7 @@ export class ClassicClientConnection
   #stopLeaving: (() => void) | undefined;
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: DubboContext) {
-    super(streams, address, options, { pool: context.held, binaryProtocol: "Dubbo" });
+    super(streams, address, options, { binaryProtocol: "Dubbo" });
     this.#context = context;
   }
 

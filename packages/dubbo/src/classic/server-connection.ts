@@ -47,7 +47,7 @@ export class ClassicServerConnection
   #isStreamClosed = false;
 
   constructor(stream: ByteStream, options: ServeOptions, context: DubboContext) {
-    super(stream, options, { pool: context.held, firstBatchBytes: 32 * 1024 });
+    super(stream, options, { firstBatchBytes: 32 * 1024 });
     this.context = context;
   }
 
@@ -157,6 +157,8 @@ export class ClassicServerConnection
     if (hasReply) this.keepalive.start();
     // One-way calls get the grace period too, because their client would not learn of a refusal.
     const isInGrace = nowMs < this.#graceEndMs && !(this.#isPipit && hasReply);
-    this.dispatch(new ClassicServerCall(this, frame.id, route, request, nowMs), isInGrace);
+    const call = new ClassicServerCall(this, frame.id, route, request, nowMs);
+    call.requestSize = frame.end - frame.start;
+    this.dispatch(call, isInGrace);
   }
 }

@@ -278,6 +278,10 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     else this.#decodeReply(stream, message);
   }
 
+  override compresses(stream: StreamAtClient): boolean {
+    return stream.binding.method.compress;
+  }
+
   override refuseMessage(stream: StreamAtClient, error: RpcError): void {
     this.#failAndCancel(stream, error);
   }

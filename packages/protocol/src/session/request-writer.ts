@@ -42,7 +42,7 @@ export class RequestWriter {
     const bodyStart = writer.pos;
     let size = 0;
     const { method, streamsInput, types } = stream.binding;
-    const again = method.compress ? this.#later(stream, call) : undefined;
+    const again = method.compress || this.#outgoing.isBusy ? this.#later(stream, call) : undefined;
     if (streamsInput) output.end(start);
     else {
       if (call.requestBytes === undefined) {
@@ -133,7 +133,7 @@ export class RequestWriter {
     return () => this.#beginCompressed(stream, call);
   }
 
-  /** Starts a request's frame after compression, and numbers the call, since calls are numbered in wire order. */
+  /** Starts a request's frame after compression or a wait, and numbers the call in wire order. */
   #beginCompressed(stream: StreamAtClient, call: OutgoingCall): FrameStart {
     const start = this.#begin(stream, call);
     stream.ordinal = ++this.#openedCount;

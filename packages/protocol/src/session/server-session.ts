@@ -12,9 +12,10 @@ import type { Preface } from "./frames/preface.ts";
 import { writeReplyFields } from "./frames/reply-header.ts";
 import { readRequestFields } from "./frames/request-header.ts";
 import { type ServerBinding, ServerBindings } from "./bindings/server-bindings.ts";
+import { EarlyCalls } from "./early-calls.ts";
 import { StreamAtServer, type StreamAtServerOwner } from "./stream-at-server.ts";
 import { Session, type SessionOptions } from "./session.ts";
-import { Flag, FrameType, frameHeadBytes, slotMask } from "./frames/constants.ts";
+import { Flag, FrameType, frameHeadBytes, initialLimits, slotMask } from "./frames/constants.ts";
 
 /** Connection-level events of a server session. */
 export interface ServerSessionEvents {
@@ -23,20 +24,27 @@ export interface ServerSessionEvents {
   onPreface(preface: Preface): void;
   /** Called when the connection has no open calls, so that a draining connection may close. */
   onIdle(): void;
+  /** Called when a call that holds memory needs a window update from the client to go on. */
+  onNeedsInput(): void;
 }
 
 /** The interval between load reports on a connection, in milliseconds. */
 const loadIntervalMs = 100;
 
+/** A stream whose request is larger than this may be what the memory budget waits for. */
+const smallRequestBytes = 1024;
+
 /** The server side of the native protocol: passes calls to the acceptor, and ends each with one terminal frame. */
 export class ServerSession extends Session<StreamAtServer> implements StreamAtServerOwner {
   readonly peer: StreamPeer;
-  readonly source: CallSource = { running: 0 };
+  readonly source: CallSource = { running: 0, memory: this.memory };
   /** The client's identity, as returned by the server's `authenticate` hook. */
   identity: unknown;
   readonly #acceptor: CallAcceptor;
   readonly #events: ServerSessionEvents;
   readonly #bindings: ServerBindings;
+  /** Undefined unless `maxStreams` is less than a client assumes before it has read the preface. */
+  readonly #earlyCalls: EarlyCalls | undefined;
   #openedCount = 0;
   #goAwayAcked = false;
   #loadAtMs = Number.NEGATIVE_INFINITY;
@@ -47,6 +55,9 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     this.#bindings = new ServerBindings(this.output, options, acceptor);
     this.#events = events;
     this.peer = peer;
+    const { maxStreams } = this.limits;
+    if (maxStreams >= initialLimits.maxStreams) return;
+    this.#earlyCalls = new EarlyCalls(this.streams, maxStreams, this.memory, (stream) => acceptor.onCall(stream));
   }
 
   get openCalls(): number {
@@ -74,6 +85,37 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     this.#bindings.leaving = why ?? new RpcError("unavailable", "The server is draining");
     this.#bindings.acceptsOneway = why === undefined;
     this.writeGoAway(this.#bindings.leaving);
+  }
+
+  /**
+   * Prepares for a pause in reading, or for its end. Returns false if the session cannot pause, because a stream that
+   * holds memory waits for a window update. If the budget is overdrawn, such streams are failed instead.
+   */
+  setPaused(isPaused: boolean): boolean {
+    // Pongs are not read during the pause, and replies must not wait for them.
+    this.output.setPaced(!isPaused);
+    const stuck = isPaused ? Array.from(this.blocked).filter((stream) => this.#needsInput(stream)) : [];
+    if (stuck.length === 0) return true;
+    if (!this.memory.isOverdrawn) {
+      this.output.setPaced(true);
+      return false;
+    }
+    const text = "The server is out of memory, and the client does not read this stream (maxProcessReassemblyBytes)";
+    for (const stream of stuck) this.#reject(stream, new RpcError("resource_exhausted", text));
+    return true;
+  }
+
+  protected override onBlocked(stream: StreamAtServer): void {
+    if (this.#needsInput(stream)) this.#events.onNeedsInput();
+  }
+
+  #needsInput(stream: StreamAtServer): boolean {
+    const holdsMemory = stream.requestSize > smallRequestBytes || (stream.state?.deliveredBytes ?? 0) > 0;
+    return holdsMemory && !this.hasCredit(stream);
+  }
+
+  override compresses(stream: StreamAtServer): boolean {
+    return stream.method.compress;
   }
 
   /** Fails every open call for its caller, and cancels its handler. */
@@ -194,7 +236,8 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     this.output.flushCallsEarly();
     const { method, types } = stream.binding;
     const start = this.#beginReply(stream, Flag.message, blockOf(trailers), retriesReturned);
-    const again = method.compress ? this.#replyLater(stream, trailers, retriesReturned) : undefined;
+    const again =
+      method.compress || this.outgoing.isBusy ? this.#replyLater(stream, trailers, retriesReturned) : undefined;
     try {
       this.outgoing.write(stream, start, start + frameHeadBytes, types.response, message, again);
     } catch (error) {
@@ -232,7 +275,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
 
   #onRequest(streamId: number, reader: Reader): void {
     this.flood.countWork(1);
-    const { maxStreams } = this.limits;
+    const maxStreams = Math.max(this.limits.maxStreams, initialLimits.maxStreams);
     if ((streamId & slotMask) >= maxStreams || this.streams.isTaken(streamId)) throw badSlot(streamId, maxStreams);
     this.#openedCount++;
     const bound = this.#bindings.of(readVarint(reader));
@@ -251,7 +294,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     if ((flags & Flag.fields) !== 0) stream.head = readRequestFields(reader);
     if (stream.streamsInput) {
       if ((flags & Flag.message) !== 0) throw new ProtocolFault("Message in the head of a stream of requests");
-      return this.#acceptor.onCall(stream);
+      return this.#start(stream);
     }
     if ((flags & Flag.message) === 0) throw new ProtocolFault("Call without its message");
     this.readMessage(stream, flags, 0);
@@ -265,7 +308,12 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   /** Passes a call to the server once its request has arrived. The request is decoded only if the call is admitted. */
   #dispatch(stream: StreamAtServer, { bytes, pos, end }: Reader): void {
     stream.setRequest(bytes, pos, end);
-    this.#acceptor.onCall(stream);
+    this.#start(stream);
+  }
+
+  #start(stream: StreamAtServer): void {
+    if (this.#earlyCalls === undefined) this.#acceptor.onCall(stream);
+    else this.#earlyCalls.add(stream);
   }
 
   override refuseMessage(stream: StreamAtServer, error: RpcError): void {
@@ -282,6 +330,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   #onInputEnd(stream: StreamAtServer | undefined): void {
     if (stream === undefined) return void this.lateFrames++;
     if (!stream.streamsInput) throw misplaced("Unexpected end of a request stream", stream.method);
+    if (this.#refuseIfWaiting(stream)) return;
     const arriving = stream.state?.arriving;
     if (arriving !== undefined) this.readLater(arriving, () => stream.handler?.onInputEnd());
     else stream.handler?.onInputEnd();
@@ -291,8 +340,16 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     if (stream === undefined) return this.dropItem();
     if (!stream.streamsInput) throw misplaced("Item of the caller", stream.method);
     // The handler has replied, and the reply is still being sent.
-    if (stream.ended) return this.dropItem();
+    if (stream.ended || this.#refuseIfWaiting(stream)) return this.dropItem();
     this.readItem(stream);
+  }
+
+  /** Refuses a call beyond `maxStreams` whose client sends input without waiting for it to be accepted. */
+  #refuseIfWaiting(stream: StreamAtServer): boolean {
+    if (this.#earlyCalls?.isWaiting(stream) !== true) return false;
+    const text = `More than ${this.limits.maxStreams} concurrent calls (limits.maxStreams)`;
+    this.refuse(stream, new RpcError("resource_exhausted", text));
+    return true;
   }
 
   #deliverItem(stream: StreamAtServer, message: Reader, charge: number): void {
@@ -302,6 +359,10 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
       item = decodeMessage(requestDecoder, types.request, message, "invalid_argument", "Request");
     } catch (error) {
       return this.#reject(stream, error as RpcError);
+    }
+    if (!stream.ended) {
+      this.stateOf(stream).deliveredBytes += charge;
+      this.memory.takeUnread(charge);
     }
     stream.handler?.onItem(item, charge);
   }
@@ -326,7 +387,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     this.shut(new RpcError("unavailable", `${this.peerName} closed the connection`));
   }
 
-  /** Returns a function that starts the frame of a compressed reply. */
+  /** Returns a function that starts the frame of a reply that was compressed or had to wait. */
   #replyLater(stream: StreamAtServer, trailers: Metadata | undefined, retriesReturned: number): () => FrameStart {
     return () => {
       const start = this.#beginReply(stream, Flag.message, blockOf(trailers), retriesReturned);
@@ -381,6 +442,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   #vacate(stream: StreamAtServer): void {
     this.forget(stream);
     this.streams.remove(stream);
+    this.#earlyCalls?.onEnd(stream);
     if (this.receivedAtMs - this.#loadAtMs >= loadIntervalMs) this.#reportLoad();
     if (this.streams.count === 0) this.#events.onIdle();
   }

@@ -1,7 +1,14 @@
 import { Reader } from "@pipit/codec";
 import { type ByteStream, RpcError, type SessionLimits } from "@pipit/core";
 import type { MessageType } from "@pipit/core/internal";
-import { type BytePool, FloodGuard, ProtocolFault, setReader, type SlabPool } from "@pipit/connection/unstable";
+import {
+  type BytePool,
+  FloodGuard,
+  MemoryAccount,
+  ProtocolFault,
+  setReader,
+  type SlabPool,
+} from "@pipit/connection/unstable";
 import type { Compression } from "../system/compression.ts";
 import { concat, readVarint, writeVarint } from "./frames/bytes.ts";
 import { writeGoAway } from "./frames/failure-frame.ts";
@@ -57,7 +64,6 @@ export interface SessionHost {
 /** State that all sessions of one transport share. */
 export interface TransportContext {
   readonly slabs: SlabPool;
-  readonly reassembly: BytePool;
   /** Counts the bytes of received stream messages that the application has not consumed, across all connections. */
   readonly unread: BytePool;
   readonly schemas: SchemaPool;
@@ -77,6 +83,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   implements FrameSink, MessageSink<S>, MessageOwner<S>, OutputHost
 {
   readonly limits: SessionLimits;
+  readonly memory: MemoryAccount;
   /** The peer's preface (its handshake, with versions and limits). Undefined until it has been received. */
   peerPreface: Preface | undefined;
   /** True once the session has stopped reading and writing. */
@@ -98,19 +105,24 @@ export abstract class Session<S extends SessionStream = SessionStream>
   readonly #flow: FlowControl;
   readonly #pings: Pings;
   /** Streams whose producers are blocked by backpressure: see {@link writable}. */
-  readonly #blocked = new Set<S>();
+  protected readonly blocked: Set<S> = new Set<S>();
   /** The number of chunks of large messages received so far. Shows progress to the stall detector. */
   #chunkReads = 0;
+  /** The number of frames that arrived while no long message was partly received. */
+  #plainFrames = 0;
+  readonly #isClient: boolean;
   /** The number of bytes of the magic number received so far. */
   #magicRead = 0;
 
   constructor(options: SessionOptions, end: "client" | "server") {
-    const { compression, limits, reassembly, unread } = options;
+    const { compression, limits, unread } = options;
     this.host = options.host;
     this.limits = limits;
+    this.#isClient = end === "client";
+    this.memory = new MemoryAccount(limits, end);
     this.output = new Output(options.slabs, this, end);
     this.outgoing = new OutgoingMessages(this, this.output, limits.maxMessageBytes, compression);
-    this.#incoming = new IncomingMessages(this, reassembly, limits, compression);
+    this.#incoming = new IncomingMessages(this, this.memory, limits, compression);
     this.flood = new FloodGuard(limits);
     this.#flow = new FlowControl(limits, unread);
     this.#pings = new Pings(this.output);
@@ -125,6 +137,16 @@ export abstract class Session<S extends SessionStream = SessionStream>
   /** Whether a long message is partly received or partly sent. */
   get unfinished(): boolean {
     return this.#incoming.unfinished || this.output.hasBulk;
+  }
+
+  /** Whether a frame or a long message is partly received. */
+  get isMidMessage(): boolean {
+    return this.#incoming.unfinished || this.#parser.partial;
+  }
+
+  /** Increases with each complete long message, and with each frame while no long message is partly received. */
+  get completedMessages(): number {
+    return this.#incoming.completed + this.#plainFrames;
   }
 
   /** Increases with each chunk of a long message that is sent or received. */
@@ -174,6 +196,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.frames++;
     if (this.peerPreface === undefined) return this.#readPreface(type, bytes, start, end);
     if (type === FrameType.chunk) return this.#onChunk(streamId, bytes, start, end);
+    if (!this.#incoming.unfinished) this.#plainFrames++;
     this.handle(type, streamId, this.readerAt(bytes, start, end));
   }
 
@@ -191,6 +214,8 @@ export abstract class Session<S extends SessionStream = SessionStream>
         return;
       case FrameType.ping:
         this.flood.countControl(this.receivedAtMs);
+        // A server that has paused reading for lack of memory pings, and has not stalled.
+        if (this.#isClient && this.output.hasBulk) this.#chunkReads++;
         return this.#pings.answer(bytes, pos, reader.end);
       case FrameType.pong:
         if (bytes[pos] === measuringPing) this.#flow.onMeasured(this.receivedAtMs);
@@ -206,8 +231,8 @@ export abstract class Session<S extends SessionStream = SessionStream>
   /** Wakes the producers that are blocked by backpressure, if there is capacity again. */
   onRoom(): void {
     this.#pings.onRoom();
-    if (this.#blocked.size === 0 || !this.#flow.hasCredit) return;
-    for (const stream of Array.from(this.#blocked)) this.#wake(stream);
+    if (this.blocked.size === 0 || !this.#flow.hasCredit) return;
+    for (const stream of Array.from(this.blocked)) this.#wake(stream);
   }
 
   /** Handles a frame. Types that the subclass does not know go to {@link handleCommon}. */
@@ -219,6 +244,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   abstract deliver(stream: S, message: Reader, charge: number): void;
   abstract refuseMessage(stream: S, error: RpcError): void;
   abstract rejectMessage(stream: S, error: RpcError): void;
+  abstract compresses(stream: S): boolean;
   abstract onSkipped(stream: S): void;
   /** Called when backpressure on a stream ends, so that it can send messages again. */
   protected abstract onWritable(stream: S): void;
@@ -249,10 +275,19 @@ export abstract class Session<S extends SessionStream = SessionStream>
     if (!this.closed) this.host.scheduleFlush();
   }
 
+  /** Whether the flow-control windows let the stream send an item. */
+  protected hasCredit(stream: S): boolean {
+    return this.#flow.maySend(this.stateOf(stream));
+  }
+
+  /** Called when backpressure stops a stream's producer. */
+  protected onBlocked(_stream: S): void {}
+
   /** Whether one more item may be sent on the stream now; if not, `onWritable` follows. */
   protected writable(stream: S): boolean {
     if (this.#flow.maySend(this.stateOf(stream)) && !isSending(stream) && !this.output.full) return true;
-    this.#blocked.add(stream);
+    this.blocked.add(stream);
+    this.onBlocked(stream);
     return false;
   }
 
@@ -265,22 +300,30 @@ export abstract class Session<S extends SessionStream = SessionStream>
   }
 
   #drop(stream: S, state: StreamState): void {
-    this.#blocked.delete(stream);
+    this.blocked.delete(stream);
     this.#incoming.drop(state);
-    this.#giveConnectionCredit(this.#flow.consume(state));
+    this.#consume(state);
     if (isSending(stream) && this.#flow.takeBack(this.outgoing.drop(state))) this.onRoom();
   }
 
   /** Returns a stream's unconsumed bytes to the connection's receive window, without dropping its outgoing message. */
   protected releaseRest(stream: S): void {
-    if (stream.state !== undefined) this.#giveConnectionCredit(this.#flow.consume(stream.state));
+    if (stream.state !== undefined) this.#consume(stream.state);
+  }
+
+  /** Returns received items (by default all) to the connection's receive window and to the memory budget. */
+  #consume(state: StreamState, bytes: number = state.unconsumed): void {
+    const delivered = Math.min(bytes, state.deliveredBytes);
+    state.deliveredBytes -= delivered;
+    this.memory.giveBackUnread(delivered);
+    this.#giveConnectionCredit(this.#flow.consume(state, bytes));
   }
 
   /** Records that received messages were consumed, and sends due window updates (for the stream only if `open`). */
   protected release(stream: S, bytes: number, open: boolean): void {
     const flow = this.#flow;
     const state = this.stateOf(stream);
-    this.#giveConnectionCredit(flow.consume(state, bytes));
+    this.#consume(state, bytes);
     if (!open || this.closed || !flow.isRenewalDue(state)) return;
     if (flow.measure(state, this.host.nowMs())) this.#pings.send(measuringPing);
     this.#writeWindow(FrameType.window, stream.id, flow.renew(state));
@@ -289,7 +332,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   /** Sends a stream message. @throws RpcError if it cannot be encoded or is too long; the stream is unchanged then */
   protected writeItem(stream: S, type: MessageType, item: unknown, compress: boolean): void {
     const start = this.#beginItem(stream);
-    const again = compress ? this.#itemLater(stream) : undefined;
+    const again = compress || this.outgoing.isBusy ? this.#itemLater(stream) : undefined;
     const charge = frameHeadBytes + this.outgoing.write(stream, start, start + frameHeadBytes, type, item, again);
     this.#flow.spend(this.stateOf(stream), charge);
     if (!isSending(stream)) this.output.countItem(charge);
@@ -301,7 +344,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.output.flushItemsEarly();
   }
 
-  /** Returns a function that starts the frame of a compressed item. */
+  /** Returns a function that starts the frame of an item that was compressed or had to wait. */
   #itemLater(stream: S): () => FrameStart {
     return () => {
       const start = this.#beginItem(stream);
@@ -360,7 +403,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   /** The connection is closed: releases everything that is held for it. */
   protected releaseAll(): void {
     this.closed = true;
-    this.#incoming.close();
+    this.memory.close();
     this.#flow.close();
   }
 
@@ -382,7 +425,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   protected shut(error: RpcError | undefined): void {
     if (this.closed) return;
     this.closed = true;
-    this.#blocked.clear();
+    this.blocked.clear();
     this.host.terminate(error);
   }
 
@@ -417,8 +460,8 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   /** Notifies the stream's producer if it is blocked and can now write. */
   #wake(stream: S): void {
-    if (!this.#blocked.has(stream) || !this.writable(stream)) return;
-    this.#blocked.delete(stream);
+    if (!this.blocked.has(stream) || !this.writable(stream)) return;
+    this.blocked.delete(stream);
     this.onWritable(stream);
   }
 
@@ -431,11 +474,11 @@ export abstract class Session<S extends SessionStream = SessionStream>
       this.lateFrames++;
       return this.#incoming.skipChunk(stream, state, end - start);
     }
-    const { filled } = assembly;
+    const filled = assembly.buffer.size;
     this.#chunkReads++;
     this.#incoming.addChunk(stream, state, assembly, bytes.subarray(start, end));
     // Allows the peer a few more control frames, such as its pace marks, per 64 KiB.
-    this.flood.countWork((assembly.filled >>> 16) - (filled >>> 16));
+    this.flood.countWork((assembly.buffer.size >>> 16) - (filled >>> 16));
   }
 
   #giveConnectionCredit(credit: number): void {

@@ -33,6 +33,7 @@ export class StreamAtServer implements SessionStream, IncomingCall {
   handler: IncomingHandler | undefined = undefined;
   /** Whether the call has ended: its final reply or error was sent, or the connection has closed. */
   ended = false;
+  requestSize = 0;
   head: RequestHeader = defaultHeader;
   readonly #session: StreamAtServerOwner;
   #bytes: Uint8Array = noBytes;
@@ -107,6 +108,7 @@ export class StreamAtServer implements SessionStream, IncomingCall {
     this.#bytes = bytes;
     this.#start = start;
     this.#end = end;
+    this.requestSize = end - start;
   }
 
   decodeRequest(): unknown {

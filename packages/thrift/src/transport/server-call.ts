@@ -51,6 +51,7 @@ export class ThriftServerCall extends UnaryServerCall<ThriftServerConnection> im
     this.#request = bytes;
     this.#start = message.bodyStart;
     this.#end = end;
+    this.requestSize = end - message.bodyStart;
   }
 
   get name(): Uint8Array {

@@ -5,6 +5,7 @@ import {
   Keepalive,
   type KeepaliveTarget,
   lingerMs,
+  ReadGate,
   tlsAlert,
   unreadTimeoutMs,
 } from "@pipit/connection/unstable";
@@ -25,6 +26,7 @@ export class SessionServerConnection
 {
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this.options.limits, this);
   protected readonly session: ServerSession;
+  protected override readonly gate: ReadGate;
   /** The bytes received so far from a client of another protocol, such as HTTP. Undefined for Pipit clients. */
   #foreign: Uint8Array | undefined;
   #isDraining = false;
@@ -36,6 +38,7 @@ export class SessionServerConnection
     const { limits, acceptor } = options;
     const preface = ownPreface(limits, options.identity, featuresOf(context.compression));
     this.session = new ServerSession({ host: this, limits, ...context, preface }, acceptor, stream.peer, this);
+    this.gate = new ReadGate(this.session.memory, options.clock, this);
     this.session.identity = options.caller;
     this.checkStall();
   }
@@ -46,6 +49,14 @@ export class SessionServerConnection
 
   get receivedAtMs(): number {
     return this.session.receivedAtMs;
+  }
+
+  get isMidMessage(): boolean {
+    return this.session.isMidMessage;
+  }
+
+  get completedMessages(): number {
+    return this.session.completedMessages;
   }
 
   protected override get isEncoding(): boolean {
@@ -104,6 +115,18 @@ export class SessionServerConnection
     this.#checkDrained();
   }
 
+  override setPaused(isPaused: boolean): boolean {
+    return this.session.setPaused(isPaused) && super.setPaused(isPaused);
+  }
+
+  onNeedsInput(): void {
+    if (this.gate.isPaused) this.gate.open();
+  }
+
+  fault(message: string): void {
+    this.session.fault(message);
+  }
+
   onBorrowed(chunk: Uint8Array): void {
     this.read(chunk, true);
   }
@@ -122,6 +145,7 @@ export class SessionServerConnection
     if (this.#foreign !== undefined) return this.onForeign(concat(this.#foreign, chunk));
     this.session.receive(chunk, this.options.clock.now(), isBorrowed);
     if (this.busy) this.keepalive.start();
+    if (!this.closed) this.gate.onRead(chunk.length);
   }
 
   protected flush(): void {

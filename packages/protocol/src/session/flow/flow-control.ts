@@ -1,4 +1,4 @@
-import type { SessionLimits } from "@pipit/core";
+import { defaultLimits, type SessionLimits } from "@pipit/core";
 import { type BytePool, HeldBytes, ProtocolFault } from "@pipit/connection/unstable";
 import { type RenewedWindow, WindowGrowth } from "./window-growth.ts";
 import { initialLimits } from "../frames/constants.ts";
@@ -112,8 +112,12 @@ export class FlowControl {
     this.#unread.take(bytes);
   }
 
-  /** Whether unread messages exceed the process-wide limit, and this connection holds over a stream window of them. */
+  /**
+   * Whether unread messages exceed a process-wide limit that the user has set, and this connection holds over a stream
+   * window of them. By default the memory budget slows the sender down instead.
+   */
   get holdsTooMuch(): boolean {
+    if (this.#maxUnreadBytes === defaultLimits.maxProcessUnreadBytes) return false;
     return this.#unread.pool.heldBytes > this.#maxUnreadBytes && this.#unread.heldBytes > this.streamWindowBytes;
   }
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Reader, Writer } from "@pipit/codec";
 import { defaultLimits, type RpcError, type SessionLimits } from "@pipit/core";
-import { BytePool, ProtocolFault } from "@pipit/connection/unstable";
+import { MemoryAccount, ProtocolFault } from "@pipit/connection/unstable";
 import { appendBytes } from "@pipit/codec/internal";
 import type { Compression } from "../../system/compression.ts";
 import { writeByte, writeU32 } from "../frames/bytes.ts";
@@ -20,7 +20,7 @@ interface Stream extends SessionStream {
 
 /** A receiver of messages that consist of one repeated byte, their number. Decompression ends when the test says so. */
 class Receiver implements MessageSink<Stream> {
-  readonly pool = new BytePool();
+  readonly memory: MemoryAccount;
   readonly incoming: IncomingMessages<Stream>;
   readonly unpacking: (() => void)[] = [];
   readonly refused: RpcError[] = [];
@@ -36,7 +36,8 @@ class Receiver implements MessageSink<Stream> {
       unpack: (_algorithm, bytes, size, done) =>
         void this.unpacking.push(() => done(bytes[0] === 0 ? undefined : new Uint8Array(size).fill(bytes[0] ?? 0))),
     };
-    this.incoming = new IncomingMessages(this, this.pool, { ...defaultLimits, ...limits }, compression);
+    this.memory = new MemoryAccount({ ...defaultLimits, ...limits }, "server");
+    this.incoming = new IncomingMessages(this, this.memory, { ...defaultLimits, ...limits }, compression);
   }
 
   deliver(stream: Stream, { bytes, pos, end }: Reader): void {
@@ -159,9 +160,7 @@ test("a message above the memory limit is refused before memory is allocated", (
       ["resource_exhausted", "no"],
     ],
   );
-  assert.equal(receiver.pool.heldBytes, 600);
-  receiver.incoming.close();
-  assert.equal(receiver.pool.heldBytes, 0);
+  assert.equal(receiver.memory.heldBytes, 0);
 });
 
 test("an item above the memory limit fails its call, but does not refuse it, since the call may be running", () => {
@@ -173,7 +172,7 @@ test("an item above the memory limit fails its call, but does not refuse it, sin
     receiver.rejected.map(({ code }) => code),
     ["resource_exhausted"],
   );
-  assert.equal(receiver.pool.heldBytes, 0);
+  assert.equal(receiver.memory.heldBytes, 0);
 });
 
 test("a message that is dropped or refused is reported as passed when all of it has arrived", () => {
@@ -236,13 +235,8 @@ for (const seed of [1, 2, 3, 4]) {
         stream.sent.length = stream.delivered.length;
         streams[at] = open(10 + step);
       } else if (stream.state.assembly !== undefined) {
-        const { bytes, filled } = stream.state.assembly;
-        receiver.part(
-          stream,
-          new Uint8Array(bytes.length - filled)
-            .fill(stream.sent.at(-1) ?? 0)
-            .subarray(0, 1 + below(bytes.length - filled)),
-        );
+        const { totalBytes, buffer } = stream.state.assembly;
+        receiver.part(stream, new Uint8Array(1 + below(totalBytes - buffer.size)).fill(stream.sent.at(-1) ?? 0));
       } else {
         stream.sent.push(number);
         if (what < 5) receiver.plain(stream, number);
@@ -256,7 +250,7 @@ for (const seed of [1, 2, 3, 4]) {
       assert.deepEqual(delivered, sent.slice(0, delivered.length));
     for (const { sent, delivered } of streams) assert.ok(sent.length - delivered.length <= 1);
     for (const { sent, delivered } of ended) assert.equal(delivered.length, sent.length);
-    assert.equal(receiver.pool.heldBytes, 0);
+    assert.equal(receiver.memory.heldBytes, 0);
     assert.deepEqual([receiver.faults, receiver.refused, receiver.rejected], [[], [], []]);
   });
 }

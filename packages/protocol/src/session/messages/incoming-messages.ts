@@ -1,7 +1,7 @@
 import { Reader } from "@pipit/codec";
 import { RpcError, type SessionLimits } from "@pipit/core";
 import { warn } from "@pipit/core/internal";
-import { type BytePool, HeldBytes, ProtocolFault } from "@pipit/connection/unstable";
+import { type MemoryAccount, ProtocolFault, ReassemblyBuffer } from "@pipit/connection/unstable";
 import type { Compression } from "../../system/compression.ts";
 import { allocate } from "@pipit/codec/internal";
 import { readByte, readU32 } from "../frames/bytes.ts";
@@ -16,6 +16,9 @@ import { Flag } from "../frames/constants.ts";
  * messages, which are decompressed asynchronously (specification, "Messages and chunks" and "Compression"). A stream's
  * messages are delivered in order.
  */
+
+/** Bookkeeping bytes that a message is charged for while it waits to be decompressed. */
+const waitingBytes = 512;
 
 /** The session methods that {@link IncomingMessages} uses. */
 export interface MessageSink<S extends SessionStream> {
@@ -45,24 +48,30 @@ export function wholeBytes(reader: Reader, flags: number): number {
 
 /** Reassembles and decompresses the messages of one connection, within its memory limits. */
 export class IncomingMessages<S extends SessionStream> {
+  /** The number of long messages that have arrived in full. */
+  completed = 0;
   readonly #sink: MessageSink<S>;
-  /** Memory held for partly received messages, and for messages that are being decompressed. */
-  readonly #held: HeldBytes;
+  readonly #memory: MemoryAccount;
   readonly #limits: SessionLimits;
   readonly #compression: Compression | undefined;
-  /** The number of partly received messages. */
-  #unfinishedCount = 0;
+  /** The announced sizes of the partly received messages. */
+  #begunBytes = 0;
 
-  constructor(sink: MessageSink<S>, pool: BytePool, limits: SessionLimits, compression: Compression | undefined) {
+  constructor(
+    sink: MessageSink<S>,
+    memory: MemoryAccount,
+    limits: SessionLimits,
+    compression: Compression | undefined,
+  ) {
     this.#sink = sink;
-    this.#held = new HeldBytes(pool);
+    this.#memory = memory;
     this.#limits = limits;
     this.#compression = compression;
   }
 
   /** Whether a message is partly received. Complete messages that are being decompressed do not count. */
   get unfinished(): boolean {
-    return this.#unfinishedCount > 0;
+    return this.#begunBytes > 0;
   }
 
   /**
@@ -82,8 +91,8 @@ export class IncomingMessages<S extends SessionStream> {
     if (size === 0) throw new ProtocolFault("Chunked message has a length of 0");
     if (packed !== undefined && size >= packed.bytes)
       throw new ProtocolFault("Compressed message is no smaller than its declared uncompressed size");
-    const held = (isChunked ? size : 0) + (packed?.bytes ?? 0);
-    const excess = reassemblyExcess(this.#held, this.#limits, packed?.bytes ?? size, held);
+    const totalBytes = packed?.bytes ?? size;
+    const excess = reassemblyExcess(this.#memory, this.#limits, this.#begunBytes, totalBytes, isChunked ? size : 0);
     if (excess !== undefined) {
       const error = new RpcError("resource_exhausted", excess, { handled: "no" });
       if (charge > 0) return this.#sink.rejectMessage(stream, error);
@@ -92,10 +101,9 @@ export class IncomingMessages<S extends SessionStream> {
       else this.#sink.onSkipped(stream);
       return;
     }
-    this.#held.take(held);
     if (isChunked) {
-      state.assembly = { bytes: allocate(size), filled: 0, charge, packed };
-      this.#unfinishedCount++;
+      state.assembly = { buffer: new ReassemblyBuffer(allocate), totalBytes: size, charge, packed };
+      this.#begunBytes += size;
     } else if (packed !== undefined) {
       this.#decompress(stream, state, reader.bytes.subarray(reader.pos, reader.end), packed, charge);
     }
@@ -103,21 +111,17 @@ export class IncomingMessages<S extends SessionStream> {
 
   /** Adds a chunk to a long message. @throws ProtocolFault if the chunk exceeds the announced size */
   addChunk(stream: S, state: StreamState, assembly: Assembly, part: Uint8Array): void {
-    const { bytes, packed, charge } = assembly;
-    const filled = assembly.filled + part.length;
-    if (part.length === 0 || filled > bytes.length)
+    const { buffer, totalBytes, packed, charge } = assembly;
+    if (part.length === 0 || buffer.size + part.length > totalBytes)
       throw new ProtocolFault("Message chunk does not match the announced message size");
-    bytes.set(part, assembly.filled);
-    assembly.filled = filled;
-    if (filled < bytes.length) return;
-    if (packed === undefined) {
-      this.drop(state);
-      this.arrive(stream, new Reader(bytes), charge);
-    } else {
-      state.assembly = undefined;
-      this.#unfinishedCount--;
-      this.#decompress(stream, state, bytes, packed, charge, bytes.length + packed.bytes);
-    }
+    buffer.append(part, 0, part.length, totalBytes);
+    // Only bytes that have arrived are charged, so that announcing messages takes nothing from other connections.
+    this.#memory.take(part.length);
+    if (buffer.size < totalBytes) return;
+    this.completed++;
+    this.drop(state);
+    if (packed === undefined) this.arrive(stream, new Reader(buffer.bytes), charge);
+    else this.#decompress(stream, state, buffer.bytes, packed, charge);
   }
 
   /** Skips a chunk of a rejected or dropped message. @throws ProtocolFault if it exceeds the announced size */
@@ -133,22 +137,21 @@ export class IncomingMessages<S extends SessionStream> {
     const arriving = stream.state?.arriving;
     if (arriving === undefined) return this.#sink.deliver(stream, message, charge);
     const { bytes, pos, end } = message;
-    arriving.push({ heldBytes: 0, read: () => this.#sink.deliver(stream, new Reader(bytes, pos, end), charge) });
+    this.#memory.take(end - pos);
+    arriving.push({
+      heldBytes: end - pos,
+      read: () => this.#sink.deliver(stream, new Reader(bytes, pos, end), charge),
+    });
   }
 
   /** Drops the message that is being assembled, if there is one, and frees its memory. */
   drop(state: StreamState): void {
     const { assembly } = state;
     if (assembly === undefined) return;
-    if (assembly.charge === 0) state.unwantedBytes = assembly.bytes.length - assembly.filled;
-    this.#held.giveBack(assembly.bytes.length + (assembly.packed?.bytes ?? 0));
+    if (assembly.charge === 0) state.unwantedBytes = assembly.totalBytes - assembly.buffer.size;
+    this.#memory.giveBack(assembly.buffer.size);
     state.assembly = undefined;
-    this.#unfinishedCount--;
-  }
-
-  /** Releases the connection's reassembly memory from the process-wide limit when the connection has ended. */
-  close(): void {
-    this.#held.close();
+    this.#begunBytes -= assembly.totalBytes;
   }
 
   #readCompressionHeader(reader: Reader): CompressionHeader {
@@ -156,32 +159,32 @@ export class IncomingMessages<S extends SessionStream> {
     return { algorithm, bytes: readU32(reader) };
   }
 
-  /** Decompresses one message at a time per stream, to at most the size announced in its header. */
-  #decompress(
-    stream: S,
-    state: StreamState,
-    bytes: Uint8Array,
-    packed: CompressionHeader,
-    charge: number,
-    heldBytes = packed.bytes,
-  ): void {
+  /** Decompresses one message at a time per stream, when the memory budget allows, to at most its announced size. */
+  #decompress(stream: S, state: StreamState, bytes: Uint8Array, packed: CompressionHeader, charge: number): void {
+    const heldBytes = bytes.length + waitingBytes;
+    this.#memory.take(heldBytes);
     if (state.arriving !== undefined) {
-      const read = (): void => this.#decompress(stream, state, bytes, packed, charge, heldBytes);
-      state.arriving.push({ heldBytes, read });
+      state.arriving.push({ heldBytes, read: () => this.#decompress(stream, state, bytes, packed, charge) });
       return;
     }
     state.arriving = [];
-    this.#compression?.unpack(packed.algorithm, bytes, packed.bytes, (message) => {
+    const done = (message: Uint8Array | undefined): void => {
       const first = (): void => {
-        this.#held.giveBack(heldBytes);
         if (message !== undefined) return this.#sink.deliver(stream, new Reader(message), charge);
         this.#sink.rejectMessage(stream, new RpcError("data_loss", "A compressed message cannot be unpacked"));
         if (charge === 0) this.#sink.onSkipped(stream);
       };
       const waiting = state.arriving ?? [];
       state.arriving = undefined;
+      reservation.release();
       this.#catchUp(stream, [{ heldBytes, read: first }, ...waiting]);
-    });
+    };
+    const start = (): void => {
+      if (this.#sink.isOpen(stream)) this.#compression?.unpack(packed.algorithm, bytes, packed.bytes, done);
+      else done(undefined);
+    };
+    const reservation = this.#memory.reserve(packed.bytes, start);
+    if (reservation.isGranted) start();
   }
 
   /** Processes a stream's frames queued during decompression, up to the next compressed one or the stream's end. */
@@ -190,8 +193,8 @@ export class IncomingMessages<S extends SessionStream> {
       for (const [at, next] of waiting.entries()) {
         const unpacking: Waiting[] | undefined = stream.state?.arriving;
         if (unpacking !== undefined) return void unpacking.push(...waiting.slice(at));
+        this.#memory.giveBack(next.heldBytes);
         if (this.#sink.isOpen(stream)) next.read();
-        else this.#held.giveBack(next.heldBytes);
       }
     } catch (error) {
       if (error instanceof ProtocolFault) return this.#sink.fault(error.message);

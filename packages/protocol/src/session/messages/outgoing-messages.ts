@@ -20,6 +20,20 @@ import { chunkBytes, Flag } from "../frames/constants.ts";
 /** Bytes to reserve for the codec's prefix (type and length) when a message is a plain `Uint8Array`. */
 const headRoomBytes = 16;
 
+/**
+ * A receiver must buffer every long message that has begun, so only a few are interleaved, and the others wait in
+ * order. One message may exceed `maxBegunBytes` if it is the only one.
+ */
+const maxBegunMessages = 4;
+const maxBegunBytes = 8 * 1024 * 1024;
+
+/** A long message that waits for others to be sent. */
+interface Queued {
+  /** The memory that the receiver needs for the message. */
+  readonly bytes: number;
+  readonly begin: () => void;
+}
+
 /** Positions within a frame that is being written. */
 export interface FrameStart {
   readonly start: number;
@@ -31,6 +45,8 @@ export interface FrameStart {
 export interface MessageOwner<S extends SessionStream> {
   readonly closed: boolean;
   stateOf(stream: S): StreamState;
+  /** Whether the stream's method asks for compression. */
+  compresses(stream: S): boolean;
   /** Fails a call whose compressed message cannot be sent, as when its metadata has meanwhile become too large. */
   rejectMessage(stream: S, error: RpcError): void;
   /** Called when a stream's chunked or compressed message, and the frames queued behind it, have been written. */
@@ -63,6 +79,9 @@ export class OutgoingMessages<S extends SessionStream> {
   /** The compression algorithm that both sides support; undefined before the handshake, or if there is none. */
   #algorithm: CompressionAlgorithm | undefined;
   #maxMessageBytes: number;
+  /** The long messages that are being sent, with the memory that the receiver needs for each. Created on demand. */
+  #begun: Map<BulkSend, number> | undefined;
+  #queue: Map<PendingCompression, Queued> | undefined;
 
   /** Creates the message writer. @param maxMessageBytes the size limit until the peer's handshake announces its own */
   constructor(source: MessageOwner<S>, output: Output, maxMessageBytes: number, compression: Compression | undefined) {
@@ -70,6 +89,11 @@ export class OutgoingMessages<S extends SessionStream> {
     this.#output = output;
     this.#maxMessageBytes = maxMessageBytes;
     this.#compression = compression;
+  }
+
+  /** Whether a new long message may have to wait, for which {@link write} needs its `again` argument. */
+  get isBusy(): boolean {
+    return this.#begun !== undefined && this.#begun.size > 0;
   }
 
   /** Applies the message size limit and compression algorithms from the peer's preface. */
@@ -83,8 +107,8 @@ export class OutgoingMessages<S extends SessionStream> {
    * frame and sent in chunks. Returns the message's size.
    *
    * @param flagsAt the position of the frame's flags
-   * @param again restarts the frame. If given, the message may be compressed: the frame is then discarded, and
-   * restarted with this function after compression
+   * @param again restarts the frame. If given, the message may be compressed or wait for other long messages: the frame
+   * is then discarded, and restarted with this function
    * @throws RpcError `invalid_argument` if encoding fails, `resource_exhausted` if the message exceeds the peer's limit
    */
   write(
@@ -152,7 +176,8 @@ export class OutgoingMessages<S extends SessionStream> {
   ): number {
     const output = this.#output;
     const size = apart === undefined ? output.writer.pos - bodyStart : apart.pos;
-    const packs = again !== undefined && this.#algorithm !== undefined && size >= minCompressedBytes;
+    const mayCompress = again !== undefined && this.#algorithm !== undefined && size >= minCompressedBytes;
+    const packs = mayCompress && this.#source.compresses(stream);
     if (size <= chunkBytes && !packs) {
       if (apart !== undefined) {
         appendBytes(output.writer, apart.bytes.subarray(0, size));
@@ -174,7 +199,13 @@ export class OutgoingMessages<S extends SessionStream> {
       return size;
     }
     const body = apart === undefined ? output.takeBody(bodyStart) : apart.bytes.subarray(0, size);
-    this.#startBulk(stream, start, flagsAt, body, apart);
+    if (again === undefined || this.#isNext(size)) this.#startBulk(stream, start, flagsAt, body, apart, size);
+    else {
+      output.undo(start);
+      const pending: PendingCompression = { body, charge: 0 };
+      this.#source.stateOf(stream).sending = pending;
+      this.#enqueue(pending, size, () => this.#writeLater(stream, body, body, again));
+    }
     return size;
   }
 
@@ -189,9 +220,13 @@ export class OutgoingMessages<S extends SessionStream> {
     const { sending } = state;
     state.sending = undefined;
     state.afterSending = undefined;
-    if (!(sending instanceof BulkSend)) return sending?.charge ?? 0;
-    this.#output.dropBulk(sending);
-    return 0;
+    if (sending === undefined) return 0;
+    if (sending instanceof BulkSend) {
+      this.#output.dropBulk(sending);
+      this.#begun?.delete(sending);
+    } else this.#queue?.delete(sending);
+    this.#beginQueued();
+    return sending instanceof BulkSend ? 0 : sending.charge;
   }
 
   /** Compresses a message and sends it; uncompressed if compression does not make it smaller. */
@@ -203,37 +238,82 @@ export class OutgoingMessages<S extends SessionStream> {
     state.sending = packing;
     this.#compression?.pack(algorithm, body, (packed) => {
       if (this.#source.closed || state.sending !== packing) return; // the stream has ended
-      state.sending = undefined;
-      let begun: FrameStart;
-      try {
-        begun = again();
-      } catch (error) {
-        // The user may have changed the frame's metadata since, so that they exceed the size limit.
-        return this.#source.rejectMessage(stream, RpcError.from(error));
-      }
-      const { start, flagsAt } = begun;
-      const { writer } = this.#output;
       const message = packed !== undefined && packed.length < body.length ? packed : body;
-      if (message === packed) {
-        writer.bytes[flagsAt] = (writer.bytes[flagsAt] ?? 0) | Flag.compressed;
-        writeByte(writer, numberOf(algorithm));
-        writeU32(writer, body.length);
-      }
-      if (message.length > chunkBytes) return this.#startBulk(stream, start, flagsAt, message, undefined);
-      appendBytes(writer, message);
-      this.#output.end(start);
-      this.#done(stream);
+      const write = (): void => this.#writeLater(stream, body, message, again);
+      const bytes = receiverBytes(body, message);
+      if (message.length <= chunkBytes || this.#isNext(bytes)) write();
+      else this.#enqueue(packing, bytes, write);
     });
   }
 
+  /** Restarts the frame of a message that was compressed or had to wait. `message` is `body`, compressed or not. */
+  #writeLater(stream: S, body: Uint8Array, message: Uint8Array, again: () => FrameStart): void {
+    let begun: FrameStart;
+    try {
+      begun = again();
+    } catch (error) {
+      // The user may have changed the frame's metadata since, so that they exceed the size limit.
+      return this.#source.rejectMessage(stream, RpcError.from(error));
+    }
+    const { start, flagsAt } = begun;
+    const { writer } = this.#output;
+    if (message !== body && this.#algorithm !== undefined) {
+      writer.bytes[flagsAt] = (writer.bytes[flagsAt] ?? 0) | Flag.compressed;
+      writeByte(writer, numberOf(this.#algorithm));
+      writeU32(writer, body.length);
+    }
+    if (message.length > chunkBytes) {
+      return this.#startBulk(stream, start, flagsAt, message, undefined, receiverBytes(body, message));
+    }
+    appendBytes(writer, message);
+    this.#output.end(start);
+    this.#done(stream);
+  }
+
+  /** Whether a new long message may begin at once. */
+  #isNext(bytes: number): boolean {
+    return (this.#queue === undefined || this.#queue.size === 0) && this.#fits(bytes);
+  }
+
+  #fits(bytes: number): boolean {
+    if (this.#begun === undefined || this.#begun.size === 0) return true;
+    let total = bytes;
+    for (const begunBytes of this.#begun.values()) total += begunBytes;
+    return this.#begun.size < maxBegunMessages && total <= maxBegunBytes;
+  }
+
+  #enqueue(pending: PendingCompression, bytes: number, begin: () => void): void {
+    (this.#queue ??= new Map()).set(pending, { bytes, begin });
+  }
+
+  #beginQueued(): void {
+    for (const [pending, { bytes, begin }] of this.#queue ?? []) {
+      if (this.#source.closed || !this.#fits(bytes)) return;
+      this.#queue?.delete(pending);
+      begin();
+    }
+  }
+
   /** Completes the frame as the header of a long message, and sends `body` after it in chunks. */
-  #startBulk(stream: S, start: number, flagsAt: number, body: Uint8Array, apart: Writer | undefined): void {
+  #startBulk(
+    stream: S,
+    start: number,
+    flagsAt: number,
+    body: Uint8Array,
+    apart: Writer | undefined,
+    neededBytes: number,
+  ): void {
     const output = this.#output;
     const { writer } = output;
     writer.bytes[flagsAt] = (writer.bytes[flagsAt] ?? 0) | Flag.chunked;
     writeU32(writer, body.length);
     output.end(start);
-    const bulk = new BulkSend(stream.id, body, apart, () => this.#done(stream));
+    const bulk = new BulkSend(stream.id, body, apart, () => {
+      this.#begun?.delete(bulk);
+      this.#beginQueued();
+      this.#done(stream);
+    });
+    (this.#begun ??= new Map()).set(bulk, neededBytes);
     this.#source.stateOf(stream).sending = bulk;
     output.sendBulk(bulk);
   }
@@ -247,4 +327,9 @@ export class OutgoingMessages<S extends SessionStream> {
     for (const write of waiting ?? []) write();
     this.#source.onSent(stream);
   }
+}
+
+/** The memory that a receiver needs for `body`, sent as `message`: compressed, or the same bytes. */
+function receiverBytes(body: Uint8Array, message: Uint8Array): number {
+  return message === body ? body.length : body.length + message.length;
 }

@@ -1,32 +1,32 @@
 import type { SessionLimits } from "@pipit/core";
-import type { HeldBytes } from "@pipit/connection/unstable";
+import type { MemoryAccount } from "@pipit/connection/unstable";
 
 /**
  * Why a long or compressed message must be rejected; undefined if it is within the limits.
  *
- * @param held memory held for the connection's other partly received messages
+ * @param begunBytes the announced sizes of the connection's other partly received messages
  * @param totalBytes the size of the message after reassembly and decompression
- * @param bytes memory that the message needs until then
+ * @param chunkedBytes the bytes that follow in chunks
  */
 export function reassemblyExcess(
-  held: HeldBytes,
-  limits: SessionLimits,
+  memory: MemoryAccount,
+  { maxMessageBytes }: SessionLimits,
+  begunBytes: number,
   totalBytes: number,
-  bytes: number,
+  chunkedBytes: number,
 ): string | undefined {
-  const { maxMessageBytes, maxReassemblyBytes, maxProcessReassemblyBytes } = limits;
-  const { heldBytes, pool } = held;
   if (totalBytes > maxMessageBytes) {
     const bound = `at most ${maxMessageBytes} are accepted (limits.maxMessageBytes of the receiver)`;
     return `Message of ${totalBytes} bytes: ${bound}`;
   }
-  if (heldBytes + bytes > maxReassemblyBytes) {
-    const bound = `at most ${maxReassemblyBytes} are held (limits.maxReassemblyBytes of the receiver)`;
-    return `Message of ${totalBytes} bytes plus ${heldBytes} partly received bytes: ${bound}`;
+  // Chunks of all begun messages share the socket, so the receiver cannot make only some of them wait.
+  if (!memory.mayBegin(begunBytes, chunkedBytes)) {
+    const bound = `at most ${memory.maxPartialBytes} are held (limits.maxReassemblyBytes of the receiver)`;
+    return `Message of ${totalBytes} bytes plus ${begunBytes} partly received bytes: ${bound}`;
   }
-  if (pool.heldBytes + bytes > maxProcessReassemblyBytes) {
-    const bound = `at most ${maxProcessReassemblyBytes} are held (limits.maxProcessReassemblyBytes of the receiver)`;
-    return `Message of ${totalBytes} bytes plus ${pool.heldBytes} partly received bytes of all connections: ${bound}`;
+  if (memory.exceedsReplyLimit(chunkedBytes)) {
+    const bound = `at most ${memory.limitBytes} are held (limits.maxProcessReassemblyBytes of the receiver)`;
+    return `Message of ${totalBytes} bytes plus the partly received bytes of all connections: ${bound}`;
   }
   return undefined;
 }

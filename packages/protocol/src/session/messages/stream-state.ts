@@ -1,3 +1,4 @@
+import type { ReassemblyBuffer } from "@pipit/connection/unstable";
 import type { BulkSend } from "../output/bulk-send.ts";
 import type { StreamCredit } from "../flow/flow-control.ts";
 import type { CompressionHeader, PendingCompression } from "./compression.ts";
@@ -5,8 +6,9 @@ import type { ReplyHeader } from "../frames/reply-header.ts";
 
 /** A long message that is partly received. */
 export interface Assembly {
-  readonly bytes: Uint8Array;
-  filled: number;
+  readonly buffer: ReassemblyBuffer;
+  /** The announced size of the message. */
+  readonly totalBytes: number;
   /** The flow-control credit that the message used; 0 for a single request or reply. */
   readonly charge: number;
   /** The algorithm and uncompressed size of the message, if it is compressed. */
@@ -15,7 +17,7 @@ export interface Assembly {
 
 /** A frame that arrived while an earlier message of its stream was being decompressed. */
 export interface Waiting {
-  /** The memory that this queued frame holds, in bytes. It counts against the limits for partly received messages. */
+  /** The memory that this queued frame holds, in bytes. It counts in the memory budget. */
   readonly heldBytes: number;
   readonly read: () => void;
 }
@@ -37,10 +39,12 @@ export class StreamState implements StreamCredit {
   renewedAtMs: number = Number.NEGATIVE_INFINITY;
   unreleased = 0;
   unconsumed = 0;
+  /** The part of `unconsumed` that has been delivered, and counts in the memory budget. */
+  deliveredBytes = 0;
   assembly: Assembly | undefined;
   /** Bytes still to be discarded of a rejected or dropped request or reply. The stream ends after them. */
   unwantedBytes = 0;
-  /** The outgoing message in progress: being compressed, with its frame not yet written, or being sent in chunks. */
+  /** The outgoing message in progress: waiting, with its frame not yet written, or being sent in chunks. */
   sending: PendingCompression | BulkSend | undefined;
   /** Frames queued behind an incoming message that is being decompressed, in order. Otherwise undefined. */
   arriving: Waiting[] | undefined;

@@ -50,6 +50,7 @@ export class Output {
   #draining: Writer[] | undefined;
   /** Whether a sender met backpressure, so that {@link OutputHost.onRoom} must be called when it ends. */
   #waitsForRoom = false;
+  #isPaced = true;
 
   constructor(pool: SlabPool, host: OutputHost, end: "client" | "server") {
     this.#buffer = new WriteBuffer(() => host.scheduleFlush(), { firstBatchBytes: firstBatchBytes[end], pool });
@@ -83,7 +84,7 @@ export class Output {
   /** Whether backpressure applies: too much is unsent or in flight. If so, {@link OutputHost.onRoom} follows. */
   get full(): boolean {
     if (this.behind) return true;
-    if (this.#pace === undefined || this.#pace.roomBytes > 0) return false;
+    if (this.#hasRoom()) return false;
     this.#waitsForRoom = true;
     return true;
   }
@@ -118,6 +119,12 @@ export class Output {
     this.#markIfDue(pace);
     if (this.#bulk.length > 0) this.#buffer.schedule();
     this.#offerRoom();
+  }
+
+  /** Turns the limit on bulk data in flight on or off. Without it, only the socket applies backpressure. */
+  setPaced(isPaced: boolean): void {
+    this.#isPaced = isPaced;
+    if (!isPaced) this.#buffer.schedule();
   }
 
   /** Sets the socket. Frames that were written before are flushed first. */
@@ -239,6 +246,7 @@ export class Output {
     buffer.usesLargeSlabs = false;
     const { stream } = buffer;
     if (stream === undefined) return;
+    if (!this.#isPaced) void settled.then(() => this.#offerRoom());
     if (this.#bulk.length === 0) return this.#flushSlab(stream);
     // The frames before the first chunk, such as the header of its message, share one system call with the chunk.
     const lead = this.#takesBulk(stream) && buffer.writer.pos <= maxCopiedBytes ? buffer.take() : undefined;
@@ -252,7 +260,11 @@ export class Output {
   onDrain(): void {
     while (this.#draining?.[0] !== undefined) this.#pool.give(this.#draining.pop() as Writer);
     const { stream } = this.#buffer;
-    if (stream !== undefined && this.#bulk.length > 0) this.#sendChunks(stream);
+    if (stream !== undefined && this.#bulk.length > 0) {
+      // The frame that announces a message may still be buffered, and must precede its chunks.
+      this.#flushSlab(stream);
+      this.#sendChunks(stream);
+    }
     this.#offerRoom();
   }
 
@@ -274,7 +286,11 @@ export class Output {
   }
 
   #takesBulk(stream: ByteStream): boolean {
-    return stream.unsentBytes < maxUnsentBytes && (this.#pace === undefined || this.#pace.roomBytes > 0);
+    return stream.unsentBytes < maxUnsentBytes && this.#hasRoom();
+  }
+
+  #hasRoom(): boolean {
+    return this.#pace === undefined || this.#pace.roomBytes > 0 || !this.#isPaced;
   }
 
   /** Writes the buffered frames to the socket. */
@@ -305,7 +321,7 @@ export class Output {
       // A sole message may send many chunks per system call; competing messages send one each. The first chunk is
       // written by itself: it wakes the peer, which then reads the other chunks while they are being written.
       const maxChunks =
-        this.#bulk.length === 1 && bulk.sent > 0
+        this.#bulk.length === 1 && bulk.sent > 0 && this.#isPaced
           ? Math.ceil(Math.min(pace.maxWriteBytes, pace.roomBytes) / chunkBytes)
           : 1;
       const before = bulk.sent;

@@ -1,0 +1,202 @@
+// Runs in its own process: it fills the memory budget of the process.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createTransport, systemCompression } from "@pipit/protocol";
+import { bytes, clientStream, type Server, serverStream, service, struct, u32, unary } from "pipit";
+import { deferred } from "../support/outcome.ts";
+import { protocols } from "../support/protocols.ts";
+import { type MakeTransport, type World, worldsOf } from "../support/world.ts";
+
+const mebibyte = 1024 * 1024;
+const Chunk = struct({ chunk: bytes });
+const Size = struct({ size: u32 });
+const Files = service("budget.Files", {
+  put: unary(Chunk, Size),
+  putCompressed: unary(Chunk, Size, { compress: true }),
+  get: unary(Size, Chunk),
+  upload: clientStream(Chunk, Size),
+  repeat: serverStream(Chunk, Chunk),
+});
+const { put, putCompressed, get, upload, repeat } = Files.methods;
+const longTimeout = { timeoutMs: 600_000 };
+const smallBudget = { limits: { maxProcessReassemblyBytes: 4 * mebibyte } };
+
+type Request = { readonly chunk: Uint8Array };
+
+function times<T>(count: number, make: () => T): T[] {
+  return Array.from({ length: count }, make);
+}
+
+function sizeOf({ chunk }: Request): { size: number } {
+  return { size: chunk.length };
+}
+
+function serve(server: Server, handlers: object): Server {
+  const plain = { put: sizeOf, get: ({ size }: { size: number }) => ({ chunk: new Uint8Array(size) }) };
+  return server.handle(Files, { ...plain, ...handlers } as never);
+}
+
+function check(name: string, transport: MakeTransport, body: (world: World) => Promise<void>, place = "memory"): void {
+  test(name, async () => {
+    const world = worldsOf(transport)[place]?.() ?? assert.fail(place);
+    try {
+      await body(world);
+    } finally {
+      await world.end();
+    }
+  });
+}
+
+/** Sends `size` bytes in each of `count` calls, and checks that all arrive. */
+async function putAll(world: World, address: string, count: number, size: number, method = put): Promise<void> {
+  const client = world.client(address);
+  const chunk = new Uint8Array(size);
+  const replies = await Promise.all(times(count, () => client.call(method, { chunk }, longTimeout)));
+  assert.deepEqual(new Set(replies.map((reply) => reply.size)), new Set([size]));
+}
+
+for (const name of ["native", "grpc", "thrift", "dubbo"] as const) {
+  const { transport } = protocols[name];
+
+  for (const size of [30_000, 500_000]) {
+    check(`${name}: requests of ${size} bytes wait while running calls hold the budget`, transport, async (world) => {
+      const gate = deferred();
+      let runningBytes = 0;
+      const server = serve(world.server(smallBudget), {
+        async put(request: Request) {
+          runningBytes += request.chunk.length;
+          await gate.promise;
+          return sizeOf(request);
+        },
+      });
+      const address = await world.listen(server);
+      const puts = Promise.all(times(2, () => putAll(world, address, 12_000_000 / size, size)));
+      // Longer than the timeouts of keepalive and stall detection.
+      await world.pass(100_000);
+      assert.ok(runningBytes > mebibyte && runningBytes <= 8 * mebibyte, `${runningBytes} bytes are running`);
+      const reply = await world.run(world.client(address).call(get, { size: 8_000 }));
+      assert.equal(reply.chunk.length, 8_000);
+      gate.resolve();
+      await world.run(puts);
+    });
+  }
+
+  check(`${name}: messages complete although their parts together exceed the budget`, transport, async (world) => {
+    const address = await world.listen(serve(world.server({ limits: { maxProcessReassemblyBytes: mebibyte } }), {}));
+    await world.run(Promise.all(times(4, () => putAll(world, address, 2, 2_000_000))));
+  });
+
+  check(`${name}: replies of nested calls do not wait for running calls`, transport, async (world) => {
+    const inner = world.client(await world.listen(serve(world.server(smallBudget), {})), smallBudget);
+    const outer = serve(world.server(smallBudget), {
+      put: async (request: Request) => sizeOf(await inner.call(get, sizeOf(request))),
+    });
+    await world.run(putAll(world, await world.listen(outer), 20, 500_000));
+  });
+}
+
+const native = protocols.native.transport;
+
+check("native: bursts of large messages succeed in both directions", native, async (world) => {
+  const address = await world.listen(serve(world.server(), {}));
+  const client = world.client(address);
+  for (const [count, size] of [
+    [40, 1_000_000],
+    [500, 100_000],
+  ] as const) {
+    await world.run(putAll(world, address, count, size));
+    const replies = await world.run(Promise.all(times(count, () => client.call(get, { size }, longTimeout))));
+    assert.ok(replies.every(({ chunk }) => chunk.length === size));
+  }
+});
+
+check("native: raising maxMessageBytes is enough for a message of 20 MB", native, async (world) => {
+  const limits = { maxMessageBytes: 32 * mebibyte };
+  const client = world.client(await world.listen(serve(world.server({ limits }), {})), { limits });
+  const size = 20_000_000;
+  assert.deepEqual(await world.run(client.call(put, { chunk: new Uint8Array(size) })), { size });
+  assert.equal((await world.run(client.call(get, { size }))).chunk.length, size);
+});
+
+check(
+  "native: compressed requests are decompressed only as the budget allows",
+  (streams) => createTransport(streams, { compression: systemCompression }),
+  async (world) => {
+    const gate = deferred();
+    let [running, most] = [0, 0];
+    const server = serve(world.server(smallBudget), {
+      async putCompressed(request: Request) {
+        most = Math.max(most, ++running);
+        await gate.promise;
+        running--;
+        return sizeOf(request);
+      },
+    });
+    const client = world.client(await world.listen(server));
+    await client.call(get, { size: 1 }); // compression starts after the handshake
+    const chunk = new Uint8Array(mebibyte);
+    const calls = Promise.all(times(30, () => client.call(putCompressed, { chunk }, longTimeout)));
+    await world.until(() => running >= 2);
+    await world.pass(300);
+    // Small calls go on, on the same connection.
+    await client.call(get, { size: 1 });
+    gate.resolve();
+    assert.equal((await calls).length, 30);
+    assert.ok(most <= 3, `${most} calls ran at once`);
+  },
+  "tcp",
+);
+
+check("native: unread items slow their senders down, and no stream fails", native, async (world) => {
+  const gate = deferred();
+  let sentBytes = 0;
+  const server = serve(world.server(smallBudget), {
+    async upload(items: AsyncIterable<Request>) {
+      await gate.promise;
+      let size = 0;
+      for await (const { chunk } of items) size += chunk.length;
+      return { size };
+    },
+  });
+  const client = world.client(await world.listen(server));
+  function* items(): Generator<Request> {
+    for (let count = 0; count < 10; count++, sentBytes += 30_000) yield { chunk: new Uint8Array(30_000) };
+  }
+  const calls = Promise.all(times(80, () => client.call(upload, items(), longTimeout)));
+  await world.pass(5000);
+  assert.ok(sentBytes < 12 * mebibyte, `${sentBytes} bytes were sent`);
+  gate.resolve();
+  assert.ok((await world.run(calls)).every(({ size }) => size === 300_000));
+});
+
+check("native: streams whose requests hold the budget still get their window updates", native, async (world) => {
+  const server = serve(world.server(smallBudget), { repeat: (request: Request) => times(3, () => request) });
+  const client = world.client(await world.listen(server));
+  async function read(): Promise<number> {
+    let count = 0;
+    for await (const _ of client.call(repeat, { chunk: new Uint8Array(300_000) }, longTimeout)) count++;
+    return count;
+  }
+  assert.deepEqual(new Set(await world.run(Promise.all(times(16, read)))), new Set([3]));
+});
+
+check(
+  "native: calls that a new client starts beyond maxStreams wait, and all succeed",
+  native,
+  async (world) => {
+    let [running, most] = [0, 0];
+    async function hold(): Promise<{ size: number }> {
+      most = Math.max(most, ++running);
+      await new Promise<void>((resolve) => world.clock.after(10, resolve));
+      running--;
+      return { size: 0 };
+    }
+    const server = serve(world.server({ limits: { maxStreams: 100 } }), { put: hold, upload: hold });
+    const client = world.client(await world.listen(server));
+    const chunk = new Uint8Array(0);
+    const calls = [...times(200, () => client.call(put, { chunk })), ...times(20, () => client.call(upload, []))];
+    await world.run(Promise.all(calls));
+    assert.deepEqual([most, server.stats().calls.started], [100, 220]);
+  },
+  "simulated network",
+);

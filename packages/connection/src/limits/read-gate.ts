@@ -1,0 +1,100 @@
+import type { Clock } from "@pipit/core";
+import type { MemoryAccount, Reservation } from "./memory-budget.ts";
+
+/** Bytes that a connection still reads once its budget is exhausted, so that pings and cancellations get through. */
+const graceBytes = 64 * 1024;
+
+/** While others wait for its turn to end, a connection must deliver {@link minTurnBytes} in each such period. */
+const turnPeriodMs = 30_000;
+const minTurnBytes = 256 * 1024;
+
+/** The server connection that a {@link ReadGate} controls. */
+export interface GatedConnection {
+  /** Whether a long message is partly received. */
+  readonly isMidMessage: boolean;
+  /** A counter that increases when a partly received message is complete. */
+  readonly completedMessages: number;
+  /** Pauses or resumes reading. Returns false if the connection cannot pause now without a deadlock. */
+  setPaused(isPaused: boolean): boolean;
+  /** Closes the connection. */
+  fault(message: string): void;
+}
+
+/**
+ * Applies backpressure on protocols whose requests have no flow control: pauses reading while the connection's share of
+ * the memory budget is exhausted. A paused connection waits for a turn, in which it may complete one message.
+ */
+export class ReadGate {
+  isPaused = false;
+  readonly #memory: MemoryAccount;
+  readonly #clock: Clock;
+  readonly #connection: GatedConnection;
+  /** Bytes read since the budget was exhausted. */
+  #overBytes = 0;
+  #turn: Reservation | undefined;
+  #completedBeforeTurn = 0;
+  #cancelTimer: (() => void) | undefined;
+
+  constructor(memory: MemoryAccount, clock: Clock, connection: GatedConnection) {
+    this.#memory = memory;
+    this.#clock = clock;
+    this.#connection = connection;
+  }
+
+  /** Decides whether to go on reading. Call it after each read. */
+  onRead(bytes: number): void {
+    this.#overBytes += bytes;
+    if (this.isPaused) return;
+    if (this.#turn !== undefined) {
+      const { isMidMessage, completedMessages } = this.#connection;
+      if (isMidMessage && completedMessages === this.#completedBeforeTurn) return;
+      this.#endTurn();
+    }
+    if (!this.#memory.isExhausted) this.#overBytes = 0;
+    else if (this.#overBytes > graceBytes) this.#awaitTurn();
+  }
+
+  /** Stops waiting, and resumes reading: the connection has closed, or it needs input to free memory. */
+  open(): void {
+    this.#endTurn();
+    this.#resume();
+  }
+
+  #awaitTurn(): void {
+    const turn = this.#memory.reserve(0, () => this.#beginTurn());
+    this.#turn = turn;
+    if (turn.isGranted) return this.#beginTurn();
+    this.isPaused = this.#connection.setPaused(true);
+    if (!this.isPaused) this.#endTurn();
+  }
+
+  #beginTurn(): void {
+    this.#completedBeforeTurn = this.#connection.completedMessages;
+    if (this.#connection.isMidMessage) this.#expectProgress();
+    else this.#endTurn();
+    this.#resume();
+  }
+
+  #expectProgress(): void {
+    const before = this.#overBytes;
+    const check = (): void => {
+      if (!this.#connection.isMidMessage) this.#endTurn();
+      else if (this.#overBytes - before >= minTurnBytes || !this.#memory.isContended) this.#expectProgress();
+      else this.#connection.fault("Peer stalled: a message arrives too slowly while others wait for memory");
+    };
+    this.#cancelTimer = this.#clock.after(turnPeriodMs, check, { background: true });
+  }
+
+  #endTurn(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    this.#turn?.release();
+    this.#turn = undefined;
+  }
+
+  #resume(): void {
+    if (!this.isPaused) return;
+    this.isPaused = false;
+    this.#connection.setPaused(false);
+  }
+}
