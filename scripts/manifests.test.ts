@@ -2,37 +2,24 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { workspaces, publicPackages, root } from "./support/repository.ts";
+import { derivedFiles } from "./support/entry-points.ts";
+import { readManifest } from "./support/manifest.ts";
+import { publicPackages, root, workspaces } from "./support/repository.ts";
 
-interface Manifest {
-  readonly keywords?: readonly string[];
-  readonly repository?: unknown;
-  readonly exports: Readonly<Record<string, string | Readonly<Record<string, string>>>>;
-  readonly bundleDependencies: readonly string[];
-}
+test("the manifests and the subpaths of pipit are up to date (npm run entry-points)", () => {
+  for (const [path, text] of derivedFiles()) assert.equal(readFileSync(join(root, path), "utf8"), text, path);
+});
 
-test("the root, which people install from git, bundles every sibling of pipit and has its entry points", () => {
-  const whole = manifestOf(".");
-  const siblings = publicPackages().map(({ name }) => name);
-  assert.deepEqual(
-    whole.bundleDependencies,
-    siblings.filter((name) => name !== "pipit"),
-  );
-  const inPackage = JSON.stringify(manifestOf("packages/pipit").exports).replaceAll(
-    /"\.\/(src|dist)\//g,
-    '"./packages/pipit/$1/',
-  );
-  assert.deepEqual(whole.exports, JSON.parse(inPackage));
+test("no two packages are packed under the same file name", () => {
+  const manifests = [".", ...publicPackages().map(({ folder }) => folder)].map((at) => readManifest(join(root, at)));
+  const names = manifests.map(({ name, version }) => `${name}-${version}`);
+  assert.deepEqual(names, [...new Set(names)]);
 });
 
 test("every package has keywords, and none names a repository before there is a public address", () => {
   for (const folder of [".", ...workspaces()]) {
-    const { keywords = [], repository } = manifestOf(folder);
-    assert.ok(keywords.length > 0, folder);
+    const { keywords, repository } = readManifest(join(root, folder));
+    assert.ok(Array.isArray(keywords) && keywords.length > 0, folder);
     assert.equal(repository, undefined, folder);
   }
 });
-
-function manifestOf(folder: string): Manifest {
-  return JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8")) as Manifest;
-}

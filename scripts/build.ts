@@ -1,0 +1,124 @@
+// Builds the package in the working directory. Its `exports`, `imports` and `bin` name the sources. `dist` gets ES
+// modules (`*.js`), the same modules as CommonJS (`*.cjs`), and one set of declarations for both (`types/`).
+import { execFileSync } from "node:child_process";
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join, posix, resolve } from "node:path";
+import { type BuildOptions, type Plugin, build, transform } from "esbuild";
+import { type Manifest, entrySources, readManifest, sourcesIn, stemOf } from "./support/manifest.ts";
+
+const manifest: Manifest = readManifest(process.cwd());
+const stems = [...entrySources(manifest).values()].map(stemOf);
+const conditional = sourcesIn(manifest.imports).map(stemOf);
+const commands = Object.values(manifest.bin ?? {}).map(stemOf);
+
+const modules = { bundle: true, splitting: true, format: "esm", platform: "node", target: "node20" } as const;
+
+/** Node parses less text without white space. Lines stay short because Node prints the line of an uncaught error. */
+const compact = { minifyWhitespace: true, lineLimit: 160 } as const;
+
+/** esbuild exports by getters, which would run on every call between packages. Only variables need them. */
+const plainFunctionExports = `module.exports = Object.getOwnPropertyNames(module.exports).reduce((to, name) => {
+  const value = module.exports[name], { enumerable, get } = Object.getOwnPropertyDescriptor(module.exports, name);
+  const live = get !== undefined && typeof value !== "function";
+  return Object.defineProperty(to, name, live ? { enumerable, get } : { enumerable, value, writable: true });
+}, {});`;
+
+rmSync("dist", { recursive: true, force: true });
+buildDeclarations();
+if (manifest.name === "pipit") {
+  // Bundlers and `require` get re-exports of the packages. Node imports a compact copy (docs/decisions/0011).
+  await buildCommonJs(await buildModules(stems, "dist/modules", { packages: "external" }));
+  await buildModules(stems, "dist", {
+    ...compact,
+    external: ["@opentelemetry/*"],
+    plugins: [oneChunk()],
+    logOverride: { "ignored-bare-import": "silent" },
+  });
+  await buildModules(commands, "dist", { packages: "external" });
+} else {
+  const external = Object.keys(manifest.imports ?? {});
+  const files = await buildModules([...stems, ...conditional, ...commands], "dist", { packages: "external", external });
+  // The command line has top-level `await`, and is never required.
+  if (commands.length === 0) await buildCommonJs(files);
+}
+for (const command of commands) chmodSync(`dist/${command}.js`, 0o755);
+
+/** Bundles the entry points, with the code that they share in chunks. Returns the code of each file by its path. */
+async function buildModules(entries: string[], outdir: string, options: BuildOptions): Promise<Map<string, string>> {
+  const entryPoints = entries.map((stem) => `src/${stem}.ts`);
+  const { outputFiles } = await build({ ...modules, ...options, entryPoints, outbase: "src", outdir, write: false });
+  const files = new Map(outputFiles.map(({ path, text }) => [path, text]));
+  for (const [path, code] of files) write(path, parsableByTypeScript(code));
+  return files;
+}
+
+/**
+ * Makes every subpath import the main entry point, so that all code of the main entry point stays together. Otherwise
+ * esbuild splits it into twenty chunks, and Node takes almost twice as long to import it.
+ */
+function oneChunk(): Plugin {
+  const main = resolve("src/index.ts");
+  return {
+    name: "one-chunk",
+    setup(bundler) {
+      bundler.onResolve({ filter: /^main-entry$/ }, () => ({ path: main, sideEffects: true }));
+      bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => ({
+        contents: `${path === main ? "" : 'import "main-entry";'}${readFileSync(path, "utf8")}`,
+        loader: "ts",
+      }));
+    },
+  };
+}
+
+/** Converts file by file, because esbuild cannot split CommonJS into shared chunks. */
+async function buildCommonJs(files: ReadonlyMap<string, string>): Promise<void> {
+  for (const [path, source] of files) {
+    const { code } = await transform(source.replaceAll(/((?:from |import |import\()"\.\.?\/[^"]+)\.js"/g, '$1.cjs"'), {
+      ...compact,
+      format: "cjs",
+      platform: "node",
+      target: "node20",
+      // Jest's CommonJS mode has no `import()`.
+      supported: { "dynamic-import": false },
+      banner: '"use strict";',
+      footer: plainFunctionExports,
+    });
+    write(path.replace(/\.js$/, ".cjs"), parsableByTypeScript(code));
+  }
+}
+
+/** Removes esbuild's line break in `a.⏎b in c`, which TypeScript, and therefore ts-jest, rejects as a syntax error. */
+function parsableByTypeScript(code: string): string {
+  return code.replaceAll(/^(.{150,}\.)\n(?=[\w$#]+ (?:in|instanceof)\b)/gm, "$1");
+}
+
+/**
+ * The declarations are marked as CommonJS, which both module systems can import, so a class is the same type in both.
+ * Declarations that no entry point refers to are deleted.
+ */
+function buildDeclarations(): void {
+  execFileSync("tsc", ["-p", "tsconfig.build.json"], {
+    stdio: "inherit",
+    shell: process.platform === "win32",
+  });
+  const roots = [...stems, ...conditional].map((stem) => join("dist/types", `${stem}.d.ts`));
+  const used = new Set(roots.filter((file) => existsSync(file)));
+  for (const file of used) {
+    for (const [, path = ""] of readFileSync(file, "utf8").matchAll(/(?:from |import |import\()"(\.[^"]+)\.ts"/g)) {
+      used.add(join(dirname(file), `${path}.d.ts`));
+    }
+  }
+  for (const name of readdirSync("dist/types", { recursive: true, encoding: "utf8" })) {
+    if (name.endsWith(".d.ts") && !used.has(join("dist/types", name))) rmSync(join("dist/types", name));
+  }
+  write("dist/types/package.json", '{ "type": "commonjs" }\n');
+  for (const stem of stems) {
+    const path = posix.relative(posix.dirname(stem), `types/${stem}.js`);
+    write(`dist/${stem}.d.ts`, `export * from "./${path}";\n`);
+  }
+}
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text);
+}

@@ -1,0 +1,67 @@
+// The list of entry points is the `pipit-source` condition in the `exports` of each `@pipit/*` package. Everything else
+// derives from it: the other conditions, the fields for resolvers without `exports`, and the subpaths of `pipit`.
+import { join } from "node:path";
+import { type Manifest, type Target, entrySources, readManifest, stemOf } from "./manifest.ts";
+import { publicPackages, root } from "./repository.ts";
+
+/** The expected content of each derived file, by its path from the root. */
+export function derivedFiles(): Map<string, string> {
+  const files = new Map<string, string>();
+  const siblings = publicPackages().filter(({ name }) => name !== "pipit");
+  const subpaths = new Map([
+    [".", "index"],
+    ["./testing", "testing"],
+  ]);
+  const derive = (folder: string, fields: (manifest: Manifest) => object): void => {
+    const manifest = readManifest(join(root, folder));
+    files.set(join(folder, "package.json"), `${JSON.stringify({ ...manifest, ...fields(manifest) }, undefined, 2)}\n`);
+  };
+  for (const { folder, entries } of siblings) {
+    derive(folder, siblingFields);
+    for (const entry of entries.filter((name) => !name.endsWith("/internal"))) {
+      const stem = entry.replace("@pipit/", "");
+      subpaths.set(`./${stem}`, stem);
+      files.set(`packages/pipit/src/${stem}.ts`, `export * from "${entry}";\n`);
+    }
+  }
+  derive("packages/pipit", () => entryFields(subpaths, ".", "dist/modules"));
+  // The root is the package that people install from git or by `npm pack`.
+  derive(".", () => ({
+    ...entryFields(subpaths, "./packages/pipit", "dist/modules"),
+    bundleDependencies: siblings.map(({ name }) => name),
+  }));
+  return files;
+}
+
+function siblingFields(manifest: Manifest): object {
+  // The command line is an ES module only.
+  if (manifest.bin !== undefined) return {};
+  return entryFields(new Map([...entrySources(manifest)].map(([path, file]) => [path, stemOf(file)])), ".", "dist");
+}
+
+/** `stems` has the file name of each subpath. `modules` is the folder in `base` for bundlers and `require`. */
+function entryFields(stems: ReadonlyMap<string, string>, base: string, modules: string): object {
+  const hasNodeCopy = modules !== "dist";
+  const exports: Record<string, Target> = {};
+  const types: Record<string, string[]> = {};
+  for (const [path, stem] of stems) {
+    const [forBundlers, declarations] = [`${base}/${modules}/${stem}.js`, `${base}/dist/types/${stem}.d.ts`];
+    exports[path] = {
+      "pipit-source": `${base}/src/${stem}.ts`,
+      types: { require: declarations, default: `${base}/dist/${stem}.d.ts` },
+      module: forBundlers,
+      // esbuild omits `module` when it is given any other condition.
+      ...(hasNodeCopy ? { "pipit-no-default-transport": forBundlers } : {}),
+      require: `${base}/${modules}/${stem}.cjs`,
+      ...(hasNodeCopy ? { node: `${base}/dist/${stem}.js` } : {}),
+      default: forBundlers,
+    };
+    if (path !== ".") types[path.slice(2)] = [declarations];
+  }
+  return {
+    exports: { ...exports, "./package.json": "./package.json" },
+    // For TypeScript's `node10` resolution, the default of `"module": "commonjs"` before TypeScript 6.
+    ...(stems.has(".") ? { main: `${base}/${modules}/index.cjs`, types: `${base}/dist/types/index.d.ts` } : {}),
+    ...(Object.keys(types).length > 0 ? { typesVersions: { "*": types } } : {}),
+  };
+}
