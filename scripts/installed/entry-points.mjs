@@ -1,0 +1,59 @@
+// Runs in a project that has `pipit`. The arguments are the entry points of all packages, such as `@pipit/grpc`.
+import assert from "node:assert/strict";
+import { createRequire } from "node:module";
+import { test } from "node:test";
+
+const require = createRequire(import.meta.url);
+const requireBundled = createRequire(require.resolve("pipit"));
+const names = (exported) => Object.keys(exported).sort();
+
+for (const entry of process.argv.slice(2).filter((name) => !name.endsWith("/internal"))) {
+  const subpath = entry.replace(/^@/, "");
+  test(`${subpath} has the exports of ${entry}, by import and by require`, async () => {
+    const expected = names(requireBundled(entry));
+    assert.notDeepEqual(expected, []);
+    assert.deepEqual(names(await import(subpath)), expected);
+    assert.deepEqual(names(require(subpath)), expected);
+  });
+}
+
+for (const [system, load] of Object.entries({ import: (name) => import(name), require })) {
+  test(`subpaths share their modules with pipit, by ${system}`, async () => {
+    const pipit = await load("pipit");
+    const shared = { codec: "struct", core: "RpcError", client: "createClient", server: "createServer" };
+    for (const [subpath, name] of Object.entries(shared))
+      assert.equal((await load(`pipit/${subpath}`))[name], pipit[name]);
+    assert.equal((await load("pipit/testing")).createTransport, (await load("pipit/protocol")).createTransport);
+  });
+}
+
+test("CommonJS exports of variables stay live, as the CBOR decoder needs", () => {
+  const { any } = require("pipit");
+  const value = { list: [1, "two", new Uint8Array([3])] };
+  assert.deepEqual(any.decode(any.encode(value)), value);
+});
+
+test("the ES module and CommonJS copies share errors and the call context", async (t) => {
+  const copies = [await import("pipit"), require("pipit")];
+  assert.notEqual(copies[0].RpcError, copies[1].RpcError);
+  for (const [one, other] of [copies, copies.toReversed()]) {
+    assert.ok(new one.RpcError("internal", "") instanceof other.RpcError);
+    assert.throws(() => one.string.decode(new Uint8Array([9])), other.CodecError);
+    const Check = other.service("Check", { context: other.unary(other.string, other.string) });
+    const server = one.createServer().handle(Check, {
+      context() {
+        const isShared = one.currentContext() !== undefined && other.currentContext() === one.currentContext();
+        throw new other.RpcError("not_found", `shared: ${isShared}`);
+      },
+    });
+    const { port } = await server.listen({ host: "127.0.0.1" });
+    const client = other.createClient({ target: `127.0.0.1:${port}` });
+    t.after(() => client.close().then(() => server.close()));
+    await assert.rejects(client.service(Check).context("", { timeoutMs: 120_000 }), (error) => {
+      assert.ok(error instanceof one.RpcError);
+      assert.equal(error.code, "not_found");
+      assert.match(error.message, /shared: true/);
+      return true;
+    });
+  }
+});

@@ -1,0 +1,14 @@
+// The root's `prepare` script, which package managers run when they install from git. JavaScript, since it needs no tools.
+import { execSync } from "node:child_process";
+
+const { npm_package_resolved: packing, npm_config_user_agent: agent = "" } = process.env;
+const manager = /^(pnpm|yarn)\//.exec(agent)?.[1];
+if (packing) {
+  // npm sets this variable for `npm pack` and for a git dependency, but not for `npm ci` in a clone.
+  execSync("npm run build", { stdio: "inherit" });
+} else if (manager !== undefined) {
+  // Both would drop the bundled packages, and install a `pipit` that cannot be imported.
+  console.error(`${manager} cannot install Pipit from git. Clone it, run "npm ci && npm pack" in the clone,`);
+  console.error(`and then run "${manager} add CLONE/pipit-0.0.0.tgz" in your project.`);
+  process.exitCode = 1;
+}
