@@ -7,6 +7,12 @@ const needsTsx: ReadonlySet<unknown> = new Set(["ERR_UNKNOWN_FILE_EXTENSION", "E
 
 /** Imports a module of the user's project. Falls back to the project's `tsx` if Node cannot run the TypeScript. */
 export async function importModule(path: string): Promise<object> {
+  const exported: { default?: { __esModule?: unknown } } = await importNamespace(path);
+  // Node finds no named exports in TypeScript that was compiled to CommonJS: they are all in the default export.
+  return exported.default?.__esModule === true ? exported.default : exported;
+}
+
+async function importNamespace(path: string): Promise<object> {
   const url = pathToFileURL(resolve(path)).href;
   try {
     return (await import(url)) as object;
