@@ -6,6 +6,7 @@ export {
   enumerationOf,
   fallbackOf,
   findByName,
+  groupBy,
   findValues,
   inferredNames,
   lastPart,

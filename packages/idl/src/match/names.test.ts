@@ -23,3 +23,16 @@ test("enum values lose the enum's name as a prefix only if all of them have it",
   assert.deepEqual(choices("ORDER_STATUS_NEW", "ORDER_STATUS_PAID"), ["new", "paid"]);
   assert.deepEqual(choices("ORDER_STATUS_NEW", "PAID"), ["order_status_new", "paid"]);
 });
+
+test("finding each of many names reads each declaration only a few times", () => {
+  let reads = 0;
+  const names = Array.from({ length: 1000 }, (_, i) => `get_item_${i}`);
+  const all = names.map((name) => ({
+    get name() {
+      reads++;
+      return name;
+    },
+  }));
+  for (const [i, declaration] of all.entries()) assert.equal(findByName(all, `getItem${i}`)[0], declaration);
+  assert.ok(reads <= 5 * all.length, `${reads} reads`);
+});

@@ -20,6 +20,31 @@ export function nameKey(name: string): string {
   return name.replaceAll(/[^\p{L}\p{N}]+/gu, "").toLowerCase();
 }
 
+/** Lists of more declarations than this are indexed by name, so that matching all of them takes linear time. */
+const maxScanned = 16;
+
+const indexes = /* @__PURE__ */ new WeakMap<readonly Named[], ReadonlyMap<string, readonly Named[]>>();
+
+/** Groups values by a key. */
+export function groupBy<T>(values: Iterable<T>, keyOf: (value: T) => string): ReadonlyMap<string, readonly T[]> {
+  const groups = new Map<string, T[]>();
+  for (const value of values) {
+    const key = keyOf(value);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [value]);
+    else group.push(value);
+  }
+  return groups;
+}
+
+/** Returns the declarations with this {@link nameKey}. The list must not change after the first lookup. */
+function withKey<T extends Named>(all: readonly T[], key: string): readonly T[] {
+  if (all.length <= maxScanned) return all.filter(({ name }) => nameKey(name) === key);
+  let index = indexes.get(all);
+  if (index === undefined) indexes.set(all, (index = groupBy(all, ({ name }) => nameKey(name))));
+  return (index.get(key) ?? []) as readonly T[];
+}
+
 /**
  * Finds the declarations that match `name`, or else one of its `aliases`. Returns several only if they differ just in
  * case and underscores, and none is an exact match.
@@ -30,7 +55,7 @@ export function findByName<T extends Named>(
   aliases: readonly string[] = [],
 ): readonly T[] {
   for (const wanted of [name, ...aliases]) {
-    const found = all.filter((one) => nameKey(one.name) === nameKey(wanted));
+    const found = withKey(all, nameKey(wanted));
     const same = found.find((one) => one.name === wanted);
     if (same !== undefined) return [same];
     const exact = found.filter((one) => propertyName(one.name) === wanted);

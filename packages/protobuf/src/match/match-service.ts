@@ -1,6 +1,7 @@
 import {
   type Contract,
   type ContractMethod,
+  groupBy,
   lastPart,
   listNames,
   matchMethods,
@@ -86,11 +87,21 @@ function streamsOf({ requestStream, responseStream }: ProtoMethod): string {
   return responseStream ? streams.server_stream : streams.unary;
 }
 
+/** The messages of each `.proto`, by the normalized last part of their names. */
+const messageIndexes = /* @__PURE__ */ new WeakMap<Proto, ReadonlyMap<string, readonly ProtoMessage[]>>();
+
+function messagesNamed(name: string, proto: Proto): readonly ProtoMessage[] {
+  let index = messageIndexes.get(proto);
+  if (index === undefined) {
+    const messages = [...proto.types.values()].filter((type): type is ProtoMessage => type.kind === "message");
+    messageIndexes.set(proto, (index = groupBy(messages, (type) => nameKey(lastPart(type.name)))));
+  }
+  return index.get(nameKey(name)) ?? [];
+}
+
 /** Finds the message of a declared error: `NotFound` for `notFound`. Prefers the service's package, then google.rpc. */
 function errorMessage(name: string, service: ProtoService, proto: Proto): ProtoMessage | undefined {
-  const found = [...proto.types.values()].filter(
-    (type): type is ProtoMessage => type.kind === "message" && nameKey(lastPart(type.name)) === nameKey(name),
-  );
+  const found = messagesNamed(name, proto);
   const packageName = service.name.slice(0, -lastPart(service.name).length);
   const inPackage = (wanted: string) => found.find((type) => type.name === wanted + lastPart(type.name));
   return inPackage(packageName) ?? inPackage("google.rpc.") ?? (found.length === 1 ? found[0] : undefined);

@@ -2,6 +2,7 @@ import {
   type Contract,
   type ContractMethod,
   findByName,
+  groupBy,
   isKind,
   lastPart,
   listNames,
@@ -40,17 +41,31 @@ export interface MethodPlan {
 /** The result of {@link matchService}. `plan` is undefined if the `.thrift` has no such service. */
 export type ServiceMatch = MatchResult<ServicePlan | undefined>;
 
+const serviceIndexes = /* @__PURE__ */ new WeakMap<Thrift, ReadonlyMap<string, readonly ThriftService[]>>();
+const functionLists = /* @__PURE__ */ new WeakMap<ThriftService, readonly ThriftFunction[]>();
+
+const servicesOf = ({ files }: Thrift): readonly ThriftService[] => files.flatMap((file) => file.services);
+
+/** Finds the service that the last part of a contract's name refers to. */
+export function findService(contractName: string, thrift: Thrift): ThriftService | undefined {
+  let index = serviceIndexes.get(thrift);
+  if (index === undefined) serviceIndexes.set(thrift, (index = groupBy(servicesOf(thrift), ({ name }) => name)));
+  return index.get(lastPart(contractName))?.[0];
+}
+
 /** Matches a contract against the service named by the last part of its name: `Orders` for `shop.v1.Orders`. */
 export function matchService(contract: Contract, thrift: Thrift): ServiceMatch {
   const mismatches = new Mismatches(language);
   const name = lastPart(contract.name);
-  const services = thrift.files.flatMap((file) => file.services);
-  const service = services.find((candidate) => candidate.name === name);
+  const service = findService(name, thrift);
   if (service === undefined) {
-    mismatches.add(contract.name, `the .thrift has no service ${name}. It has ${listNames(services)}`);
+    mismatches.add(contract.name, `the .thrift has no service ${name}. It has ${listNames(servicesOf(thrift))}`);
     return mismatches.result(undefined);
   }
-  const methods = matchMethods(contract, { name, methods: functionsOf(service) }, mismatches, (method, found, path) =>
+  // The same list each time, so that its index of names is reused.
+  const functions = functionLists.get(service) ?? functionsOf(service);
+  functionLists.set(service, functions);
+  const methods = matchMethods(contract, { name, methods: functions }, mismatches, (method, found, path) =>
     found.length === 1 ? matchMethod(method, found[0], path, mismatches) : undefined,
   );
   return mismatches.result({ service, methods });

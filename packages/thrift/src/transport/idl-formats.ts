@@ -4,7 +4,7 @@ import { lastPart } from "@pipit/idl/internal";
 import type { MessageFormat } from "@pipit/connection/unstable";
 import { StructCodec } from "../codec/struct-codec.ts";
 import type { Thrift } from "../idl/model.ts";
-import { matchService, type MethodPlan } from "../match/match-service.ts";
+import { findService, matchService, type MethodPlan } from "../match/match-service.ts";
 import type { MemberPlan, StructPlan } from "../match/plan.ts";
 import type { Protocol } from "../protocol/protocol.ts";
 import type { Formats, MethodFormat } from "./formats.ts";
@@ -55,10 +55,7 @@ export class IdlFormats implements Formats {
 
   /** Matches a service against the `.thrift` files. Undefined if none declares it: another protocol may serve it. */
   #match(service: Pick<Service, "name" | "methods">): ReturnType<typeof matchService> | undefined {
-    const name = lastPart(service.name);
-    const file = this.#files.find(({ files }) =>
-      files.some(({ services }) => services.some((one) => one.name === name)),
-    );
+    const file = this.#files.find((one) => findService(service.name, one) !== undefined);
     return file === undefined ? undefined : matchService(service, file);
   }
 
