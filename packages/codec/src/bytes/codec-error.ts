@@ -37,9 +37,21 @@ export type CodecErrorCode =
 /** Identifies a CodecError across multiple installed copies of this package. */
 const brand: symbol = Symbol.for("@pipit/codec.CodecError");
 
+/** The characters that a message keeps at each end of a long path. */
+const pathEndLength = 60;
+
+/** Omits the middle of a long path, so that the reason after it stays readable and survives truncation. */
+function shorten(path: string): string {
+  if (path.length <= 3 * pathEndLength) return path;
+  const start = path.slice(0, pathEndLength).replace(/(?<=..)[.[][^.[]*$/, "");
+  const end = path.slice(-pathEndLength).replace(/^[^.[]*(?=[.[])/, "");
+  return `${start} … ${end}`;
+}
+
 /**
  * The error thrown for invalid values, bytes and schemas. Its message is `path: detail`, such as
- * `$.orders[3].price: expected f64, got string "x"`. After a failed encode, the writer's position is unchanged.
+ * `$.orders[3].price: expected f64, got string "x"`. The message omits the middle of a long path. After a failed
+ * encode, the writer's position is unchanged.
  *
  * `instanceof` also matches errors from another copy of this package.
  */
@@ -54,7 +66,7 @@ export class CodecError extends Error {
   declare readonly detail: string;
 
   constructor(code: CodecErrorCode, detail: string, path = "$", offset?: number, options?: { cause?: unknown }) {
-    super(`${path}: ${detail}`, options);
+    super(`${shorten(path)}: ${detail}`, options);
     Object.assign(this, { code, path, offset, detail });
     Object.defineProperty(this, brand, { value: true });
   }
