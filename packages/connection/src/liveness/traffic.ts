@@ -30,7 +30,7 @@ export class Traffic {
 
   /** Bytes that the operating system has accepted. */
   get sentBytes(): number {
-    return this.writtenBytes - this.unsentBytes;
+    return this.#stream?.sentBytes ?? this.writtenBytes - this.unsentBytes;
   }
 
   /** Whether output is unsent, or may still be in buffers on the way to the peer. */

@@ -39,6 +39,10 @@ export class PeekedStream implements ByteStream, ByteStreamHandler {
     return this.#stream.peer;
   }
 
+  get sentBytes(): number | undefined {
+    return this.#stream.sentBytes;
+  }
+
   get unsentBytes(): number {
     return this.#stream.unsentBytes;
   }

@@ -12,6 +12,13 @@ const highWaterMarkBytes = 65_536;
 /** Read buffers of at least this size are freed right after use: copying the needed bytes is cheaper than GC. */
 const minFreedBytes = 16_384;
 
+/** The native handle of a Node socket. That of a TLS socket has the TCP handle as its `_parent`. */
+interface SocketHandle {
+  readonly _parent?: SocketHandle;
+  readonly bytesWritten?: number;
+  readonly writeQueueSize?: number;
+}
+
 /** A connected socket (TCP, TLS or Unix) as a {@link ByteStream}. The stream owns the socket. */
 export class TcpStream implements ByteStream {
   readonly peer: StreamPeer;
@@ -46,6 +53,15 @@ export class TcpStream implements ByteStream {
 
   get unsentBytes(): number {
     return this.#socket.writableLength;
+  }
+
+  /** Node reports a write only when all of it is sent, so this reads libuv's counters. Undefined in other runtimes. */
+  get sentBytes(): number | undefined {
+    const handle = (this.#socket as { _handle?: SocketHandle | null })._handle;
+    const { bytesWritten, writeQueueSize } = handle?._parent ?? handle ?? {};
+    return isNode && bytesWritten !== undefined && writeQueueSize !== undefined
+      ? bytesWritten - writeQueueSize
+      : undefined;
   }
 
   start(handler: ByteStreamHandler): void {
