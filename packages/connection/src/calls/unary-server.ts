@@ -16,6 +16,13 @@ import { BaseServerConnection, serverClosing } from "../lifecycle/server-connect
 import { type CallId, CallTable } from "./call-table.ts";
 import { FrameInput, type FramingOptions, type Splitter } from "./frame-input.ts";
 
+/**
+ * How long a client must be silent, in ms, before a draining connection closes (at most `graceMs` in all). A request
+ * that races the close is lost, and the client cannot know that it did not run.
+ */
+const quietMs = 500;
+const graceMs = 2_000;
+
 /** The members of a connection that its calls use. */
 type CallOwner = Pick<UnaryServerConnection, "peer" | "source" | "identity" | "onCallEnd">;
 
@@ -139,6 +146,14 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
   protected abstract readonly splitter: Splitter;
   /** The error with which new calls are rejected during graceful shutdown. Undefined until draining starts. */
   protected drainError: RpcError | undefined;
+  /** Whether the client has confirmed that it sends no more requests, so that the drain needs no quiet period. */
+  protected hasClientLeft = false;
+  /** The clock time, in milliseconds, until which a draining connection waits for late requests. */
+  #graceEndMs = 0;
+  #quietSinceMs = 0;
+  /** False for a connection that drains because it was rejected: it is not authenticated, and must run no call. */
+  #isShuttingDown = false;
+  #stopQuietWait: (() => void) | undefined;
 
   constructor(stream: ByteStream, options: ServeOptions, framing: FramingOptions = {}) {
     super(stream, options);
@@ -170,14 +185,27 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     return this.session.frames;
   }
 
-  drain(why: RpcError = new RpcError("unavailable", "The server is shutting down")): void {
-    this.drainError ??= why;
+  /** Whether the server is shutting down, but may still accept late requests. */
+  protected get isInGrace(): boolean {
+    return this.#isShuttingDown && this.options.clock.now() < this.#graceEndMs;
+  }
+
+  /** Rejects new calls, and closes once the open calls have ended and the client is quiet. */
+  drain(why?: RpcError): void {
+    if (this.drainError !== undefined) return;
+    this.drainError = why ?? new RpcError("unavailable", "The server is shutting down");
+    this.#graceEndMs = this.options.clock.now() + graceMs;
+    this.#isShuttingDown = why === undefined;
+    this.#restartQuietPeriod();
     this.endIfDrained();
   }
 
   onCallEnd(call: { readonly id: CallId }): void {
     this.calls.take(call.id);
-    if (this.drainError !== undefined) this.endIfDrained();
+    if (this.drainError === undefined) return;
+    // A client may send its next request as soon as it has the reply.
+    this.#restartQuietPeriod();
+    this.endIfDrained();
   }
 
   /** The client violated the protocol: closes the connection. */
@@ -223,6 +251,7 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
   }
 
   protected override read(chunk: Uint8Array, isBorrowed: boolean): void {
+    if (this.drainError !== undefined) this.#restartQuietPeriod();
     super.read(chunk, isBorrowed);
     this.applyBackpressure();
     if (!this.closed) this.gate.onRead(chunk.length);
@@ -230,8 +259,15 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
 
   protected endIfDrained(): void {
     if (this.calls.count > 0 || this.closed) return;
+    const { clock } = this.options;
+    const waitMs = this.hasClientLeft ? 0 : Math.min(this.#quietSinceMs + quietMs, this.#graceEndMs) - clock.now();
+    this.#stopQuietWait?.();
+    if (waitMs > 0) {
+      this.#stopQuietWait = clock.after(Math.ceil(waitMs), () => this.endIfDrained());
+      return;
+    }
     // Deferred, because the last reply may still be being written.
-    this.options.clock.soon(() => {
+    clock.soon(() => {
       if (this.calls.count === 0 && !this.closed) this.onDrained();
     });
   }
@@ -242,9 +278,14 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
   }
 
   protected endCalls({ message }: RpcError, calls: readonly C[] = this.calls.all()): void {
+    this.#stopQuietWait?.();
     this.session.close();
     const error = new RpcError("unavailable", message, { handled: "maybe" });
     for (const call of calls) call.cancel(error);
+  }
+
+  #restartQuietPeriod(): void {
+    this.#quietSinceMs = this.options.clock.now();
   }
 
   /** Closes the connection at once. */

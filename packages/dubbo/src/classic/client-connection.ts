@@ -11,8 +11,16 @@ import {
 } from "@pipit/core";
 import type { DubboContext } from "../calls/dubbo-context.ts";
 import { ClassicClientCall } from "./client-call.ts";
-import { cancelEvent, drainedEvent, readOnlyEvent, receiveEvent, sendEvent, sendHeartbeat } from "./events.ts";
-import { type Frame, Flag, hessian2 } from "./frames.ts";
+import {
+  cancelEvent,
+  drainedEvent,
+  readOnlyEvent,
+  readText,
+  receiveEvent,
+  sendEvent,
+  sendHeartbeat,
+} from "./events.ts";
+import { type Frame, Flag, hessian2, Status } from "./frames.ts";
 import { type FrameSink, FrameSplitter } from "./frame-splitter.ts";
 import { sendFrame } from "./send-frame.ts";
 import { writeRequest } from "./write-request.ts";
@@ -80,6 +88,9 @@ export class ClassicClientConnection
 
   onFrame(frame: Frame): void {
     if (this.state === "connecting") {
+      const isRejected = (frame.flags & (Flag.event | Flag.request)) === 0 && frame.status === Status.serverError;
+      if (isRejected)
+        return this.end(new RpcError("unavailable", readText(frame) ?? "Connection rejected", { handled: "no" }));
       this.#stopTimer?.();
       this.#scheduleHeartbeat();
       this.markReady();

@@ -24,18 +24,23 @@ export function sendEvent(sender: FrameSender, event: string, id = 0n): void {
 }
 
 /** Sends a heartbeat request. Its id, which the response repeats, counts the bursts of output before it. */
-export function sendHeartbeat(sender: Pinger): void {
-  sendFrame(sender, Flag.request | Flag.twoWay | eventFlags, 0, BigInt(sender.traffic.mark), writeNull);
+export function sendHeartbeat(sender: Pinger, idFlags = 0n): void {
+  sendFrame(sender, Flag.request | Flag.twoWay | eventFlags, 0, BigInt(sender.traffic.mark) | idFlags, writeNull);
 }
 
 /** Handles a Dubbo event frame: replies if required, and returns its text. Undefined for heartbeats and responses. */
 export function receiveEvent(sender: Pinger, frame: Frame): string | undefined {
-  const { flags, id, bytes, start, end } = frame;
+  const { flags, id } = frame;
   if ((flags & Flag.request) === 0) {
-    sender.traffic.acknowledgedMark = Number(id);
+    sender.traffic.acknowledgedMark = Number(id & 0xffffn);
     return undefined;
   }
   if ((flags & Flag.twoWay) !== 0) sendFrame(sender, eventFlags, Status.ok, id, writeNull);
+  return readText(frame);
+}
+
+/** Reads the body of an event or of an error response. Undefined if it is not a string. */
+export function readText({ bytes, start, end }: Frame): string | undefined {
   try {
     return start === end ? undefined : new HessianReader(bytes, start, end).readText();
   } catch {

@@ -14,12 +14,8 @@ import { sendFrame } from "./send-frame.ts";
 import { readRequest } from "./read-request.ts";
 import { ClassicServerCall } from "./server-call.ts";
 
-/**
- * How long a third-party client must be silent, in ms, before a draining connection stops accepting its calls (at most
- * `graceMs` in all). A Java consumer is slow to switch providers, and a call that races the close times out.
- */
-const quietMs = 500;
-const graceMs = 2_000;
+/** Marks the id of the heartbeat that follows the shutdown notice. Its response shows that the notice was read. */
+const drainHeartbeatFlag = 0x1_0000n;
 
 /** The response status of a rejected call, by error code. Other codes map to `serviceError`. */
 const statuses: Partial<Record<Code, number>> = {
@@ -39,11 +35,8 @@ export class ClassicServerConnection
   receivedAtMs: number = this.options.clock.now();
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this.options.limits, this);
   protected readonly splitter: FrameSplitter = new FrameSplitter(this);
-  /** The clock time, in milliseconds, until which a draining connection still accepts late calls. */
-  #graceEndMs = 0;
   /** Whether the peer is a Pipit client, which retries unanswered calls after a drain and so needs no grace period. */
   #isPipit = false;
-  #stopQuietWait: (() => void) | undefined;
   #isStreamClosed = false;
 
   constructor(stream: ByteStream, options: ServeOptions, context: DubboContext) {
@@ -53,9 +46,10 @@ export class ClassicServerConnection
 
   override drain(why?: RpcError): void {
     if (this.drainError !== undefined || this.closed) return;
-    this.receivedAtMs = this.options.clock.now();
-    this.#graceEndMs = this.receivedAtMs + (why === undefined ? graceMs : 0);
+    // The id 0 belongs to no call of a Pipit client, which reports the reason for all its calls.
+    if (why !== undefined) this.refuse(0n, why);
     sendEvent(this, readOnlyEvent);
+    if (this.#isPipit) sendHeartbeat(this, drainHeartbeatFlag);
     super.drain(why);
   }
 
@@ -73,6 +67,11 @@ export class ClassicServerConnection
     const { flags, id } = frame;
     if ((flags & Flag.event) !== 0) {
       if (receiveEvent(this, frame) === cancelEvent) this.cancel(id);
+      if ((flags & Flag.request) === 0 && id >= drainHeartbeatFlag && this.drainError !== undefined) {
+        // A Pipit client that has read the shutdown notice sends no more requests, one-way or not.
+        this.hasClientLeft = true;
+        this.endIfDrained();
+      }
       return;
     }
     if ((flags & Flag.request) === 0) return this.onFault("expected a request frame, got a response");
@@ -114,22 +113,12 @@ export class ClassicServerConnection
     super.receive(chunk);
   }
 
-  protected override endIfDrained(): void {
-    if (this.openCalls > 0 || this.closed) return;
-    const { clock } = this.options;
-    const waitMs = this.#isPipit ? 0 : Math.min(this.receivedAtMs + quietMs, this.#graceEndMs) - clock.now();
-    this.#stopQuietWait?.();
-    if (waitMs > 0) this.#stopQuietWait = clock.after(waitMs, () => this.endIfDrained());
-    else super.endIfDrained();
-  }
-
   protected override onDrained(): void {
     sendEvent(this, drainedEvent);
     super.onDrained();
   }
 
   protected override endCalls(reason: RpcError): void {
-    this.#stopQuietWait?.();
     const awaited = this.calls.all().filter((call) => call.hasReply);
     super.endCalls(reason, awaited);
   }
@@ -156,7 +145,7 @@ export class ClassicServerConnection
     this.#isPipit = route.facts.isPipitClient;
     if (hasReply) this.keepalive.start();
     // One-way calls get the grace period too, because their client would not learn of a refusal.
-    const isInGrace = nowMs < this.#graceEndMs && !(this.#isPipit && hasReply);
+    const isInGrace = this.isInGrace && !(this.#isPipit && hasReply);
     const call = new ClassicServerCall(this, frame.id, route, request, nowMs);
     call.requestSize = frame.end - frame.start;
     this.dispatch(call, isInGrace);

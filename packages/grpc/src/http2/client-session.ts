@@ -172,11 +172,13 @@ export class Http2ClientSession extends Http2Session {
   }
 
   protected override onGoAway(lastStreamId: number, code: number, debug: Uint8Array): void {
-    this.#leave(code, new TextDecoder().decode(debug.subarray(0, 256)));
+    const reason = new TextDecoder().decode(debug.subarray(0, 256));
+    const text = `The server sent GOAWAY${reason && ` (${JSON.stringify(reason)})`} and did not process the stream`;
+    this.#leave(code, reason);
     for (const stream of this.streams.all()) {
       if (stream.id <= lastStreamId) continue;
       this.forget(stream);
-      stream.handler?.onReset(ErrorCode.refusedStream, "The server sent GOAWAY and did not process the stream");
+      stream.handler?.onReset(ErrorCode.refusedStream, text);
     }
   }
 

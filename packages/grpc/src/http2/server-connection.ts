@@ -70,7 +70,7 @@ export abstract class Http2ServerConnection
   /** Rejects the connection with GOAWAY and closes it soon, so that the client can retry its requests elsewhere. */
   protected reject(why: RpcError): void {
     this.#isDraining = true;
-    this.session.finishGoAway();
+    this.session.finishGoAway(why.message);
     this.closeTimer.wait(lingerMs, () => this.end(why));
   }
 

@@ -82,10 +82,10 @@ export class Http2ServerSession extends Http2Session {
   }
 
   /** Sends the final GOAWAY with the last accepted stream id. Later streams are refused, and can be retried. */
-  finishGoAway(): void {
+  finishGoAway(reason?: string): void {
     if (this.isFinal) return;
     this.isFinal = true;
-    this.sender.writeGoAway(this.#lastId, ErrorCode.noError);
+    this.sender.writeGoAway(this.#lastId, ErrorCode.noError, reason);
   }
 
   protected override get lastPeerStream(): number {

@@ -23,6 +23,8 @@ interface ApplicationError {
   /** Whether the server's handler ran: `yes`, `no` or `maybe`, or `refused` if the server rejected the call first. */
   readonly handled?: string;
   readonly retryAfterMs?: number;
+  /** 1 if the server is about to close the connection, so that further calls should go elsewhere. */
+  readonly draining?: number;
 }
 
 const field = (id: number, name: keyof ApplicationError, value: ScalarPlan): MemberPlan => {
@@ -41,6 +43,7 @@ const plan: StructPlan = {
     field(1001, "code", text),
     field(1002, "handled", text),
     field(1003, "retryAfterMs", number),
+    field(1004, "draining", number),
   ],
 };
 
@@ -121,6 +124,8 @@ export interface ServerFailure {
   readonly error: RpcError;
   readonly handled: Handled;
   readonly isRefused: boolean;
+  /** Whether the server is about to close the connection. */
+  readonly isDraining?: boolean;
 }
 
 /** Reads a `TApplicationException`. `calledAs` is the function's name as the request had it. */
@@ -146,7 +151,7 @@ function toFailure(fields: ApplicationError): ServerFailure {
   const message = fields.message || `The server threw a TApplicationException of type ${type}`;
   const error = new RpcError(code, message, { retryAfterMs });
   const { handled } = fields;
-  if (handled === "refused") return { error, handled: "no", isRefused: true };
+  if (handled === "refused") return { error, handled: "no", isRefused: true, isDraining: fields.draining === 1 };
   if (handled === "yes" || handled === "no" || handled === "maybe") return { error, handled, isRefused: false };
   return { error, handled: "maybe", isRefused: false };
 }

@@ -7,12 +7,20 @@ import type { MethodFormat } from "./formats.ts";
 import type { MessageOwner } from "./write-message.ts";
 import type { ThriftContext } from "./thrift-context.ts";
 
+interface CallOwner {
+  cancel(id: number): void;
+  /** The server has refused a call because it is about to close the connection. */
+  onServerDraining(): void;
+}
+
 /** A Thrift call on the client. Thrift has no cancellation: the handler keeps running, and its reply is dropped. */
 export class ThriftClientCall extends UnaryClientCall implements MessageOwner {
+  readonly #connection: CallOwner;
   readonly #format: MethodFormat;
 
-  constructor(connection: { cancel(id: number): void }, id: number, call: OutgoingCall, format: MethodFormat) {
+  constructor(connection: CallOwner, id: number, call: OutgoingCall, format: MethodFormat) {
     super(connection, id, call);
+    this.#connection = connection;
     this.#format = format;
   }
 
@@ -29,7 +37,8 @@ export class ThriftClientCall extends UnaryClientCall implements MessageOwner {
     const { protocol } = context.style;
     if (type === MessageType.exception) {
       const body = setReader(context.reader, bytes, start, end);
-      const { error, handled, isRefused } = readApplicationError(protocol, body, this.#format.calledAs);
+      const { error, handled, isRefused, isDraining } = readApplicationError(protocol, body, this.#format.calledAs);
+      if (isDraining === true) this.#connection.onServerDraining();
       return this.fail(error, handled, isRefused);
     }
     if (type !== MessageType.reply) {

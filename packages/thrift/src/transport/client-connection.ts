@@ -76,6 +76,13 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
     if (head.read(this.#context.style.protocol, bytes, start, end) === "ok") this.failTooLong(head.seqid, size);
   }
 
+  onServerDraining(): void {
+    if (this.state !== "ready") return;
+    this.markDraining();
+    // Deferred, because the refused call has not been reported yet.
+    this.options.clock.soon(() => this.close());
+  }
+
   protected override markIdle(): void {
     this.#idleSinceMs = this.options.clock.now();
     super.markIdle();

@@ -60,7 +60,9 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
       return this.onFault("malformed Thrift message header");
     if (head.type !== MessageType.call && head.type !== MessageType.oneway)
       return this.onFault("expected a Thrift message of type CALL or ONEWAY");
-    const route = this.refusal() ?? this.#routeOf(bytes);
+    // One-way calls are accepted in the grace period, because their client would not learn of a refusal.
+    const ignoresDrain = head.type === MessageType.oneway && this.isInGrace;
+    const route = this.refusal(ignoresDrain) ?? this.#routeOf(bytes);
     if (route instanceof RpcError) return this.#refuse(route, bytes);
     const call = new ThriftServerCall(this, ++this.#lastId, route.method, route.format, head, bytes, end);
     // Clients that use one sequence id for all calls match replies by their order.
@@ -68,7 +70,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
       if (this.#last?.seqid === call.seqid) call.waitFor(this.#last);
       this.#last = call;
     }
-    this.dispatch(call);
+    this.dispatch(call, ignoresDrain);
     call.keepRequest();
   }
 
@@ -124,6 +126,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     // Omits the service prefix, as Apache Thrift's servers do.
     const name = bytes.subarray(bytes.subarray(0, nameEnd).indexOf(colon, nameStart) + 1 || nameStart, nameEnd);
     const format = applicationErrorFormat(this.style.protocol);
-    this.write(MessageType.exception, { name, seqid }, format, toApplicationError(error, isRefused));
+    const draining = error === this.drainError ? 1 : undefined;
+    this.write(MessageType.exception, { name, seqid }, format, { ...toApplicationError(error, isRefused), draining });
   }
 }

@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Probe } from "../support/contracts.ts";
+import { failure } from "../support/outcome.ts";
+import { protocols } from "../support/protocols.ts";
+import { type MakeWorld, worldsOf } from "../support/world.ts";
+
+const echo = (request: { text: string }): { text: string } => request;
+
+for (const [name, { transport }] of Object.entries(protocols)) {
+  const makeWorld = worldsOf(transport)["simulated network"] as MakeWorld;
+
+  test(`a client beyond maxConnections is told the reason [${name}]`, async () => {
+    const world = makeWorld();
+    const address = await world.listen(world.server({ maxConnections: 1 }).handle(Probe, { plain: echo } as never));
+    await world.run(world.client(address).service(Probe).plain({ text: "" }));
+    const error = await world.run(failure(world.client(address).service(Probe).plain({ text: "" })));
+    assert.deepEqual([error.code, error.handled], ["unavailable", "no"]);
+    assert.match(error.message, /at its limit of connections, 1 \(maxConnections\)/);
+    await world.end();
+  });
+
+  for (const pauseMs of [0, 3, 100]) {
+    test(`a graceful restart loses no call of callers that pause for ${pauseMs} ms [${name}]`, async () => {
+      const world = makeWorld();
+      const handled: string[] = [];
+      const plain = ({ text }: { text: string }): { text: string } => (handled.push(text), { text });
+      const servers = [1, 2].map(() => world.server().handle(Probe, { plain } as never));
+      const addresses: string[] = [];
+      for (const server of servers) addresses.push(await world.listen(server));
+      const probe = world.client(addresses).service(Probe);
+      const sent: string[] = [];
+      const callers = [0, 1, 2, 3].map(async (caller) => {
+        for (let count = 0; count < 30; count++) {
+          sent.push(`${caller}.${count}`);
+          await probe.plain({ text: `${caller}.${count}` });
+          await new Promise<void>((resolve) => world.clock.after(pauseMs + caller / 4, resolve));
+        }
+      });
+      world.clock.after(10 * (pauseMs + 2.5), () => void servers[0]?.close());
+      await world.run(Promise.all(callers));
+      assert.deepEqual(handled.toSorted(), sent.toSorted());
+      await world.end();
+    });
+  }
+
+  test(`a one-way call that is on its way when the server closes is run [${name}]`, async () => {
+    const world = makeWorld();
+    let notes = 0;
+    const server = world.server().handle(Probe, { plain: echo, note: () => void notes++ } as never);
+    const probe = world.client(await world.listen(server)).service(Probe);
+    await world.run(probe.plain({ text: "" }));
+    await world.run(probe.note({ text: "" }));
+    await world.run(server.close());
+    await world.pass(100);
+    assert.equal(notes, 1);
+    await world.end();
+  });
+}
