@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { gzipSync } from "node:zlib";
 import { createClient } from "@pipit/client";
-import { bytes, u32 } from "@pipit/codec";
+import { array, bytes, struct, u32 } from "@pipit/codec";
 import type { RpcError } from "@pipit/core";
 import { createGrpcTransport } from "@pipit/grpc/wire";
 import { clientStream, createTransport, serverStream, service, unary } from "@pipit/protocol";
@@ -171,6 +171,24 @@ test("a slow reader of compressed messages applies backpressure by their decompr
     assert.equal((await next).value?.length, miB);
   }
   await reader.return?.();
+});
+
+test("unread request messages count in the memory budget at their decoded size", async () => {
+  const { clock, serve, client } = grpcWorld();
+  const Rows = service("test.Rows", { add: clientStream(array(struct({ ids: array(u32) })), u32) });
+  const limits = { maxProcessReassemblyBytes: 2 * miB };
+  const address = await serve((server) => server.handle(Rows, { add: () => new Promise(() => undefined) }), { limits });
+  const caller = client(address);
+  const rows = times(1000, () => ({ ids: [] }));
+  let sent = 0;
+  async function* slowly(): AsyncGenerator<typeof rows> {
+    for (; ; sent++) yield await new Promise<typeof rows>((resolve) => clock.after(5, () => resolve(rows)));
+  }
+  const ended = assert.rejects(caller.service(Rows).add(slowly(), noDeadline));
+  await clock.advance(3000);
+  assert.ok(sent > 0 && sent < 64, `${sent} messages, of the 256 that fit the window`);
+  await clock.runUntil(Promise.all([caller.close({ graceMs: 0 }), ended]));
+  await clock.advance(20);
 });
 
 /** Sends complete requests without END_STREAM, as a client that ignores the gRPC protocol. */

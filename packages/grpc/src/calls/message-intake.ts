@@ -55,6 +55,8 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   #queuedBytes = 0;
   /** Bytes of stream messages that are delivered but not consumed, after decompression. */
   #unreadBytes = 0;
+  /** Estimated heap bytes that the unread messages take beyond {@link #unreadBytes}, as decoded values. */
+  #decodedBytes = 0;
   /** The declared size of the stream messages that are still compressed. */
   #expansionBytes = 0;
   /** Queued actions, such as delivering later messages, that wait to preserve order. */
@@ -155,11 +157,21 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     this.#fail(new RpcError("unavailable", `Peer stalled: ${problem} for ${timeoutMs} ms`));
   }
 
+  /** Counts the heap bytes of the stream message that is being delivered, until the message is consumed. */
+  chargeDecoded(bytes: number): void {
+    if (this.#isDropped) return;
+    this.#decodedBytes += bytes;
+    this.#context.memory.takeUnread(bytes);
+  }
+
   /** Returns flow-control credit for consumed messages. */
   release(bytes: number): void {
     if (this.#isDropped) return;
+    const decodedBytes =
+      bytes >= this.#unreadBytes ? this.#decodedBytes : Math.floor((this.#decodedBytes * bytes) / this.#unreadBytes);
     this.#unreadBytes -= bytes;
-    this.#context.memory.giveBackUnread(bytes);
+    this.#decodedBytes -= decodedBytes;
+    this.#context.memory.giveBackUnread(bytes + decodedBytes);
     this.#context.session.consume(this.#call.stream, bytes);
     this.#proceed();
   }
@@ -175,7 +187,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     this.#queuedBytes = 0;
     this.#count();
     this.#expand(-this.#expansionBytes);
-    memory.giveBackUnread(this.#unreadBytes);
+    memory.giveBackUnread(this.#unreadBytes + this.#decodedBytes);
     if (this.#onNotFull !== undefined) memory.cancelWait(this.#onNotFull);
     if (this.#isAwaitingEnd) this.#context.stalled.delete(this);
     // A running decompression keeps its reservation until it is done, so that resets cannot start unbounded work.

@@ -10,7 +10,7 @@ import {
   streamsInput,
   streamsOutput,
 } from "@pipit/core";
-import type { BuiltInMethod } from "@pipit/core/internal";
+import { type BuiltInMethod, lastDecodedBytes } from "@pipit/core/internal";
 import { type CallHeaders, decodeWhole, roundTrip } from "@pipit/connection/unstable";
 import { CodecError, Writer } from "@pipit/codec";
 import { ErrorCode } from "../http2/frames.ts";
@@ -201,6 +201,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     } catch (error) {
       return this.onUnreadable(RpcError.from(error));
     }
+    this.intake?.chargeDecoded(lastDecodedBytes());
     this.handler?.onItem(item, charge);
   }
 
