@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createTransport, systemCompression } from "@pipit/protocol";
 import { bytes, clientStream, type Server, serverStream, service, struct, u32, unary } from "pipit";
+import { bindAny, clientPreface, frame, type RawPeer, u32le } from "../../../protocol/test/support/raw-peer.ts";
 import { deferred } from "../support/outcome.ts";
 import { protocols } from "../support/protocols.ts";
 import { type MakeTransport, type World, worldsOf } from "../support/world.ts";
@@ -14,6 +15,7 @@ const Files = service("budget.Files", {
   put: unary(Chunk, Size),
   putCompressed: unary(Chunk, Size, { compress: true }),
   get: unary(Size, Chunk),
+  anything: unary(),
   upload: clientStream(Chunk, Size),
   repeat: serverStream(Chunk, Chunk),
 });
@@ -200,3 +202,25 @@ check(
   },
   "simulated network",
 );
+
+check("native: peers that send their messages byte by byte do not starve an honest client", native, async (world) => {
+  const address = await world.listen(serve(world.server(smallBudget), { anything: () => null }));
+  const peers: RawPeer[] = [];
+  for (let count = 0; count < 6; count++) peers.push(await world.stranger(address));
+  for (const peer of peers) {
+    peer.send(clientPreface, bindAny(0, "budget.Files", "anything"), frame(0x01, 0, [0, 3], u32le(4_000_000)));
+    for (let count = 0; count < 30; count++) peer.send(frame(0x09, 0, Buffer.alloc(65_536)));
+  }
+  await world.pass(100);
+  let isDone = false;
+  const puts = putAll(world, address, 2, 1_000_000).then(() => (isDone = true));
+  for (let step = 0; step < 100; step++) {
+    if (isDone) break;
+    // Enough for the stall detector and for keepalive.
+    for (const peer of peers) if (!peer.ended()) peer.send(frame(0x09, 0, [0]));
+    await world.pass(4000);
+  }
+  assert.ok(isDone);
+  await puts;
+  assert.ok(peers.some((peer) => peer.ended()));
+});
