@@ -137,13 +137,15 @@ check(
     const client = world.client(await world.listen(server));
     await client.call(get, { size: 1 }); // compression starts after the handshake
     const chunk = new Uint8Array(mebibyte);
-    const calls = Promise.all(times(30, () => client.call(putCompressed, { chunk }, longTimeout)));
+    const calls = Promise.all(times(10, () => client.call(putCompressed, { chunk }, longTimeout)));
     await world.until(() => running >= 2);
     await world.pass(300);
     // Small calls go on, on the same connection.
-    await client.call(get, { size: 1 });
+    for (let round = 0; round < 4; round++) {
+      await Promise.all(times(50, () => client.call(put, { chunk: new Uint8Array(500) }, longTimeout)));
+    }
     gate.resolve();
-    assert.equal((await calls).length, 30);
+    assert.equal((await calls).length, 10);
     assert.ok(most <= 3, `${most} calls ran at once`);
   },
   "tcp",

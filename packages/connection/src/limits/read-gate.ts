@@ -1,7 +1,10 @@
 import type { Clock } from "@pipit/core";
 import type { MemoryAccount, Reservation } from "./memory-budget.ts";
 
-/** Bytes that a connection still reads once its budget is exhausted, so that pings and cancellations get through. */
+/**
+ * Bytes that a connection may still add once its budget is exhausted. Pings, cancellations and small calls add none, so
+ * they get through until the peer sends more large messages.
+ */
 const graceBytes = 64 * 1024;
 
 /** While others wait for its turn to end, a connection must deliver {@link minTurnBytes} in each such period. */
@@ -31,6 +34,8 @@ export class ReadGate {
   readonly #connection: GatedConnection;
   /** Bytes read since the budget was exhausted. */
   #overBytes = 0;
+  /** The least that the connection has held since then. */
+  #baseBytes = Number.POSITIVE_INFINITY;
   #turn: Reservation | undefined;
   #completedBeforeTurn = 0;
   #cancelTimer: (() => void) | undefined;
@@ -50,8 +55,14 @@ export class ReadGate {
       if (isMidMessage && completedMessages === this.#completedBeforeTurn) return;
       this.#endTurn();
     }
-    if (!this.#memory.isExhausted) this.#overBytes = 0;
-    else if (this.#overBytes > graceBytes) this.#awaitTurn();
+    if (!this.#memory.isExhausted) {
+      this.#overBytes = 0;
+      this.#baseBytes = Number.POSITIVE_INFINITY;
+      return;
+    }
+    const { heldBytes } = this.#memory;
+    this.#baseBytes = Math.min(this.#baseBytes, heldBytes);
+    if (this.#overBytes > graceBytes && heldBytes - this.#baseBytes > graceBytes) this.#awaitTurn();
   }
 
   /** Stops waiting, and resumes reading: the connection has closed, or it needs input to free memory. */
