@@ -59,6 +59,7 @@ test("an HTTP/1 client is told which protocols the port serves", async (t) => {
     [tcp(), "Pipit RPC"],
     [grpc({ proto }), "gRPC (HTTP/2)"],
     [dubbo(), "Dubbo Triple (HTTP/2)"],
+    [[grpc({ proto }), dubbo()], "gRPC (HTTP/2) and Dubbo Triple (HTTP/2)"],
     [[thrift({ idl }), dubbo({ protocol: "dubbo" })], "Thrift and Dubbo"],
     [[tcp(), grpc({ proto })], "Pipit RPC and gRPC (HTTP/2)"],
   ] satisfies [Transport | Transport[], string][]) {

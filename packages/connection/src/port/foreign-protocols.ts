@@ -65,7 +65,11 @@ function answerTo(path: string, ready: boolean, protocols: readonly string[]): r
   const status = probeStatus(path, ready);
   if (status === 200) return ["200 OK", "ok\n"];
   if (status === 503) return ["503 Service Unavailable", "draining\n"];
-  const names = protocols.map((protocol) => displayNames.get(protocol) ?? protocol).join(" and ");
+  // Protocols that share HTTP/2 connections have a joint name, such as "grpc and tri".
+  const names = protocols
+    .flatMap((joint) => joint.split(" and "))
+    .map((protocol) => displayNames.get(protocol) ?? protocol)
+    .join(" and ");
   return [
     "400 Bad Request",
     `This port speaks ${names}, not HTTP/1. Only GET /livez and GET /readyz are answered here.\n`,
