@@ -3,45 +3,32 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { Code } from "@pipit/protocol";
-import { filesUnder, workspaces, root } from "./support/repository.ts";
+import { deadLinks } from "./support/links.ts";
+import { filesUnder, publicPackages, workspaces, root } from "./support/repository.ts";
 
 const documents = [
   "README.md",
   "CONTRIBUTING.md",
   ...workspaces().map((folder) => `${folder}/README.md`),
   ...filesUnder("docs"),
+  ...filesUnder("examples"),
 ].filter((path) => path.endsWith(".md") && existsSync(join(root, path)));
 
 test("every link between our documents leads to a file, and every anchor to a heading", () => {
-  const broken: string[] = [];
-  for (const path of documents) {
-    for (const [, target = ""] of textOf(path).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)) {
-      const [file = "", anchor] = target.split("#");
-      const found = join(root, dirname(path), file);
-      const at = file === "" ? join(root, path) : found;
-      if (!existsSync(at)) broken.push(`${path}: ${target}`);
-      else if (anchor !== undefined && !anchorsOf(readFileSync(at, "utf8")).has(anchor))
-        broken.push(`${path}: ${target}`);
-    }
-  }
-  assert.deepEqual(broken, []);
+  assert.deepEqual(deadLinks(root, documents), []);
 });
 
-test("links of documents that are installed lead to files that are installed with them", () => {
-  const { files } = JSON.parse(textOf("package.json")) as { readonly files: readonly string[] };
-  const pattern = ["README.md", ...files].join("|").replaceAll(".", "\\.").replaceAll("*", "[^/]*");
-  const installed = new RegExp(`^(${pattern})(/|$)`);
-  const broken: string[] = [];
-  // Those of apps lead to their sources: apps run only in a clone.
-  for (const path of documents.filter((each) => installed.test(each) && !each.startsWith("apps/"))) {
-    for (const [, target = ""] of textOf(path).matchAll(/\]\((?!https?:)([^)#\s]+)[^)]*\)/g)) {
-      const found = join(dirname(path), target);
-      const isInstalled = installed.test(found) || installed.test(`${found}/README.md`);
-      // A package can also be installed alone.
-      if (!isInstalled || path.startsWith("packages/")) broken.push(`${path}: ${target}`);
-    }
-  }
-  assert.deepEqual(broken, []);
+test("the README of a package links to no other file, because the package can be installed alone", () => {
+  const linking = documents.filter((path) => path.startsWith("packages/") && /\]\((?!https?:|#)/.test(textOf(path)));
+  assert.deepEqual(linking, []);
+});
+
+test("documents and doc comments import from pipit/…, which the README's install provides", () => {
+  const scoped = /\b(?:from|import|require)[ (]["']@pipit\/.*/g;
+  const sources = publicPackages().flatMap(({ folder }) => filesUnder(`${folder}/src`));
+  const comments = (path: string): string => (textOf(path).match(/^ +\* .*/gm) ?? []).join("\n");
+  const found = [...documents.map(textOf), ...sources.map(comments)].flatMap((text) => text.match(scoped) ?? []);
+  assert.deepEqual(found, []);
 });
 
 test("the example of docs/wires.md is the protocol that the tests run, and has at most 120 lines", () => {
@@ -77,6 +64,11 @@ test("every message that docs/errors.md quotes is in the sources", () => {
 test("the source files that the documents name exist", () => {
   const named = documents.flatMap((path) => textOf(path).match(/(?<=`)packages\/[\w/.-]+\.ts(?=`)/g) ?? []);
   assert.ok(named.length > 0);
+  // The READMEs of apps are installed without their sources, so they name files instead of linking to them.
+  for (const path of documents.filter((each) => each.startsWith("apps/"))) {
+    const files = textOf(path).match(/(?<=`)(?:src|page|test|peers|data)\/[\w/.-]+(?=`)/g) ?? [];
+    named.push(...files.map((file) => join(dirname(path), file)));
+  }
   assert.deepEqual(
     named.filter((path) => !existsSync(join(root, path))),
     [],
@@ -85,17 +77,4 @@ test("the source files that the documents name exist", () => {
 
 function textOf(path: string): string {
   return readFileSync(join(root, path), "utf8");
-}
-
-/** The anchors that GitHub gives a document's headings. */
-function anchorsOf(text: string): Set<string> {
-  const headings = [...text.matchAll(/^#{1,6} (.+)$/gm)].map(([, heading = ""]) => heading);
-  return new Set(
-    headings.map((heading) =>
-      heading
-        .toLowerCase()
-        .replaceAll(/[^\p{L}\p{N}\s_-]/gu, "")
-        .replaceAll(" ", "-"),
-    ),
-  );
 }

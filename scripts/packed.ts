@@ -1,4 +1,5 @@
-// `npm run test:packed` tests what users install: the tarball of `npm pack`, and the README's picks of single packages.
+// `npm run test:packed` tests what users install: the tarball of `npm pack`, the README's picks of single packages, and
+// the examples, imports and links of the installed docs.
 // Other package managers, the git URL, test runners and the oldest TypeScript are in `npm run test:toolchains`.
 import { cpSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -65,6 +66,7 @@ if (await report("pipit: install", install(project, [tarball]))) {
   await checkCommand();
   await checkContractPackage();
   await checkPicks();
+  await report("docs", run("node", ["--import", "tsx", "scripts/installed-docs.ts", tarball]));
 }
 
 async function checkEntryPoints(): Promise<void> {

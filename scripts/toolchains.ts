@@ -15,9 +15,8 @@ import { packPipit } from "./support/packing.ts";
 import { root } from "./support/repository.ts";
 import { type RunResult, run } from "./support/run.ts";
 import { setupBlock } from "./support/setup-page.ts";
-import { installedTool } from "./support/tools.ts";
+import { installedTool, oldestTypeScript } from "./support/tools.ts";
 
-const oldestTypeScript = "5.4.5";
 const oldestNode = "20.0.0";
 
 const otherManagers = [

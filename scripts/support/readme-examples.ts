@@ -18,7 +18,7 @@ export interface Example {
   readonly entry: string;
 }
 
-/** Left out here, because its files and commands belong together: `tutorial.long.test.ts` runs them. */
+/** Left out here, because its files and commands belong together: `follow-tutorial.ts` runs them. */
 const tutorial = "docs/tutorial.md";
 
 /** The documents whose examples are run. */

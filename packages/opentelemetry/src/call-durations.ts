@@ -53,7 +53,7 @@ export interface DurationHistogram {
  * @example
  * ```ts
  * import { PrometheusExporter } from "@opentelemetry/exporter-prometheus";
- * import { callDurations, startTelemetry } from "@pipit/opentelemetry";
+ * import { callDurations, startTelemetry } from "pipit/opentelemetry";
  *
  * const durations = callDurations();
  * const reader = new PrometheusExporter({ port: 9464, metricProducers: [durations] });

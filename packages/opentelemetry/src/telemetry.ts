@@ -47,7 +47,7 @@ export interface TelemetryOptions {
  *
  * @example
  * ```ts
- * import { startTelemetry } from "@pipit/opentelemetry";
+ * import { startTelemetry } from "pipit/opentelemetry";
  *
  * startTelemetry();
  * ```

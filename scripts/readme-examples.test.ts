@@ -1,32 +1,8 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { after, test } from "node:test";
-import { documentsWithExamples, examplesIn, examplesOf, writeExample } from "./support/readme-examples.ts";
-import { root } from "./support/repository.ts";
-import { run } from "./support/run.ts";
-
-/** An example takes about a second. One that runs this long is taken for one that never ends. */
-const exampleTimeoutMs = 300_000;
+import { test } from "node:test";
+import { examplesOf } from "./support/readme-examples.ts";
 
 const fence = "```";
-
-const folder = mkdtempSync(join(tmpdir(), "pipit-examples-"));
-after(() => rmSync(folder, { recursive: true, force: true }));
-symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
-writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
-
-for (const example of documentsWithExamples().flatMap(examplesIn)) {
-  test(`${example.title} runs and ends by itself`, async () => {
-    const file = writeExample(folder, example);
-    const { ok, output } = await run("node", ["--conditions=pipit-source", "--import", "tsx", file], {
-      cwd: folder,
-      timeoutMs: exampleTimeoutMs,
-    });
-    assert.ok(ok, output);
-  });
-}
 
 test("a block with an import is a program", () => {
   const text = `# Title\n\n${fence}ts\nimport "a";\n${fence}\n`;

@@ -1,0 +1,126 @@
+// Tests the documentation against the packed tarball, installed in an empty folder: its examples, imports and links.
+// `npm run test:packed` runs this. Alone: `node --import tsx scripts/installed-docs.ts [TARBALL]`.
+import assert from "node:assert/strict";
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { describe, test } from "node:test";
+import { freePort, Shell } from "./support/shell.ts";
+import { followTutorial, writtenPort } from "./support/follow-tutorial.ts";
+import { deadLinks } from "./support/links.ts";
+import { temporaryFolder } from "./support/consumer.ts";
+import { packPipit } from "./support/packing.ts";
+import { documentsWithExamples, examplesIn, writeExample } from "./support/readme-examples.ts";
+import { root } from "./support/repository.ts";
+import { run } from "./support/run.ts";
+import { setupBlock } from "./support/setup-page.ts";
+import { installedTool, oldestTypeScript } from "./support/tools.ts";
+
+/** Packages that readers install beside Pipit. They are linked from the workspace. */
+const linked = ["tsx", ".bin/tsx", "zod", "@opentelemetry/api", "@types/node", "undici-types"];
+
+/** Third-party packages that only blocks which are not run here import. */
+const notInstalled = /^(?:jose|pg|@opentelemetry\/(?!api$).+)$/;
+
+const folder = temporaryFolder();
+const project = join(folder, "project");
+const modules = join(project, "node_modules");
+const installed = join(modules, "pipit");
+await install(resolve(process.argv[2] ?? (await packPipit(folder))));
+
+const documents = readdirSync(installed, { recursive: true, encoding: "utf8" }).filter((path) => path.endsWith(".md"));
+const examples = documentsWithExamples().flatMap(examplesIn);
+const programs = new Map(examples.map((example) => [example.title, writeExample(project, example)]));
+const imports = documents.flatMap(importsIn).filter(({ from }) => !from.startsWith(".") && !notInstalled.test(from));
+
+describe("the installed documentation", { concurrency: availableParallelism() }, () => {
+  test("has no dead link, and names no missing file of the install", () => {
+    assert.ok(documents.includes("docs/tutorial.md"));
+    assert.deepEqual(deadLinks(installed, documents), []);
+    const text = documents.map((path) => readFileSync(join(installed, path), "utf8")).join("\n");
+    const named = text.match(/(?<=`)node_modules\/pipit\/[\w@/.-]+(?=`)/g) ?? [];
+    assert.deepEqual(
+      named.filter((path) => !existsSync(join(project, path))),
+      [],
+    );
+  });
+
+  test("imports only modules that resolve, in any code block", async (t) => {
+    const specifiers = new Set(imports.map(({ from }) => from));
+    assert.ok(specifiers.has("pipit/dubbo/zookeeper"));
+    writeFileSync(join(project, "imports.mjs"), [...specifiers].map((from) => `import "${from}";\n`).join(""));
+    await new Shell(t).run("node imports.mjs", project);
+  });
+
+  test("has examples and imported names that type-check, with the oldest and the newest TypeScript", async (t) => {
+    for (const [i, { statement }] of imports.entries()) {
+      if (statement.startsWith("import ")) writeFileSync(join(project, `import-${i}.ts`), statement);
+    }
+    const compilerOptions = {
+      target: "es2022",
+      lib: ["es2022", "esnext.disposable"],
+      module: "nodenext",
+      strict: true,
+      noEmit: true,
+      allowImportingTsExtensions: true,
+    };
+    writeFileSync(
+      join(project, "tsconfig.json"),
+      JSON.stringify({ compilerOptions, exclude: ["node_modules", "tls"] }),
+    );
+    for (const compiler of [
+      join(root, "node_modules/typescript"),
+      await installedTool("typescript", oldestTypeScript),
+    ]) {
+      await new Shell(t).run(`node "${compiler}/bin/tsc"`, project);
+    }
+  });
+
+  for (const [title, file] of programs) {
+    test(`${title} runs and ends by itself`, async (t) => {
+      const output = await new Shell(t).run(`node --import tsx "${file}"`, project);
+      if (title.startsWith("packages/registry/README.md")) {
+        assert.equal(output, "1 [ '127.0.0.1:50051 up' ]\n2 [ '127.0.0.1:50051 draining' ]\n3 []\n");
+      }
+    });
+  }
+
+  test("docs/setup.md: a client trusts the test certificate", async (t) => {
+    const [shell, own] = [new Shell(t), join(project, "tls")];
+    mkdirSync(own);
+    await shell.run(setupBlock("A certificate for tests", "sh"), own);
+    writeFileSync(join(own, "tls.mts"), setupBlock("A certificate for tests", "ts"));
+    assert.match(await shell.run("node --import tsx tls.mts", own), /serving/i);
+  });
+
+  test("docs/discovery.md: the first terminal sees the second join, drain and leave", async (t) => {
+    const page = readFileSync(join(installed, "docs/discovery.md"), "utf8").replaceAll(writtenPort, await freePort());
+    const [first = "", second = ""] = page.match(/^node [^\n]*-e '\n[^]*?^'$/gm) ?? [];
+    const shell = new Shell(t);
+    const one = shell.start(first, project);
+    await one.prints("[ 'one up' ]");
+    await shell.run(second, project);
+    await one.prints(/'one up', 'two up'[^]*'one up', 'two draining'[^]*\[ 'one up' \]/);
+  });
+});
+
+// Runs alone, because it counts the calls that fail.
+test("docs/tutorial.md: no call fails when a server is killed", (t) => followTutorial(new Shell(t), folder, modules));
+
+async function install(tarball: string): Promise<void> {
+  mkdirSync(project);
+  writeFileSync(join(project, "package.json"), '{ "type": "module" }');
+  const { ok, output } = await run("npm", ["install", "--offline", "--no-audit", tarball], { cwd: project });
+  assert.ok(ok, output);
+  for (const name of linked) {
+    mkdirSync(dirname(join(modules, name)), { recursive: true });
+    symlinkSync(join(root, "node_modules", name), join(modules, name));
+  }
+}
+
+/** The imports and `require` calls in the code blocks of a document, whether or not the blocks are run. */
+function importsIn(document: string): { readonly statement: string; readonly from: string }[] {
+  const blocks = readFileSync(join(installed, document), "utf8").match(/^```\w*\n[^]*?^```$/gm) ?? [];
+  const pattern = /(?:^import [^;"']*?\bfrom |\b(?:import|require)\()["']([^"']+)["']/gm;
+  return Array.from(blocks.join("\n").matchAll(pattern), ([statement, from = ""]) => ({ statement, from }));
+}

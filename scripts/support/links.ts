@@ -1,0 +1,30 @@
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+
+/** The relative links and images of Markdown files whose file or heading is missing. Paths are relative to `folder`. */
+export function deadLinks(folder: string, documents: readonly string[]): string[] {
+  return documents.flatMap((document) => {
+    const path = join(folder, document);
+    const targets = readFileSync(path, "utf8").match(/(?<=\]\(| src="| srcset=")(?!https?:)[^)"\s]+/g) ?? [];
+    return targets.filter((target) => !exists(path, target)).map((target) => `${document}: ${target}`);
+  });
+}
+
+function exists(from: string, target: string): boolean {
+  const [file = "", anchor] = target.split("#");
+  const path = file === "" ? from : join(dirname(from), file);
+  return existsSync(path) && (anchor === undefined || anchorsOf(readFileSync(path, "utf8")).has(anchor));
+}
+
+/** The anchors that GitHub gives a document's headings. */
+function anchorsOf(text: string): Set<string> {
+  const headings = [...text.matchAll(/^#{1,6} (.+)$/gm)].map(([, heading = ""]) => heading);
+  return new Set(
+    headings.map((heading) =>
+      heading
+        .toLowerCase()
+        .replaceAll(/[^\p{L}\p{N}\s_-]/gu, "")
+        .replaceAll(" ", "-"),
+    ),
+  );
+}
