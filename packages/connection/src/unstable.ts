@@ -19,6 +19,7 @@ export { ReassemblyBuffer } from "./framing/reassembly-buffer.ts";
 export {
   decodeReply,
   decodeWhole,
+  deferItem,
   encodeWhole,
   type MessageFormat,
   rawMessages,

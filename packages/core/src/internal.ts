@@ -9,7 +9,7 @@ export {
   runsForOther,
 } from "./contract/call-context.ts";
 export { assertContract, maxDeclaredErrors } from "./contract/contract.ts";
-export { beginDecoding, endDecoding, lastDecodedBytes, tooLargeError } from "./contract/decoded-size.ts";
+export { beginDecoding, decodedBytesSoFar, endDecoding, tooLargeError } from "./contract/decoded-size.ts";
 export { assertIdempotencyKey } from "./contract/idempotency-key.ts";
 export {
   validatesReplies,
@@ -25,6 +25,7 @@ export { describeIssues, type Validator, validatorOf } from "./contract/validato
 export { isSealed, seal } from "./errors/metadata.ts";
 export { rejectCall } from "./errors/reject-call.ts";
 export { messageOf, isFromCall } from "./errors/rpc-error.ts";
+export { DeferredItem, shouldStayEncoded } from "./interceptors/deferred-item.ts";
 export { addInterceptor, assertInterceptor } from "./interceptors/interceptor.ts";
 export { assertIterable, guardSource, iterateSource } from "./interceptors/item-source.ts";
 export { ItemStream, type ItemStreamOwner } from "./interceptors/item-stream.ts";
@@ -45,7 +46,7 @@ export {
   diagnosticsChannel,
   type DiagnosticsChannel,
   eventLoop,
-  heapLimitBytes,
+  heapStatistics,
   loadBuiltin,
   printWarning,
   runtimeVersions,

@@ -1,5 +1,6 @@
 import { type InterceptorReply, RpcError, streamsOutput } from "@pipit/core";
 import { contextEnabled, isThenable, runInContext, type Validator } from "@pipit/core/internal";
+import { decodeAndCharge, mustWaitToDecode, waitToDecode } from "./call/decoded-requests.ts";
 import { endStream, endWithReply, endWith } from "./call/end-call.ts";
 import { intercept, resultOf } from "./call/interceptor-chain.ts";
 import { ReplyPump } from "./call/reply-pump.ts";
@@ -14,6 +15,15 @@ import type { Call } from "./call/call.ts";
  * promise, timer or AbortController. Otherwise the call is subscribed to cancellation and its deadline.
  */
 export function runCall(call: Call, host: OnceHost): void {
+  if (call.open && mustWaitToDecode(call.incoming)) runWhenMemoryIsFree(call, host);
+  else runNow(call, host);
+}
+
+function runWhenMemoryIsFree(call: Call, host: OnceHost): void {
+  waitToDecode(call, () => runNow(call, host));
+}
+
+function runNow(call: Call, host: OnceHost): void {
   if (!call.open) call.core.release(call);
   else if (!call.entry.isPlain && call.method.idempotency === "once" && call.method.kind === "unary")
     runOnceCall(call, host);
@@ -28,7 +38,7 @@ export function runCall(call: Call, host: OnceHost): void {
 function runHandler(call: Call, once: OnceEnd | undefined, takeRequest?: () => unknown): void {
   let input: unknown;
   try {
-    input = takeRequest === undefined ? (call.requests ?? call.incoming.decodeRequest()) : takeRequest();
+    input = takeRequest === undefined ? (call.requests ?? decodeAndCharge(call.incoming)) : takeRequest();
   } catch (error) {
     return rejectRequest(call, once, error);
   }

@@ -44,6 +44,7 @@ import { QueuedCall } from "./admission/queued-call.ts";
 import { runCall } from "./run-call.ts";
 import type { CallHost } from "./call/call-host.ts";
 import type { Call } from "./call/call.ts";
+import { releaseDecoded } from "./call/decoded-requests.ts";
 import { chargeRequest, releaseRequest } from "./call/request-memory.ts";
 import { ServerCall } from "./call/server-call.ts";
 import { beginObserving, endObserving, reportToObserver } from "./call/observe-call.ts";
@@ -351,6 +352,7 @@ function publishStart(call: Call): void {
 
 function reportEnd(call: Call): void {
   releaseRequest(call.incoming);
+  releaseDecoded(call.incoming);
   if (call.observed !== undefined) endObserving(call);
   if (callEnd.hasSubscribers) publishEnd(call);
 }

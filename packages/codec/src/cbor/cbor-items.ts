@@ -345,7 +345,7 @@ function readEntries(
 function readTag(info: number, at: number, place: Place): unknown {
   const number = readArgument(info, at);
   const start = pos;
-  chargeMemory(tagWords);
+  if (number !== tagSet && number !== tagMap) chargeMemory(tagWords);
   switch (number) {
     case tagDateText:
       return (

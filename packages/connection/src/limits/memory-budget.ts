@@ -1,5 +1,5 @@
 import { defaultLimits, detached, type SessionLimits } from "@pipit/core";
-import { heapLimitBytes, warn } from "@pipit/core/internal";
+import { heapStatistics, warn } from "@pipit/core/internal";
 
 /*
  * The memory budget of the process, shared by all protocols. Each connection has an account. Receivers apply
@@ -48,7 +48,8 @@ let defaultBytes: number | undefined;
 
 /** The default budget: 256 MiB, or a quarter of the heap limit if that is less. */
 function defaultBudgetBytes(): number {
-  return (defaultBytes ??= Math.min(defaultLimits.maxProcessReassemblyBytes, Math.floor(heapLimitBytes() / 4)));
+  defaultBytes ??= Math.min(defaultLimits.maxProcessReassemblyBytes, Math.floor(heapStatistics().limitBytes / 4));
+  return defaultBytes;
 }
 
 /** One connection's part of the memory budget of the process. */

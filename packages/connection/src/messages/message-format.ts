@@ -1,5 +1,5 @@
 import { CodecError, Reader, Writer } from "@pipit/codec";
-import { beginDecoding, endDecoding, notDecoded } from "@pipit/core/internal";
+import { beginDecoding, DeferredItem, endDecoding, notDecoded } from "@pipit/core/internal";
 import { type OutgoingCall, RpcError } from "@pipit/core";
 
 /** Encodes and decodes one type of message. Every codec implements this interface. */
@@ -93,3 +93,22 @@ export const rawMessages: MessageFormat = {
   },
   decodeFrom: ({ bytes, pos, end }: Reader) => new Uint8Array(bytes.subarray(pos, end)),
 };
+
+/**
+ * Copies a stream item, to be decoded when it is read.
+ *
+ * @param call the client's call if the item is a reply; undefined for a request
+ */
+export function deferItem(
+  format: MessageFormat,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  call?: OutgoingCall,
+): DeferredItem {
+  return new DeferredItem(bytes, start, end, (reader) =>
+    call === undefined
+      ? decodeWhole(reader, format, reader.bytes, 0, reader.end, "invalid_argument")
+      : decodeReply(call, reader, format, reader.bytes, 0, reader.end),
+  );
+}

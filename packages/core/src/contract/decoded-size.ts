@@ -1,33 +1,36 @@
 /** Limits the decoded size of each received message to a part of the heap. The codecs estimate the size as they go. */
 import { decodedSize } from "@pipit/codec/internal";
 import { RpcError } from "../errors/rpc-error.ts";
-import { heapLimitBytes } from "../runtime/system-runtime.ts";
+import { heapStatistics } from "../runtime/system-runtime.ts";
 
 /** One decoded message may take the heap limit divided by this number. */
 const heapDivisor = 5;
 const bytesPerWord = 8;
 
 let maxWords = 0;
-let lastWords = 0;
+let messageWords = 0;
+let totalWords = 0;
 
 /** Starts limiting the decoded size of a message. Pass the result to {@link endDecoding} in a `finally` block. */
 export function beginDecoding(): number {
   const outer = decodedSize.wordsLeft;
-  if (outer === Infinity) lastWords = 0;
-  decodedSize.wordsLeft = maxWords ||= Math.floor(heapLimitBytes() / heapDivisor / bytesPerWord);
+  decodedSize.wordsLeft = maxWords ||= Math.floor(heapStatistics().limitBytes / heapDivisor / bytesPerWord);
   return outer;
 }
 
 /** Ends the limit that {@link beginDecoding} set. */
 export function endDecoding(outer: number): void {
   // Decoding nests if a format parses first and converts afterwards, as Hessian does.
-  lastWords = Math.max(lastWords, maxWords - decodedSize.wordsLeft);
+  messageWords = Math.max(messageWords, maxWords - decodedSize.wordsLeft);
   decodedSize.wordsLeft = outer;
+  if (outer !== Infinity) return;
+  totalWords += messageWords;
+  messageWords = 0;
 }
 
-/** The estimated heap bytes of the message that was decoded last, without the contents of its strings and bytes. */
-export function lastDecodedBytes(): number {
-  return lastWords * bytesPerWord;
+/** The estimated heap bytes of all messages decoded so far, without the contents of their strings and bytes. */
+export function decodedBytesSoFar(): number {
+  return totalWords * bytesPerWord;
 }
 
 /**

@@ -1,3 +1,4 @@
+import { DeferredItem } from "./deferred-item.ts";
 import { checkedNewest } from "../support/newest.ts";
 import { rejectCall } from "../errors/reject-call.ts";
 
@@ -74,7 +75,7 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
       return;
     }
     this.#owner.onConsumed(bytes);
-    taker({ value: item, done: false });
+    taker(item instanceof DeferredItem ? this.#decode(item) : { value: item, done: false });
   }
 
   /** Ends the stream after the queued items. */
@@ -111,7 +112,10 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
       this.#started = true;
       if (!this.#over) this.#owner.onStarted?.();
     }
-    if (this.waiting > 0) return Promise.resolve({ value: this.#shift(), done: false });
+    if (this.waiting > 0) {
+      const item = this.#shift();
+      return Promise.resolve(item instanceof DeferredItem ? this.#decode(item) : { value: item, done: false });
+    }
     if (this.#over) return Promise.resolve({ value: undefined, done: true });
     if (this.#end !== undefined) return this.#leaveBy(this.#end);
     return new Promise((resolve) => {
@@ -133,6 +137,16 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
   throw(error?: unknown): Promise<IteratorResult<T, undefined>> {
     void this.return();
     return Promise.reject(error);
+  }
+
+  /** Decodes a deferred item. If it is invalid, the reader gets the error, and the stream ends. */
+  #decode(item: DeferredItem): IteratorResult<T, undefined> | Promise<never> {
+    try {
+      return { value: item.decode() as T, done: false };
+    } catch (error) {
+      void this.return();
+      return rejectCall(error);
+    }
   }
 
   #finish(end: End): void {

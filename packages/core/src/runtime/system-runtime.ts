@@ -12,13 +12,17 @@ export function loadBuiltin(id: `node:${string}`): unknown {
   return loaded;
 }
 
-/** The size to which the JavaScript heap may grow (`--max-old-space-size`). 2 GiB if the runtime does not report it. */
-export function heapLimitBytes(): number {
+/** The heap limit that is assumed in runtimes that do not report theirs. */
+const assumedHeapBytes = 2 ** 31;
+
+/** The used size of the JavaScript heap, and the size to which it may grow (`--max-old-space-size`). */
+export function heapStatistics(): { readonly usedBytes: number; readonly limitBytes: number } {
   try {
-    const v8 = loadBuiltin("node:v8") as { getHeapStatistics(): { heap_size_limit: number } };
-    return v8.getHeapStatistics().heap_size_limit || 2 ** 31;
+    const v8 = loadBuiltin("node:v8") as { getHeapStatistics(): { used_heap_size: number; heap_size_limit: number } };
+    const heap = v8.getHeapStatistics();
+    return { usedBytes: heap.used_heap_size, limitBytes: heap.heap_size_limit || assumedHeapBytes };
   } catch {
-    return 2 ** 31;
+    return { usedBytes: 0, limitBytes: assumedHeapBytes };
   }
 }
 

@@ -12,9 +12,9 @@ import { builtInOf } from "../calls/echo.ts";
 import { writeException } from "../calls/exceptions.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
-import { Status } from "./frames.ts";
+import { type Frame, Status } from "./frames.ts";
 import { Result, withAttachments } from "./read-reply.ts";
-import type { ReadRequest } from "./read-request.ts";
+import { type ReadRequest, readRequest } from "./read-request.ts";
 import type { ClassicServerConnection } from "./server-connection.ts";
 
 /** A `dubbo://` call on the server. */
@@ -24,7 +24,9 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
   readonly #types: MethodTypes;
   readonly #isPipit: boolean;
   readonly #readsAttachments: boolean;
-  #request: ReadRequest | undefined;
+  /** The parsed arguments, or a function that parses them again. Undefined once the request is decoded. */
+  #given: readonly unknown[] | (() => readonly unknown[]) | undefined;
+  #argumentBytes: Uint8Array | undefined;
   /** The handler's response metadata, kept until the reply is written, since Dubbo cannot send metadata earlier. */
   #metadata: Metadata | undefined;
 
@@ -37,7 +39,8 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
   ) {
     super(connection, id, method, hasReply);
     this.#types = types;
-    this.#request = request;
+    this.#given = request.invocation.given;
+    this.#argumentBytes = request.argumentBytes;
     this.#readsAttachments = request.readsAttachments;
     this.#isPipit = facts.isPipitClient;
     this.#deadlineMs = nowMs + facts.timeoutMs;
@@ -58,14 +61,20 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
   }
 
   get requestBytes(): Uint8Array {
-    return this.#request?.argumentBytes ?? new Uint8Array(0);
+    return this.#argumentBytes ?? new Uint8Array(0);
   }
 
   decodeRequest(): unknown {
-    const request = this.#request;
-    this.#request = undefined;
-    if (request === undefined) throw new TypeError("Cannot decode the same Dubbo request twice");
-    return this.#types.toRequest(request.invocation.given, request.argumentBytes.length);
+    const given = this.#given;
+    const size = this.#argumentBytes?.length ?? 0;
+    this.#given = this.#argumentBytes = undefined;
+    if (given === undefined) throw new TypeError("Cannot decode the same Dubbo request twice");
+    return this.#types.toRequest(typeof given === "function" ? given() : given, size);
+  }
+
+  /** Frees the parsed arguments of a call that waits. They can be a hundred times larger than its frame. */
+  keepEncoded({ ...frame }: Frame): void {
+    if (this.#given !== undefined) this.#given = () => readRequest(frame).invocation.given;
   }
 
   roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
@@ -104,7 +113,7 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
   }
 
   protected override onFinish(): void {
-    this.#request = undefined;
+    this.#given = this.#argumentBytes = undefined;
     super.onFinish();
   }
 

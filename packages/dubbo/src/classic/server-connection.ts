@@ -1,3 +1,4 @@
+import { shouldStayEncoded } from "@pipit/core/internal";
 import type { Writer } from "@pipit/codec";
 import { Keepalive, type KeepaliveTarget, UnaryServerConnection } from "@pipit/connection/unstable";
 import { type ByteStream, type Code, RpcError, type ServeOptions } from "@pipit/core";
@@ -149,5 +150,6 @@ export class ClassicServerConnection
     const call = new ClassicServerCall(this, frame.id, route, request, nowMs);
     call.requestSize = frame.end - frame.start;
     this.dispatch(call, isInGrace);
+    if (shouldStayEncoded(call.requestSize)) call.keepEncoded(frame);
   }
 }

@@ -51,7 +51,8 @@ export class JavaCall implements IncomingCall {
     const request = this.#request;
     if (request === undefined) return this.#call.decodeRequest();
     this.#request = undefined;
-    return this.#types.toRequest(request.given, request.messageBytes);
+    const { given, messageBytes } = request;
+    return this.#types.toRequest(typeof given === "function" ? given() : given, messageBytes);
   }
 
   roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
@@ -177,6 +178,10 @@ export class JavaCall implements IncomingCall {
 
   get requestBytes(): Uint8Array {
     return this.#request?.bytes ?? this.#call.requestBytes;
+  }
+
+  get requestSize(): number | undefined {
+    return this.#call.requestSize;
   }
 
   get open(): boolean {

@@ -18,7 +18,9 @@ export interface JavaRequest {
 }
 
 /** A parsed Triple request from which the server has determined the contract method to call. */
-export interface FoundRequest extends JavaRequest {
+export interface FoundRequest extends Omit<JavaRequest, "given"> {
+  /** The parsed arguments, or a function that parses them again. */
+  readonly given: readonly unknown[] | (() => readonly unknown[]);
   /** The still encoded request, kept only if the call has an idempotency key; otherwise empty. */
   readonly bytes: Uint8Array;
 }

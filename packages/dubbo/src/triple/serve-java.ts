@@ -1,10 +1,13 @@
+import { Reader } from "@pipit/codec";
 import { copyBytes } from "@pipit/codec/internal";
+import { decodeWhole } from "@pipit/connection/unstable";
+import { shouldStayEncoded } from "@pipit/core/internal";
 import type { ServeCall } from "@pipit/grpc/wire";
-import { type IncomingCall, RpcError, streamsInput, streamsOutput } from "@pipit/core";
+import { type IncomingCall, type Method, RpcError, streamsInput, streamsOutput } from "@pipit/core";
 import type { DubboContext } from "../calls/dubbo-context.ts";
 import { type VersionAndGroup, assertVersionAndGroup, findMethod, unwrapGeneric } from "../calls/find-method.ts";
 import { JavaCall } from "./java-call.ts";
-import type { JavaRequest } from "./messages.ts";
+import { type JavaRequest, javaRequests } from "./messages.ts";
 
 const noBytes = new Uint8Array(0);
 
@@ -23,13 +26,23 @@ export function serveNamed(context: DubboContext): ServeCall {
 export function serveDispatched(context: DubboContext): ServeCall {
   return orRefuse((call, acceptor) => {
     const { method } = call;
-    const bytes = call.idempotencyKey === undefined ? noBytes : copyBytes(call.requestBytes);
+    const { requestBytes } = call;
+    // The call may have to wait, and its parsed arguments can be a hundred times larger than its message.
+    const staysEncoded = shouldStayEncoded(requestBytes.length);
+    const bytes = staysEncoded || call.idempotencyKey !== undefined ? copyBytes(requestBytes) : noBytes;
     const request = call.decodeRequest() as JavaRequest;
     const invocation = unwrapGeneric({ service: method.service, name: method.name, ...request });
     const found = findMethod(context, acceptor, invocation, requestedBy(call));
-    const own = { ...request, given: invocation.given, bytes };
+    const own = { ...request, given: staysEncoded ? argumentParser(method, bytes) : invocation.given, bytes };
     acceptor.onCall(new JavaCall(call, found, { context, request: own, isFromJava: isFromJava(call) }));
   });
+}
+
+function argumentParser({ service, name }: Method, bytes: Uint8Array): () => readonly unknown[] {
+  return () => {
+    const request = decodeWhole(new Reader(), javaRequests, bytes, 0, bytes.length, "invalid_argument") as JavaRequest;
+    return unwrapGeneric({ service, name, ...request }).given;
+  };
 }
 
 function orRefuse(serve: ServeCall): ServeCall {

@@ -1,3 +1,4 @@
+import { shouldStayEncoded } from "@pipit/core/internal";
 import {
   type ClientConnection,
   type Code,
@@ -8,7 +9,7 @@ import {
   RpcError,
   streamsOutput,
 } from "@pipit/core";
-import { decodeReply, type MessageFormat, rawMessages } from "@pipit/connection/unstable";
+import { decodeReply, deferItem, type MessageFormat, rawMessages } from "@pipit/connection/unstable";
 import { ErrorCode, nameOfError } from "../http2/frames.ts";
 import type { ResponseHeaders, Trailers } from "../http2/headers.ts";
 import { fieldOf } from "../rules/header-fields.ts";
@@ -242,7 +243,10 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
 
   deliver(bytes: Uint8Array, start: number, end: number, charge: number): void {
     if (this.#isOver) return;
-    const value = this.#decode(bytes, start, end);
+    const value =
+      this.isStream && shouldStayEncoded(end - start)
+        ? deferItem(this.#format.response, bytes, start, end, this.#call)
+        : this.#decode(bytes, start, end);
     if (this.#isOver) return;
     if (this.isStream) return this.#call.onItem(value, charge);
     if (this.#reply !== nothing)

@@ -10,8 +10,8 @@ import {
   streamsInput,
   streamsOutput,
 } from "@pipit/core";
-import { type BuiltInMethod, lastDecodedBytes } from "@pipit/core/internal";
-import { type CallHeaders, decodeWhole, roundTrip } from "@pipit/connection/unstable";
+import { type BuiltInMethod, decodedBytesSoFar, shouldStayEncoded } from "@pipit/core/internal";
+import { type CallHeaders, decodeWhole, deferItem, roundTrip } from "@pipit/connection/unstable";
 import { CodecError, Writer } from "@pipit/codec";
 import { ErrorCode } from "../http2/frames.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";
@@ -195,13 +195,17 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   }
 
   #deliverItem(bytes: Uint8Array, start: number, end: number, charge: number): void {
+    const before = decodedBytesSoFar();
     let item: unknown;
     try {
-      item = decodeWhole(this.context.reader, this.#route.format.request, bytes, start, end, "invalid_argument");
+      const { request } = this.#route.format;
+      item = shouldStayEncoded(end - start)
+        ? deferItem(request, bytes, start, end)
+        : decodeWhole(this.context.reader, request, bytes, start, end, "invalid_argument");
     } catch (error) {
       return this.onUnreadable(RpcError.from(error));
     }
-    this.intake?.chargeDecoded(lastDecodedBytes());
+    this.intake?.chargeDecoded(decodedBytesSoFar() - before);
     this.handler?.onItem(item, charge);
   }
 

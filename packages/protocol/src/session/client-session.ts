@@ -1,6 +1,6 @@
 import type { Reader } from "@pipit/codec";
 import { type LoadReport, type OutgoingCall, type OutgoingStream, RpcError, streamsOutput } from "@pipit/core";
-import { decodeMessage } from "@pipit/core/internal";
+import { decodeMessage, DeferredItem, shouldStayEncoded } from "@pipit/core/internal";
 import { ProtocolFault } from "@pipit/connection/unstable";
 import { BulkSend } from "./output/bulk-send.ts";
 import { readMetadata, readVarint } from "./frames/bytes.ts";
@@ -322,7 +322,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     let item: unknown;
     try {
       if (binding.refusal !== undefined) throw binding.refusal;
-      item = decodeReply(call, binding, reader);
+      item = (shouldStayEncoded(reader.end - reader.pos) ? deferReply : decodeReply)(call, binding, reader);
     } catch (error) {
       return this.#failAndCancel(stream, error as RpcError);
     }
@@ -460,4 +460,8 @@ function decodeReply({ validatorScope }: OutgoingCall, { response, types }: Clie
   return validatorScope === undefined
     ? decodeMessage(response, types.response, reader, "internal", "Reply")
     : validatorScope.runInAsyncScope(decodeMessage, undefined, response, types.response, reader, "internal", "Reply");
+}
+
+function deferReply(call: OutgoingCall, binding: ClientBinding, { bytes, pos, end }: Reader): DeferredItem {
+  return new DeferredItem(bytes, pos, end, (reader) => decodeReply(call, binding, reader));
 }

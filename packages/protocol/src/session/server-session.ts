@@ -1,6 +1,6 @@
 import type { Reader } from "@pipit/codec";
 import { type CallAcceptor, type CallSource, isTemporary, type Metadata, RpcError, type StreamPeer } from "@pipit/core";
-import { decodeMessage } from "@pipit/core/internal";
+import { decodeMessage, DeferredItem, shouldStayEncoded } from "@pipit/core/internal";
 import { ProtocolFault } from "@pipit/connection/unstable";
 import { metadataBytes, readVarint, writeVarint } from "./frames/bytes.ts";
 import { misplaced } from "./bindings/call-shape.ts";
@@ -356,7 +356,9 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     const { requestDecoder, types } = stream.binding;
     let item: unknown;
     try {
-      item = decodeMessage(requestDecoder, types.request, message, "invalid_argument", "Request");
+      item = shouldStayEncoded(message.end - message.pos)
+        ? deferRequest(stream.binding, message)
+        : decodeMessage(requestDecoder, types.request, message, "invalid_argument", "Request");
     } catch (error) {
       return this.#reject(stream, error as RpcError);
     }
@@ -479,4 +481,10 @@ function asInternal(error: unknown): unknown {
   if (!(error instanceof RpcError)) return error;
   const code = error.code === "invalid_argument" ? "internal" : error.code;
   return new RpcError(code, `Reply: ${error.message}`, { cause: error.cause, handled: "yes" });
+}
+
+function deferRequest({ requestDecoder, types }: ServerBinding, { bytes, pos, end }: Reader): DeferredItem {
+  return new DeferredItem(bytes, pos, end, (reader) =>
+    decodeMessage(requestDecoder, types.request, reader, "invalid_argument", "Request"),
+  );
 }

@@ -1,5 +1,6 @@
 import { decodeMessageBytes, encodeMessage, type IncomingCall, isRpcError, isTemporary, RpcError } from "@pipit/core";
 import { assertIdempotencyKey, describeValue, isThenable, methodPath } from "@pipit/core/internal";
+import { decodeAndCharge } from "../call/decoded-requests.ts";
 import { awaitHook } from "../call/await-hook.ts";
 import { hostOf } from "../call/caller-host.ts";
 import { sha256Hex } from "./digest.ts";
@@ -82,7 +83,7 @@ interface DecodedRequest {
 /** Decodes and hashes a `once` call's request. Errors are deferred, so a retry can still get its stored reply. */
 function decode(incoming: IncomingCall): DecodedRequest {
   try {
-    const value = incoming.decodeRequest();
+    const value = decodeAndCharge(incoming);
     // Without a key there is no retry to compare with, and a protocol with its own digest defines equality itself.
     const needsDigest = incoming.idempotencyKey !== undefined && incoming.requestDigest === undefined;
     return { take: () => value, digest: needsDigest ? valueDigest(value) : undefined };

@@ -1,0 +1,105 @@
+// Every decoder, interpreted and generated, charges about as much as the values of a message take in V8's heap.
+/* oxlint-disable no-restricted-imports -- Thrift's codec and the engines of the others are not exported */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { any, array, bytes, type Codec, date, i32, i64, map, optional, record, set, struct } from "@pipit/codec";
+import { decodedSize } from "@pipit/codec/internal";
+import { hessian } from "@pipit/dubbo";
+import { matchMessage, parseProto } from "@pipit/protobuf";
+import { matchType, parseThrift } from "@pipit/thrift";
+import { engines } from "../../../codec/test/engines.ts";
+import { MessageCodec } from "../../../protobuf/src/codec/message-codec.ts";
+import { StructCodec } from "../../../thrift/src/codec/struct-codec.ts";
+import { binary, compact } from "../../../thrift/src/protocol/protocol.ts";
+
+interface Decoder {
+  encode(value: unknown): Uint8Array;
+  decode(bytes: Uint8Array): unknown;
+}
+
+/** A field type: its codec, its Protobuf and Thrift types, an empty value, and the heap bytes of that value. */
+type Kind = readonly [codec: unknown, proto: string, thrift: string, empty: unknown, heapBytes: number];
+
+const kinds: Readonly<Record<string, Kind>> = {
+  bytes: [bytes, "bytes", "binary", new Uint8Array(0), 200],
+  list: [array(i32), "repeated int32", "list<i32>", [], 32],
+  set: [set(i32), "repeated int32", "set<i32>", new Set(), 150],
+  map: [map(i32, i32), "map<int32, int32>", "map<i32, i32>", new Map(), 180],
+  record: [record(i32), "map<string, int32>", "map<string, i32>", {}, 56],
+  date: [date, "google.protobuf.Timestamp", "i64", new Date(0), 96],
+  bigint: [i64, "int64", "i64", 1n, 24],
+  struct: [struct({}), "Empty", "Empty", {}, 56],
+};
+
+const rowCount = 200;
+const fieldNames = ["a", "b", "c", "d"];
+/** The heap bytes of a row without the values of its fields. */
+const rowBytes = 32 + 8 * fieldNames.length;
+
+function decodersOf(codec: Codec<unknown>, protoType: string, thriftType: string): [string, Decoder][] {
+  const proto = parseProto(`syntax = "proto3"; import "google/protobuf/timestamp.proto"; message Empty {}
+    message Row { ${fieldNames.map((name, i) => `${protoType} ${name} = ${i + 1};`).join(" ")} }
+    message Table { repeated Row rows = 1; }`);
+  const thrift = parseThrift(`struct Empty {}
+    struct Row { ${fieldNames.map((name, i) => `${i + 1}: ${thriftType} ${name}`).join(", ")} }
+    struct Table { 1: list<Row> rows }`);
+  const message = matchMessage(codec, proto.types.get("Table") as never, "Table");
+  const table = matchType(codec, thrift.files.at(-1)?.types.at(-1) as never, "Table");
+  assert.deepEqual([...message.mismatches, ...table.mismatches], []);
+  return [
+    ...engines.map(({ name, of }): [string, Decoder] => [`native, ${name}`, of(codec)]),
+    ...(["never", "always"] as const).flatMap((compile): [string, Decoder][] => [
+      [`Protobuf, compile ${compile}`, new MessageCodec(message.plan as never, { compile })],
+      [`Thrift binary, compile ${compile}`, new StructCodec(binary, table.plan as never, { compile })],
+      [`Thrift compact, compile ${compile}`, new StructCodec(compact, table.plan as never, { compile })],
+    ]),
+    ["CBOR", any],
+    ["Hessian", hessian(codec)],
+  ];
+}
+
+function decodeWithin(maxBytes: number, decoder: Decoder, encoded: Uint8Array): unknown {
+  decodedSize.wordsLeft = maxBytes / 8;
+  try {
+    return decoder.decode(encoded);
+  } finally {
+    decodedSize.wordsLeft = Infinity;
+  }
+}
+
+for (const [kind, [field, protoType, thriftType, empty, heapBytes]] of Object.entries(kinds)) {
+  test(`the decoded size of rows with empty values is limited: ${kind}`, () => {
+    const Row = struct(Object.fromEntries(fieldNames.map((name) => [name, field])));
+    const codec = struct({ rows: array(Row) }) as unknown as Codec<unknown>;
+    // Separate values, since Hessian sends a repeated one as a reference.
+    const row = (): object => Object.fromEntries(fieldNames.map((name) => [name, structuredClone(empty)]));
+    const value = { rows: Array.from({ length: rowCount }, row) };
+    const size = rowCount * (rowBytes + fieldNames.length * heapBytes);
+    for (const [name, decoder] of decodersOf(codec, protoType, thriftType)) {
+      // CBOR has one integer type, and decodes a small integer to a number.
+      if (name === "CBOR" && kind === "bigint") continue;
+      const encoded = decoder.encode(value);
+      assert.throws(() => decodeWithin(0.75 * size, decoder, encoded), { code: "limit" }, name);
+      // Hessian parses a message into a tree before it converts it, and both are charged here.
+      assert.deepEqual(decodeWithin((name === "Hessian" ? 8 : 2) * size, decoder, encoded), value, name);
+    }
+  });
+}
+
+test("a default value counts if it is created for each message, but not if it is shared", () => {
+  const shared = new Array<number>(1000).fill(0);
+  const rowsOf = (create: () => number[]) => array(struct({ cells: optional(array(i32), { default: create }) }));
+  for (const { of } of engines) {
+    const [fresh, same] = [of(rowsOf(() => [...shared])), of(rowsOf(() => shared))];
+    const encoded = fresh.encode(Array.from({ length: 100 }, () => ({})));
+    assert.throws(() => decodeWithin(500_000, fresh, encoded), { code: "limit" });
+    assert.equal((decodeWithin(20_000, same, encoded) as unknown[]).length, 100);
+  }
+});
+
+test("numeric keys of records decode unchanged, although they are stored in a hash table", () => {
+  const value = { 1000: 1, 3000: 2, [2 ** 30]: 3, 6: 4, 7: 5, name: 6 };
+  for (const codec of [...engines.map(({ of }) => of(record(i32))), any, hessian(record(i32))] as Decoder[]) {
+    assert.deepEqual(codec.decode(codec.encode(value)), value);
+  }
+});
