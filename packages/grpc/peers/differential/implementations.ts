@@ -1,0 +1,134 @@
+// Pipit and grpc-js behind one interface, in which every call is a stream of requests and a stream of replies.
+import { createRequire } from "node:module";
+import { Readable } from "node:stream";
+import { promisify } from "node:util";
+import { createClient } from "@pipit/client";
+import { bytes, struct, u32 } from "@pipit/codec";
+import { grpc } from "@pipit/grpc";
+import { parseProto, protobuf } from "@pipit/protobuf";
+import { bidi, clientStream, RpcError, serverStream, service, unary } from "@pipit/protocol";
+import { createServer } from "@pipit/server";
+import { type Kind, kinds, type Message, streamsReplies, streamsRequests } from "./workload.ts";
+
+export type Handler = (requests: AsyncIterable<Message> | Iterable<Message>) => AsyncGenerator<Message>;
+
+export interface Client {
+  call(kind: Kind, requests: Generator<Message>): AsyncIterable<Message>;
+  close(): unknown;
+}
+
+/** A gRPC implementation at its default options. */
+export interface Implementation {
+  readonly name: string;
+  serve(handler: Handler): Promise<{ readonly port: number; close(): unknown }>;
+  connect(port: number): Client;
+}
+
+/** The deadline of every call, which only ends calls that hang. */
+const timeoutMs = 60_000;
+
+const proto = parseProto(`syntax = "proto3"; package peers;
+  message Message { uint32 id = 1; bytes data = 2; }
+  service Load {
+    rpc unary(Message) returns (Message);
+    rpc serverStream(Message) returns (stream Message);
+    rpc clientStream(stream Message) returns (Message);
+    rpc bidi(stream Message) returns (stream Message);
+  }`);
+const message = struct({ id: u32, data: bytes });
+const Load = service("peers.Load", {
+  unary: unary(message, message),
+  serverStream: serverStream(message, message),
+  clientStream: clientStream(message, message),
+  bidi: bidi(message, message),
+});
+
+export const pipit: Implementation = {
+  name: "Pipit",
+  async serve(handler) {
+    // Some replies exceed the message limit on purpose. Other errors explain a failed test.
+    const onError = (error: unknown): void => void (error instanceof RpcError || console.error(error));
+    const server = createServer({ onError }).handle(Load, {
+      unary: (request) => last(handler([request])),
+      serverStream: (request) => handler([request]),
+      clientStream: (requests) => last(handler(requests)),
+      bidi: (requests) => handler(requests),
+    });
+    const { port } = await server.listen({ transport: grpc({ proto }) });
+    return { port, close: () => server.close({ graceMs: 0 }) };
+  },
+  connect(port) {
+    const client = createClient({ target: `127.0.0.1:${port}`, transport: grpc({ proto }) });
+    const load = client.service(Load);
+    return {
+      async *call(kind, requests) {
+        if (kind === "unary") yield await load.unary(requests.next().value, { timeoutMs });
+        else if (kind === "serverStream") yield* load.serverStream(requests.next().value, { timeoutMs });
+        else if (kind === "clientStream") yield await load.clientStream(requests, { timeoutMs });
+        else yield* load.bidi(requests, { timeoutMs });
+      },
+      close: () => client.close({ graceMs: 0 }),
+    };
+  },
+};
+
+// grpc-js is installed outside of the workspaces, so its types are not available.
+// oxlint-disable-next-line typescript/no-explicit-any
+type Untyped = any;
+const js: Untyped = createRequire(import.meta.url)(process.env["GRPC_JS"] as string);
+
+const codec = protobuf(message, proto, "peers.Message");
+const serialize = (value: Message): Buffer => Buffer.from(codec.encode(value));
+const deserialize = (encoded: Buffer): Message => codec.decode(encoded);
+const definitions = byKind((kind) => ({
+  path: `/peers.Load/${kind}`,
+  requestStream: streamsRequests(kind),
+  responseStream: streamsReplies(kind),
+  requestSerialize: serialize,
+  requestDeserialize: deserialize,
+  responseSerialize: serialize,
+  responseDeserialize: deserialize,
+}));
+
+export const grpcJs: Implementation = {
+  name: "grpc-js",
+  async serve(handler) {
+    const server = new js.Server();
+    const handlers = byKind((kind) => (call: Untyped, respond: Untyped) => {
+      const replies = handler(streamsRequests(kind) ? call.iterator({ destroyOnReturn: false }) : [call.request]);
+      if (!streamsReplies(kind)) return void last(replies).then((reply) => respond(null, reply), respond);
+      Readable.from(replies)
+        .on("error", (error) => call.emit("error", error))
+        .pipe(call);
+    });
+    server.addService(definitions, handlers);
+    const port = await promisify(server.bindAsync.bind(server))("127.0.0.1:0", js.ServerCredentials.createInsecure());
+    return { port, close: () => server.forceShutdown() };
+  },
+  connect(port) {
+    const Stub = js.makeGenericClientConstructor(definitions, "Load");
+    const client = new Stub(`127.0.0.1:${port}`, js.credentials.createInsecure());
+    return {
+      async *call(kind, requests) {
+        const start = (...callback: unknown[]): Untyped => {
+          const options = { deadline: Date.now() + timeoutMs };
+          if (!streamsRequests(kind)) return client[kind](requests.next().value, options, ...callback);
+          return Readable.from(requests).pipe(client[kind](options, ...callback));
+        };
+        if (streamsReplies(kind)) yield* start();
+        else yield (await promisify(start)()) as Message;
+      },
+      close: () => client.close(),
+    };
+  },
+};
+
+function byKind<T>(create: (kind: Kind) => T): Record<string, T> {
+  return Object.fromEntries(kinds.map((kind) => [kind, create(kind)]));
+}
+
+async function last(messages: AsyncIterable<Message>): Promise<Message> {
+  let result: Message | undefined;
+  for await (const item of messages) result = item;
+  return result as Message;
+}
