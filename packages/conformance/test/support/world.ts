@@ -59,7 +59,7 @@ export function worldsOf(transport: MakeTransport): Readonly<Record<string, Make
     memory() {
       const clock = virtualClock();
       const streams = memoryTransport();
-      return world({
+      return worldFrom({
         transport,
         clock,
         isVirtual: true,
@@ -77,7 +77,7 @@ export function worldsOf(transport: MakeTransport): Readonly<Record<string, Make
         latencyMs: 1,
         pieceBytes: "random",
       });
-      return world({
+      return worldFrom({
         transport,
         clock,
         isVirtual: true,
@@ -97,7 +97,7 @@ export function realWorld(
   client: ByteTransport = server,
   transport: MakeTransport = createTransport,
 ): World {
-  return world({
+  return worldFrom({
     transport,
     clock: systemClock,
     isVirtual: false,
@@ -118,7 +118,9 @@ interface Parts {
   pass(ms: number): Promise<void>;
 }
 
-function world({ transport, clock, isVirtual, server: serverStreams, client: clientStreams, run, pass }: Parts): World {
+/** Creates a world from its clock and byte streams. */
+export function worldFrom(parts: Parts): World {
+  const { transport, clock, isVirtual, server: serverStreams, client: clientStreams, run, pass } = parts;
   const faults = new FaultyStreams(clientStreams);
   const serverTransport: Transport = transport(lendingStreams(serverStreams));
   const clientTransport: Transport = transport(lendingStreams(faults));
