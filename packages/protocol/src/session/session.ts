@@ -267,6 +267,11 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.#wake(stream);
   }
 
+  /** Runs `action` now, or once all complete messages have been decompressed and delivered. */
+  afterDecompression(action: () => void): void {
+    this.#incoming.afterDecompression(action);
+  }
+
   nowMs(): number {
     return this.host.nowMs();
   }

@@ -155,6 +155,14 @@ export class SessionClientConnection
     this.session.onDrain();
   }
 
+  override onEnd(): void {
+    this.#afterLastReplies(() => super.onEnd());
+  }
+
+  override onClose(error: Error | undefined): void {
+    this.#afterLastReplies(() => super.onClose(error));
+  }
+
   protected onConnect(stream: ByteStream): void {
     this.session.attach(stream);
     this.keepalive.start();
@@ -171,6 +179,12 @@ export class SessionClientConnection
 
   protected endCalls(reason: RpcError): void {
     this.session.end(reason);
+  }
+
+  /** A draining server closes right after its last replies, which must not fail while they are being decompressed. */
+  #afterLastReplies(finish: () => void): void {
+    if (this.#isEnding()) this.session.afterDecompression(finish);
+    else finish();
   }
 
   #isEnding(): boolean {

@@ -56,6 +56,9 @@ export class IncomingMessages<S extends SessionStream> {
   readonly #compression: Compression | undefined;
   /** The announced sizes of the partly received messages. */
   #begunBytes = 0;
+  /** The number of streams that have a message in decompression. */
+  #decompressing = 0;
+  #afterDecompression: (() => void)[] | undefined;
 
   constructor(
     sink: MessageSink<S>,
@@ -72,6 +75,12 @@ export class IncomingMessages<S extends SessionStream> {
   /** Whether a message is partly received. Complete messages that are being decompressed do not count. */
   get unfinished(): boolean {
     return this.#begunBytes > 0;
+  }
+
+  /** Runs `action` now, or once all complete messages have been decompressed and delivered. */
+  afterDecompression(action: () => void): void {
+    if (this.#decompressing === 0) action();
+    else (this.#afterDecompression ??= []).push(action);
   }
 
   /**
@@ -168,6 +177,7 @@ export class IncomingMessages<S extends SessionStream> {
       return;
     }
     state.arriving = [];
+    this.#decompressing++;
     const done = (message: Uint8Array | undefined): void => {
       const first = (): void => {
         if (message !== undefined) return this.#sink.deliver(stream, new Reader(message), charge);
@@ -178,6 +188,8 @@ export class IncomingMessages<S extends SessionStream> {
       state.arriving = undefined;
       reservation.release();
       this.#catchUp(stream, [{ heldBytes, read: first }, ...waiting]);
+      if (--this.#decompressing > 0) return;
+      for (const action of this.#afterDecompression?.splice(0) ?? []) action();
     };
     const start = (): void => {
       if (this.#sink.isOpen(stream)) this.#compression?.unpack(packed.algorithm, bytes, packed.bytes, done);
