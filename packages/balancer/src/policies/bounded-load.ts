@@ -35,7 +35,7 @@ export function boundedLoad<E extends Endpoint = Endpoint>(options: BoundedLoadO
 class BoundedLoadSelector<E extends Endpoint> implements Selector<E> {
   readonly #ring: HashRing<E>;
   readonly #factor: number;
-  /** Counter of calls in flight at the backends of the best priority tier, used to compute each backend's limit. */
+  /** Total calls in flight at the most preferred backends. Bounded-load hashing limits each to a share of it. */
   #sum: InFlightSum = { inFlight: 0 };
   #backends: readonly Backend<E>[] = [];
   #bestLevel: readonly Backend<E>[] = [];

@@ -27,7 +27,7 @@ class PickFirstSelector<E extends Endpoint> implements Selector<E> {
     return firstAdmitted(this.#backends, this.#current, criteria);
   }
 
-  /** Advances to the next backend whose last call did not fail, or to the next backend if all have failed. */
+  /** Moves the pick-first policy to the next backend whose last call did not fail, or else simply to the next. */
   #advance(): void {
     const { length } = this.#backends;
     const from = this.#current;

@@ -6,10 +6,10 @@ import { Schedule, integerWeights } from "../numbers/schedule.ts";
 import { type PickCriteria, type Selector, firstAdmitted } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
-/** Upper bound of the random start offset, which keeps clients that start together from calling in lockstep. */
+/** Upper bound on the picks that weighted round robin skips at random at first, so clients are not in lockstep. */
 const maxStartOffset = 1_024;
 
-/** Mean to which load-based endpoint weights are scaled. Each is then rounded and clamped to 0.1–10× it (gRFC A58). */
+/** Weights from load reports are scaled to this mean, then rounded and clamped to 0.1–10 times it (gRFC A58). */
 const meanReportedWeight = 100;
 const minReportedWeight = 10;
 const maxReportedWeight = 1_000;

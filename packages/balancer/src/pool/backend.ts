@@ -12,7 +12,10 @@ export interface InFlightSum {
   inFlight: number;
 }
 
-/** Picks that a slow endpoint loses before it gets a probe call. The number grows with each probe, up to a limit. */
+/**
+ * How many times the balancer passes over a slow endpoint before it sends a probe call to measure its latency again.
+ * The number grows with each probe, up to a limit.
+ */
 export const firstProbeInterval = 8;
 const probeIntervalGrowth = 8;
 const maxProbeInterval = 4096;

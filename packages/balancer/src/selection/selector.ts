@@ -17,7 +17,7 @@ export class PickCriteria<E extends Endpoint> {
   /** Whether every backend is eligible for the current pick, so that policies need not check each candidate. */
   admitsAll = true;
   exclude: ((endpoint: E) => boolean) | undefined = undefined;
-  /** The least preferred endpoint priority tier that the current pick may use: 0 is healthy, and higher is worse. */
+  /** The worst endpoint health level that the current pick accepts: 0 up, 1 suspect, 2 ejected, 3 stale. */
   level = 0;
   /** High half of the 64-bit hash of the call's key, or random without a key. Only hashing policies read it. */
   keyHigh = 0;
