@@ -14,7 +14,7 @@ import { prepare } from "./start-call.ts";
  */
 
 /**
- * Hedges or moves the calls that wait on a stalled connection, where resending is safe.
+ * Resends the calls that wait on a stalled connection, if that is safe: hedges unary calls and retries streams.
  *
  * @param waitedMs only calls that have waited this long are resent
  * @returns `stuck` if such calls exist, but no other connection is available yet

@@ -79,7 +79,7 @@ export class Reconnects {
   }
 
   /**
-   * Records the loss of the last connection, and returns whether to back off. To avoid a reconnect loop, two
+   * Records that an endpoint lost its last connection, and returns whether to back off. To avoid a reconnect loop, two
    * consecutive connections that last less than the initial backoff count as a failed connection attempt.
    */
   lost(answerCount: number): boolean {

@@ -178,7 +178,7 @@ export class Route implements WaitQueue {
     );
   }
 
-  /** An endpoint that this call has not been sent to and that is not known to lack the method. */
+  /** Picks an endpoint that the call has not tried and that has not rejected the method as unimplemented. */
   pickUntried(hashKey: string | undefined, tried: ReadonlySet<string>, method: Method): RoutePick | undefined {
     const wasTried = (endpoint: RouteEndpoint): boolean => tried.has(endpoint.id) || this.#lacks(endpoint, method);
     return (
@@ -241,7 +241,7 @@ export class Route implements WaitQueue {
     if (this.#resolved) this.#waiters.giveUp(error);
   }
 
-  /** Fails the waiting calls and closes the channels. */
+  /** Shuts down a service's load balancing: fails the calls that wait for an endpoint, and releases its channels. */
   close(error: RpcError): void {
     const channels = this.#endpoints.map(({ channel }) => channel);
     this.#endpoints = [];

@@ -37,7 +37,7 @@ export class SharedChannels {
     return shared.channel;
   }
 
-  /** Releases a reference, and closes the channel if it was the last. */
+  /** Releases one reference to an endpoint's shared channel, and closes the channel if no reference is left. */
   giveBack(channel: EndpointChannel): void {
     const key = keyOf(channel);
     const shared = this.#channels.get(key);

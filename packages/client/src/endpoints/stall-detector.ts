@@ -10,7 +10,7 @@ const checksUntilPing = 2;
 const checksUntilStalled = 5;
 /** Stall checks without data before a connection that cannot ping counts as stalled. High, as handlers may be slow. */
 const checksUntilSuspect = 10;
-/** Number of periodic checks for stalled connections after the latest call was sent. Then only keepalive remains. */
+/** Periodic checks for stalled connections stop after this many without a new call. Keepalive then takes over. */
 const checksPerCall = 24;
 
 /** Stall detection state of one connection. */
@@ -25,7 +25,7 @@ export interface StallState {
    * Whether the server has ever responded on this connection. The kernel also accepts connections for a frozen process.
    */
   hasResponded: boolean;
-  /** Whether the connection is presumed stalled, so that its calls were hedged or wait for a connection to hedge on. */
+  /** Whether the connection is presumed stalled, so that its calls are being resent on another connection. */
   isSuspect: boolean;
 }
 
@@ -93,7 +93,7 @@ export class StallDetector {
   #known = noConnections;
   #callCount = 0;
   #checksSinceCall = 0;
-  /** Multiplier of the stall timeout for connections that cannot ping. Doubles when a server proves merely slow. */
+  /** Scales how long a connection without pings may be silent before it counts as stalled. Doubles on false alarms. */
   #thresholdFactor = 1;
   #cancelCheck = (): void => {};
 

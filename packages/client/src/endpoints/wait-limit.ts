@@ -22,7 +22,7 @@ export class WaitLimit {
     return this.#size;
   }
 
-  /** Whether the limit of waiting calls is reached. */
+  /** Whether the maximum number of calls is already waiting for an endpoint or a connection. */
   get full(): boolean {
     return this.#size >= this.#max;
   }

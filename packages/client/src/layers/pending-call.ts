@@ -55,7 +55,7 @@ export class PendingCall {
     return given === undefined ? undefined : given - elapsedMs;
   }
 
-  /** Whether an interceptor's `next()` runs in the async context of a server handler that did not make the call. */
+  /** Whether an interceptor calls `next()` from the async context of another incoming call than the caller's. */
   get isInOtherContext(): boolean {
     return this.#held !== undefined && runsForOther(this.#parent);
   }
@@ -83,7 +83,7 @@ export class PendingCall {
     return this.#core.turn.now() - this.#started.nowMs - this.#started.lateMs;
   }
 
-  /** Returns the interceptors' result, but rejects if the call times out or is cancelled before they call `next()`. */
+  /** Awaits the interceptor chain, but rejects if the call times out or is cancelled before the chain sends it. */
   guard(running: Promise<InterceptorReply>): Promise<InterceptorReply> {
     // Most interceptors call `next()` synchronously.
     return this.#isMade ? running : this.#hold(running);

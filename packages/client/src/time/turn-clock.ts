@@ -11,7 +11,7 @@ export interface Turn {
   /** The cached time: the first clock reading in this event loop iteration, in milliseconds. */
   readonly nowMs: number;
   /**
-   * Upper bound on how outdated this event loop iteration's cached time became, in milliseconds. 0 for a short
+   * Maximum error of the timestamp that is cached for this event loop iteration, in milliseconds. It is 0 for a short
    * iteration, and until the iteration ends.
    */
   readonly lateMs: number;

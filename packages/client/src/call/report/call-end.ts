@@ -36,7 +36,7 @@ export function reportToLayer(call: Call, error: RpcError | undefined): void {
   internalOf(call.options)?.layer?.onEnd(new InnerEnd(call, error));
 }
 
-/** The outcome of a call, for interceptors and fallbacks. Builds the call record lazily, since it is rarely needed. */
+/** A finished call's outcome, for interceptors and fallbacks. Its attempt history is built only when it is read. */
 class InnerEnd implements CallEnd {
   readonly error?: RpcError;
   readonly #call: Call;

@@ -10,8 +10,8 @@ export function takeHedge(call: Call): boolean {
 }
 
 /**
- * Spends one of the call's retries to hedge it off a stalled connection; returns false if none is left. The service's
- * retry budget is not charged: it prevents retry storms, and calls stuck on one server are not a retry storm.
+ * Spends one of the call's retries on a hedged attempt, as its connection stalled. Returns false if none is left. The
+ * service's retry budget is not charged: it prevents retry storms, and calls stuck on one server are not a storm.
  */
 export function takeStallHedge(call: Call): boolean {
   if (call.retries < 1 && call.rare?.log?.decisions.at(-1)?.type === "no hedge") return false;
@@ -26,7 +26,7 @@ function pay(call: Call, why: NoRetryReason | undefined): boolean {
   return true;
 }
 
-/** Makes `second` a hedge of `first`: another endpoint, the same deadline, and half of the remaining retries. */
+/** Makes `second` a hedged attempt of `first`: another endpoint, the same deadline, half of the retries left. */
 export function linkHedge(second: Call, first: Call, endpointId: string): void {
   second.retries = Math.floor(first.retries / 2);
   first.retries -= second.retries;
@@ -48,12 +48,12 @@ export function linkHedge(second: Call, first: Call, endpointId: string): void {
   first.useHedge().sibling = second;
 }
 
-/** Whether this attempt's end ends the call: it was not hedged, or it did not lose and the other attempt is over. */
+/** Whether the call ends with this attempt: it was not hedged, or the other attempt has ended without winning. */
 export function isLastEnd({ lost, sibling }: HedgeState): boolean {
   return sibling === undefined || (!lost && sibling.over);
 }
 
-/** Cancels a hedged attempt because its sibling won. Its end is not reported. */
+/** Cancels one attempt of a hedged call because the other got a response first. The caller is not notified. */
 export function lose(call: Call): void {
   if (call.over) return;
   call.useHedge().lost = true;

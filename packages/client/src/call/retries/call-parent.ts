@@ -21,7 +21,7 @@ export function borrow(call: Call, parent: CallContext): void {
   parent.retries.left -= call.retries;
 }
 
-/** Returns the unused retry budget to the parent when the call has ended. */
+/** Gives a finished nested call's unused retries back to its parent, the incoming call whose handler made it. */
 export function giveBack(call: Call, parent: CallContext): void {
   parent.retries.left += call.retries;
   call.retries = 0;

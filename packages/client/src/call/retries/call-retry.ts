@@ -15,7 +15,10 @@ import {
 } from "./retry-policy.ts";
 import { startStreamTimeout } from "../waiting/stream-timeout.ts";
 
-/** Poll interval for the server's process identity, in milliseconds. A `once` call retries only on the same process. */
+/**
+ * How often a retry checks whether its new connection has identified the server process, in milliseconds. A
+ * deduplicated (`once`) call may be retried only on the process that first received it.
+ */
 const identityPollMs = 5;
 
 /** Most transparent retries of one call after refused streams. Further refusals get a backoff and use the budget. */
@@ -71,7 +74,7 @@ export class CallRetry {
     this.#sendToSame(id, instance, { error, handled: "maybe", refused: false, retriesReturned: 0 });
   }
 
-  /** Ends the backoff, if there is one. */
+  /** Cancels the call's pending retry backoff timer, if there is one. */
   stop(): void {
     if (this.#cancelBackoff === undefined) return;
     this.#cancelBackoff();
@@ -101,7 +104,7 @@ export class CallRetry {
     return { idempotency: method.idempotency, mayHaveRun, sharedStore: plan.sharedReplyStore };
   }
 
-  /** With no endpoint left to try, fails the call or lets it wait for an endpoint. */
+  /** After all endpoints were tried, queues the call if it waits for a ready server, and fails it otherwise. */
   #endOrWait(failure: CallFailure): void {
     const call = this.#call;
     if (!this.#waitsForReady(failure)) return call.fail(failure.error);
@@ -109,7 +112,7 @@ export class CallRetry {
     waitAt(call, call.plan.route, failure.error);
   }
 
-  /** Keeps the request for another attempt. Restarts the stream's accept timeout if a server had accepted it. */
+  /** Saves the encoded request for a retry. For a stream, restarts the timeout for a server to accept it. */
   #keep(): void {
     const call = this.#call;
     const rare = call.useRare();
@@ -174,7 +177,7 @@ export class CallRetry {
     });
   }
 
-  /** Charges the retry budgets. Returns the reason if a budget is exhausted, or else undefined. */
+  /** Deducts one retry from the call's and the service's retry budgets. Returns the reason if either is exhausted. */
   #pay(): NoRetryReason | undefined {
     const call = this.#call;
     if (this.#isFree()) {

@@ -6,7 +6,7 @@ export interface PinningFacts {
   readonly idempotency: Idempotency;
   /** Whether the server's handler may have run for an earlier attempt of the call. */
   readonly mayHaveRun: boolean;
-  /** Whether all server instances share one store of replies, so that any instance can deduplicate a retry. */
+  /** Whether all servers share one cache of replies by idempotency key, so any of them can deduplicate a retry. */
   readonly sharedStore: boolean;
 }
 

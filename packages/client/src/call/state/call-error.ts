@@ -48,7 +48,7 @@ export function unsentError(cause: RpcError, record: CallRecord): RpcError {
   return callError(cause, { target: record.target, attempt: 0, handled: "no", record });
 }
 
-/** The error of a call whose deadline passed while it waited for a server after `failure`. */
+/** Builds the error of a call that failed with `failure`, then waited for a ready server until its deadline. */
 export function neverReady(failure: RpcError): RpcError {
   return untraced(() => RpcError.with(failure, `No server was ready in time: ${failure.message}`, {}));
 }

@@ -35,7 +35,7 @@ export class CallLog {
   }
 }
 
-/** The fields that only the record of a failed attempt has. */
+/** Returns the fields that describe a failed attempt in a call's history: code, message, and if the handler ran. */
 export function failureFields(error: RpcError, handled: Handled): Pick<AttemptRecord, "code" | "message" | "handled"> {
   return { code: error.code, message: error.message, handled };
 }

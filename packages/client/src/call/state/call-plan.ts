@@ -15,7 +15,8 @@ export interface CallPlan {
   /** Timeout of calls without their own `timeoutMs`. */
   readonly timeoutMs: number;
   /**
-   * Whether `timeoutMs` comes from the contract or the service's options, not from a default. See {@link isBounded}.
+   * Whether the method's timeout was set in the service contract or the service's options. If not, it is a default,
+   * which is no deadline for a streaming call. See {@link isBounded}.
    */
   readonly timeoutGiven: boolean;
   /** Whether a failed call is retried where `retry-policy.ts` allows it. */

@@ -104,7 +104,7 @@ export class RareState {
 
   /** The call's current wait for an endpoint, a connection or credentials. Undefined while it is not waiting. */
   wait: Wait | undefined = undefined;
-  /** The call's retry handler. Created when the first attempt fails. */
+  /** The object that decides on and schedules this call's retries. Created when the first attempt fails. */
   retry: OpenRetry | undefined = undefined;
   /** How long the call waited for the concurrency limit before it began, in milliseconds. */
   queuedMs = 0;
@@ -121,10 +121,10 @@ export class StreamState {
   items: ItemStream<unknown> | undefined = undefined;
   input: InputPump | undefined = undefined;
   inputEnded = false;
-  /** The attempt that a server accepted. The request stream is not read before that, so the call stays retryable. */
+  /** The attempt whose stream a server accepted. No request is read from the caller before, so retries stay safe. */
   accepted: Attempt | undefined = undefined;
   itemSeen = false;
-  /** Whether the call is a stream without a deadline, whose timeout limits only its waits for the server. */
+  /** Whether this streaming call has no deadline, so its timeout applies only while it waits for the server. */
   hasStreamTimeout = false;
   timer: WheelTimer | undefined = undefined;
 }
@@ -135,9 +135,9 @@ export class RoutingState {
   only: string | undefined = undefined;
   /** Ids of the endpoints that a hedged attempt should avoid, because the original attempt went there. */
   avoid: ReadonlySet<string> | undefined = undefined;
-  /** Why the latest endpoint was picked, for the call record. Undefined for a normal balancer pick. */
+  /** Why the latest attempt went to its endpoint, for the call's history. Undefined for a normal balancer pick. */
   reason: string | undefined = undefined;
-  /** Why the first attempt's endpoint was picked, for the call record: `chosen` (pinned by a strategy) or `hedge`. */
+  /** Why the first attempt went to its endpoint, for the call's history: `chosen` (as by `broadcast`) or `hedge`. */
   firstReason: string | undefined = undefined;
 }
 
@@ -145,7 +145,7 @@ export class RoutingState {
 export class HedgeState {
   /** The other attempt of a hedged call (see `call-hedge.ts`). */
   sibling: Call | undefined = undefined;
-  /** Whether the hedged sibling got its response first. */
+  /** Whether the other attempt of this hedged call got its response first. */
   lost = false;
   /** Callback that receives a hedged call's error, instead of the caller's promise being rejected directly. */
   onFailed: ((error: RpcError) => void) | undefined = undefined;

@@ -8,11 +8,11 @@ import {
   iterateSource,
 } from "@pipit/core/internal";
 
-/** Where an {@link InputPump} sends the caller's items. */
+/** The destination to which an {@link InputPump} writes the request messages of a streaming call. */
 export interface InputSink {
-  /** Whether flow control allows another item. */
+  /** Whether flow control allows sending another request message. */
   readonly writable: boolean;
-  /** Sends an item. If it throws, the pump ends and calls `onUnsendable`. */
+  /** Sends one request message. If it throws, no more requests are read and `onUnsendable` is called. */
   send(item: unknown): void;
   /** Called when the caller's stream of requests has ended. */
   onInputEnd(): void;
@@ -28,12 +28,12 @@ export class InputPump {
   readonly #sink: InputSink;
   #iterator: AsyncIterator<unknown> | Iterator<unknown> | undefined;
   #state: "idle" | "asking" | "over" = "idle";
-  /** A request from an async iterator, buffered until {@link pull} can send it, as flow control may block by then. */
+  /** A request read from the caller's async iterator, buffered until flow control lets {@link pull} send it. */
   #held: IteratorResult<unknown> | undefined = undefined;
-  /** Whether the iterator's `next()` is running. The iterator's own code may end the call. */
+  /** Whether `next()` of the caller's request iterator is running. That user code may end the call reentrantly. */
   #isInside = false;
 
-  /** Prepares to send the items of `source` to `sink`. @throws TypeError when `source` cannot be iterated */
+  /** Prepares to send the caller's request stream `source` to `sink`. @throws TypeError if it is not iterable */
   constructor(source: Items<unknown>, sink: InputSink) {
     assertRequests(source);
     this.#source = source;
@@ -48,7 +48,7 @@ export class InputPump {
     return this.#iterator !== undefined;
   }
 
-  /** Sends items while the sink is writable. Call it whenever the sink may have become writable. */
+  /** Sends messages from the caller's request stream while flow control allows. Call it when sending may resume. */
   pull(): void {
     while (this.#state === "idle" && this.#sink.writable) {
       let step: IteratorResult<unknown> | PromiseLike<IteratorResult<unknown>>;
@@ -139,7 +139,7 @@ export class InputPump {
   }
 }
 
-/** Ends an iteration early. Errors of its cleanup are ignored, since the call has ended. */
+/** Closes an iterator early by calling its `return()`. Errors are ignored, since the call has already ended. */
 export function leave(iterator: () => AsyncIterator<unknown> | Iterator<unknown>): void {
   try {
     ignoreRejection(iterator().return?.());

@@ -7,7 +7,10 @@ export const internal: unique symbol = Symbol("pipit.internal");
 
 /** A layer that encloses a call, such as the interceptors or a fallback. */
 export interface LayerAround {
-  /** Receives the outcome of the wrapped call. Cheaper than `CallOptions.onEnd`, since the record is built lazily. */
+  /**
+   * Receives the outcome of a call made inside interceptors or a fallback. Cheaper than `CallOptions.onEnd`, since the
+   * call's attempt history is built only on demand.
+   */
   onEnd(end: CallEnd): void;
 }
 

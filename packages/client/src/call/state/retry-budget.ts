@@ -26,7 +26,7 @@ export class RetryBudget {
   #slices: { readonly calls: number[]; readonly retries: number[] } | undefined = undefined;
   /** Calls not yet added to the sliding window. Deferred, so that counting a call needs no clock read. */
   #pending = 0;
-  /** Index of the sliding window's current time slice, counted from time 0. */
+  /** Index of the current time slice of the retry budget's sliding window, counted from time 0. */
   #slice: number;
 
   constructor(clock: Clock, options: RetryBudgetOptions = {}) {
@@ -61,7 +61,7 @@ export class RetryBudget {
     return this.withdraw() ? undefined : "budget spent";
   }
 
-  /** Retries that may be made now. */
+  /** Returns how many retries the retry budget allows now. */
   left(): number {
     const { calls, retries } = this.#advance();
     return this.#ratio * sum(calls) + this.#reserve - sum(retries);

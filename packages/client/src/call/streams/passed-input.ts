@@ -3,8 +3,8 @@ import { guardSource, iterateSource, ScopedItems } from "@pipit/core/internal";
 import { assertRequests, leave } from "../state/input-pump.ts";
 
 /**
- * Wraps the caller's request stream while it passes the concurrency limit and the interceptors, which may end the call
- * without reading it. {@link release} then closes the source, which may be a channel with a blocked sender.
+ * Wraps the caller's request stream, since the concurrency limit or an interceptor may end the call without reading it.
+ * {@link release} then closes the stream, which may be a queue whose producer is blocked.
  */
 export class PassedInput extends ScopedItems {
   #isRead = false;
@@ -19,7 +19,7 @@ export class PassedInput extends ScopedItems {
     return super[Symbol.asyncIterator]();
   }
 
-  /** Closes the caller's request stream, unless a reader has begun to iterate it and so must close it. */
+  /** Closes the caller's request stream if nothing has begun to read it. Otherwise its reader must close it. */
   release(): void {
     if (this.#isRead) return;
     this.#isRead = true;

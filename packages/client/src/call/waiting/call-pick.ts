@@ -26,7 +26,7 @@ export function timePick(call: Call, attempt: Attempt, nowMs: number): void {
   attempt.pendingReport = call.core.stalls.begin(nowMs);
 }
 
-/** Reports the outcome of the pick to the balancer, unless it is already reported. */
+/** Reports the result and latency of the call's latest attempt to the load balancer, at most once. */
 export function reportOutcome(call: Call, result: Result): void {
   const { latest, core } = call;
   const stalledMs = latest?.pendingReport ?? "nothing";

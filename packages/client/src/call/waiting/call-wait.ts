@@ -25,7 +25,7 @@ export class CallWait implements Waiter, Wait {
     this.place.wait(this);
   }
 
-  /** Ends the wait and adds its length to the call's record. */
+  /** Removes the call from the queue for an endpoint or connection, and records how long it waited. */
   stop(): void {
     const call = this.#call;
     call.useRare().wait = undefined;
