@@ -17,13 +17,13 @@ export interface AddressRecord {
 
 /** An SRV record (RFC 2782). */
 export interface SrvRecord {
-  /** Target host name. */
+  /** Host name of the SRV record's target. */
   readonly name: string;
   /** TCP port. */
   readonly port: number;
   /** Priority of the SRV target. Targets with the lowest number are preferred. */
   readonly priority: number;
-  /** Relative weight among targets with the same priority. */
+  /** Relative weight of the SRV record's target among targets with the same priority. */
   readonly weight: number;
 }
 
@@ -92,7 +92,7 @@ export class DnsLookup {
   readonly #resolver: DnsResolver;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
-  /** The fully qualified name that has records. No other name is queried until its records disappear. */
+  /** The service's DNS name with the search domain that resolved. No other domain is tried while it has records. */
   #fullName: string | undefined;
   /** Cached SRV answers, by fully qualified name. */
   #knownSrv = new Map<string, CachedAnswer<SrvRecord>>();

@@ -160,7 +160,7 @@ class DnsRegistry implements Registry {
 interface Settings {
   readonly nameOf: (service: string) => string;
   readonly resolver: DnsResolver;
-  /** Runs resolver calls in the async context in which the registry was created. */
+  /** Runs `run`, which calls the DNS resolver, in the async context in which the registry was created. */
   readonly inOwnContext: <T>(run: () => T) => T;
   readonly onEvent: (event: DnsEvent) => void;
   readonly timeoutMs: number;
@@ -176,7 +176,7 @@ function queryOf(service: string, settings: Settings): ReturnType<typeof parseDn
 /** Looks up one service periodically, while it is watched. */
 class ServicePoller {
   readonly #service: string;
-  /** The service's DNS name. Read once, because option `names` may throw and only `watch` or `list` can report it. */
+  /** The service's DNS name. Computed once, as the user's `names` function may throw and polling cannot report it. */
   readonly #name: string;
   readonly #settings: Settings;
   readonly #publish: (views: InstanceView[]) => void;
@@ -185,7 +185,7 @@ class ServicePoller {
   #publishedKey: string | undefined;
   #publishedIds: ReadonlySet<string> = new Set();
   #failedRounds = 0;
-  /** Start time of the last lookup. */
+  /** Time at which the service's latest DNS lookup began. */
   #startedAtMs = 0;
   /** Explanation, for error messages, of why the last DNS lookup found no address; undefined if it found any. */
   obstacle: string | undefined;

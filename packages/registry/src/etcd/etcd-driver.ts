@@ -8,7 +8,7 @@ import { type EtcdClient, EtcdError, etcdCodes } from "./etcd-client.ts";
 export interface EtcdDriverOptions {
   readonly client: EtcdClient;
   readonly server: string;
-  /** Prefix of every key. */
+  /** Prefix of every etcd key that the registry reads or writes. */
   readonly prefix: string;
   readonly ttlMs: number;
   readonly clock: Clock;

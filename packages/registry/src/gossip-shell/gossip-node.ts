@@ -12,11 +12,11 @@ import { GossipStreams } from "./gossip-streams.ts";
 
 /** With port 0, the maximum number of attempts to find a port that is free for both TCP and UDP. */
 const maxPortTries = 16;
-/** Timer delay, in ms, that indicates an event loop stall, after which the sockets may hold many unread packets. */
+/** A timer this many ms late indicates an event loop stall, after which sockets may hold many unread packets. */
 const stallMs = 50;
 /** Minimum interval between `onStall` calls. Stalls are frequent on a busy machine. */
 const stallReportPeriodMs = 1_000;
-/** Maximum socket reads after a stall. At about 32 datagrams each, this drains a full receive buffer. */
+/** Most rounds of socket reads after an event loop stall. At about 32 datagrams each, they drain a full buffer. */
 const maxReadPasses = 64;
 
 /** Options of {@link openGossipNode}. */

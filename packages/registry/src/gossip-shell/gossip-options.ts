@@ -17,7 +17,7 @@ export type GossipRegistryEvent =
   | { readonly type: "notJoined"; readonly seeds: readonly string[] }
   /** A seed's host name did not resolve, or the `seeds` function threw. Retried; emitted once until it succeeds. */
   | { readonly type: "seedFailed"; readonly seed: string; readonly error: unknown }
-  /** A member has announced a record that is not a valid instance. It is ignored. */
+  /** A cluster member gossiped data that does not describe a valid service instance. The data is ignored. */
   | { readonly type: "recordIgnored"; readonly owner: string; readonly error: Error }
   /** The event loop stalled for longer than the ack timeout, so other members may suspect this member. */
   | { readonly type: "stalled"; readonly lateMs: number };

@@ -11,7 +11,7 @@ const maxKeyChars = 255;
  */
 const pipit = "pipit";
 
-/** An instance, as its owner announces it to the cluster. */
+/** A service instance and its draining flag, as gossiped by the cluster member that registered it. */
 export interface InstanceRecord {
   /** The registered instance. */
   readonly instance: Instance;

@@ -10,7 +10,7 @@ export class ReportThrottle {
   readonly #passed = new Set<string>();
   #sinceMs = Number.NEGATIVE_INFINITY;
 
-  /** Whether this is the first report for `id` in the current second. */
+  /** Whether a failure report about instance `id` is the first in this second. Further reports are throttled. */
   passes(id: string, nowMs: number): boolean {
     if (nowMs - this.#sinceMs >= periodMs || this.#passed.size >= maxIds) {
       this.#passed.clear();

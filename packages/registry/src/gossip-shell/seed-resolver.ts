@@ -18,7 +18,7 @@ export interface SeedResolverOptions {
   /** Returns all IP addresses of a host name. */
   readonly lookup: (host: string) => Promise<readonly string[]>;
   readonly clock: Clock;
-  /** Whether any other member is known. */
+  /** Whether this node has joined the gossip cluster, that is, knows any other member. */
   readonly isJoined: () => boolean;
   /** Receives the resolved addresses of the seed members, as `ip:port` without duplicates. */
   readonly onSeeds: (seeds: readonly string[]) => void;

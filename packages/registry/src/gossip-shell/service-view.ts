@@ -32,7 +32,7 @@ export class ServiceView {
   }
 
   /**
-   * Adds or updates a record.
+   * Adds or updates the service instance that cluster member `owner` gossiped as the record `key` and `value`.
    *
    * @throws InstanceRecordError if the record is invalid (nothing changes), or if a remote member announces a local
    * address such as 127.0.0.1 (the instance is removed).

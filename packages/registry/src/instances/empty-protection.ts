@@ -52,7 +52,7 @@ export class EmptyProtection<T> {
     this.#holdMs = options.holdMs ?? defaultHoldMs;
   }
 
-  /** Adds or updates an instance. */
+  /** Adds or updates a live service instance, which then no longer counts as failed. */
   put(id: string, value: T, draining: boolean, nowMs: number): void {
     this.#dropLive(id);
     this.#lost.delete(id);
@@ -61,7 +61,7 @@ export class EmptyProtection<T> {
     this.expire(nowMs);
   }
 
-  /** Removes an instance that was released, or whose owner left gracefully. */
+  /** Removes a service instance that deregistered or shut down gracefully. It does not count as a failure. */
   leave(id: string, nowMs: number): void {
     this.#dropLive(id);
     this.#lost.delete(id);
@@ -77,7 +77,7 @@ export class EmptyProtection<T> {
     this.expire(nowMs);
   }
 
-  /** Drops expired instances. Returns whether {@link EmptyProtection.stale} has changed. */
+  /** Drops failed instances that were kept long enough. Returns whether the set listed as `stale` has changed. */
   expire(nowMs: number): boolean {
     const before = this.#isProtecting;
     const keepMs = before ? this.#holdMs : this.#windowMs;
@@ -101,7 +101,7 @@ export class EmptyProtection<T> {
     return firstMs === undefined ? undefined : firstMs + keepMs;
   }
 
-  /** Yields the live and draining instances. */
+  /** Yields the service's instances that have not failed, including draining instances. */
   *live(): Iterable<[id: string, value: T, draining: boolean]> {
     for (const [id, { value, draining }] of this.#live) yield [id, value, draining];
   }
@@ -111,7 +111,7 @@ export class EmptyProtection<T> {
     if (this.#isProtecting) for (const [id, { value }] of this.#lost) yield [id, value];
   }
 
-  /** Whether no instance, live or failed, is tracked. */
+  /** Whether the service has no instances at all, neither live nor recently failed. */
   get isEmpty(): boolean {
     return this.#live.size === 0 && this.#lost.size === 0;
   }

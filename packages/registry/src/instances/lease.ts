@@ -8,13 +8,13 @@ export interface LeaseEntry {
 }
 
 /**
- * The registry operations behind a lease. Both take effect synchronously, so that `using` releases the lease at the end
- * of its block. A registry with a server also returns a promise for the remote write.
+ * The registry operations that update or remove a registered instance. Both take effect synchronously, so that `using`
+ * deregisters it at the end of its block. A registry with a server also returns a promise for the remote write.
  */
 export interface LeasePort {
   /** Replaces the registration `entry` with the values of `next` and publishes it, or throws and changes nothing. */
   change(entry: LeaseEntry, next: Readonly<LeaseEntry>, action: "update" | "drain"): void | Promise<void>;
-  /** Removes the entry. Does nothing if it has been removed or replaced already. Never throws. */
+  /** Deregisters a service instance. Does nothing if it has been removed or replaced already. Never throws. */
   remove(entry: LeaseEntry): void | Promise<void>;
 }
 

@@ -1,6 +1,6 @@
 import type { Instance } from "@pipit/core";
 
-/** An instance as stored in a registry server. */
+/** A service instance as stored in a registry server such as etcd or ZooKeeper. */
 export interface RemoteEntry {
   readonly instance: Instance;
   /** Whether the instance is shutting down and accepts no new calls. */
@@ -44,15 +44,15 @@ export interface WatchListener {
 
 /** A session with a registry server (an etcd lease, a ZooKeeper session). Its entries vanish if the process dies. */
 export interface EntrySession {
-  /** Resolves when the session, and with it all its entries, has expired on the server. */
+  /** Resolves when the registry server has expired this session, and so removed the instances registered in it. */
   readonly ended: Promise<void>;
-  /** Writes an entry, replacing any entry of the same owner, service, id and generation. */
+  /** Writes an instance to the registry server, replacing any with the same owner, service, id and generation. */
   put(entry: RemoteEntry): Promise<void>;
-  /** Removes an entry. Does nothing if there is none. */
+  /** Removes an instance's entry from the registry server. Does nothing if there is none. */
   remove(entry: RemoteEntry): Promise<void>;
-  /** Whether the server still has this entry unchanged. A third party may have deleted it. */
+  /** Whether the registry server still has this instance's entry unchanged. A third party may have deleted it. */
   has(entry: RemoteEntry): Promise<boolean>;
-  /** Ends the session, with all its entries. */
+  /** Ends the session with the registry server, which removes all instances registered in it. */
   close(): Promise<void>;
 }
 

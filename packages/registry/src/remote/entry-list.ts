@@ -25,7 +25,7 @@ export class EntryList {
     this.#entries.delete(name);
   }
 
-  /** Sends the current entries to the listener. */
+  /** Passes all current instances of the watched service to the watch's listener. */
   notify(): void {
     this.#listener.onEntries([...this.#entries.values()]);
   }

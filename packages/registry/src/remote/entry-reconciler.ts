@@ -11,7 +11,7 @@ export interface EntryReconcilerOptions {
   readonly openSession: NonNullable<RegistryDriver["openSession"]>;
   readonly clock: Clock;
   readonly random: Random;
-  /** Interval for verifying that the server still has all entries, in milliseconds. */
+  /** Interval for verifying that the registry server still has all of this process's instances, in milliseconds. */
   readonly checkMs: number;
   /** Called when a write has failed for the `count`th consecutive time. The write is retried. */
   readonly onFailed: (error: unknown, count: number) => void;
@@ -46,8 +46,8 @@ export class EntryReconciler {
   }
 
   /**
-   * Writes an entry, retrying for up to `timeoutMs`.
-   * @throws the last error, after abandoning the entry
+   * Writes a new instance's entry to the registry server, retrying for up to `timeoutMs`.
+   * @throws the last error, after which the entry is no longer written
    */
   add(key: string, entry: RemoteEntry, timeoutMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -71,7 +71,7 @@ export class EntryReconciler {
     });
   }
 
-  /** Updates an entry, or removes it if `undefined`. Resolves after the first attempt; retries in the background. */
+  /** Writes an entry to the registry server, or removes it. Resolves after one attempt; retries in the background. */
   set(key: string, entry: RemoteEntry | undefined): Promise<void> {
     return new Promise((resolve) => this.#want(key, entry, () => resolve()));
   }

@@ -18,7 +18,7 @@ export interface HttpClientOptions {
   readonly clock: Clock;
   /** Timeout for a request, or for a stream's response headers, in milliseconds. Default 5,000. */
   readonly timeoutMs?: number | undefined;
-  /** A cheap request used as the health check. */
+  /** A cheap HTTP request that checks whether a registry server with open watch streams still responds. */
   readonly check: HttpRequest;
 }
 
@@ -49,7 +49,7 @@ export class HttpClient {
   readonly #tls: () => Promise<TlsSettings>;
   /** Keep-alive agents by URL scheme. */
   readonly #agents = new Map<string, Agent>();
-  /** Open streams and their servers. */
+  /** The open streaming HTTP responses (watches), each with the URL of its server. */
   readonly #streams = new Map<IncomingMessage, URL>();
   #at = 0;
   #cancelCheck: (() => void) | undefined;
@@ -172,7 +172,7 @@ export class HttpClient {
     this.#cancelCheck ??= this.#options.clock.after(checkPeriodMs, () => void this.#check());
   }
 
-  /** Health-checks every server that has an open stream. */
+  /** Sends a health check request to every registry server from which a streaming response is being read. */
   async #check(): Promise<void> {
     await Promise.all(Array.from(new Set(this.#streams.values()), (endpoint) => this.#checkServer(endpoint)));
     this.#cancelCheck = undefined;

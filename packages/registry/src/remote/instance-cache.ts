@@ -3,7 +3,7 @@ import { EmptyProtection, type EmptyProtectionOptions } from "../instances/empty
 
 /** Options of {@link InstanceCache}. */
 export interface InstanceCacheOptions {
-  /** How long missing instances stay after an outage of the server, in milliseconds. */
+  /** How long instances that the registry server no longer lists after an outage stay in use, in milliseconds. */
   readonly settleMs: number;
   readonly protection?: EmptyProtectionOptions | undefined;
 }
@@ -75,7 +75,7 @@ export class InstanceCache {
     return Math.min(this.#settledAtMs, protectedMs ?? Number.POSITIVE_INFINITY);
   }
 
-  /** All instances, unordered. Unchanged instances keep their object identity. */
+  /** Returns the service's cached instances, stale ones included, unordered. Unchanged ones are the same objects. */
   views(): InstanceView[] {
     const live = Array.from(this.#protection.live(), ([, view]) => view);
     return live.concat(Array.from(this.#protection.stale(), ([, view]) => this.#staleView(view)));

@@ -37,7 +37,7 @@ export class ServiceWatcher {
   readonly #abort = new AbortController();
   readonly #failureListeners: ((error: unknown) => void)[] = [];
   #hasAnswer = false;
-  /** The most recent watch error. */
+  /** The most recent error from watching this service on the registry server. */
   #failure: unknown;
   #failures = 0;
   #cancelExpiry: (() => void) | undefined;
@@ -53,7 +53,7 @@ export class ServiceWatcher {
     return this.#hasAnswer ? this.#known.views() : undefined;
   }
 
-  /** The error that prevents the first response; `undefined` after a response, or if nothing has failed. */
+  /** The latest error of a watch that the registry server has never answered; otherwise `undefined`. */
   get failure(): unknown {
     return this.#hasAnswer ? undefined : this.#failure;
   }

@@ -252,7 +252,7 @@ export class ZooKeeperClient {
   }
 }
 
-/** Buffers the changed paths of one watch until they are consumed. */
+/** Buffers the paths of the znodes that changed under one ZooKeeper watch until they are consumed. */
 class Watch {
   readonly path: string;
   #changed = new Set<string>();
@@ -282,7 +282,7 @@ class Watch {
     return changed;
   }
 
-  /** Waits until there are changes. @throws Error if the connection has broken */
+  /** Waits until a watched znode has changed. @throws Error if the ZooKeeper connection has broken */
   async next(signal: AbortSignal): Promise<void> {
     if (this.#changed.size === 0 && this.#error === undefined && !signal.aborted) {
       await new Promise<void>((resolve) => (this.#waiting = resolve));

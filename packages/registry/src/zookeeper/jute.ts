@@ -31,7 +31,7 @@ export class JuteWriter {
     return this.bytes(Buffer.from(value));
   }
 
-  /** Returns the message with its length prefix. */
+  /** Returns the encoded ZooKeeper message, preceded by its length in 4 bytes. */
   frame(): Buffer {
     const body = Buffer.concat(this.#parts);
     const length = Buffer.alloc(4);

@@ -26,7 +26,7 @@ import { type RecordStore, rumorSubject } from "./record-store.ts";
 const minCleanupPeriodMs = 1_000;
 const maxCleanupPeriodMs = 60_000;
 
-/** The components that are notified of membership changes. */
+/** The gossip protocol components that must be notified when a cluster member's state changes. */
 export interface MembershipUpdatesParts {
   readonly prober: Prober;
   readonly suspicions: Suspicions;
@@ -117,7 +117,7 @@ export class MembershipUpdates {
     return true;
   }
 
-  /** Notifies components and emits events after a member changed. `was`, `generation` and `records` are old values. */
+  /** Emits events and updates failure detection after a member changed from `was`, `generation` and `records`. */
   changed(
     member: Member,
     was: number | undefined,
@@ -142,7 +142,7 @@ export class MembershipUpdates {
     if (!wasLive && member.live && !isNewLife) recordStore.onOwnerBack(member);
   }
 
-  /** Evicts the longest-dead member if the table is full. Returns false if all members are live. */
+  /** Evicts the longest-dead member if the member table is full. Returns false if it is full of live members. */
   #evictIfFull(nowMs: number): boolean {
     const node = this.#node;
     const table = node.table;

@@ -45,7 +45,7 @@ export class RecordStore {
   #inlineBytes = 0;
   /** Old service records of each member whose records are being downloaded again, kept to detect which were deleted. */
   readonly #beforeReset = new Map<Member, Map<string, RecordEntry>>();
-  /** Members whose changed service records this node is fetching. It announces the change to peers once they arrive. */
+  /** Members whose changed service records this node is fetching. It forwards the change notice once they arrive. */
   readonly #rumorsToForward = new Set<Member>();
 
   constructor(node: Node) {

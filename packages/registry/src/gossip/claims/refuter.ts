@@ -17,19 +17,19 @@ import type { Pinger } from "../probes/pinger.ts";
 /** Minimum interval between this node's "I am alive" corrections, so two processes with one id cannot flood peers. */
 const refuteIntervalMs = 100;
 /**
- * After this node takes over its member id from a previous process, gossip about that id counts as leftovers for this
- * long. Shorter than `refuteIntervalMs`, the earliest that a live process with the same id could react.
+ * For this many ms after this node takes over its member id from a previous process, conflicting gossip is assumed to
+ * be outdated. Shorter than `refuteIntervalMs`, the earliest that a live process with the same id could react.
  */
 const earlierRunsMs = 50;
 /** Upper bound on the time that the cluster takes to detect any dead member, as a multiple of `frozenTimeoutMs`. */
 const deathNoticedFactor = 3;
 
-/** Another process that appears to have this node's id and would win the conflict. */
+/** Another process that appears to use this node's member id, and takes precedence if it is still alive. */
 interface ConflictingProcess {
   readonly member: Member;
   readonly sinceMs: number;
   readonly sequence: number;
-  /** Timer that stops this node, outside message handling, once the other process with its member id proves alive. */
+  /** Timer that shuts this node down, outside message handling, once another process with its id proves alive. */
   readonly defeat: Deadline;
 }
 

@@ -11,7 +11,7 @@ import type { Node } from "../node/node.ts";
 /** An encrypted packet that may be a replay: its sender is unverified, or it is not bound to this receiving process. */
 export interface UntrustedPacket {
   readonly peer: Peer;
-  /** Whether the packet's encryption binds it to this receiving process, so it is no replay of another's traffic. */
+  /** Whether the packet was encrypted for this very process, so it cannot be a replay of a packet sent to another. */
   readonly addressed: boolean;
   readonly from: string;
   readonly byStream: boolean;
@@ -20,18 +20,18 @@ export interface UntrustedPacket {
 }
 
 export interface TrustEvents {
-  /** Processes the rest of a packet whose sender has just ruled out a replay attack by echoing a random nonce. */
+  /** Handles an encrypted packet's messages once its sender has echoed this node's nonce, which rules out a replay. */
   trusted(reader: Reader, packet: UntrustedPacket, nowMs: number): void;
-  /** Repeats the pending TCP request to a peer, which ignores a new sender until it echoes a nonce (anti-replay). */
+  /** Resends a pending TCP request after the anti-replay handshake, since peers ignore a new sender's first one. */
   resume(writer: Writer, to: string): void;
-  /** Repeats the pending UDP ping to a peer, which ignores a new sender until it echoes a nonce (anti-replay). */
+  /** Resends a pending UDP ping after the anti-replay handshake, since peers ignore a new sender's first one. */
   pingAgain(writer: Writer, salt: Uint8Array): void;
 }
 
 export class Trust {
   readonly #node: Node;
   readonly #events: TrustEvents;
-  /** The random nonce last sent to a not yet identified peer. A reply that echoes it is fresh, not a replay attack. */
+  /** The latest nonce sent to an unidentified peer. A reply that echoes the nonce cannot be a replay attack. */
   #openChallenge: Uint8Array | undefined;
 
   constructor(node: Node, events: TrustEvents) {
@@ -39,7 +39,7 @@ export class Trust {
     this.#events = events;
   }
 
-  /** Handles a possibly replayed packet: processes it if it echoes this node's nonce, else sends a nonce to echo. */
+  /** Handles an encrypted packet that may be a replay: accepts it if it echoes this node's nonce, else sends one. */
   onUntrusted(reader: Reader, packet: UntrustedPacket, nowMs: number): void {
     let theirChallenge: Uint8Array | undefined;
     while (reader.left > 0) {

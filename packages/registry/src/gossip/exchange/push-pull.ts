@@ -34,13 +34,13 @@ const maxTombstones = 4_096;
 export interface Exchange {
   readonly to: string;
   readonly sequence: number;
-  /** A bit set of {@link StartFlag}. */
+  /** Why this node started the exchange of member lists, such as to join, as {@link StartFlag} bits. */
   readonly flags: number;
   readonly untilMs: number;
   readonly comparison: Comparison;
   /** The parts of the member list that differ at the peer, as bucket indexes. Members are bucketed by id hash. */
   buckets: Set<number> | undefined;
-  /** Bit mask that maps a member's id hash to its bucket (part of the member list); −1 if the whole list was sent. */
+  /** Mask that maps a member's id hash to its hash bucket in a member list sync; −1 if the peer sent its whole list. */
   bucketMask: number;
 }
 

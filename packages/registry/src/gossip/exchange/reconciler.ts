@@ -27,11 +27,11 @@ export class Reconciler {
   readonly #memberAtSeed = new Map<string, Member>();
   readonly #timer: Deadline;
   #joined = false;
-  /** Seeds that failed to connect, which are skipped until all seeds have failed. */
+  /** Addresses of seed members that this node could not connect to. They are skipped until all seeds have failed. */
   readonly #unreachable = new Set<string>();
-  /** Time since which no peer's member list has matched this node's. A long mismatch forces a sync and resets it. */
+  /** When this node's member list last matched a peer's, or a long mismatch last forced a sync with a peer. */
   #agreedMs = 0;
-  /** The last member list sync started because this node had long disagreed with all peers. Cleared on agreement. */
+  /** The latest sync forced because this node's member list had long matched no peer's. Cleared on a match. */
   #overdue: Exchange | undefined;
 
   /** The pending ping that checks whether the process at a member's address is still that member. */
@@ -202,7 +202,7 @@ export class Reconciler {
     this.#overdue = this.#exchange.current;
   }
 
-  /** Whether the member list exchange started after a long disagreement timed out, so another peer should be tried. */
+  /** Whether a sync, forced because the member list had long matched no peer's, timed out and needs another peer. */
   #hasOverdueTimedOut(nowMs: number): boolean {
     return this.#overdue !== undefined && this.#overdue === this.#exchange.current && nowMs >= this.#overdue.untilMs;
   }

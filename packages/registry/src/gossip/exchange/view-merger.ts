@@ -38,7 +38,7 @@ export interface ViewMergerEvents {
   /** Applies a member's state from a peer's list, rebroadcasting it if `gossip`. Returns whether anything changed. */
   apply(update: Update, gossip: boolean, nowMs: number): boolean;
   probeNow(member: Member, nowMs: number): void;
-  /** Called when a peer holds service records under this node's id that a previous process must have written. */
+  /** Called when a peer has newer service records for this node than it wrote, left by a previous run of it. */
   earlierRunFound(nowMs: number): void;
 }
 
@@ -108,7 +108,7 @@ function isOlder(update: Update, known: Member): boolean {
   return rankIgnoringSuspicion(update.rank) < rankIgnoringSuspicion(known.rank);
 }
 
-/** Whether a gossiped update has the member's address and generation (restart counter), as a predecessor's also may. */
+/** Whether a gossiped membership update has the same address and generation (restart counter) as `member`. */
 function hasSameIdentity(update: Update, member: Member): boolean {
   return update.generation === member.generation && update.address === member.address;
 }

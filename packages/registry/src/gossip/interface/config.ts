@@ -3,7 +3,7 @@ import type { Aead } from "./aead.ts";
 
 /** Maximum bytes that future versions may add to a membership update. The largest then fills half a datagram. */
 export const maxExtraBytes = 256;
-/** Maximum encoded size of a received record. `maxRecordBytes` may set a lower limit for local records. */
+/** Maximum bytes of a gossiped record (a service instance). `maxRecordBytes` may lower it for this node's own. */
 export const recordBytesLimit = 1_024;
 
 /** Maximum generation (restart counter). Updates above it are ignored, since the member could never supersede them. */
@@ -110,11 +110,11 @@ export interface GossipTiming {
   maxDatagramBytes: number;
   /** Maximum size of a received stream message. */
   maxStreamBytes: number;
-  /** Maximum encoded size of a local record, including its key. */
+  /** Maximum encoded size of a record (a service instance) that this node gossips, including the record's key. */
   maxRecordBytes: number;
-  /** Maximum total size of record changes inlined in a datagram. Larger changes are pulled over a stream. */
+  /** Most bytes of changed service records that a UDP broadcast carries. Peers fetch larger changes over TCP. */
   maxInlineBytes: number;
-  /** Maximum number of records per member. */
+  /** Maximum number of gossiped key-value records (registered service instances) stored per cluster member. */
   maxRecords: number;
   /**
    * Maximum known members, including dead members. When full, the longest-dead member is evicted; if all are live, new

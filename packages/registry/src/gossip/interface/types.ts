@@ -24,7 +24,7 @@ export interface GossipEffects {
   stream(to: string, bytes: Uint8Array, fresh: boolean): void;
   /** Schedules the next `tick`, replacing any earlier request. */
   wake(atMs: number): void;
-  /** Notifies the application of a change or a fault. */
+  /** Notifies the application of a gossip event: a change of members or of their instances, or a fault. */
   event(event: GossipEvent): void;
 }
 
@@ -43,7 +43,7 @@ export interface MemberView {
   readonly state: MemberState;
 }
 
-/** How a record changed: written, deleted, or dropped because its owner left or failed. */
+/** How a gossiped service record changed: written, deleted, or dropped as its cluster member left or failed. */
 export type RecordChange = "put" | "removed" | "left" | "failed";
 
 /** Events that the gossip protocol reports to the application: membership changes, record changes and faults. */
@@ -100,7 +100,7 @@ export interface OwnedRecord {
   readonly generation: number;
   readonly key: string;
   readonly value: Uint8Array;
-  /** State of the member that owns the record, as this node knows it. */
+  /** State (such as alive or suspect) of the cluster member that gossips this record, as this node knows it. */
   readonly state: MemberState;
 }
 
@@ -121,14 +121,14 @@ export interface GossipCore {
   /** Probes a member now after a sign of failure, such as a reset connection. At most once per member per second. */
   report(memberId: string, nowMs: number): void;
   /**
-   * Writes and broadcasts a local record. Does nothing if the value is unchanged.
+   * Stores and gossips a key-value record of this node, such as a service instance. Does nothing if it is unchanged.
    *
    * @throws RangeError if the encoded record exceeds 1,024 bytes, or the key is not 1 to 255 printable ASCII
    * characters.
    * @throws TypeError on an observer (`member: false`).
    */
   put(key: string, value: Uint8Array, nowMs: number): void;
-  /** Deletes a record of this node. Returns false if there was none. */
+  /** Deletes a key-value record that this node gossips, such as a service instance. Returns false if there is none. */
   remove(key: string, nowMs: number): boolean;
   /** Broadcasts a leave message. The "left" event signals when the process may exit. */
   leave(nowMs: number): void;
@@ -146,7 +146,7 @@ export interface GossipCore {
   members(): MemberView[];
   /** A member in any state, if it is still remembered. */
   member(id: string): MemberView | undefined;
-  /** Records of all members that are alive or suspect, this node included. */
+  /** Returns the gossiped records (service instances) of all alive or suspect members, this node included. */
   records(): OwnedRecord[];
   /** A 64-bit hex hash of all live members and their record versions. Equal hashes mean equal views. */
   viewHash(): string;

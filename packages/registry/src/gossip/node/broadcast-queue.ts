@@ -11,7 +11,7 @@
 import type { Writer } from "../wire/bytes.ts";
 import { messageHeaderBytes } from "../wire/messages.ts";
 
-/** A packet counts as full once this many queued broadcasts of equal priority and send count did not fit into it. */
+/** Filling a gossip packet stops after this many queued broadcasts of one priority and send count were too large. */
 const maxSkipped = 8;
 /** Superseded broadcasts are purged from the queue once they outnumber the valid broadcasts by this many. */
 const sweepSlack = 256;
@@ -31,9 +31,9 @@ export class BroadcastQueue {
   readonly #urgent: Broadcast[][] = [];
   readonly #ordinary: Broadcast[][] = [];
   readonly #bySubject = new Map<string, Broadcast>();
-  /** Broadcasts written to the current packet. */
+  /** The queued gossip broadcasts that were written to the outgoing packet that is being filled. */
   readonly #taken: Broadcast[] = [];
-  /** Broadcasts too large for the rest of the current packet. */
+  /** The queued gossip broadcasts that are too large for the space left in the outgoing packet. */
   readonly #skipped: Broadcast[] = [];
   /** Number of broadcasts stored in the queue, including superseded ones that are not yet purged. */
   #entryCount = 0;

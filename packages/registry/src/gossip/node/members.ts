@@ -13,7 +13,7 @@ export interface Suspicion {
   startMs: number;
   /** Id hashes of all members that suspect this member. */
   readonly accusers: number[];
-  /** Whether this node is one of the accusers. */
+  /** Whether this node itself suspects the member after a failed probe, rather than only hearing it from peers. */
   byThisNode: boolean;
   readonly deadline: Deadline;
 }
@@ -35,7 +35,10 @@ export class Member {
   extra: Uint8Array = noBytes;
   /** Version of the local copy of this member's service records. The member increments the version on each write. */
   recordVersion = 0;
-  /** Version of this member's newest record deletion that is no longer stored. Peers behind it must refetch all. */
+  /**
+   * Version of the member's newest service record deletion whose tombstone has been dropped. A peer with an older
+   * version must fetch all of the member's records again.
+   */
   forgottenVersion = 0;
   records: Map<string, RecordEntry> | undefined = undefined;
   suspicion: Suspicion | undefined = undefined;

@@ -27,7 +27,7 @@ export interface StreamListener {
 export interface PingerEvents {
   /** Called with the hash of a peer's member list, from its ack. `quietRounds`: gossip rounds since it changed. */
   viewReceived(member: Member, hashHigh: number, hashLow: number, quietRounds: number, nowMs: number): void;
-  /** Called on a ping from another process with this node's member id and restart counter. That process gives way. */
+  /** Called on a ping from another process with this node's id and restart counter. This node then raises its own. */
   duplicateFound(): void;
 }
 

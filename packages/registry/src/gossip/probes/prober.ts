@@ -34,7 +34,7 @@ interface Probe {
   /** Whether this probe is the single retry of a failed probe, which is made on a lossy network. */
   readonly isRetry: boolean;
   readonly deadline: Deadline;
-  /** Number of members asked for an indirect ping. */
+  /** Number of peers that were asked to ping the probed member on this node's behalf (SWIM's indirect ping). */
   helpers: number;
   nacks: number;
   /** Whether the direct ping timed out, so that the probe fell back to pinging the member through other members. */

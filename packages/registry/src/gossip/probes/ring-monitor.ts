@@ -20,7 +20,7 @@ export class RingMonitor {
   /** Sends a message to a monitored member over TCP, to open the connection or keep it from being closed as idle. */
   readonly #useStream: (member: Member) => void;
   readonly #timer: Deadline;
-  /** The monitored members, with the last use of each stream and the generation it was opened to. */
+  /** Members monitored over TCP, with each connection's last use and the member's restart counter when it opened. */
   readonly #watched = new Map<Member, { readonly usedMs: number; readonly generation: number }>();
   #lastScanMs = Number.NEGATIVE_INFINITY;
 

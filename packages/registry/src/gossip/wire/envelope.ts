@@ -117,7 +117,7 @@ export class Envelope {
     if (keys !== undefined) this.setKeys(keys);
   }
 
-  /** Size of the packet header. */
+  /** Size of a gossip packet's header in bytes, which is larger with encryption. */
   get headerBytes(): number {
     return this.salt === undefined ? plainHeaderBytes : sealedHeaderBytes;
   }
@@ -304,7 +304,7 @@ export class Envelope {
     put32(out, clusterAt, this.#clusterTag);
   }
 
-  /** Rejects a packet with a different key or cluster. */
+  /** Rejects a packet with an unknown encryption key or another cluster's name, with a rate-limited error reply. */
   #refuse(from: string, bytes: Uint8Array, reason: number, keyId: number, nowMs: number): Opened {
     let notice: Uint8Array | undefined;
     if (bytes.length >= noticeBytes && nowMs - this.#lastNoticeMs >= mismatchEventPeriodMs / 10) {

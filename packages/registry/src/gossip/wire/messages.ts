@@ -186,7 +186,7 @@ const entryReader = new Reader();
 
 const tombstoneFlag = 1;
 
-/** Bytes of a record on the wire: version 4, flags 1, key 1 + n, value 2 + n, extra 2 + n. */
+/** Encoded size of a gossiped record in bytes: version 4, flags 1, key 1 + n, value 2 + n, unknown fields 2 + n. */
 export function recordBytes(entry: RecordEntry): number {
   return 10 + entry.key.length + (entry.value?.length ?? 0) + entry.extra.length;
 }
@@ -201,7 +201,7 @@ export function writeRecord(writer: Writer, entry: RecordEntry): void {
   writer.raw(entry.extra);
 }
 
-/** Reads a record and copies its bytes. Undefined if it is malformed or too large. */
+/** Decodes a key-value record from a gossip message, copying its bytes. Undefined if it is malformed or too large. */
 export function readRecord(reader: Reader): RecordEntry | undefined {
   const version = reader.u32();
   const flags = reader.u8();
