@@ -1,4 +1,4 @@
-import type { Clock } from "@pipit/core";
+import type { CallSource, Clock } from "@pipit/core";
 import type { Call } from "../call/call.ts";
 import { QueuedCall } from "./queued-call.ts";
 import { WaitingLane } from "./waiting-lane.ts";
@@ -19,6 +19,9 @@ const sliceMs = 25;
 const windowMs = 250;
 const denseReads = 256;
 const stride = 32;
+/** Cheap calls of the backlog start in groups, since a callback for each would cost more than the call. */
+const shortStepMs = 1;
+const maxCallsPerStep = 64;
 /** Bounds of the backlog. Beyond them calls run without yielding, which applies backpressure to the sockets. */
 const maxCalls = 16_384;
 const maxBytes = 32 * 1024 * 1024;
@@ -52,6 +55,7 @@ export class CallScheduler {
   /** `measuring`: a callback at the end of this event loop iteration is pending. `slicing`: new calls are deferred. */
   #state: "idle" | "measuring" | "slicing" = "idle";
   #sliceStartMs = 0;
+  #callsPerStep = 1;
   #windowStartMs = Number.NEGATIVE_INFINITY;
   #reads = 0;
   #untilRead = 1;
@@ -97,12 +101,15 @@ export class CallScheduler {
     this.#size++;
     this.#bytes += deferred.bytes;
     // A one-way call has no caller that could retry it, so it runs however late it is.
-    const isOneWay = call.method.kind === "oneway";
-    deferred.wait(!isOneWay);
-    // Calls that cannot expire gain little by waiting, and must not fill their connection, which would reject more.
-    const limit = isOneWay || deferred.timeoutMs === Number.POSITIVE_INFINITY ? this.#options.maxStreams / 2 : maxCalls;
-    if (this.#size > limit) this.#runNext();
-    while (this.#bytes > maxBytes) this.#runNext();
+    deferred.wait(call.method.kind !== "oneway");
+    while (this.#size > maxCalls || this.#bytes > maxBytes || this.#fills(deferred.source)) this.#runNext();
+  }
+
+  /** Whether the backlog keeps a connection at `maxStreams`, where protocols without flow control reject calls. */
+  #fills(source: CallSource): boolean {
+    let count = 0;
+    for (const lane of this.#lanes) count += lane.countOf(source);
+    return count > 0 && count + source.running >= this.#options.maxStreams;
   }
 
   /** Runs the whole backlog without yielding. */
@@ -112,28 +119,38 @@ export class CallScheduler {
 
   readonly #onIterationEnd = (): void => {
     const isLong = this.#options.clock.now() - this.#sliceStartMs > sliceMs;
+    this.#callsPerStep = 1;
     if (isLong || this.#size > 0) this.#scheduleSlice(Math.min(this.#size, stride));
     else this.#state = "idle";
   };
 
   /**
-   * Schedules a slice of at most `steps` calls for the next event loop iteration. Each call gets its own callback, so
-   * that the work that its handler does in promise callbacks is measured before the next call starts.
+   * Schedules a slice of at most `steps` callbacks for the next event loop iteration. Promise callbacks run between
+   * them, so that a handler's work after an `await` counts too. A step starts one call, or more while steps are short.
    */
   #scheduleSlice(steps: number): void {
     const { clock } = this.#options;
     this.#state = "slicing";
     let step = 0;
-    let started = 0;
+    let usedSteps = 0;
+    let lastStepMs: number | undefined;
     const onStep = (): void => {
-      if (step++ === 0) this.#sliceStartMs = clock.now();
-      const hasTime = clock.now() - this.#sliceStartMs <= sliceMs;
+      const nowMs = clock.now();
+      if (step++ === 0) this.#sliceStartMs = nowMs;
+      if (lastStepMs !== undefined) {
+        this.#callsPerStep = nowMs - lastStepMs < shortStepMs ? Math.min(maxCallsPerStep, 2 * this.#callsPerStep) : 1;
+      }
+      lastStepMs = undefined;
+      const endMs = this.#sliceStartMs + sliceMs;
       if (step > steps) {
-        if (hasTime && this.#size === 0) this.#state = "idle";
-        else this.#scheduleSlice(2 * started + 1);
-      } else if (hasTime && this.#size > 0) {
-        started++;
-        this.#runNext();
+        if (nowMs <= endMs && this.#size === 0) this.#state = "idle";
+        else this.#scheduleSlice(2 * usedSteps + 1);
+      } else if (nowMs <= endMs && this.#size > 0) {
+        usedSteps++;
+        lastStepMs = nowMs;
+        let left = this.#callsPerStep;
+        do this.#runNext();
+        while (--left > 0 && this.#size > 0 && clock.now() <= endMs);
       }
     };
     for (let count = 0; count <= steps; count++) clock.after(0, onStep, background);

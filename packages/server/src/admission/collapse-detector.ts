@@ -2,7 +2,7 @@
  * Detects congestion collapse: handlers queue for a scarce resource, such as a connection pool, until nearly every call
  * times out. Timeouts alone prove nothing, since long polls time out too. So two observations must follow each other:
  *
- * 1. A queue grows: the handlers' durations rise steadily towards the timeout, and none is short.
+ * 1. A queue grows: the handlers' durations rise towards the timeout, and none is much shorter than the others.
  * 2. Goodput collapses: calls time out, and far fewer succeed than handlers completed while the queue grew.
  *
  * Events answer long polls of any age, and at a rate that does not change when other polls time out.
@@ -51,9 +51,9 @@ export class CollapseDetector {
 
   /** Records the duration of a handler that completed its work, and the timeout of its call. */
   completed(nowMs: number, durationMs: number, timeoutMs: number): void {
-    const isShort = durationMs < timeoutMs / 4;
-    if (isShort || durationMs < this.#meanMs - timeoutMs / 5 || nowMs - this.#lastAtMs > timeoutMs) this.reset();
-    if (isShort) return;
+    const shortestMs = Math.max(this.#timeoutMs / 4, this.#meanMs - this.#timeoutMs / 5);
+    if (durationMs < shortestMs || nowMs - this.#lastAtMs > this.#timeoutMs) this.reset();
+    if (durationMs < timeoutMs / 4) return;
     this.#lastAtMs = nowMs;
     this.#lastTotal = this.#totals.inTime + this.#totals.late;
     this.#timeoutMs = timeoutMs;

@@ -6,6 +6,8 @@ const shareByCriticality = [0.75, 1, 1.25] as const;
 const calmTimeouts = 1.5;
 /** A handler that ends later than this multiple of its timeout did not stop because of the deadline. */
 const lateFactor = 1.1;
+/** A reply within this share of the timeout, such as a cache hit, says nothing about a queue. */
+const instantShare = 0.02;
 
 /** The state of a {@link MethodLimiter} during an overload. */
 interface Limit {
@@ -28,8 +30,8 @@ interface Limit {
 
 /**
  * An adaptive concurrency limit for one unary method. There is no limit until goodput collapses. Then, by Little's law,
- * as many handlers may run as complete in a quarter to a half of the callers' timeout. The limit is lifted when it
- * rejects no more calls, or if it does not restore goodput. Has no timers.
+ * as many handlers may run as complete in 40 % of the callers' timeout, or more for slow handlers. The limit is lifted
+ * when it rejects no more calls, or if it does not restore goodput. Has no timers.
  */
 export class MethodLimiter {
   /** Handlers that are running, including those whose call has timed out. */
@@ -68,9 +70,10 @@ export class MethodLimiter {
     if (durationMs > lateFactor * timeoutMs) this.late++;
     else if (wasCancelled) return;
     else this.#shortestMs = Math.min(this.#shortestMs, durationMs);
+    if (durationMs < instantShare * timeoutMs) return;
     if (this.#limit === undefined) this.#detector.completed(nowMs, durationMs, timeoutMs);
     // A call that overtakes those that piled up shows that they are not in a queue.
-    else if (startMs < this.#limit.sinceMs && durationMs < timeoutMs / 4) this.#lift();
+    else if (startMs < this.#limit.sinceMs && durationMs < this.#limit.timeoutMs / 4) this.#lift();
   }
 
   /** Records that a call timed out or was cancelled while its handler ran. */
@@ -84,7 +87,7 @@ export class MethodLimiter {
     this.#limit = {
       sinceMs: nowMs,
       timeoutMs,
-      targetMs: Math.min(timeoutMs / 2, Math.max(timeoutMs / 4, 2 * this.#shortestMs)),
+      targetMs: Math.min(0.75 * timeoutMs, Math.max(0.4 * timeoutMs, 1.5 * this.#shortestMs)),
       firstCapacity: capacity,
       capacity,
       overloadedAtMs: nowMs,
