@@ -12,6 +12,10 @@ const workloads = {
   "CPU-bound handlers": (machine) => () => machine.compute(100),
   "a slow pool": (machine) => poolHandler(machine, 2, 200),
   "a pool that drops cancelled calls": (machine) => poolHandler(machine, 2, 200, true),
+  "a slow pool behind a cache"(machine) {
+    const query = poolHandler(machine, 2, 200);
+    return (context, id) => (id % 20 === 0 ? undefined : query(context, id));
+  },
   "handlers that compute after a promise": (machine) => () => Promise.resolve().then(() => machine.compute(100)),
   "handlers that compute after I/O": (machine) => () => machine.sleep(5).then(() => machine.compute(100)),
 } satisfies Record<string, (machine: Machine) => Handler>;

@@ -13,10 +13,17 @@ const { run, notify } = Work.methods;
 async function busyServer(options: ServerOptions = {}) {
   const time = virtualClock();
   let spentMs = 0;
-  const clock: Clock = { now: () => time.now() + spentMs, after: (ms, fn) => time.after(ms, fn), soon: (fn) => time.soon(fn) };
+  const clock: Clock = {
+    now: () => time.now() + spentMs,
+    after: (ms, fn) => time.after(ms, fn),
+    soon: (fn) => time.soon(fn),
+  };
   const ran: string[] = [];
   const compute = (name: string): string => ((spentMs += 30), ran.push(name), name);
-  const server = createServer({ clock, ...options }).handle(Work, { run: compute, notify: (name) => void compute(name) });
+  const server = createServer({ clock, ...options }).handle(Work, {
+    run: compute,
+    notify: (name) => void compute(name),
+  });
   const transport = new ListeningTransport();
   await server.listen({ transport });
   transport.call(run, "first");

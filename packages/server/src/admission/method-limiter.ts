@@ -48,15 +48,15 @@ export class MethodLimiter {
   }
 
   /** Returns undefined if a new call may run; otherwise the time after which its caller may retry. */
-  pushbackMs(nowMs: number, criticality: 0 | 1 | 2): number | undefined {
+  pushbackMs(nowMs: number, deadlineMs: number, criticality: 0 | 1 | 2): number | undefined {
     const limit = this.#limit;
     if (limit === undefined) return undefined;
     if (nowMs - limit.overloadedAtMs > calmTimeouts * limit.timeoutMs || !this.#adjust(limit, nowMs))
       return this.#lift();
-    if (this.running > limit.capacity * limit.targetMs * shareByCriticality[criticality]) {
-      limit.overloadedAtMs = nowMs;
-      return limit.targetMs;
-    }
+    const maxRunning = limit.capacity * limit.targetMs * shareByCriticality[criticality];
+    if (this.running > maxRunning) limit.overloadedAtMs = nowMs;
+    // A call with less time left, such as a retry, needs a shorter queue.
+    if (this.running > maxRunning * Math.min(1, (deadlineMs - nowMs) / limit.timeoutMs)) return limit.targetMs;
     if (limit.isDraining) this.#startPeriod(limit, nowMs);
     limit.isDraining = false;
     return undefined;

@@ -13,7 +13,7 @@ export class MethodLimiters {
   pushbackMs(call: Call): number | undefined {
     const limiter = this.#of(call);
     if (limiter?.isLimiting !== true || call.deadlineMs === Number.POSITIVE_INFINITY) return undefined;
-    return limiter.pushbackMs(call.core.clock.now(), call.criticality);
+    return limiter.pushbackMs(call.core.clock.now(), call.deadlineMs, call.criticality);
   }
 
   started(call: Call): void {
