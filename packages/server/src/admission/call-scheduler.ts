@@ -147,28 +147,35 @@ export class CallScheduler {
         else this.#scheduleSlice(2 * usedSteps + 1);
       } else if (nowMs <= endMs && this.#size > 0) {
         usedSteps++;
-        lastStepMs = nowMs;
         let left = this.#callsPerStep;
-        do this.#runNext();
-        while (--left > 0 && this.#size > 0 && clock.now() <= endMs);
+        // Skipped calls do not count: they say nothing about the cost of a handler.
+        while (left > 0 && this.#size > 0 && (left === this.#callsPerStep || clock.now() <= endMs)) {
+          if (this.#runNext()) left--;
+        }
+        if (left === 0) lastStepMs = nowMs;
       }
     };
     for (let count = 0; count <= steps; count++) clock.after(0, onStep, background);
   }
 
-  #runNext(): void {
+  /** Starts, skips or sheds the next call of the backlog. Returns whether it started. */
+  #runNext(): boolean {
     let next: DeferredCall | undefined;
     for (const lane of this.#lanes) next ??= lane.take(always);
-    if (next === undefined) return;
+    if (next === undefined) return false;
     this.#forget(next);
     const call = next.leave();
     const nowMs = this.#options.clock.now();
-    if (call.method.kind === "oneway") this.#options.onReady(call);
-    else if (nowMs >= next.deadlineMs) this.#expire(next, nowMs);
-    else if (this.#shouldShed(next, nowMs)) {
+    if (call.method.kind === "oneway" || (nowMs < next.deadlineMs && !this.#shouldShed(next, nowMs))) {
+      this.#options.onReady(call);
+      return true;
+    }
+    if (nowMs >= next.deadlineMs) this.#expire(next, nowMs);
+    else {
       this.#shedUntilMs = nowMs + this.#expiredTimeoutMs;
       this.#options.onShed(call, next.timeoutMs / 4);
-    } else this.#options.onReady(call);
+    }
+    return false;
   }
 
   #shouldShed({ sinceMs, timeoutMs }: DeferredCall, nowMs: number): boolean {
