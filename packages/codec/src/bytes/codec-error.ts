@@ -37,7 +37,7 @@ export type CodecErrorCode =
 /** Identifies a CodecError across multiple installed copies of this package. */
 const brand: symbol = Symbol.for("@pipit/codec.CodecError");
 
-/** The characters that a message keeps at each end of a long path. */
+/** How many characters from the start and from the end of a long field path are shown in an error message. */
 const pathEndLength = 60;
 
 /** Omits the middle of a long path, so that the reason after it stays readable and survives truncation. */

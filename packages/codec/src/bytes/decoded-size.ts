@@ -6,7 +6,7 @@
  */
 import { fail } from "./fault.ts";
 
-/** The words that the current message may still allocate. Negative once the limit is exceeded. */
+/** The machine words that decoding the current message may still allocate. Negative once over the memory limit. */
 export const decodedSize: { wordsLeft: number } = { wordsLeft: Infinity };
 
 /** Charges `words` machine words to the message that is being decoded. Throws if that exceeds the limit. */
@@ -14,23 +14,23 @@ export function chargeMemory(words: number): void {
   if ((decodedSize.wordsLeft -= words) < 0) fail("limit", "memory limit");
 }
 
-/** An array without its elements, or an object without its properties. */
+/** The estimated heap size, in machine words, of an array or object, without its elements or properties. */
 export const objectWords = 6;
-/** An empty byte string, typed array, Map or Set. */
+/** The estimated heap size, in machine words, of an empty byte string, typed array, Map or Set. */
 export const heavyWords = 25;
-/** An entry of a Map or Set. */
+/** The estimated heap size, in machine words, of one entry of a Map or Set. */
 export const entryWords = 5;
-/** A property of a record, which needs a hash table entry or a hidden class of its own. */
+/** The estimated heap size, in machine words, of a record's property: a hash table entry or its own hidden class. */
 export const propertyWords = 9;
 
-/** The words of an array that grew to `length` elements one by one. V8 allocates 17 slots for the first. */
+/** Estimates the heap words of an array built by `length` pushes. V8 allocates 17 slots on the first push. */
 export function grownArrayWords(length: number): number {
   return length === 0 ? 4 : objectWords + Math.max(length, 17);
 }
 
 const boxed: Readonly<Record<string, number>> = { string: 3, uuid: 7, date: 12, u64: 3, i64: 3, f32: 2, f64: 2 };
 
-/** The words that a scalar of this type takes besides the reference to it. 0 for other types. */
+/** Estimates the heap size, in machine words, of a decoded scalar of this type. 0 if it needs no heap object. */
 export function boxedWords(type: string): number {
   return boxed[type] ?? 0;
 }

@@ -76,7 +76,7 @@ function toFault(error: unknown): Fault {
   return fault;
 }
 
-/** Throws unless the header bits of an absent optional or `null` value are all zero. */
+/** Throws unless the bitmap bits (`head`) that would hold an absent or `null` field's value are all zero. */
 export function checkAbsent(head: number): void {
   if (head !== 0) fail("malformed", "malformed message: an absent or null field has its value bits set");
 }

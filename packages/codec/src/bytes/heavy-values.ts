@@ -11,7 +11,7 @@ import { fail } from "./fault.ts";
  * messages with more bytes than this need checking.
  */
 const minHeavyValues = 1_048_576;
-/** A large message may hold one byte string, typed array, Map or Set per this many bytes. Bounds memory use. */
+/** A large message may hold one byte string, typed array, Map or Set per this many encoded bytes, to bound memory. */
 const bytesPerHeavyValue = 4;
 
 /** The process-wide count of byte strings, typed arrays, Maps and Sets, and the count at which decoding fails. */
@@ -37,14 +37,14 @@ export function heavyValuesSoFar(): number {
   return seen.count;
 }
 
-/** Resets the count of byte strings, typed arrays, Maps and Sets, before the same message is decoded again. */
+/** Restores the counter that limits byte strings, typed arrays, Maps and Sets, before a message is decoded again. */
 export function recountHeavyValues(count: number): void {
   seen.count = count;
 }
 
 /**
- * Whether decoding exceeded the limit on byte strings, typed arrays, Maps and Sets. If so, the slow second pass that
- * finds the error's path is skipped.
+ * Whether decoding exceeded the per-message limit on the number of byte strings, typed arrays, Maps and Sets. If so,
+ * the decoder does not decode the message again to find the error's path, which would be slow.
  */
 export function hadTooManyHeavyValues(): boolean {
   return seen.count > seen.stop;
@@ -55,7 +55,7 @@ export function checkHeavyValues(before: number, size: number): void {
   if (size > minHeavyValues && seen.count - before > heavyValuesIn(size)) reject();
 }
 
-/** Limits the byte strings, typed arrays, Maps and Sets in one decode. Returns the old limit, as decodes can nest. */
+/** Sets the limit on byte strings, typed arrays, Maps and Sets for decoding `size` bytes. Returns the old limit. */
 export function beginHeavyValues(size: number): number {
   const { stop } = seen;
   if (size > minHeavyValues) seen.stop = seen.count + heavyValuesIn(size);

@@ -20,7 +20,7 @@ interface Globals {
 const loopChars = 24;
 /** The string length from which a Latin-1 check and copy is faster than UTF-8 conversion. Measured on Node 20. */
 const longChars = 1024;
-/** Without native methods, strings are built in chunks of this many bytes. */
+/** The bytes converted to a string per step on runtimes that lack the native text methods of Node's `Buffer`. */
 const pieceBytes = 8192;
 
 const { Buffer, TextEncoder } = globalThis as unknown as Globals;

@@ -3,9 +3,9 @@ import { fail, failTruncated } from "./fault.ts";
 import { viewOf } from "./reader.ts";
 import { readLatin1, readUtf8, readUtf16, rejectLoneSurrogatesUtf16 } from "./text-encodings.ts";
 
-/** The bytes of Latin-1 text decoded at once. Strings are sliced from such a chunk, and keep it alive. */
+/** The bytes of Latin-1 text that the decoder converts at once, into a chunk that decoded strings are sliced from. */
 const pageBytes = 4096;
-/** The length from which a string is decoded on its own, instead of being sliced from a shared chunk of text. */
+/** The length from which a decoded string gets its own memory, instead of being a slice of a larger string. */
 const minDirectBytes = 1024;
 
 /**
@@ -43,7 +43,7 @@ export class TextReader {
   #widePageEnd = 0;
   /** The number of UTF-16 code units already read from the message's non-Latin-1 text. */
   #wideTaken = 0;
-  /** The byte offset of the last-read length field in the message's trailer, which is parsed from the end backwards. */
+  /** The parse position in the lengths of the string sections, which end a message and are read backwards. */
   #lengthStart = 0;
 
   /** Locates the string contents at the end of the message `bytes[start..end]`. Returns where they start. */
@@ -66,7 +66,7 @@ export class TextReader {
     return this.start;
   }
 
-  /** Finds the string contents at a message's end, if they are not all Latin-1 or exceed 63 bytes (the slow path). */
+  /** Locates the trailing section with a message's strings: the slow path, for non-Latin-1 text or over 63 bytes. */
   #openLong(start: number, end: number): number {
     const narrow = this.#readLengthBackwards(start, end);
     const narrowSize = Math.floor(narrow / 2);

@@ -16,8 +16,8 @@ import type { Writer } from "./writer.ts";
 /** The number of code units sampled to choose between UTF-8 and UTF-16. Part of the wire format. */
 const sampleUnits = 256;
 /**
- * The length at which encoders stop appending to one buffered string and start another, because V8 allocates huge
- * strings separately. Applies to the Latin-1 text that generated code collects for the end of a message.
+ * The maximum length of the string in which a generated encoder accumulates a message's Latin-1 text, before it starts
+ * another such string. The limit exists because V8 allocates huge strings separately.
  */
 export const textPieceLength = 16_384;
 

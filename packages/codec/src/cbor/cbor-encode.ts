@@ -160,7 +160,7 @@ function toJsonOf(value: object): (() => unknown) | undefined {
   return usesToJson && typeof toJSON === "function" ? (toJSON as () => unknown) : undefined;
 }
 
-/** Writes the result of `toJSON`, for library types such as ids and amounts, whose own fields are private. */
+/** Encodes the result of an object's `toJSON` as CBOR, for library types such as ids, whose fields are private. */
 function writeJson(value: object, depth: number, node: KeyNode): void {
   const toJson = toJsonOf(value) ?? expected("a serializable value", value);
   const data = toJson.call(value);
@@ -203,7 +203,7 @@ function writeArray(values: readonly unknown[], depth: number, node: KeyNode, co
   }
 }
 
-/** Writes an object as a map. `inherits` is whether `for … in` may yield inherited properties. */
+/** Writes an object as a CBOR map. `inherits` is whether `for … in` may yield inherited properties. */
 function writeFields(value: object, depth: number, node: KeyNode, inherits: boolean): void {
   if (deterministic) {
     if (Object.hasOwn(value, "toJSON") && toJsonOf(value) !== undefined) return writeJson(value, depth, node);
@@ -329,7 +329,7 @@ function writeNumbers(values: readonly unknown[], from: number, to: number): num
   return i;
 }
 
-/** Writes a number at `pos`. The caller must reserve 9 bytes. Returns the end position. */
+/** Writes a CBOR integer or float at `pos`. The caller must reserve 9 bytes. Returns the end position. */
 function putNumber(bytes: Uint8Array, view: DataView, pos: number, value: number): number {
   if (!Number.isSafeInteger(value) || (value === 0 && 1 / value < 0)) return putFloat(bytes, view, pos, value);
   // CBOR encodes a negative integer n as -1 - n.

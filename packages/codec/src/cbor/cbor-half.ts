@@ -9,7 +9,7 @@ export function fromHalf(bits: number): number {
   return bits & 0x8000 ? -magnitude : magnitude;
 }
 
-/** Returns the 16-bit pattern of a number, or -1 if it would be inexact. `singleBits` is its float32 pattern. */
+/** Returns a number's half-precision (binary16) bits, or -1 if inexact. `singleBits` has its float32 bits. */
 export function toHalf(value: number, singleBits: number): number {
   if (value !== value) return 0x7e00;
   const magnitude = Math.abs(value);

@@ -93,7 +93,7 @@ export function readArgument(info: number, at: number): number | bigint {
   return high > 0x1fffff ? view.getBigUint64(start) : high * 0x100000000 + view.getUint32(start + 4);
 }
 
-/** Reads a length, and checks that the rest of the message can hold that many elements of `minBytes` each. */
+/** Reads the length of a CBOR string, array or map. Throws unless the input has `minBytes` left per element. */
 export function readLength(info: number, at: number, minBytes: number): number {
   if (info === 31) return indefiniteLength;
   const length = info < 24 ? info : Number(readArgument(info, at));

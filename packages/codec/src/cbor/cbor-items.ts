@@ -66,10 +66,10 @@ import { readLatin1 } from "../bytes/text-encodings.ts";
 
 /** Arrays of at least this length are preallocated. Shorter arrays are faster to grow. */
 const longArray = 16;
-/** Arrays up to this length are created as literals. */
+/** The CBOR decoder creates arrays up to this length as array literals, which V8 allocates at their exact size. */
 const tinyArray = 4;
 const stringWords = /* @__PURE__ */ boxedWords("string");
-/** The machine words of the value that a tag stands for, such as a date or a big integer. */
+/** The estimated heap size, in machine words, of a decoded CBOR tagged value, such as a date or a big integer. */
 const tagWords = /* @__PURE__ */ boxedWords("date");
 /** Bit masks of CBOR major types, with one bit per type. */
 const isNumber = 0b1000_0011;
@@ -240,7 +240,7 @@ function findShape(shape: Shape, length: number, i: number, place: Place): Shape
   );
 }
 
-/** Whether the input continues with the bytes of this key. */
+/** Whether the next bytes of the CBOR input equal this cached map key. */
 function isKeyNext({ bytes: key, words, mask }: RawKey): boolean {
   const last = words.length - 1;
   if (pos + 4 * last + 4 > end) {

@@ -5,7 +5,7 @@ const pairCount = 2048;
 /** The size of a key cache slot in 32-bit words: room for a one-byte CBOR header and up to 23 bytes of text. */
 const wordsPerSlot = 6;
 
-/** The encoded bytes of the cached keys, as 32-bit words. */
+/** The encoded bytes of the CBOR map keys that the decoder has cached, as 32-bit words. */
 let slotWords: Int32Array | undefined;
 const slotTexts: string[] = [];
 /** The slot (0 or 1) last evicted in the two-way set-associative cache of CBOR map keys. Alternates on each miss. */

@@ -12,7 +12,7 @@ const maxNodes = 4096;
 const maxDepth = 32;
 /** The maximum length of a cached object key, in UTF-16 code units. Bounds the memory of the encoded-key cache. */
 const maxKeyUnits = 256;
-/** The most different successors that the encoder's key cache stores per object key. More suggests dynamic keys. */
+/** How many different next keys the CBOR encoder's key cache stores per object key. More suggests dynamic keys. */
 const maxBranches = 16;
 
 /** An entry in the CBOR encoder's key cache: an encoded object key, linked to the keys that have followed it. */
@@ -24,11 +24,11 @@ export interface KeyNode {
   readonly size: number;
   /** The key's position in its object, starting at 1. The placeholder entry before an object's first key has 0. */
   readonly depth: number;
-  /** The cache entry of the key that last followed this key in an object: the prediction for the next key. */
+  /** In the CBOR encoder's key cache, the object key that last followed this key, and is predicted to follow again. */
   next: KeyNode | undefined;
   /** The cache entries of all keys that have directly followed this key in an object, by name. */
   branches: Map<string, KeyNode> | undefined;
-  /** The start of the key cache for objects nested under this key: a placeholder that links to their first keys. */
+  /** The CBOR encoder's cache of keys for objects nested under this key: a placeholder linked to their first keys. */
   inner: KeyNode | undefined;
 }
 
@@ -62,7 +62,7 @@ export function rootNode(): KeyNode {
   return root;
 }
 
-/** Returns the part of the encoded-key cache that serves objects nested under the key `node`. Creates it if needed. */
+/** Returns the CBOR encoder's cache of keys for the objects nested under the key `node`. Creates it if needed. */
 export function innerNode(node: KeyNode): KeyNode {
   node.inner ??= newNode("", 0);
   return node.inner;

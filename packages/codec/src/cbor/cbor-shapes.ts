@@ -16,11 +16,11 @@ export const maxShapeKeyBytes = 256;
 /** The maximum number of map key lists that the CBOR decoder caches for one position in the message structure. */
 const maxPlaceShapes = 8;
 /**
- * Throttles the caching of CBOR map keys where they keep changing: after this many cache misses at one position in the
- * message structure, only one miss in this many is cached.
+ * Limits cache churn for CBOR maps whose keys keep changing. After this many misses of the key cache for one position
+ * in the message structure, the decoder adds a map's keys to that cache only once per this many misses.
  */
 const missesLearned = 16;
-/** How many CBOR maps with the same keys are decoded before code is generated for them. Higher after 256 key lists. */
+/** How many CBOR maps with the same keys are decoded before code is compiled for them. Rises after 256 compiles. */
 const compileAfter = 24;
 const compileAfterMany = 2000;
 const manyCompiled = 256;
@@ -31,7 +31,7 @@ export interface Place {
   readonly shapes: Shape[];
   /** The number of CBOR maps at this position in the message structure that matched no cached key list. */
   misses: number;
-  /** The fallback key cache for nested maps, used when the keys of their parent map matched no cached key list. */
+  /** The CBOR decoder's key cache for the maps nested in a map whose own keys were not found in this cache. */
   unexpected: Place | undefined;
 }
 
@@ -48,7 +48,7 @@ export interface RawKey {
 export interface Shape {
   readonly keys: readonly string[];
   readonly rawKeys: readonly RawKey[];
-  /** For each key, the cache of key lists for the maps that are nested in its value. */
+  /** For each key of this CBOR map, the decoder's key cache for the maps nested in that key's value. */
   readonly places: readonly Place[];
   /** The number of CBOR maps decoded with this cached key list. A frequently used list gets a compiled reader. */
   uses: number;
@@ -90,13 +90,13 @@ export function rootPlace(): Place {
   return root;
 }
 
-/** Returns the fallback key cache for nested maps whose parent map, at `place`, matched no cached key list. */
+/** Returns the CBOR decoder's key cache for the maps nested in a map whose own keys missed the cache `place`. */
 export function unexpectedPlace(place: Place): Place {
   if (place.unexpected === undefined && placeCount < maxPlaces) place.unexpected = newPlace();
   return place.unexpected ?? place;
 }
 
-/** Counts a CBOR map that matched no cached key list at `place`, and returns whether to cache its keys. */
+/** Counts a decoded CBOR map that missed the key cache `place`, and returns whether to add the map's keys to it. */
 export function isWorthLearning(place: Place): boolean {
   const misses = ++place.misses;
   return placeCount < maxPlaces && (misses <= missesLearned || misses % missesLearned === 0);

@@ -15,12 +15,12 @@ import {
 import { countHeavyValue } from "../bytes/heavy-values.ts";
 import { readLatin1, readUtf8 } from "../bytes/text-encodings.ts";
 
-/** The input bytes decoded at once into a chunk that ASCII strings are sliced from, to save native calls. */
+/** How many bytes the CBOR decoder converts to text in one native call. ASCII strings are sliced from the result. */
 const pageBytes = 4096;
 // Longer strings would retain and overlap chunks.
 /** The longest string, in bytes, that is cut from a pre-decoded chunk of input. Longer strings are decoded alone. */
 const longTextBytes = 256;
-/** How many strings of a message are decoded one by one, before the decoder switches to decoding input in bulk. */
+/** How many strings of a CBOR message are decoded singly, before the decoder slices strings from larger chunks. */
 const stringsBeforePages = 2;
 
 /** The decoded chunk of the input that short ASCII strings are sliced from, and its byte range in the message. */
@@ -29,7 +29,7 @@ let pageStart = 0;
 let pageEnd = 0;
 let stringCount = 0;
 
-/** Releases the decoded chunk of input that strings were sliced from. Call it at the end of a message. */
+/** Frees the text chunk from which the CBOR decoder slices short strings. Call it at the end of a message. */
 export function closePages(): void {
   page = "";
   stringCount = pageEnd = 0;

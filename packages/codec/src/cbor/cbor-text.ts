@@ -3,9 +3,9 @@ import type { Writer } from "../bytes/writer.ts";
 
 /** Text up to this many UTF-16 code units is written by a loop. A native call costs about as much as forty units. */
 const loopUnits = 40;
-/** Text up to this length reserves its worst-case UTF-8 size. Longer text is first written as if it were ASCII. */
+/** The encoder reserves the worst-case UTF-8 size for strings up to this length, and assumes longer ones are ASCII. */
 const reservedUnits = 65_536;
-/** Extra output bytes reserved for a string assumed to be ASCII. Writing into them reveals that it was not ASCII. */
+/** Extra output bytes reserved for a string assumed to be ASCII. If its UTF-8 extends into them, it is not ASCII. */
 const spareBytes = 4;
 
 /**
@@ -84,7 +84,7 @@ export function writeText(writer: Writer, text: string): void {
   writer.pos = at;
 }
 
-/** Writes a long or non-ASCII CBOR text string. `room` is the bytes to reserve on a retry, if too few were reserved. */
+/** Writes a long or non-ASCII CBOR text string. `room` overrides the estimate of the output bytes to reserve. */
 function writeLongText(writer: Writer, text: string, room?: number): void {
   const units = text.length;
   const start = writer.pos;

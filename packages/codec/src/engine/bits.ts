@@ -38,7 +38,7 @@ export function reserveHeadBits(out: EncodeState, bits: number): number {
   return start;
 }
 
-/** Skips the bytes that hold `bits` header bits, and returns their position. Throws if a padding bit is set. */
+/** Skips a bitmap of `bits` flags (booleans, presence) and returns its offset. Throws if a padding bit is set. */
 export function skipHeadBits(from: DecodeState, bits: number): number {
   const size = Math.ceil(bits / 8);
   const start = from.skip(size);
@@ -48,7 +48,7 @@ export function skipHeadBits(from: DecodeState, bits: number): number {
   return start;
 }
 
-/** Writes a standalone value (a message or union payload): its header bits, padded to whole bytes, then its body. */
+/** Writes a whole message or union payload: its flag bits (such as a null flag), padded to bytes, then its data. */
 export function encodeWithHead(out: EncodeState, node: Node, value: unknown): void {
   const head = node.headOf(out, value);
   if (node.headBits > 0) {
@@ -59,7 +59,7 @@ export function encodeWithHead(out: EncodeState, node: Node, value: unknown): vo
   node.encode(out, value, head);
 }
 
-/** Reads a standalone value (a message or union payload): its header bits, padded to whole bytes, then its body. */
+/** Reads a whole message or union payload: its flag bits (such as a null flag), padded to bytes, then its data. */
 export function decodeWithHead(from: DecodeState, node: Node): unknown {
   const head = node.headBits > 0 ? getBits(from.bytes, skipHeadBits(from, node.headBits), 0, node.headBits) : 0;
   return node.decode(from, head);

@@ -16,7 +16,7 @@ export interface Choices {
   readonly headBits: number;
   /** Returns the wire index of an enum value or union tag. Throws for unknown names; `what` is for the error text. */
   indexOf(name: unknown, what: string): number;
-  /** Emits the lookup of the name `v`, and returns the variable that holds its index. */
+  /** Emits code that converts the enum value or union tag `v` to its wire index. Returns the index's variable. */
   genIndex(g: Generator, v: string): string;
 }
 

@@ -24,7 +24,7 @@ import { Writer } from "../bytes/writer.ts";
  * twenty messages, and most types in a large contract are rarely used.
  */
 const messagesBeforeCompiling = 20;
-/** The bytes that count as one message towards the compilation threshold. A longer message counts as several. */
+/** Codecs are compiled after a number of messages. A long message counts once per this many bytes. */
 const bytesOfOneMessage = 1024;
 
 /** When a codec is compiled to JavaScript. `used` means after {@link messagesBeforeCompiling} messages. */
@@ -34,7 +34,7 @@ type Compiling = "never" | "used" | "at once";
 interface Engine {
   readonly plan: Plan;
   compiled: Compiled | undefined;
-  /** The number of messages still to be interpreted before compiling. */
+  /** How many more messages the interpreter handles before the codec is compiled to JavaScript. */
   left: number;
 }
 

@@ -1,9 +1,9 @@
 import { boxedWords, chargeMemory, heavyWords, objectWords } from "../bytes/decoded-size.ts";
 
-/** The nesting levels of a default value that are measured. */
+/** How many nesting levels of a field's default value are inspected to estimate its heap size. */
 const maxLevels = 8;
 
-/** Wraps a function that creates a field's default value, so that each new value counts towards the decoded size. */
+/** Wraps the factory of a field's default value, so that each value counts against the decoder's memory limit. */
 export function chargedDefault(create: () => unknown): () => unknown {
   let first: unknown;
   let words: number | undefined;

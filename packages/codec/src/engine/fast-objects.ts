@@ -43,7 +43,7 @@ export function objectMaker(): () => object {
   });
 }
 
-/** The property slots of an object from {@link objectMaker}. V8 reserves up to 20, even for absent members. */
+/** Estimates the property slots of a decoded struct. V8 reserves up to 20, even for absent members. */
 export function slotsOf(members: number, absent: number): number {
   return Math.max(members - absent, Math.min(members, 20));
 }

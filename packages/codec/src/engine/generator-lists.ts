@@ -52,7 +52,7 @@ export function genEncodeRows(g: Generator, nodes: readonly Node[], lists: reado
   g.reserved = outer;
 }
 
-/** Emits the code that writes array element or map entry `i`. The header bits of all entries start at `heads`. */
+/** Emits code that writes array element or map entry `i`. `heads` is the offset of the list's bitmap of flags. */
 function genEncodeRow(
   g: Generator,
   nodes: readonly Node[],

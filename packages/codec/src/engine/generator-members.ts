@@ -4,7 +4,7 @@ import type { Generator } from "./generator.ts";
 import { type Field, headBitsOf } from "./members.ts";
 import { defineOwn, getOwn } from "./own-properties.ts";
 
-/** Emits code that writes struct or tuple members: all header bits, then all bodies. `values` are their variables. */
+/** Emits code that writes a struct or tuple: a bitmap of flags, then the data of the variables in `values`. */
 export function genEncodeMembers(g: Generator, fields: readonly Field[], values: readonly string[]): void {
   /** The source expressions that are ORed together to form each byte of flags at the start of a struct or tuple. */
   const bytes: string[][] = [];
@@ -35,7 +35,7 @@ export function genEncodeMembers(g: Generator, fields: readonly Field[], values:
   });
 }
 
-/** Returns the source expression for a member's header bits. If it is optional, the lowest bit flags presence. */
+/** Returns the source expression for a field's bits in its struct's bitmap. If optional, the lowest flags presence. */
 function genMemberHead(g: Generator, { node, optional }: Field, v: string): string {
   if (!optional) return node.kind === "bool" ? g.headOf(node, v) : g.bind(g.headOf(node, v));
   if (node.headBits === 0) return `(${v}===undefined?0:1)`;

@@ -55,9 +55,9 @@ const functionUses = 2;
 export class Generator extends Source {
   /** Statements that a decoder runs at the start of each message. */
   prologue = "";
-  /** The number of string writes generated so far. At run time, each tracks whether it has seen non-Latin-1 text. */
+  /** How many string-writing statements were generated. Each remembers at run time if it has seen non-Latin-1 text. */
   stringCount = 0;
-  /** The output bytes that outer generated code has reserved and may still need. Nested reservations include them. */
+  /** The output bytes that enclosing generated code has reserved but not written. Inner code must keep them free. */
   reserved = 0;
   readonly #isEncoder: boolean;
   readonly #functionNames = new Map<Node, string>();
@@ -75,7 +75,7 @@ export class Generator extends Source {
     if (!this.prologue.includes(statement)) this.prologue += statement;
   }
 
-  /** Emits the code that charges `words` machine words to the decoded size of the message. */
+  /** Emits code that counts `words` machine words against the decoded message's memory limit. */
   charge(words: string | number): void {
     if (words !== 0) this.line(`${this.external(chargeMemory)}(${words});`);
   }
@@ -96,7 +96,7 @@ export class Generator extends Source {
     return recursive === true || (uses >= functionUses && children.length > 0 && kind !== "nullable");
   }
 
-  /** Returns the output bytes to reserve before writing a value. 0 if its type's generated function reserves them. */
+  /** Returns the output bytes that generated code reserves for a value. 0 if it calls a function that reserves them. */
   maxBytes(node: Node): number {
     return this.#isFunction(node) ? 0 : (node.genMaxBytes?.(this) ?? node.maxBytes);
   }
@@ -106,7 +106,7 @@ export class Generator extends Source {
     return node.headBits > 0 && node.genHead !== undefined ? node.genHead(this, v) : "0";
   }
 
-  /** Emits the code that writes the body of the value `v`: everything except its header bits, which are in `head`. */
+  /** Emits code that writes the value `v`, except for the flag bits (`head`) that its container packs in a bitmap. */
   encode(node: Node, v: string, head: string): void {
     if (!this.#isFunction(node)) return node.genEncode(this, v, head);
     const call = `p=${this.#functionFor(node)}(${v},p,${head},d,S);`;
@@ -114,7 +114,7 @@ export class Generator extends Source {
     this.reserve(0);
   }
 
-  /** Emits the code that reads a value whose header bits are in `head`. Returns the expression for the value. */
+  /** Emits code that decodes a value, given its already read flag bits (`head`). Returns the value's expression. */
   decode(node: Node, head: string): string {
     if (!this.#isFunction(node)) return node.genDecode(this, head);
     const x = this.bind(`${this.#functionFor(node)}(p,${head},d)`);
@@ -122,14 +122,14 @@ export class Generator extends Source {
     return x;
   }
 
-  /** Emits the code that writes a message or union payload: its header bits, padded to whole bytes, then its body. */
+  /** Emits code that writes a whole message or union payload: its flag bits, padded to whole bytes, then its data. */
   encodeWithHead(node: Node, v: string): void {
     const head = this.bind(this.headOf(node, v));
     for (let k = 0; k < node.headBits; k += 8) this.line(`B[p++]=${head}>>${k};`);
     this.encode(node, v, head);
   }
 
-  /** Emits the code that reads a message or union payload with its header bits. Returns the value's expression. */
+  /** Emits code that reads a whole message or union payload, with its flag bits. Returns the value's expression. */
   decodeWithHead(node: Node): string {
     const bytes: string[] = [];
     for (let k = 0; k < node.headBits; k += 8) bytes.push(`B[p++]<<${k}`);

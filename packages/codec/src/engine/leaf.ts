@@ -8,7 +8,7 @@ import type { CodecFor } from "./types.ts";
 
 /** Defines how a primitive type, such as `bool` or `string`, is sized, encoded and decoded. */
 export interface LeafSpec {
-  /** The minimum encoded size of a value in bytes, not counting its header bits. */
+  /** The minimum encoded size of a value in bytes, without any bits that it takes in its container's bitmap. */
   readonly minBytes: number;
   readonly maxBytes: number;
   /** The number of bits that a value takes in its container's header, such as 1 for a boolean. Default 0. */

@@ -31,7 +31,7 @@ export function fieldOf(
   return { name, segment, node, optional, makeDefault, inherited: name in Object.prototype };
 }
 
-/** The number of header bits that a struct or tuple member takes, including the presence bit if it is optional. */
+/** The bits that a member takes in its struct's or tuple's bitmap of flags, including an optional's presence bit. */
 export function headBitsOf({ node, optional }: Field): number {
   return node.headBits + (optional ? 1 : 0);
 }
@@ -44,7 +44,7 @@ class MemberStep {
   /** The bit offset of this member's flags within the header bits of its struct or tuple. */
   declare readonly offset: number;
   declare readonly width: number;
-  /** The machine words that a value of this member takes, if it is a scalar, besides the reference to it. */
+  /** The estimated heap size of this field's decoded scalar in machine words, for the decoder's memory limit. */
   declare readonly words: number;
   declare readonly head: Node["headOf"];
   declare readonly encode: Node["encode"];
@@ -63,7 +63,7 @@ class MemberStep {
   }
 }
 
-/** The members of a struct or tuple, prepared for the interpreter, and their total number of header bits. */
+/** The members of a struct or tuple, prepared for the interpreter, and the size in bits of their bitmap of flags. */
 interface Members {
   readonly steps: readonly MemberStep[];
   readonly bits: number;
@@ -82,7 +82,7 @@ export function membersNode(
   createMaker: () => () => object,
 ): Omit<Node, "kind" | "children" | "genEncode" | "genDecode"> {
   let prepared: Members | undefined;
-  /** The minimum encoded size of the struct or tuple, cached by the number of nesting levels counted. */
+  /** The minimum encoded size of the struct or tuple in bytes, cached by how many nesting levels were included. */
   const minBytes: number[] = [];
   let createEmpty: () => object;
   const prepare = (): Members => {

@@ -25,7 +25,7 @@ export interface Def extends Declaration {
 export interface NodeBuilder {
   /** Returns the encoder/decoder of a declared type, and builds it on first use. */
   node(def: Def): Node;
-  /** Records `node` as the encoder/decoder of `def` early, so that recursive children can refer to it. Returns it. */
+  /** Caches `node` as the encoder/decoder of the type `def` before its children exist, for recursion. Returns it. */
   register<N extends Node>(def: Def, node: N): N;
 }
 
@@ -37,7 +37,7 @@ export interface Node {
   readonly kind: string;
   /** The number of bits that a value of this type takes in its container's header, such as 1 for a boolean. */
   readonly headBits: number;
-  /** A lower bound for a value's encoded bytes, without header bits. Children below `depth` levels count as 0. */
+  /** A lower bound for the encoded bytes of a value, without bitmap flags. Types nested below `depth` count as 0. */
   minBytes(depth: number): number;
   /**
    * The output bytes that a container must reserve for a value of this type; it does so for all members at once. Lists,
@@ -47,11 +47,11 @@ export interface Node {
   // Overrides `maxBytes`.
   /** Returns the output bytes that generated code must reserve for a value, if that depends on the child types. */
   genMaxBytes?(g: Generator): number;
-  /** Returns the bits of `value` that go in its container's header. Also validates a value that has only such bits. */
+  /** Returns the bits of `value`, such as a null flag, for its container's bitmap. Validates values without a body. */
   headOf(out: EncodeState, value: unknown): number;
-  /** Writes the body of `value`: everything except its header bits (`head`), which the container writes. */
+  /** Writes `value`, except for the bits (`head`) that its container packs into a bitmap, such as a null flag. */
   encode(out: EncodeState, value: unknown, head: number): void;
-  /** Decodes a value from the input and from its header bits (`head`), which the container has already read. */
+  /** Decodes a value. `head` has the bits, such as a null flag, that its container already read from a bitmap. */
   decode(from: DecodeState, head: number): unknown;
   /** The packed encoding for lists of this type. If undefined, `array()` may still choose one by the type's name. */
   readonly denseList?: DenseList | undefined;
@@ -72,11 +72,11 @@ export interface Node {
   recursive?: boolean;
   /** The number of references to this type in the schema. Reused containers compile to functions. */
   uses?: number;
-  /** Emits the code that computes the header bits of the value `v`, and returns the expression for them. */
+  /** Emits code that computes the bits of `v` for its container's bitmap, such as a null flag. Returns the result. */
   genHead?(g: Generator, v: string): string;
-  /** Emits the code that writes the body of the value `v`: everything except its header bits, which are in `head`. */
+  /** Emits code that writes the value `v`, except for the flag bits (`head`) that its container packs in a bitmap. */
   genEncode(g: Generator, v: string, head: string): void;
-  /** Emits the code that reads a value whose header bits are in `head`. Returns the expression for the value. */
+  /** Emits code that decodes a value, given its already read flag bits (`head`). Returns the value's expression. */
   genDecode(g: Generator, head: string): string;
 }
 

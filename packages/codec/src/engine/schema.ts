@@ -58,14 +58,14 @@ export type Schema =
       readonly of: readonly string[];
       readonly id?: number;
       readonly name?: string;
-      /** The value that a reader substitutes for unknown values. */
+      /** The enum value to decode when the sender's schema has a value that this schema lacks. */
       readonly fallback?: string;
     }
   | {
       readonly type: "union";
       readonly of: readonly CaseSchema[];
       readonly id?: number;
-      /** The tag of the case that a reader substitutes for unknown cases. */
+      /** The tag of the union case to decode when the sender's schema has a case that this schema lacks. */
       readonly fallback?: string;
     }
   | { readonly type: "typedArray"; readonly of: string; readonly id?: number }
@@ -73,7 +73,7 @@ export type Schema =
 
 /** Builds the schema of a declaration. A repeated type becomes a `ref` to its first occurrence. */
 export interface SchemaBuilder {
-  /** Returns a composite type's schema, or a `ref` if it repeats. `getMembers` gives all properties except `type`. */
+  /** Builds the schema of a struct, list or other container from `getMembers()`, or a `ref` if it was built before. */
   composite(def: Def, type: string, getMembers: () => object): Schema;
   /** The function that creates each field's default value. Kept separately, because a schema is plain data. */
   readonly defaults: Map<FieldSchema, () => unknown>;

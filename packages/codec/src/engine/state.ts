@@ -12,10 +12,10 @@ export const maxDepth = 512;
  * take no bytes, so without a limit a short message could contain any number of them.
  */
 export const minFreeValues = 65_536;
-/** The additional zero-size elements and filled-in defaults that a message may contain per byte of its size. */
+/** How many more values that take no bytes (empty structs, defaults) a message may decode to per encoded byte. */
 export const freeValuesPerByte = 16;
 
-/** The maximum number of zero-size elements and filled-in defaults in a message of `size` bytes. */
+/** The limit on decoded values that take no bytes (empty structs, defaults) for a message of `size` bytes. */
 export function freeValuesIn(size: number): number {
   return minFreeValues + freeValuesPerByte * size;
 }
@@ -30,8 +30,8 @@ export class EncodeState {
   /** The message's strings so far that have a character above U+00FF. They are written at the end of the message. */
   readonly wide: string[] = [];
   /**
-   * Whether the encoder checks each string for non-Latin-1 characters. If the previous message had none, it saves time
-   * by checking all strings at once at the end, and encodes the message again if it finds such a character.
+   * Whether the encoder tests each string for non-Latin-1 characters. If the previous message had none, this is false:
+   * the encoder saves time by testing all strings at once at the end, and encodes again if it finds such a character.
    */
   declare readonly checksEachString: boolean;
   /** The number of strings in which a lone surrogate was replaced with U+FFFD. */
@@ -48,7 +48,7 @@ export class EncodeState {
     this.checksEachString = checksEachString;
   }
 
-  /** Enters the recursive `value`, and enforces the depth limit. */
+  /** Records that encoding descends into `value`, of a recursive type. Throws on a cycle or excessive depth. */
   enter(value: unknown): void {
     if (this.depth >= maxDepth) {
       if (this.ancestors.includes(value)) fail("cycle", "the value contains itself");
@@ -115,7 +115,7 @@ export class DecodeState {
   declare readonly views: boolean;
   readonly text: TextReader = new TextReader();
   depth = 0;
-  /** How many more zero-size elements and filled-in defaults the message may produce. Bounds memory use. */
+  /** How many more values that take no input bytes (empty structs, defaults) may be decoded. Bounds memory use. */
   declare freeValues: number;
   /** Whether any part of the schema is untrusted (received at run time). */
   declare readonly foreign: boolean;
@@ -201,7 +201,7 @@ export class DecodeState {
     return count;
   }
 
-  /** Counts `count` values that take no bytes, such as defaults, against the message's limit. Throws if exceeded. */
+  /** Counts `count` decoded values that take no input bytes, such as defaults. Throws if a message has too many. */
   charge(count: number): void {
     this.freeValues -= count;
     if (this.freeValues < 0) fail("limit", "too many zero-size values (such as empty structs) for the message size");

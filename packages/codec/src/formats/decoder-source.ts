@@ -65,7 +65,7 @@ export class DecoderSource extends Source {
   /** Whether any field has a default. Defaults run user code, so the generated decoder must guard against re-entry. */
   #usesDefaults = false;
 
-  /** Returns the source statement that charges `words` machine words to the decoded size of the message. */
+  /** Returns a source statement that counts `words` machine words against the decoded message's memory limit. */
   charge(words: string | number): string {
     return words === 0 ? "" : `${this.external(chargeMemory)}(${words});`;
   }
@@ -75,7 +75,7 @@ export class DecoderSource extends Source {
     return `${this.external(grownArrayWords)}(${length})`;
   }
 
-  /** Emits the charge for a string, UUID or byte string of `n` input bytes. Returns the expression that reads it. */
+  /** Returns source that reads a string, UUID or bytes of length `n`, and emits its check against the memory limit. */
   contentOf(type: "string" | "uuid" | "bytes", n: string): string {
     this.line(this.charge(type === "bytes" ? heavyWords : boxedWords(type)));
     if (type === "bytes") return `views?B.subarray(p,p+${n}):${this.external(copyBytes)}(B,p,${n})`;

@@ -82,7 +82,7 @@ export class MemberLayout {
     this.#inherited = members.map(({ name }) => name in Object.prototype);
   }
 
-  /** Returns the member values, in declaration order. */
+  /** Returns the field values of a message's JavaScript value, in declaration order. */
   split(value: unknown): readonly unknown[] {
     const members = this.#members;
     if (this.#form === "value") return [value];

@@ -120,9 +120,9 @@ export function denseListOf(node: Node): DenseList | undefined {
 /** A list element type's sizes and methods, copied into one object layout so that V8 accesses them monomorphically. */
 interface Element {
   readonly headBits: number;
-  /** The minimum size of an element in bits. */
+  /** The minimum encoded size of one list element, in bits. */
   readonly minBits: number;
-  /** The machine words that each element adds to the decoded size. */
+  /** The estimated heap size of one decoded list element in machine words, for the decoder's memory limit. */
   readonly words: number;
   readonly denseList: DenseList | undefined;
   readonly headOf: Node["headOf"];

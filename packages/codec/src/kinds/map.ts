@@ -104,7 +104,7 @@ function pairsNode(children: readonly Node[], isRecord: boolean): Node {
   };
 }
 
-/** The machine words that each entry of a record or `Map` adds to the decoded size. */
+/** Estimates the heap size, in machine words, of one decoded entry of a record or `Map`, for the memory limit. */
 function wordsOfEntry(children: readonly Node[], isRecord: boolean): number {
   return children.reduce((sum, { kind }) => sum + boxedWords(kind), isRecord ? propertyWords : entryWords);
 }

@@ -7,7 +7,7 @@ import { readUuid, writeUuid } from "./uuid.ts";
 import { copyBytes, isBytes } from "../engine/values.ts";
 import { appendBytes } from "../bytes/writer.ts";
 
-/** Writes nothing. Used for types that are encoded entirely in the header bits. */
+/** An encoder that writes nothing, for types such as `bool` whose value is entirely in their container's bitmap. */
 const writeNoBody = (): void => {};
 
 const boolSpec: LeafSpec = {

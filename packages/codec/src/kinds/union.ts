@@ -21,8 +21,8 @@ export interface UnionCodec<C> extends CodecOf<UnionTypes<C>> {}
 /** Options of {@link union}. */
 export interface UnionOptions<T> {
   /**
-   * The case that `readerOf` substitutes for unknown cases. Without it, a writer with more cases is incompatible. All
-   * substituted results share one `value`, so do not mutate it.
+   * The union case that `readerOf` decodes when the sender's schema has a case that this union lacks. Without it, such
+   * schemas are incompatible. All substituted results share one `value`, so do not mutate it.
    */
   readonly fallback?: T | undefined;
 }

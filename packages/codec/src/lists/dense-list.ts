@@ -6,9 +6,9 @@ export interface DenseList {
   readonly name: string;
   /** Returns the minimum encoded size, in bytes, of a list of `n` values. */
   least(n: number): number;
-  /** Writes `values`. Reserves space incrementally, because most lists take far less than their worst case. */
+  /** Encodes a packed list of numbers. Grows the output gradually, as most lists are far below their maximum size. */
   write(out: Writer, values: readonly unknown[], n: number): void;
-  /** Reads `n` values. The caller must check that `least(n)` bytes are available. */
+  /** Decodes a packed list of `n` numbers. The caller must check that the input has the minimum size, `least(n)`. */
   read(from: ListInput, n: number): unknown[];
 }
 

@@ -13,7 +13,7 @@ const blockLength = 64;
 // in two's complement. This works below 2^51 (`widthLimits[7]`); larger values are written in two halves. At 7 bytes,
 // part of the constant is included, so the format adds 0x38000000000000 (docs/codec-format.md, section 6).
 // The loops spell 1.5 × 2^52 as the literal 6755399441055744, because V8 would load a module constant for each value.
-/** The exclusive upper limit of the integers that a packed list writes directly in 4 to 7 bytes, by byte count. */
+/** By byte count (4 to 7): the exclusive limit on the integers that a packed list's fast path writes in that size. */
 const widthLimits: readonly number[] = [0, 0, 0, 0, 0x8000_0000, 0x80_0000_0000, 0x8000_0000_0000, 0x8_0000_0000_0000];
 
 /** Creates the packed encoding for lists of safe integers (`int` or `uint`). `lowest` is the type's minimum value. */
@@ -43,7 +43,7 @@ function int53List(name: string, lowest: number): DenseList {
   };
 }
 
-/** Rewrites a block of a packed list whose bytes per integer were guessed wrong. Returns the right size, or throws. */
+/** Writes a block of a packed integer list again, after a wrong guess of the bytes per integer. Returns that size. */
 function rewriteBlock(
   out: Writer,
   values: readonly unknown[],
@@ -102,7 +102,7 @@ function writeNarrow(
   return signs < 0 && lowest === 0 ? 0 : ((32 - Math.clz32(bits)) >> 3) + 1;
 }
 
-/** Writes a block of a packed list with `width` (5 to 7) bytes per integer. Returns `width`, or 0 on a mismatch. */
+/** Writes a block of a packed list with `width` (5 to 7) bytes per integer. Returns `width`, or 0 if it is wrong. */
 function writeWide(
   { view, pos: blockPos }: Writer,
   values: readonly unknown[],

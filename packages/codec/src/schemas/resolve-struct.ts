@@ -19,7 +19,7 @@ export function resolveStruct(writer: StructNode, reader: StructNode, resolution
     if (oldName !== undefined) readerIndexes.set(oldName, index);
   });
   // Unknown fields get the index past the end.
-  /** The fields as the sender encodes them. Each is named by its index in the receiver's struct, if it exists there. */
+  /** The struct's fields in the sender's schema, each renamed to the index of the receiver's matching field, if any. */
   const written: Field[] = [];
   const node = resolution.register(writer, reader, { ...writer, decode: decodeForReader(written, fields) });
   const base = path === "" ? "" : `${path}.`;
@@ -47,7 +47,7 @@ export function resolveStruct(writer: StructNode, reader: StructNode, resolution
   return node;
 }
 
-/** Decodes the writer's fields into an array in the reader's order, then builds the reader's object. */
+/** Builds a decoder for a struct written with another schema version (`written`) that yields this one's `fields`. */
 function decodeForReader(written: readonly Field[], fields: readonly Field[]): Node["decode"] {
   const { decode } = membersNode(
     () => written,

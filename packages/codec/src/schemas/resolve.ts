@@ -20,11 +20,11 @@ const maxProblems = 100;
 export interface Resolution {
   /** Returns a decoder that reads bytes of the type `writer` and returns values of the type `reader`. */
   resolve(writer: Node, reader: Node, path: string): Node;
-  /** Records `node` as the decoder for a type pair early, so that recursive children can refer to it. Returns it. */
+  /** Caches `node` as the decoder from `writer` to `reader` before its children exist, for recursion. Returns it. */
   register(writer: Node, reader: Node, node: Node): Node;
   /** Reports an incompatible difference between the schemas. Returns a placeholder decoder, which is never run. */
   problem(path: string, text: string): Node;
-  /** Reports a difference that the reader can handle. */
+  /** Records a compatible difference between the writer's schema and the reader's, such as an ignored field. */
   note(path: string, text: string): void;
 }
 
@@ -34,7 +34,7 @@ export interface Resolved {
   readonly node: Node;
   /** Differences that make the versions incompatible. */
   readonly problems: readonly string[];
-  /** Differences that the reader can handle. */
+  /** Descriptions of the compatible differences between the writer's schema and the reader's. */
   readonly notes: readonly string[];
 }
 
