@@ -66,7 +66,7 @@ export class BufferedSplitter implements Splitter {
     }
   }
 
-  /** The end of the message at `start`; undefined if the message is incomplete. */
+  /** Returns the end offset of the Thrift message that begins at `start`, or undefined if it is incomplete. */
   #endOf(bytes: Uint8Array, start: number, end: number): number | undefined {
     if (this.#scanner === undefined) {
       const found = this.#head.read(this.#protocol, bytes, start, end);

@@ -111,7 +111,7 @@ export class HeadReader {
     return true;
   }
 
-  /** Reads a 32-bit varint at `bodyStart`. Returns undefined if it is incomplete or too long. */
+  /** Reads a 32-bit varint of the message header, and advances `bodyStart`. Undefined if incomplete or too long. */
   #varint(bytes: Uint8Array, end: number): number | undefined {
     let value = 0;
     for (let shift = 0; shift < 35 && this.bodyStart < end; shift += 7) {

@@ -14,8 +14,8 @@ const styles = {
 } as const;
 
 /**
- * The exclusive limit on the first byte of a framed Thrift connection, for protocol detection. It keeps the first frame
- * under 2^28 bytes. Text protocols and TLS start with a higher byte.
+ * A connection is detected as framed Thrift only if its first byte, the top byte of the frame length, is below this
+ * value. That allows a first frame under 2^28 bytes. Text protocols and TLS start with a higher byte.
  */
 const frameByteLimit = 16;
 

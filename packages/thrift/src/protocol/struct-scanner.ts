@@ -5,7 +5,7 @@ import { WireType } from "./wire-type.ts";
 /** A list, set or map that is partly scanned: its element types (key and value for a map) and the values left. */
 interface Container {
   readonly types: readonly WireType[];
-  /** The number of values not yet read. */
+  /** How many values of the list, set or map are still to be scanned. */
   left: number;
 }
 

@@ -7,7 +7,7 @@ import type { Formats } from "./formats.ts";
 import { ThriftServerConnection } from "./server-connection.ts";
 import { ThriftContext } from "./thrift-context.ts";
 
-/** The ms a new connection may stay silent: client pools connect long before their first call, and cannot ping. */
+/** How long a new connection may stay silent, in ms. Client pools connect long before a call, and cannot ping. */
 const silenceMs = 600_000;
 
 /** Options of {@link createThriftTransport}. */

@@ -80,7 +80,7 @@ export class ThriftServerCall extends UnaryServerCall<ThriftServerConnection> im
     return format === undefined ? message : roundTrip(format, message);
   }
 
-  /** Copies a request that will be decoded later, because its bytes are borrowed from the stream. */
+  /** Copies the encoded request for later decoding, because the stream will reuse the buffer that it arrived in. */
   keepRequest(): void {
     if (this.#request === noBytes) return;
     this.#request = copyBytes(this.requestBytes);

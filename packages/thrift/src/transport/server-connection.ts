@@ -20,12 +20,12 @@ const utf8 = /* @__PURE__ */ new TextEncoder();
 /** The byte `:`, which separates the service from the function in a multiplexed name such as `Bank:pay`. */
 const colon = 58;
 
-/** The most function lookups that a connection caches. A linear search by name bytes beats a map for so few. */
+/** How many function names a connection caches with their methods. For so few, a linear search beats a `Map`. */
 const maxRoutes = 64;
 
 /** A cached lookup of a Thrift function that was called on this connection: its name, method and codecs. */
 interface Route {
-  /** The name as the client sends it, in UTF-8. */
+  /** The Thrift function name as the client sends it, in UTF-8. */
   readonly name: Uint8Array;
   readonly method: Method;
   readonly format: MethodFormat;
@@ -41,7 +41,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
   readonly #head = new HeadReader();
   #hasStyle = false;
   #lastId = 0;
-  /** The newest call that expects a reply, until the reply is written. */
+  /** The most recent call on this connection that expects a reply. Cleared when that reply is written. */
   #last: ThriftServerCall | undefined;
 
   constructor(stream: ByteStream, options: ServeOptions, context: ThriftContext) {

@@ -40,7 +40,7 @@ export const costOf: (plan: StructPlan) => number = /* @__PURE__ */ memoize(({ m
 /** The estimated memory of an empty `Map` or `Set` in machine words. V8 allocates a hash table for each. */
 export const tableCost = 24;
 
-/** The machine words that a decoded scalar adds to the decoded size. Strings and bytes are charged as they are read. */
+/** Estimates a decoded scalar's heap size in machine words, for the memory limit. Strings count when they are read. */
 export function scalarWords({ wire, type }: ScalarPlan): number {
   return wire === "string" || wire === "double" ? 0 : boxedWords(type);
 }
