@@ -43,7 +43,7 @@ const Attachment = {
   code: "pipit-code",
   error: "pipit-error",
   retryAfterMs: "pipit-retry-after",
-  /** Comma-separated names of the attachments that are response metadata. The others are trailers. */
+  /** The reply attachment that lists, comma-separated, which attachments are response headers and not trailers. */
   early: "pipit-early",
 } as const;
 

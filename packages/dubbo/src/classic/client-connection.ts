@@ -43,7 +43,7 @@ export class ClassicClientConnection
   protected readonly splitter: FrameSplitter = new FrameSplitter(this);
   readonly #context: DubboContext;
   #lastId = 0;
-  /** True once the server has confirmed that it accepted none of the unanswered calls. */
+  /** True once a draining server has confirmed that it never started the calls that are still unanswered. */
   #isDrained = false;
   /** Cancels the pending timer: the handshake timeout while connecting, and afterwards the next heartbeat. */
   #stopTimer: (() => void) | undefined;

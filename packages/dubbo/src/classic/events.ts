@@ -23,7 +23,7 @@ export function sendEvent(sender: FrameSender, event: string, id = 0n): void {
   sendFrame(sender, Flag.request | eventFlags, 0, id, (out) => new HessianWriter(out).text(event));
 }
 
-/** Sends a heartbeat request. Its id, which the response repeats, counts the bursts of output before it. */
+/** Sends a Dubbo heartbeat. Its id marks the output sent so far, so the response shows what the peer has received. */
 export function sendHeartbeat(sender: Pinger, idFlags = 0n): void {
   sendFrame(sender, Flag.request | Flag.twoWay | eventFlags, 0, BigInt(sender.traffic.mark) | idFlags, writeNull);
 }

@@ -24,7 +24,7 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
   readonly #types: MethodTypes;
   readonly #isPipit: boolean;
   readonly #readsAttachments: boolean;
-  /** The parsed arguments, or a function that parses them again. Undefined once the request is decoded. */
+  /** The call's Java arguments, or a function that parses them again. Undefined once converted to the request. */
   #given: readonly unknown[] | (() => readonly unknown[]) | undefined;
   #argumentBytes: Uint8Array | undefined;
   /** The handler's response metadata, kept until the reply is written, since Dubbo cannot send metadata earlier. */
@@ -72,7 +72,7 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
     return this.#types.toRequest(typeof given === "function" ? given() : given, size);
   }
 
-  /** Frees the parsed arguments of a call that waits. They can be a hundred times larger than its frame. */
+  /** Frees a queued call's parsed arguments, which can be 100 times larger than its frame. They are reparsed later. */
   keepEncoded({ ...frame }: Frame): void {
     if (this.#given !== undefined) this.#given = () => readRequest(frame).invocation.given;
   }

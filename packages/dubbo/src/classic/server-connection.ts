@@ -15,7 +15,7 @@ import { sendFrame } from "./send-frame.ts";
 import { readRequest } from "./read-request.ts";
 import { ClassicServerCall } from "./server-call.ts";
 
-/** Marks the id of the heartbeat that follows the shutdown notice. Its response shows that the notice was read. */
+/** A flag in the id of the heartbeat sent after a shutdown notice. The response proves the client read the notice. */
 const drainHeartbeatFlag = 0x1_0000n;
 
 /** The response status of a rejected call, by error code. Other codes map to `serviceError`. */

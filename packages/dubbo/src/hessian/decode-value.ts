@@ -278,7 +278,7 @@ export class ValueDecoder {
   }
 }
 
-/** The machine words that a scalar adds to the decoded size, besides the reference to it. */
+/** Estimates a decoded scalar's heap size in machine words, for the decoder's memory limit. */
 function leafWords(value: unknown): number {
   if (typeof value === "string") return boxedWords("string");
   if (typeof value === "bigint") return boxedWords("i64");

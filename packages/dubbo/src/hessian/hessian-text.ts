@@ -63,7 +63,7 @@ function readUnit(bytes: Uint8Array, start: number, end: number): number {
 const loopUnits = 24;
 const surrogates = /[\ud800-\udfff]/;
 
-/** Writes a string and returns the end position. The caller must reserve 3 bytes per code unit. */
+/** Writes a string's characters in Hessian2, and returns the end position. Needs 3 free bytes per code unit. */
 export function writeUnits(bytes: Uint8Array, start: number, text: string): number {
   // The encoding differs from UTF-8 only for surrogates.
   if (text.length > loopUnits && !surrogates.test(text)) return start + writeUtf8(bytes, start, text);

@@ -11,7 +11,7 @@ export class ProviderList {
   #known = new Map<string, RemoteEntry | null | undefined>();
   /** Cached registry entries of providers that have several URLs (one per protocol, say), keyed by the joined URLs. */
   #merged = new Map<string, RemoteEntry>();
-  /** Whether the listener was already notified that all providers are filtered out. */
+  /** Whether the registry listener was already notified that no provider has the requested version and group. */
   #hasExplained = false;
 
   constructor(service: string, reading: ConsumerSettings, listener: WatchListener) {
@@ -55,7 +55,7 @@ export class ProviderList {
     this.#listener.onEntries(entries);
   }
 
-  /** Reports a version or group mismatch, which would otherwise surface only as calls that find no instance. */
+  /** Notifies the listener once that providers have another version or group, to explain why calls find none. */
   #explain(unwanted: string | undefined): void {
     if (unwanted !== undefined && !this.#hasExplained) {
       const [url = ""] = decodeURIComponent(unwanted).split("?");

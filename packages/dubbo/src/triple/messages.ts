@@ -19,7 +19,7 @@ export interface JavaRequest {
 
 /** A parsed Triple request from which the server has determined the contract method to call. */
 export interface FoundRequest extends Omit<JavaRequest, "given"> {
-  /** The parsed arguments, or a function that parses them again. */
+  /** The call's parsed Java arguments, or a function that parses them again if they were dropped to save memory. */
   readonly given: readonly unknown[] | (() => readonly unknown[]);
   /** The still encoded request, kept only if the call has an idempotency key; otherwise empty. */
   readonly bytes: Uint8Array;

@@ -11,7 +11,7 @@ import { type JavaRequest, javaRequests } from "./messages.ts";
 
 const noBytes = new Uint8Array(0);
 
-/** Dispatches calls whose path identifies the method, adapting unary calls from Java. */
+/** Serves Triple calls whose path identifies the method. Adapts unary calls from Java to Java's conventions. */
 export function serveNamed(context: DubboContext): ServeCall {
   return orRefuse((call, acceptor) => {
     const { method } = call;
@@ -22,7 +22,7 @@ export function serveNamed(context: DubboContext): ServeCall {
   });
 }
 
-/** Dispatches calls whose method must be resolved from the message: generic, overloaded and `$echo` calls. */
+/** Serves Triple calls whose path does not identify the method: generic (`$invoke`), overloaded and `$echo` calls. */
 export function serveDispatched(context: DubboContext): ServeCall {
   return orRefuse((call, acceptor) => {
     const { method } = call;

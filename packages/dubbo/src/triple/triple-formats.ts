@@ -34,7 +34,7 @@ export class TripleFormats implements Formats {
     if (plain.length > 0) this.#plain?.prepare(plain);
   }
 
-  /** Whether a service is plain gRPC, without wrapped Java values. */
+  /** Whether a service is defined in a `.proto` file, and so uses plain gRPC instead of Hessian2 Java values. */
   #isPlain(service: string): boolean {
     return this.#plain?.has(service) === true;
   }
