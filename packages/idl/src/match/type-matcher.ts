@@ -48,7 +48,7 @@ export abstract class TypeMatcher<Type, Plan> {
     return this.mismatch(path, schema, type, isKind(schema, "record") ? "Use map(…): the keys are not strings" : "");
   }
 
-  /** Returns the cached match results of a struct, by IDL type. Add a result before its fields: types can recurse. */
+  /** Returns a struct's cached encodings by IDL type. Add an entry before matching its fields, as types can recurse. */
   protected plansOf(schema: Schema): Map<Type, Plan> {
     const plans = this.#plans.get(schema) ?? new Map<Type, Plan>();
     this.#plans.set(schema, plans);
