@@ -32,11 +32,11 @@ type Composite = Exclude<Schema, string>;
 /** A type that the generated module declares as a constant, because it has a name or other types refer to it. */
 interface NamedType {
   readonly name: string;
-  /** The types within this type that others can refer to by id. Kept so that another method can reuse them. */
+  /** The types declared inside this type, kept so that another method that reuses this type can refer to them. */
   nestedTypes: readonly NamedType[];
-  /** The nesting depth, in fields, at which this type's source is being generated. Undefined once it is complete. */
+  /** While this type is being printed: the number of struct fields that enclose it. Undefined afterwards. */
   openMembers: number | undefined;
-  /** The type's sequence number in code generation. A type has a lower number than types first declared inside it. */
+  /** The order in which printing of this type began: lower than that of the types first declared inside it. */
   readonly order: number;
   /** For a recursive type, the outermost enclosing type that it refers back to. Otherwise undefined. */
   reached: NamedType | undefined;
@@ -57,7 +57,7 @@ class ContractWriter {
   readonly #members: { isGetter: boolean }[] = [];
 
   #begunTypes = 0;
-  /** Tracks recursion while a type's source is generated: the outermost enclosing type that it refers back to. */
+  /** The outermost enclosing type that the type being printed refers back to. Undefined if it is not recursive. */
   #reached: NamedType | undefined;
 
   imports(): string {

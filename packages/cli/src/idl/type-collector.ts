@@ -49,7 +49,7 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
     return this.#constants.get(source) ?? this.#constants.get(this.declarationOf(schema)) ?? own;
   }
 
-  /** Makes a request, response or error codec the one being exported. Returns its schema; undefined for non-codecs. */
+  /** Starts exporting a request, response or error type, and returns its schema. Undefined if it is not a codec. */
   protected enter(source: unknown): Schema | undefined {
     this.#graph = typeGraphOf(source);
     return this.#graph?.schema;
@@ -75,9 +75,7 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
     return name;
   }
 
-  /**
-   * Adds a struct or message to the export. Returns it for the caller to fill in, or undefined if already done.
-   */
+  /** Records a struct or message to export. Returns it so the caller can add fields, or undefined if it was visited. */
   protected addStruct(schema: Schema, struct: Struct): Struct | undefined {
     const { name } = struct;
     const known = this.needed.get(name);

@@ -81,7 +81,7 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
   readonly #prefix: string;
   /** The key-value struct made for each map that is exported as a repeated field, keyed by the map's declaration. */
   readonly #entries = new Map<unknown, Schema>();
-  /** The type names already used in the `.proto`. A contract's type may take one only if the user gave it that name. */
+  /** Type names that the `.proto` already uses. An exported type gets such a name only if the user chose that name. */
   readonly #used: ReadonlySet<string>;
 
   constructor(proto: Proto, { packageName, names, contracts }: Draft) {
@@ -226,7 +226,7 @@ function tagsOf(schema: Schema): readonly string[] {
   return isKind(type, "union") ? type.of.map(({ tag }) => tag) : [];
 }
 
-/** Picks the field or oneof name for a message that only wraps one value, such as a list. Undefined: the default. */
+/** Names the only field or oneof of a message that wraps one value, such as a list. Undefined selects the default. */
 function wrapperName(schema: Schema, existing: ProtoMessage | undefined): string | undefined {
   if (!isKind(schema, "union")) return existing?.fields[0]?.name;
   return existing?.oneofs[0]?.name ?? (tagsOf(schema).some((tag) => nameKey(tag) === "value") ? "choice" : "value");

@@ -63,7 +63,7 @@ export class ExportedTypes extends TypeCollector<NeededStruct, ThriftEnum> {
     this.#file = file;
   }
 
-  /** Makes a request, response or error codec the one being exported, and returns its schema. Throws for non-codecs. */
+  /** Starts exporting a request, response or error type, and returns its schema. Throws if it is not a codec. */
   schemaOf(source: unknown, subject: string): Schema {
     const schema = this.enter(source);
     if (schema !== undefined) return schema;
