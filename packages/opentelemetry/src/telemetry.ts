@@ -21,7 +21,7 @@ import { extract, inject, isUnsampled, forwardUnsampled, type OutgoingTrace } fr
 /** Interval for polling for a meter provider, which is otherwise detected at the next call. */
 const providerPollMs = 1000;
 
-/** Marks the process-wide observer, even across copies of this package, so that no call is reported twice. */
+/** Marks the process-wide telemetry observer, so that other copies of this package do not report calls twice. */
 const mark: unique symbol = Symbol.for("pipit.opentelemetry.1") as never;
 
 interface Running {
