@@ -271,8 +271,8 @@ function concatenate(pieces: readonly Uint8Array[], sizeBytes: number): Uint8Arr
 }
 
 /**
- * Passes a read to the handler. A borrowed chunk is a `Buffer`, as over TCP, and is overwritten afterwards, so that a
- * handler that keeps a view of it fails in tests too.
+ * Passes received bytes to a stream's handler. If the handler has `onBorrowed` (bytes valid only during the call), it
+ * gets a `Buffer`, as over TCP, that is overwritten afterwards, so that keeping a view of it fails in tests too.
  */
 function deliver(chunk: Uint8Array, handler: ByteStreamHandler): void {
   if (handler.onBorrowed === undefined) return handler.onData(chunk);
