@@ -35,13 +35,13 @@ export interface PostgresReplyStoreOptions {
 const defaultTtlMs = 86_400_000;
 /** Longest time that a reply is kept, in milliseconds: a hundred years, since PostgreSQL intervals are finite. */
 const maxTtlMs = 3_155_760_000_000;
-/** An entry outlives its call's deadline by this much, in milliseconds, since clocks differ and packets take time. */
+/** Milliseconds that a stored reply is kept past its call's deadline, to allow for clock skew and network delay. */
 const marginMs = 60_000;
 /** Longest wait for the row lock while another server runs the same call, in ms. Also applies without a deadline. */
 const maxWaitMs = 60_000;
 /** Longest time that a handler's transaction may stay idle, in milliseconds, even if the call has no deadline. */
 const maxIdleMs = 3_600_000;
-/** Expired replies are deleted on the first call and then every this many calls, at most ten times as many at once. */
+/** Number of `once` calls between two deletions of expired replies. Each deletes up to ten times as many rows. */
 const pruneEvery = 1000;
 
 /** Arbitrary key of the advisory lock for creating the table, since several servers may start at once. */
@@ -194,7 +194,7 @@ async function prune(connection: PostgresConnection, table: string): Promise<voi
   );
 }
 
-/** A pooled connection that one call holds. */
+/** A pooled PostgreSQL connection, held for the transaction of one `once` call. */
 class Transaction {
   readonly #connection: PostgresConnection;
   #ended = false;

@@ -77,7 +77,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly resolved: ResolvedServerOptions;
   readonly #access: AccessControl | undefined;
   readonly #admission: Admission<QueuedCall>;
-  /** Both are undefined if `overloadProtection` is off. */
+  /** Defers calls while the event loop is busy. Undefined, like the method limiters, if `overloadProtection` is off. */
   readonly #scheduler: CallScheduler | undefined;
   readonly #limiters: MethodLimiters | undefined;
   readonly #delay: LoopDelayMeter;

@@ -9,7 +9,7 @@ import { type Authorize, type Identify, type IdentifyRequest, userId } from "./u
 /** One access check: calls a hook, and interprets its result. */
 interface Check {
   ask(call: Call, method: Method): unknown;
-  /** Applies the hook's result to the call. @throws if the result denies the call */
+  /** Applies the result of `identify` or `authorize` to the call. @throws if the result denies the call */
   accept(call: Call, result: unknown, method: Method): void;
   /** Returns the error for the caller when the access hook has thrown or has denied the call. */
   toError(call: Call, thrown: unknown): RpcError;
@@ -18,7 +18,7 @@ interface Check {
 /** Runs `identify` and then `authorize` for each admitted call. The call proceeds only if both accept it. */
 export class AccessControl {
   readonly #checks: readonly Check[];
-  /** The checks for built-in methods that skip `authorize`. */
+  /** The access checks for public built-in methods: `identify` applies to them, but `authorize` does not. */
   readonly #publicChecks: readonly Check[];
   readonly #run: (call: Call) => void;
 

@@ -41,7 +41,7 @@ export interface AdmissionOptions<W extends Waiting> {
 
 /** Smallest weight of a new sample in the moving average that predicts queue waits. It spans about 50 samples. */
 const minWeight = 0.02;
-/** After the queue was empty, the next sample gets at least this weight in the stale average that predicts waits. */
+/** Minimum weight of the first sample after the queue was empty, in the moving average that predicts queue waits. */
 const freshWeight = 0.1;
 /** Safety factor on the mean handler time when deciding whether a queued call could still meet its deadline. */
 const serviceMargin = 2;

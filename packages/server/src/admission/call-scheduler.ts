@@ -13,16 +13,16 @@ import { WaitingLane } from "./waiting-lane.ts";
  * server cannot see: the network, the socket's buffer and the handler.
  */
 
-/** How long calls may start without a return to the event loop, in milliseconds. */
+/** Time slice: how many milliseconds the server may keep starting calls before it yields to the event loop. */
 const sliceMs = 25;
-/** The clock is read for each of the first `denseReads` calls of a window, and then for one call in `stride`. */
+/** Period, in ms, in which the scheduler reads the clock for the first `denseReads` calls, then once per `stride`. */
 const windowMs = 250;
 const denseReads = 256;
 const stride = 32;
-/** Cheap calls of the backlog start in groups, since a callback for each would cost more than the call. */
+/** Deferred calls start in groups while a group takes under this many ms, since a callback per call would cost more. */
 const shortStepMs = 1;
 const maxCallsPerStep = 64;
-/** Bounds of the backlog. Beyond them calls run without yielding, which applies backpressure to the sockets. */
+/** Most calls deferred to later event loop iterations. Beyond it, calls run at once, which applies backpressure. */
 const maxCalls = 16_384;
 const maxBytes = 32 * 1024 * 1024;
 
@@ -31,9 +31,9 @@ export interface CallSchedulerOptions {
   readonly clock: Clock;
   /** Most open calls of one connection. */
   readonly maxStreams: number;
-  /** Starts a call that waited in the backlog. */
+  /** Starts a call that was deferred to a later event loop iteration. */
   readonly onReady: (call: Call) => void;
-  /** Ends a call that expired or was cancelled in the backlog. */
+  /** Ends a call that expired or was cancelled while it was deferred to a later event loop iteration. */
   readonly onExpired: (call: Call) => void;
   /** Rejects a call that is unlikely to meet its deadline. */
   readonly onShed: (call: Call, retryAfterMs: number) => void;
@@ -48,7 +48,7 @@ class DeferredCall extends QueuedCall {
 /** Decides whether a call starts in this iteration of the event loop, and runs or sheds the calls that do not. */
 export class CallScheduler {
   readonly #options: CallSchedulerOptions;
-  /** The backlog, most critical calls first. */
+  /** The queues of calls deferred to a later event loop iteration, one per criticality, most critical first. */
   readonly #lanes: readonly WaitingLane<DeferredCall>[] = [new WaitingLane(), new WaitingLane(), new WaitingLane()];
   #size = 0;
   #bytes = 0;
@@ -59,7 +59,7 @@ export class CallScheduler {
   #windowStartMs = Number.NEGATIVE_INFINITY;
   #reads = 0;
   #untilRead = 1;
-  /** Until when calls are shed, and the longest timeout of the calls whose expiry caused it. */
+  /** The clock time until which deferred calls that have waited for half of their timeout are rejected. */
   #shedUntilMs = Number.NEGATIVE_INFINITY;
   #expiredTimeoutMs = 0;
 
@@ -67,12 +67,12 @@ export class CallScheduler {
     this.#options = options;
   }
 
-  /** The number of calls in the backlog. */
+  /** The number of calls that are deferred to a later event loop iteration. */
   get size(): number {
     return this.#size;
   }
 
-  /** Counts a new call. Returns the time if the clock was read for this call; otherwise undefined. */
+  /** Notes a new call, and checks at intervals whether to yield to the event loop. Returns the time if it checked. */
   sample(): number | undefined {
     if (--this.#untilRead > 0) return undefined;
     const nowMs = this.#options.clock.now();
@@ -89,12 +89,12 @@ export class CallScheduler {
     return nowMs;
   }
 
-  /** Whether new calls must go to {@link defer}. */
+  /** Whether the event loop is busy, so that new calls must be queued with {@link defer} instead of starting now. */
   get isSlicing(): boolean {
     return this.#state === "slicing";
   }
 
-  /** Adds a call to the backlog. */
+  /** Queues a call to start in a later event loop iteration, because the current iteration has run too long. */
   defer(call: Call): void {
     const deferred: DeferredCall = new DeferredCall(call, Number.POSITIVE_INFINITY, () => this.#onGone(deferred));
     this.#laneOf(deferred).add(deferred);
@@ -105,14 +105,14 @@ export class CallScheduler {
     while (this.#size > maxCalls || this.#bytes > maxBytes || this.#fills(deferred.source)) this.#runNext();
   }
 
-  /** Whether the backlog keeps a connection at `maxStreams`, where protocols without flow control reject calls. */
+  /** Whether deferred calls keep a connection at `maxStreams`, where protocols without flow control reject calls. */
   #fills(source: CallSource): boolean {
     let count = 0;
     for (const lane of this.#lanes) count += lane.countOf(source);
     return count > 0 && count + source.running >= this.#options.maxStreams;
   }
 
-  /** Runs the whole backlog without yielding. */
+  /** Starts all deferred calls now, without yielding to the event loop. */
   flush(): void {
     while (this.#size > 0) this.#runNext();
   }
@@ -158,7 +158,7 @@ export class CallScheduler {
     for (let count = 0; count <= steps; count++) clock.after(0, onStep, background);
   }
 
-  /** Starts, skips or sheds the next call of the backlog. Returns whether it started. */
+  /** Starts, skips or sheds the next deferred call. Returns whether it started. */
   #runNext(): boolean {
     let next: DeferredCall | undefined;
     for (const lane of this.#lanes) next ??= lane.take(always);

@@ -8,25 +8,25 @@
  * Events answer long polls of any age, and at a rate that does not change when other polls time out.
  */
 
-/** Fewest consecutive slow handlers that count as a growing queue. */
+/** Fewest consecutive slow handlers (a quarter of the timeout or more) taken as a sign of a growing queue. */
 const minSlowCount = 12;
-/** Fewest successes that must have been expected in a period to judge that goodput has collapsed. */
+/** Congestion collapse is only diagnosed over a period in which at least this many calls should have succeeded. */
 const minExpected = 6;
-/** Weight of a new sample in the moving average of the durations. */
+/** Weight of a new sample in the exponential moving average of handler durations. */
 const weight = 0.25;
 
-/** Running totals of one method's calls. */
+/** Cumulative counts of one method's completed handlers, for detecting congestion collapse. */
 export interface CallTotals {
-  /** Handlers that returned or threw before their deadline. */
+  /** Number of handlers that returned or threw before their call's deadline. */
   readonly inTime: number;
-  /** Handlers that ran on well past their deadline. */
+  /** Number of handlers that kept running well past their call's deadline. */
   readonly late: number;
 }
 
 /** Detects congestion collapse of one method, from a sample of its handlers' durations. Has no timers. */
 export class CollapseDetector {
   readonly #totals: CallTotals;
-  /** The current run of slow handlers: its length, and its first and last samples. */
+  /** The number of consecutive handlers that took at least a quarter of their call's timeout. */
   #slowCount = 0;
   #firstAtMs = 0;
   #firstDurationMs = 0;
@@ -35,7 +35,7 @@ export class CollapseDetector {
   #lastTotal = 0;
   #meanMs = 0;
   #timeoutMs = 0;
-  /** The period in which timeouts are compared with successes. It starts with a timeout. */
+  /** Start time of the period in which the method's timeouts are compared with its successes: the first timeout. */
   #periodStartMs = 0;
   #periodInTime = 0;
   #periodExpired = 0;
@@ -44,7 +44,7 @@ export class CollapseDetector {
     this.#totals = totals;
   }
 
-  /** The timeout of the last slow call, in milliseconds. */
+  /** The timeout, in milliseconds, of the last call whose handler took at least a quarter of its timeout. */
   get timeoutMs(): number {
     return this.#timeoutMs;
   }
@@ -84,7 +84,7 @@ export class CollapseDetector {
     return hasCollapsed ? capacity : undefined;
   }
 
-  /** Forgets all samples. */
+  /** Discards the handler durations and timeouts recorded so far, so that overload detection starts over. */
   reset(): void {
     this.#slowCount = 0;
     this.#meanMs = 0;

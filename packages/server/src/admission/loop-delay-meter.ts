@@ -3,7 +3,7 @@ import type { Clock } from "@pipit/core";
 /** Time between two samples of the event loop delay, in milliseconds. Ten samples cover the reported second. */
 const sampleEveryMs = 100;
 const sampleCount = 10;
-/** How many event loop delay samples follow the last read. Sampling then stops, so an idle server has no timer. */
+/** Samples of event loop delay still taken after the value was last read. Then an idle server has no timer. */
 const samplesAfterAsked = 30;
 
 /**

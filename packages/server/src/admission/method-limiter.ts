@@ -1,28 +1,28 @@
 import { CollapseDetector } from "./collapse-detector.ts";
 
-/** The share of the limit that calls may fill, by criticality: sheddable, default, critical. */
+/** The fraction of a method's concurrency limit that calls may fill, by criticality: sheddable, default, critical. */
 const shareByCriticality = [0.75, 1, 1.25] as const;
-/** The limit is lifted after this many timeouts' worth of time without a rejection. */
+/** A method's adaptive concurrency limit is removed once it has not been exceeded for this many call timeouts. */
 const calmTimeouts = 1.5;
-/** A handler that ends later than this multiple of its timeout did not stop because of the deadline. */
+/** A handler that runs longer than this multiple of its call's timeout is taken to have ignored the deadline. */
 const lateFactor = 1.1;
-/** A reply within this share of the timeout, such as a cache hit, says nothing about a queue. */
+/** Overload detection ignores handlers faster than this fraction of the timeout, such as cache hits: none queued. */
 const instantShare = 0.02;
 
 /** The state of a {@link MethodLimiter} during an overload. */
 interface Limit {
   readonly sinceMs: number;
   readonly timeoutMs: number;
-  /** The handler duration that the limit aims at. */
+  /** The handler duration, in milliseconds, that the method's adaptive concurrency limit is sized to achieve. */
   readonly targetMs: number;
-  /** Calls per millisecond: when the overload was detected, and the moving average since. */
+  /** The method's throughput in calls per ms when overload was detected. `capacity` is its moving average since. */
   readonly firstCapacity: number;
   capacity: number;
-  /** When a call was last rejected, or one of the calls that piled up last timed out. */
+  /** When a new call last found the concurrency limit exceeded, or a call timed out while the excess was draining. */
   overloadedAtMs: number;
-  /** Whether the handlers that piled up before the limit still exceed it. */
+  /** Whether the handlers that were already running when the concurrency limit was set still exceed that limit. */
   isDraining: boolean;
-  /** The period over which throughput is measured: its start, and the totals at that time. */
+  /** Start of the period over which the method's throughput is measured, in milliseconds on the server's clock. */
   periodStartMs: number;
   periodInTime: number;
   periodRunning: number;
@@ -42,12 +42,12 @@ export class MethodLimiter {
   #shortestMs = Number.POSITIVE_INFINITY;
   #limit: Limit | undefined = undefined;
 
-  /** Whether a limit applies, so that new calls must pass {@link pushbackMs}. */
+  /** Whether the method is overloaded and has a concurrency limit, so that new calls must pass {@link pushbackMs}. */
   get isLimiting(): boolean {
     return this.#limit !== undefined;
   }
 
-  /** Returns undefined if a new call may run; otherwise the time after which its caller may retry. */
+  /** Load shedding: returns undefined if a new call may run, or else the milliseconds after which to retry it. */
   pushbackMs(nowMs: number, deadlineMs: number, criticality: 0 | 1 | 2): number | undefined {
     const limit = this.#limit;
     if (limit === undefined) return undefined;
@@ -62,7 +62,7 @@ export class MethodLimiter {
     return undefined;
   }
 
-  /** Records the end of a sampled call's handler. `wasCancelled` is also true after a timeout. */
+  /** Records the duration of a sampled call's handler, to detect overload. `wasCancelled` includes timeouts. */
   sampled(nowMs: number, startMs: number, deadlineMs: number, wasCancelled: boolean): void {
     const durationMs = nowMs - startMs;
     const timeoutMs = deadlineMs - startMs;
@@ -98,7 +98,7 @@ export class MethodLimiter {
     };
   }
 
-  /** Updates the capacity once per timeout. Returns false if the limit does not help. */
+  /** Updates the method's estimated throughput once per call timeout. Returns false if limiting does not help. */
   #adjust(limit: Limit, nowMs: number): boolean {
     const elapsedMs = nowMs - limit.periodStartMs;
     if (elapsedMs < limit.timeoutMs) return true;

@@ -5,11 +5,11 @@ import { MethodLimiter } from "./method-limiter.ts";
 /** Reports the unary calls of a server to one {@link MethodLimiter} per method. */
 export class MethodLimiters {
   readonly #byMethod = new WeakMap<Method, MethodLimiter>();
-  /** The result of the last lookup. Consecutive calls usually have the same method. */
+  /** The method whose concurrency limiter was last looked up, cached since consecutive calls often share a method. */
   #lastMethod: Method | undefined = undefined;
   #last: MethodLimiter | undefined = undefined;
 
-  /** Returns undefined if the call may start; otherwise the time after which its caller may retry. */
+  /** Load shedding: returns undefined if the call may start, or else the milliseconds after which to retry it. */
   pushbackMs(call: Call): number | undefined {
     const limiter = this.#of(call);
     if (limiter?.isLimiting !== true || call.deadlineMs === Number.POSITIVE_INFINITY) return undefined;
@@ -21,7 +21,7 @@ export class MethodLimiters {
     if (limiter !== undefined) limiter.running++;
   }
 
-  /** Records the end of a started call's handler. */
+  /** Records in the method's concurrency limiter that a call's handler has ended. */
   ended(call: Call): void {
     const limiter = this.#of(call);
     if (limiter === undefined) return;

@@ -29,7 +29,7 @@ export class OverloadDetector {
   #expired = 0;
   #quietUntilMs = Number.NEGATIVE_INFINITY;
 
-  /** Records the duration of a handler. A sample of the calls is enough. */
+  /** Records a handler's duration, to estimate its time without contention. Need not be called for every call. */
   ended(elapsedMs: number): void {
     this.#blockMs += elapsedMs;
     if (++this.#blockCount < blockSize) return;

@@ -9,7 +9,7 @@ export class QueuedCall implements Waiting, WheelEntry {
   readonly source: CallSource;
   readonly criticality: 0 | 1 | 2;
   readonly answerByMs: number;
-  /** When the wait ends: at the call's deadline, or after `maxQueueWaitMs`. */
+  /** When the call stops waiting in the admission queue: at its deadline, or after `maxQueueWaitMs`. */
   readonly deadlineMs: number;
   wheelSlot: WheelSlot | undefined = undefined;
   wheelNext: WheelEntry | undefined = undefined;
@@ -26,7 +26,7 @@ export class QueuedCall implements Waiting, WheelEntry {
     this.#onGone = onGone;
   }
 
-  /** Subscribes to the call's cancellation, and starts the queue timeout unless `expires` is false. */
+  /** Starts a queued call's wait: subscribes to its cancellation, and sets its timeout unless `expires` is false. */
   wait(expires = true): void {
     const { call } = this;
     call.incoming.handler = call;

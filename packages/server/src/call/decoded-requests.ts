@@ -7,23 +7,23 @@ import { type IncomingCall, RpcError } from "@pipit/core";
 import { decodedBytesSoFar, heapStatistics } from "@pipit/core/internal";
 import type { Call } from "./call.ts";
 
-/** Decoded requests up to this size are not counted: `maxConcurrentCalls` bounds them. */
+/** Decoded requests up to this size do not count against the heap budget: `maxConcurrentCalls` bounds them. */
 const maxUncountedBytes = 8 * 1024;
-/** Requests up to this encoded size never wait. */
+/** Requests up to this encoded size, in bytes, are decoded at once even when the heap budget is exhausted. */
 const maxShortBytes = 1024;
-/** Requests up to this encoded size do not wait if their connection has no counted request. */
+/** A request up to this encoded size is decoded despite heap pressure if its connection has no other large request. */
 const maxFirstBytes = 128 * 1024;
 
-/** The bytes of the counted requests: those decoded below the limit, and those that use the reserve. */
+/** Heap bytes of running calls' decoded requests: within the limit, and in the reserve for short requests beyond it. */
 const held = { regular: 0, reserve: 0 };
 const charges = new WeakMap<IncomingCall, { readonly bytes: number; readonly pool: keyof typeof held }>();
-/** The number of counted requests of each connection. */
+/** Per connection, the number of running calls whose decoded request is large enough to count against the heap. */
 const counts = new WeakMap<object, number>();
-/** The calls that wait, in order of arrival, each with the function that runs it. */
+/** The calls that wait for heap memory to decode their request, in arrival order, each with its start function. */
 const waiting = new Map<Call, () => void>();
 let limit = 0;
 
-/** An eighth of the heap limit. The reserve is half as much again. */
+/** The heap bytes that decoded requests may take: an eighth of the heap limit. Short ones may add 50 % to that. */
 function limitBytes(): number {
   return (limit ||= heapStatistics().limitBytes / 8);
 }
@@ -49,7 +49,7 @@ export function waitToDecode(call: Call, run: () => void): void {
   call.watch();
 }
 
-/** Decodes a call's request, and counts it until {@link releaseDecoded}. @throws RpcError */
+/** Decodes a call's request, and counts its heap size as in use until {@link releaseDecoded}. @throws RpcError */
 export function decodeAndCharge(incoming: IncomingCall): unknown {
   const before = decodedBytesSoFar();
   const request = incoming.decodeRequest();
@@ -74,7 +74,7 @@ function charge(incoming: IncomingCall, bytes: number): void {
   source.memory?.startCall(bytes);
 }
 
-/** Stops counting a call's decoded request, when its handler has ended. */
+/** Releases the heap bytes that were counted for a call's decoded request, when its handler has ended. */
 export function releaseDecoded(incoming: IncomingCall): void {
   const charged = held.regular + held.reserve > 0 ? charges.get(incoming) : undefined;
   if (charged === undefined) return;

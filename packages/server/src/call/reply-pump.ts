@@ -33,7 +33,7 @@ export class ReplyPump {
     this.#iterator = call.run(() => iteratorOf(items));
   }
 
-  /** Sends the first items, and continues whenever the stream becomes writable. */
+  /** Starts sending the handler's reply stream, and resumes it whenever backpressure ends. */
   start(): void {
     this.#call.wake = () => this.#pull();
     this.#pull();

@@ -5,7 +5,7 @@ import { mayTake } from "../admission/fair-share.ts";
 const maxWindowMs = 10_000;
 /** Longest reply lifetime, in ms, assumed when predicting a full store, so one distant deadline cannot skew it. */
 const maxLifetimeMs = 3_600_000;
-/** Margin on the limits that the "reply store will fill up" warning suggests: one caller gets only 94 %. */
+/** Factor by which the limits suggested in the "reply store will fill up" warning exceed the predicted need. */
 const headroom = 1.25;
 
 /** The limits of a memory reply store. */

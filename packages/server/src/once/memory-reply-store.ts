@@ -11,7 +11,7 @@ import {
   type StoredReply,
 } from "./reply-store.ts";
 
-/** Options of {@link memoryReplyStore}. Its limits are shared fairly among callers; a lone caller may use 94 %. */
+/** Options of {@link memoryReplyStore}. Callers share its limits fairly; a single caller may use 94 % of them. */
 export interface MemoryReplyStoreOptions {
   /** How long a reply is kept, in milliseconds, and always past the call's deadline. Default 600,000. */
   readonly ttlMs?: number | undefined;
@@ -21,9 +21,9 @@ export interface MemoryReplyStoreOptions {
    */
   readonly maxEntries?: number | undefined;
   /**
-   * Memory for entries, in bytes: each counts about 1 kB plus its reply. Past it the oldest replies whose callers'
-   * deadlines have passed are dropped, but never their keys; new calls are refused if that is not enough. Replies of
-   * calls that are running by then are still kept, in addition. Default 160 MiB.
+   * Memory limit of the reply store, in bytes: each entry counts about 1 kB plus its reply. Past it the oldest replies
+   * whose callers' deadlines have passed are dropped, but never their keys; new calls are refused if that is not
+   * enough. Replies of calls that are running by then are still kept, in addition. Default 160 MiB.
    */
   readonly maxBytes?: number | undefined;
   readonly clock?: Clock | undefined;
@@ -37,7 +37,7 @@ const defaultMaxBytes = 160 * 1024 * 1024;
 const entryOverheadBytes = 560;
 /** Memory of a reply besides its content: the object, a `Uint8Array` and its `ArrayBuffer`. */
 const replyOverheadBytes = 280;
-/** An entry outlives its call's deadline by this many milliseconds, to allow for network delay. */
+/** Milliseconds that a stored reply is kept past its call's deadline, to allow for network delay. */
 const deadlineMarginMs = 60_000;
 
 /** Most retries that wait for one running call. Needed because the store does not learn when a retry is cancelled. */
@@ -45,7 +45,7 @@ const maxWaiting = 64;
 /** Pushback, in ms, for a retry rejected because too many wait for the same call. Long, or they displace each other. */
 const waitAgainMs = 1000;
 
-/** One caller's usage of the store. */
+/** How many entries and bytes one caller holds in the reply store, for fair sharing. */
 interface Share {
   readonly owner: string;
   entries: number;
@@ -105,12 +105,12 @@ class MemoryReplyStore implements ReplyStore {
   readonly #clock: Clock;
   readonly #running = new Map<string, Running>();
   readonly #finished = new Map<string, Finished>();
-  /** Finished calls by expiry time, which depends on each call's deadline. */
+  /** The reply store's entries of finished calls, ordered by expiry time, which depends on each call's deadline. */
   readonly #expiring = new ExpiryQueue<Finished>();
   /** The stored replies, ordered by their call's deadline, after which they may be evicted to free memory. */
   readonly #replies = new ExpiryQueue<Unread>();
   readonly #forecast: FillForecast;
-  /** Each caller's usage of the store. Callers without entries are removed. */
+  /** How many entries and bytes each caller holds in the reply store. Callers without entries are removed. */
   readonly #shares = new Map<string, Share>();
   #bytes = 0;
 
@@ -187,7 +187,7 @@ class MemoryReplyStore implements ReplyStore {
     for (const { reject } of waiting.splice(0)) reject(error);
   }
 
-  /** Removes expired entries. */
+  /** Removes the expired idempotency keys and their replies from the reply store. */
   #expire(now: number): void {
     while ((this.#expiring.first?.expiresAtMs ?? Number.POSITIVE_INFINITY) <= now) {
       const finished = this.#expiring.takeFirst() as Finished;

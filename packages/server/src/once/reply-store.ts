@@ -33,7 +33,7 @@ export interface ReplyClaimRequest {
    * request does not decode to plain data. A store that ignores it answers `mismatch` to a reordered request.
    */
   readonly valueDigest?: string | undefined;
-  /** Time until the call's deadline, in milliseconds. The entry must be kept for longer. */
+  /** Time until the call's deadline, in milliseconds. The reply store must keep the call's entry for longer. */
   readonly remainingMs: number;
 }
 

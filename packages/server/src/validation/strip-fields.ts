@@ -134,7 +134,7 @@ class Candidates {
     }
   }
 
-  /** Returns a number that is the same for objects with the same keys, which probably come from the same schema. */
+  /** Returns an id shared by all objects with the same set of keys, which probably come from the same schema. */
   #shapeOf(output: Fields | undefined): number {
     const keys = Object.keys(output ?? {}).join();
     if (!this.#shapes.has(keys)) this.#shapes.set(keys, this.#shapes.size);

@@ -4,13 +4,13 @@ import { contentOf, type Fields, isObject, isOpaque, isPlainObject } from "./sam
 export interface Part {
   /** This value of the reply message as the handler returned it, before any encoding or validation. */
   readonly sent: unknown;
-  /** The value as the receiver would decode it, with proxies that record which fields are read. */
+  /** This value of the reply as the client would decode it, in proxies that record which fields a validator reads. */
   readonly view: unknown;
   /** If this message value is an object: its fields by name, each with a record of what the validator read. */
   readonly fields?: ReadonlyMap<string, Part>;
-  /** The tracked elements, if this value is an array or a `Set`; for a `Map`, alternating keys and values. */
+  /** If this value of the reply is an array or `Set`: its elements. For a `Map`: alternating keys and values. */
   readonly items?: readonly Part[];
-  /** The property names that the validator looked up, if this value is an object. */
+  /** If this value of the reply message is an object: the property names that the schema's validator looked up. */
   readonly read?: ReadonlySet<string | symbol>;
 }
 
@@ -19,7 +19,7 @@ export class TrackedMessage {
   readonly root: Part;
   /** Field names that the validator looked up and did not find, and may therefore have filled with a default. */
   readonly missing: Set<string> = new Set();
-  /** The number of values in the message. */
+  /** The number of values, at any depth, in the reply message whose validation is being tracked. */
   size = 0;
 
   constructor(sent: unknown, received: unknown) {
@@ -109,7 +109,7 @@ export function isSentAsFields(sent: unknown): sent is Fields {
   return isObject(sent) && contentOf(sent) === sent && typeof (sent as Fields)["toJSON"] !== "function";
 }
 
-/** Lines up the items of a decoded collection with the handler's originals in `sent`, and returns the originals. */
+/** Returns the handler's original items (`sent`) of a collection, in the order of its decoded copy (`received`). */
 function itemsOf(sent: unknown, received: object): Fields {
   if (received instanceof Map) {
     // Deterministic CBOR sorts the entries.
