@@ -5,7 +5,7 @@ import type { MemoryPressure } from "../http2/receive-window.ts";
 /** Unread DATA of all gRPC connections of the process, for `maxProcessUnreadBytes`. */
 const processUnread = new BytePool();
 
-/** Accounts with streams that wait until less is unread. */
+/** The connections with streams that wait for the process's unread data to fall below `maxProcessUnreadBytes`. */
 const waiting = new Set<ConnectionMemory>();
 
 /** A gRPC connection's part of the process memory budget, and of `maxProcessUnreadBytes`. */
@@ -57,7 +57,10 @@ export class ConnectionMemory extends MemoryAccount implements MemoryPressure {
     this.#unread.close();
   }
 
-  /** A connection that holds at most one stream window is never slowed down for the sake of other connections. */
+  /**
+   * Whether the process has more than `maxBytes` unread, and this connection holds over one stream window of it. A
+   * connection that holds less is never slowed down for the sake of other connections.
+   */
   #exceeds(maxBytes: number): boolean {
     return processUnread.heldBytes > maxBytes && this.#unread.heldBytes > this.#limits.streamWindowBytes;
   }

@@ -57,11 +57,11 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   #unreadBytes = 0;
   /** Estimated heap bytes that the unread messages take beyond {@link #unreadBytes}, as decoded values. */
   #decodedBytes = 0;
-  /** The declared size of the stream messages that are still compressed. */
+  /** Total decompressed size, in bytes, that the call's still compressed stream messages declare. */
   #expansionBytes = 0;
   /** Queued actions, such as delivering later messages, that wait to preserve order. */
   #later: (() => void)[] | undefined;
-  /** Whether the queued actions wait: for a decompression, or for {@link resume}. */
+  /** Whether delivery of received messages is on hold, until a decompression ends or {@link resume} is called. */
   #isBusy = false;
   /** A decompression that waits for the stream's reader, or until less is unread in the process. */
   #blocked: (() => void) | undefined;
@@ -140,7 +140,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     this.#runPending();
   }
 
-  /** Counts a complete request of `bytes` whose stream is not ended yet, and limits the wait for END_STREAM. */
+  /** Charges a complete request to the memory budget while END_STREAM is missing, and starts a timeout for that. */
   awaitEnd(bytes: number): void {
     if (this.#isAwaitingEnd || this.#isDropped) return;
     this.#hasMessage = true;
@@ -242,7 +242,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     if (!this.#isAwaitingEnd) this.#context.stalled.delete(this);
   }
 
-  /** Continues with whatever waited for the reader or for memory. */
+  /** Resumes the decompression or the partly received message that waited for the stream's reader or for memory. */
   #proceed(): void {
     const blocked = this.#blocked;
     this.#blocked = undefined;
@@ -250,7 +250,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     else blocked();
   }
 
-  /** Whether a stream must wait because of `maxProcessUnreadBytes`. If so, it proceeds later by itself. */
+  /** Whether the stream must wait because unread data exceeds `maxProcessUnreadBytes`. If so, it resumes by itself. */
   #waitsForProcess(): boolean {
     const { memory } = this.#context;
     if (!this.#call.isStream || !memory.isFull) return false;
@@ -258,7 +258,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     return true;
   }
 
-  /** Reserves memory for the rest of a long message, once the earlier messages are consumed, and then asks for it. */
+  /** Reserves memory for the rest of a long message once earlier ones are consumed, then grants the peer credit. */
   #reservePartial(): void {
     const partial = this.#partial;
     if (partial === undefined || partial.expectedBytes <= maxUnreservedBytes) return;

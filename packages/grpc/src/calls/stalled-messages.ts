@@ -1,18 +1,18 @@
 import type { Clock } from "@pipit/core";
 import type { ReceiveWindow } from "../http2/receive-window.ts";
 
-/** Bytes per second on other streams that excuse a stream's silence: its DATA may be queued behind them. */
+/** While a connection receives this many bytes per second, no stream counts as stalled: its DATA may be queued. */
 const minBusyRate = 2 * 1024;
 
 /** A message that holds memory until the peer sends more. */
 export interface AwaitedMessage {
-  /** Time without progress, in milliseconds. The owner resets it when DATA arrives. */
+  /** Milliseconds for which a partly received message has made no progress. Its call resets it when DATA arrives. */
   silentMs: number;
-  /** Called after `silentMs` has increased. */
+  /** Fails the call if its incomplete message has stalled for too long. Called after `silentMs` has increased. */
   checkSilence(): void;
 }
 
-/** Times the incomplete messages of a connection, with one timer for all. */
+/** Detects partly received messages that have stalled, with one timer for all streams of a connection. */
 export class StalledMessages {
   readonly #clock: Clock;
   readonly #intervalMs: number;

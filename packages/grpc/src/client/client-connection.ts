@@ -64,7 +64,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     return this.session.isReady;
   }
 
-  /** Pipit servers, which send their identity, accept pings at any time. */
+  /** Whether the server may punish frequent pings (gRFC A8). False for Pipit servers, which accept pings any time. */
   override get limitsPings(): boolean {
     return this.server === undefined;
   }

@@ -103,7 +103,10 @@ export class Http2ClientSession extends Http2Session {
     writeSettings(this.sender.reserve(0), []);
   }
 
-  /** Always false: a server may withhold credit for as long as its memory is in use, and calls have deadlines. */
+  /**
+   * Whether unsent DATA needs a stall timeout. Always false at a client: a server may withhold credit for as long as
+   * its memory is in use, and calls have deadlines.
+   */
   override get unfinished(): boolean {
     return false;
   }

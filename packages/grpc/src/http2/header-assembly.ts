@@ -9,7 +9,7 @@ const maxBlockFrames = 8;
 /** Reassembles a header block from a HEADERS frame and its CONTINUATION frames. */
 export class HeaderAssembly {
   readonly streamId: number;
-  /** The flags of the HEADERS frame. */
+  /** The flags of the HEADERS frame that began the header block, such as END_STREAM. */
   readonly flags: number;
   readonly #parts: Uint8Array[] = [];
   #bytes = 0;

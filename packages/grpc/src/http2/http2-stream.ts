@@ -48,9 +48,9 @@ export interface Unsent {
 
 /** The auto-tuning state of a stream's receive window. */
 interface WindowTuning {
-  /** Bytes by which the window exceeds the initial window. */
+  /** Bytes by which auto-tuning has grown the stream's receive window beyond the initial window. */
   grownBytes: number;
-  /** Bytes consumed since `sinceMs`. */
+  /** Bytes of the stream's DATA that its reader has consumed since `sinceMs`, for window auto-tuning. */
   consumedBytes: number;
   sinceMs: number;
 }

@@ -14,7 +14,7 @@ const codeLengths =
   "hhihintnogpfgfgfgggfhhgggfghgffghhhhhplonCuwuuwwwxwxxxxxyxyywxyxxxxvwxwxxywvuwwxxvxwwy" +
   "vwxxvvwvxwxxuwwwxwwxAAutwxwzAAABBAyztvABBAByvvAACBBBuyuvwvvxwwzzyyAxABAABBBBBCBBBBBAE";
 
-/** The EOS symbol. Its code inside a string is a decoding error. */
+/** The end-of-string (EOS) symbol of HPACK's Huffman code. Inside a string it is a decoding error. */
 const endOfString = 256;
 
 /** Maximum padding bits at the end of a Huffman-coded HPACK string. A whole byte or more is a decoding error. */

@@ -4,7 +4,7 @@ type Traffic = KeepaliveTarget["traffic"];
 
 const prefix = new TextEncoder().encode("keepal");
 
-/** Returns the payload of a keepalive PING, which ends in the connection's count of output bursts. */
+/** Returns the payload of a keepalive PING. It ends in a counter, so that the ack shows what the peer has read. */
 export function keepalivePayload({ mark }: Traffic): Uint8Array {
   return Uint8Array.of(...prefix, mark >>> 8, mark & 0xff);
 }

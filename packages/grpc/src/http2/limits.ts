@@ -21,8 +21,8 @@ export interface Http2Limits {
    */
   readonly maxUnsentBytes: number;
   /**
-   * Flood protection: control frames, such as PING, that the peer may send per stream and per second, on top of an
-   * initial 10,000. Exceeding the allowance closes the connection. Default 100.
+   * Flood protection: the peer may send 10,000 control frames, such as PING, plus this many for each stream and for
+   * each elapsed second. Exceeding the allowance closes the connection. Default 100.
    */
   readonly maxControlFramesPerCall: number;
   /**

@@ -21,7 +21,7 @@ const growthFraction = 1 / 3;
 
 /** The memory use of the whole process, as flow control sees it. */
 export interface MemoryPressure {
-  /** Whether memory is scarce, so that windows must be small. */
+  /** Whether the process is short of memory, so that receive windows must be kept small. */
   readonly isHigh: boolean;
   /** Whether memory is so far above the limit that DATA which ignores the reduced window is no longer tolerated. */
   readonly isCritical: boolean;
@@ -52,7 +52,7 @@ export class ReceiveWindow {
   pressure: MemoryPressure = noPressure;
   /** Bytes of DATA received so far. */
   receivedBytes = 0;
-  /** Bytes by which unread compressed messages will grow. They count as unread, so that their producers slow down. */
+  /** Bytes by which unread compressed messages grow when decompressed. Counted as unread, to apply backpressure. */
   expansionBytes = 0;
   readonly #host: WindowHost;
   readonly #limits: Http2Limits;
@@ -65,12 +65,12 @@ export class ReceiveWindow {
   #inFlightBytes: number;
   /** The value of `receivedBytes` at which the peer has used all connection credit. */
   #creditedBytes = defaultWindowBytes;
-  /** `receivedBytes` and the time at the start of the current throughput measurement. */
+  /** The value of `receivedBytes` when the current throughput measurement for window auto-tuning began. */
   #measuredFromBytes = 0;
   #measuredFromMs = 0;
-  /** Bytes by which the windows of all streams have grown. */
+  /** Total bytes by which auto-tuning has grown the receive windows of the connection's streams. */
   #grownBytes = 0;
-  /** The value of `receivedBytes` beyond which the peer uses credit that it got after the reduced initial window. */
+  /** The `receivedBytes` count after which the peer must have seen the reduced stream window, so it is enforced. */
   #enforcedFromBytes = Number.POSITIVE_INFINITY;
   #reducedAtMs = 0;
 
@@ -142,7 +142,7 @@ export class ReceiveWindow {
     this.#update(stream);
   }
 
-  /** Stops counting a stream that has closed. */
+  /** Removes a closed stream's unread bytes and window growth from the connection's flow-control totals. */
   drop(stream: Http2Stream): void {
     if (stream.unreadBytes > 0) this.#addUnread(-stream.unreadBytes);
     stream.unreadBytes = 0;
@@ -189,7 +189,7 @@ export class ReceiveWindow {
     return this.#initialBytes + (stream.tuning?.grownBytes ?? 0);
   }
 
-  /** Sends a WINDOW_UPDATE if enough of the stream's window is free, or if the peer cannot send what is awaited. */
+  /** Sends a WINDOW_UPDATE if enough of the stream's window is free, or a message with reserved memory needs credit. */
   #update(stream: Http2Stream): void {
     if (stream.remoteEnded || stream.closed) return;
     const size = this.#sizeOf(stream);

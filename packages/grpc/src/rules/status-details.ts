@@ -17,7 +17,7 @@ const typeUrlPrefix = "type.googleapis.com/";
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Most details that are decoded from one status. */
+/** Maximum number of error details that are decoded from one `google.rpc.Status`. */
 const maxDetails = 32;
 
 export function encodeStatusDetails(code: Code, message: string, details: readonly StatusDetail[]): Uint8Array {

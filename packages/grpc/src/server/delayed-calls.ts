@@ -2,7 +2,9 @@ import type { MemoryAccount } from "@pipit/connection/unstable";
 import { type Method, streamsOutput } from "@pipit/core";
 import type { Http2ServerSession } from "../http2/server-session.ts";
 
-/** Multiple of `maxUnsentBytes` at which the messages that wait for paused readers delay new response streams. */
+/**
+ * New calls with a response stream wait while unsent DATA, even for paused readers, exceeds `maxUnsentBytes` × this.
+ */
 const pausedFactor = 8;
 
 /** A call that has not been dispatched to the server yet. */
@@ -33,12 +35,12 @@ export class DelayedCalls {
     return true;
   }
 
-  /** Forgets a call, if it is delayed. */
+  /** Removes a call from the calls that wait for the client to read earlier replies, if it is among them. */
   delete(call: DelayedCall): void {
     if (this.#calls?.delete(call) === true) this.#memory.endCall(call.requestSize);
   }
 
-  /** Starts the calls that no longer have to wait, in order of arrival. */
+  /** Starts, in order of arrival, the calls that were delayed until the client had read earlier replies. */
   resume(): void {
     if (this.#calls === undefined) return;
     for (const call of this.#calls) {

@@ -63,7 +63,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   #start = 0;
   #end = 0;
   #hasRequest = false;
-  /** Whether the request was copied to wait for END_STREAM. */
+  /** Whether the request message was copied out of the read buffer because END_STREAM had not arrived with it. */
   #isKept = false;
   requestSize = 0;
 

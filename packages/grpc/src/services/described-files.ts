@@ -17,7 +17,7 @@ export class DescribedFiles {
     }
   }
 
-  /** Adds a file, unless the index already has a file of that name. */
+  /** Adds a `.proto` file to the reflection index, unless the index already has a file of that name. */
   add(file: ProtoFile, name: string): void {
     if (this.#files.has(name)) return;
     this.#files.set(name, file);
