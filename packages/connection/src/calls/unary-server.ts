@@ -185,7 +185,7 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     return this.session.frames;
   }
 
-  /** Whether the server is shutting down, but may still accept late requests. */
+  /** Whether the server is draining this connection, but still waits for requests that were already in flight. */
   protected get isInGrace(): boolean {
     return this.#isShuttingDown && this.options.clock.now() < this.#graceEndMs;
   }
@@ -288,7 +288,7 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     this.#quietSinceMs = this.options.clock.now();
   }
 
-  /** Closes the connection at once. */
+  /** Closes the connection at once, because of the peer's protocol violation or stall that `message` describes. */
   fault(message: string): void {
     this.end(new RpcError("unavailable", message));
     this.stream.destroy();

@@ -4,7 +4,7 @@ import { FrameDecoder, type FrameLayout } from "./frame-decoder.ts";
 export interface MessageSink {
   /** The maximum size of a message, in bytes. */
   readonly maxMessageBytes: number;
-  /** False once the connection has closed, which stops the splitter. */
+  /** Whether the connection still accepts messages. False once it has closed, which stops frame parsing. */
   readonly isReading: boolean;
   /** Receives the message `bytes[start … end)`, which is valid only until this method returns. */
   onMessage(bytes: Uint8Array, start: number, end: number): void;

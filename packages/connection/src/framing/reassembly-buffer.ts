@@ -16,7 +16,7 @@ function allocatePlain(size: number): Uint8Array {
 /** Collects a frame that spans several reads. Grows with the bytes received, so a false length allocates little. */
 export class ReassemblyBuffer {
   bytes: Uint8Array = noBytes;
-  /** Number of bytes received. The rest of {@link bytes} is uninitialized. */
+  /** Number of bytes of the partial frame received so far. The rest of {@link bytes} is uninitialized. */
   size = 0;
   readonly #allocate: (size: number) => Uint8Array;
 

@@ -12,7 +12,7 @@ export class FloodGuard {
   readonly #maxPerMessage: number;
   #control = 0;
   #work = 0;
-  /** When the first control frame arrived. */
+  /** When the peer's first control frame arrived. The flood allowance grows with each second since then. */
   #sinceMs: number | undefined;
 
   constructor({ maxControlFramesPerCall }: Pick<SessionLimits, "maxControlFramesPerCall">) {

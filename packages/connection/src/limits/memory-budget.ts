@@ -10,17 +10,17 @@ import { heapStatistics, warn } from "@pipit/core/internal";
  * - Replies have their own pool, because running calls may wait for the replies of nested calls.
  */
 
-/** Bytes that a connection may always hold, so that small calls never wait for other connections. */
+/** Bytes that a connection may hold even if the memory budget is exhausted, so that small calls never wait. */
 const guaranteedBytes = 128 * 1024;
 
 /** The limits that a {@link MemoryAccount} uses. */
 export type MemoryLimits = Pick<SessionLimits, "maxReassemblyBytes" | "maxProcessReassemblyBytes">;
 
-/** Bytes of the budget that a receiver has asked for. */
+/** A reservation of bytes in the process-wide memory budget, for a message that is received or decompressed. */
 export interface Reservation {
-  /** Whether the bytes may be used. False while the reservation waits, and after its release. */
+  /** Whether the reserved memory may be used. False while the reservation waits, and after its release. */
   readonly isGranted: boolean;
-  /** Returns the bytes to the budget, or stops waiting for them. Later invocations do nothing. */
+  /** Returns the reserved bytes to the memory budget, or cancels the wait for them. Later invocations do nothing. */
   release(): void;
 }
 
@@ -30,14 +30,14 @@ interface Request extends Reservation {
   readonly onGranted: () => void;
 }
 
-/** The totals of all accounts on one side: requests at servers, or replies at clients. */
+/** The memory totals of all connections on one side of the process: requests at servers, or replies at clients. */
 class Pool {
   heldBytes = 0;
-  /** The part of `heldBytes` that only the application can free: requests of running calls, and unread items. */
+  /** The part of `heldBytes` that only the application can free: requests of running calls, and unread stream items. */
   retainedBytes = 0;
-  /** The number of reservations that are granted and not released. */
+  /** The number of memory reservations that are granted and not yet released. */
   granted = 0;
-  /** Accounts with waiting reservations, in round-robin order. */
+  /** The connections' memory accounts that wait for a reservation, in round-robin order. */
   readonly waiting = new Set<MemoryAccount>();
   isWakeScheduled = false;
 }
@@ -46,7 +46,7 @@ const pools = { server: /* @__PURE__ */ new Pool(), client: /* @__PURE__ */ new 
 
 let defaultBytes: number | undefined;
 
-/** The default budget: 256 MiB, or a quarter of the heap limit if that is less. */
+/** The default memory budget of the process: 256 MiB, or a quarter of the heap limit if that is less. */
 function defaultBudgetBytes(): number {
   defaultBytes ??= Math.min(defaultLimits.maxProcessReassemblyBytes, Math.floor(heapStatistics().limitBytes / 4));
   return defaultBytes;
@@ -56,11 +56,11 @@ function defaultBudgetBytes(): number {
 export class MemoryAccount {
   readonly #limits: MemoryLimits;
   readonly #pool: Pool;
-  /** Bytes of partial messages and granted reservations. */
+  /** Bytes that the connection holds in the memory budget for partial messages and granted reservations. */
   #bufferedBytes = 0;
   #unreadBytes = 0;
   #runningBytes = 0;
-  /** Waiting reservations, in order of arrival. Created on demand. */
+  /** The connection's memory reservations that are not granted yet, in order of arrival. Created on demand. */
   #waiting: Set<Request> | undefined;
   #granted = 0;
   #closed = false;
@@ -70,13 +70,13 @@ export class MemoryAccount {
     this.#pool = pools[side];
   }
 
-  /** The size of the budget. */
+  /** The size of the process-wide memory budget, in bytes. */
   get limitBytes(): number {
     const bytes = this.#limits.maxProcessReassemblyBytes;
     return bytes === defaultLimits.maxProcessReassemblyBytes ? defaultBudgetBytes() : bytes;
   }
 
-  /** The most bytes of messages that the peer may have begun at once, where they cannot be made to wait. */
+  /** Most total bytes of partly received messages on this connection, for protocols that cannot delay the sender. */
   get maxPartialBytes(): number {
     const bytes = this.#limits.maxReassemblyBytes;
     return bytes === defaultLimits.maxReassemblyBytes ? Math.max(bytes, this.limitBytes) : bytes;
@@ -91,30 +91,33 @@ export class MemoryAccount {
     return this.heldBytes > guaranteedBytes && !this.#hasShare();
   }
 
-  /** Whether any connection waits for memory. */
+  /** Whether any connection is waiting for a reservation in the process-wide memory budget. */
   get isContended(): boolean {
     return this.#pool.waiting.size > 0;
   }
 
-  /** Whether all connections together hold more than twice the budget. */
+  /** Whether all connections together hold more than twice the process-wide memory budget. */
   get isOverdrawn(): boolean {
     return this.#pool.heldBytes > 2 * this.limitBytes;
   }
 
-  /** Whether the peer may begin a message of `bytes` while it has `begunBytes` of others to finish. */
+  /** Whether the peer may start a message of `bytes` while other messages totalling `begunBytes` are incomplete. */
   mayBegin(begunBytes: number, bytes: number): boolean {
     if (begunBytes === 0 && this.#limits.maxReassemblyBytes === defaultLimits.maxReassemblyBytes) return true;
     return begunBytes + bytes <= this.maxPartialBytes;
   }
 
-  /** Whether `bytes` more exceed a `maxProcessReassemblyBytes` that was set for a client, which does not pause. */
+  /**
+   * Whether buffering `bytes` more of replies would exceed a `maxProcessReassemblyBytes` that the user set on a client.
+   * Clients do not pause reading, so they need this check.
+   */
   exceedsReplyLimit(bytes: number): boolean {
     const max = this.#limits.maxProcessReassemblyBytes;
     const isSet = this.#pool === pools.client && max !== defaultLimits.maxProcessReassemblyBytes;
     return isSet && this.#pool.heldBytes + bytes > max;
   }
 
-  /** Counts buffered bytes that cannot be refused. */
+  /** Charges received, buffered bytes to the memory budget, even if the budget is exhausted. */
   take(bytes: number): void {
     if (this.#closed) return;
     this.#bufferedBytes += bytes;
@@ -125,7 +128,7 @@ export class MemoryAccount {
     this.take(-bytes);
   }
 
-  /** Counts delivered stream items. Not at clients, where a reply must not wait for the reader of another call. */
+  /** Charges unread stream items to the memory budget. Not at clients, where a slow reader would block other calls. */
   takeUnread(bytes: number): void {
     if (this.#closed || this.#pool === pools.client) return;
     this.#unreadBytes += bytes;
@@ -136,7 +139,7 @@ export class MemoryAccount {
     this.takeUnread(-bytes);
   }
 
-  /** Counts the request of a queued or running call. */
+  /** Charges the request of a queued or running call to the memory budget. */
   startCall(bytes: number): void {
     this.#runningBytes += bytes;
     this.#add(bytes, bytes);
@@ -147,8 +150,8 @@ export class MemoryAccount {
   }
 
   /**
-   * Asks for `bytes`. The holder of a granted reservation must be able to finish without waiting for another one.
-   *
+   * Reserves `bytes` of the memory budget, now or once they are free. The holder of a granted reservation must be able
+   * to finish without waiting for another one.
    * @param onGranted runs later if the reservation is not granted at once
    */
   reserve(bytes: number, onGranted: () => void): Reservation {
@@ -164,7 +167,7 @@ export class MemoryAccount {
     return request;
   }
 
-  /** Frees everything except the requests of running calls, which may outlive their connection. */
+  /** Returns a closed connection's bytes to the memory budget, except requests of running calls, which outlive it. */
   close(): void {
     if (this.#closed) return;
     this.giveBack(this.#bufferedBytes);
@@ -217,7 +220,7 @@ export class MemoryAccount {
     if (bytes < 0) this.#scheduleWake();
   }
 
-  /** Grants waiting reservations in a microtask, since bytes are often freed in the middle of parsing a frame. */
+  /** Grants waiting memory reservations in a microtask, since bytes are often freed while a frame is being parsed. */
   #scheduleWake(): void {
     const pool = this.#pool;
     if (pool.isWakeScheduled || pool.waiting.size === 0) return;

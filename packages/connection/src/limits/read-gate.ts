@@ -2,12 +2,15 @@ import type { Clock } from "@pipit/core";
 import type { MemoryAccount, Reservation } from "./memory-budget.ts";
 
 /**
- * Bytes that a connection may still add once its budget is exhausted. Pings, cancellations and small calls add none, so
- * they get through until the peer sends more large messages.
+ * Bytes that a connection may still buffer once its share of the memory budget is exhausted, before reading pauses.
+ * Pings, cancellations and small calls add none, so they get through until the peer sends more large messages.
  */
 const graceBytes = 64 * 1024;
 
-/** While others wait for its turn to end, a connection must deliver {@link minTurnBytes} in each such period. */
+/**
+ * A connection that may finish a message while others wait for memory must receive {@link minTurnBytes} in each period
+ * of this many milliseconds, or it is closed.
+ */
 const turnPeriodMs = 30_000;
 const minTurnBytes = 256 * 1024;
 
@@ -15,26 +18,27 @@ const minTurnBytes = 256 * 1024;
 export interface GatedConnection {
   /** Whether a long message is partly received. */
   readonly isMidMessage: boolean;
-  /** A counter that increases when a partly received message is complete. */
+  /** A counter that increases each time a partly received message is completed. Shows progress to the read gate. */
   readonly completedMessages: number;
   /** Pauses or resumes reading. Returns false if the connection cannot pause now without a deadlock. */
   setPaused(isPaused: boolean): boolean;
-  /** Closes the connection. */
+  /** Closes the connection with the error `message`, because the client sends a message too slowly. */
   fault(message: string): void;
 }
 
 /**
  * Applies backpressure on protocols whose requests have no flow control: pauses reading while the connection's share of
- * the memory budget is exhausted. A paused connection waits for a turn, in which it may complete one message.
+ * the memory budget is exhausted. Paused connections take turns to resume, each for long enough to complete one
+ * message.
  */
 export class ReadGate {
   isPaused = false;
   readonly #memory: MemoryAccount;
   readonly #clock: Clock;
   readonly #connection: GatedConnection;
-  /** Bytes read since the budget was exhausted. */
+  /** Bytes read from the socket since the connection exhausted its share of the memory budget. */
   #overBytes = 0;
-  /** The least that the connection has held since then. */
+  /** The fewest bytes that the connection has held since it exhausted its share of the memory budget. */
   #baseBytes = Number.POSITIVE_INFINITY;
   #turn: Reservation | undefined;
   #completedBeforeTurn = 0;
@@ -46,7 +50,7 @@ export class ReadGate {
     this.#connection = connection;
   }
 
-  /** Decides whether to go on reading. Call it after each read. */
+  /** Pauses reading if the connection has exhausted its share of the memory budget. Call it after each read. */
   onRead(bytes: number): void {
     this.#overBytes += bytes;
     if (this.isPaused) return;
@@ -65,7 +69,7 @@ export class ReadGate {
     if (this.#overBytes > graceBytes && heldBytes - this.#baseBytes > graceBytes) this.#awaitTurn();
   }
 
-  /** Stops waiting, and resumes reading: the connection has closed, or it needs input to free memory. */
+  /** Stops waiting for memory and resumes reading: the connection has closed, or it needs input to free memory. */
   open(): void {
     this.#endTurn();
     this.#resume();

@@ -4,7 +4,7 @@ import type { Traffic } from "./traffic.ts";
 /** The time between heartbeats, in milliseconds. Shorter than the 2 s after which a client suspects a stall. */
 const intervalMs = 1_000;
 
-/** Less input than this needs no heartbeat, so that two peers never keep each other pinging. */
+/** Fewest bytes that must be received before a heartbeat ping is sent, so that pings never trigger more pings. */
 const minInputBytes = 1024;
 
 /** The delay of the ping that follows a burst of output, in milliseconds. Bursts in this time share one ping. */
@@ -17,21 +17,21 @@ export interface HeartbeatTarget {
   readonly receivedAtMs: number;
   /** Whether the peer closes connections that ping often, as gRPC servers do. Such a peer gets no heartbeats. */
   readonly limitsPings?: boolean;
-  /** Sends a ping that carries `traffic.mark`, if the peer allows it. Its pong must set `traffic.acknowledgedMark`. */
+  /** Sends a ping with the counter `traffic.mark`, if allowed. The pong must copy it to `traffic.acknowledgedMark`. */
   ping(): unknown;
 }
 
 /**
- * Sends the pings that no timeout depends on. A heartbeat shows the peer that this side is alive while the peer's own
- * pings cannot get through: they are queued behind its data, or reading is paused. A ping after a burst of output
- * finds out when the peer has read the burst.
+ * Sends pings that, unlike keepalive pings, have no timeout. A heartbeat shows the peer that this side is alive while
+ * the peer's own pings cannot get through: they are queued behind its data, or reading is paused. A ping after a burst
+ * of output finds out when the peer has read the burst.
  */
 export class Heartbeat {
   readonly #clock: Clock;
   readonly #target: HeartbeatTarget;
   #cancel: (() => void) | undefined;
   #pingedMark = 0;
-  /** The traffic counters and the time at the first read after the last write. */
+  /** The connection's written byte count at the previous read. If it is unchanged, this side has been silent since. */
   #writtenBytes = -1;
   #receivedBytes = 0;
   #sinceMs = 0;
@@ -41,7 +41,7 @@ export class Heartbeat {
     this.#target = target;
   }
 
-  /** Call it after each read. */
+  /** Sends or schedules a heartbeat ping if one is due. Call it after each read from the socket. */
   onRead(): void {
     const { traffic, receivedAtMs } = this.#target;
     if (traffic.mark !== this.#pingedMark) this.#schedule(acknowledgeAfterMs);
@@ -55,7 +55,7 @@ export class Heartbeat {
     this.#sinceMs = receivedAtMs;
   }
 
-  /** Call it when reading is paused. */
+  /** Schedules heartbeat pings, which show the peer that this side is alive. Call it when reading is paused. */
   onPause(): void {
     this.#schedule(intervalMs);
   }

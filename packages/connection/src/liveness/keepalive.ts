@@ -45,9 +45,12 @@ export class Keepalive {
   #pingedAtMs: number | undefined;
   /** When the outstanding ping was sent, or the socket last sent data that was queued before it. */
   #progressAtMs = 0;
-  /** Sent bytes at the last check. Infinite if none were waiting: a socket accepts some for a dead peer too. */
+  /**
+   * The socket's count of sent bytes at the last keepalive check. Infinity if nothing was waiting to be sent then,
+   * since a socket accepts some new bytes even if the peer is dead.
+   */
   #sentBytes = Number.POSITIVE_INFINITY;
-  /** The number of pauses that had ended at the last check. */
+  /** The number of pauses in reading that had ended at the last keepalive check, to detect a pause since then. */
   #pauses = 0;
 
   constructor(clock: Clock, times: KeepaliveTimes, target: KeepaliveTarget) {
@@ -116,7 +119,7 @@ export class Keepalive {
     this.#schedule(this.#times.keepaliveTimeoutMs);
   }
 
-  /** Whether reading was paused at any time since the last invocation. */
+  /** Whether reading from the socket was paused at any time since this method last ran. */
   #wasPaused(): boolean {
     const { pauses, isPaused } = this.#target.traffic;
     const wasPaused = pauses !== this.#pauses;
@@ -124,7 +127,7 @@ export class Keepalive {
     return wasPaused;
   }
 
-  /** Whether the socket has sent bytes that were waiting at the last invocation. */
+  /** Whether the socket has sent any of the bytes that were still unsent when this method last ran. */
   #hasSentMore(): boolean {
     const { sentBytes, unsentBytes } = this.#target.traffic;
     const hasSentMore = sentBytes > this.#sentBytes;

@@ -16,9 +16,9 @@ export class Traffic {
   isPaused = false;
   /** How often reading has been paused. */
   pauses = 0;
-  /** The number of bursts so far, modulo 2^16. */
+  /** The number of output bursts (32 KiB written with no read in between) so far, modulo 2^16. Pings carry it. */
   mark = 0;
-  /** The mark of the last ping that the peer has answered. */
+  /** The burst counter ({@link mark}) echoed by the last pong: the peer has read all output up to that burst. */
   acknowledgedMark = 0;
   #writtenAtRead = 0;
   #stream: ByteStream | undefined;
@@ -54,7 +54,7 @@ export class Traffic {
     this.endBurst();
   }
 
-  /** Advances the mark if a burst was written since the last read or ping. */
+  /** Increments the burst counter ({@link mark}) if 32 KiB or more were written since the last read or ping. */
   endBurst(): void {
     if (this.#isBurst) this.mark = (this.mark + 1) & 0xffff;
     this.#writtenAtRead = this.writtenBytes;
