@@ -26,7 +26,7 @@ export class EarlyCalls {
     this.#start = start;
   }
 
-  /** Starts a call whose request has arrived, now or when the connection is below its limit. */
+  /** Starts a call whose request has arrived, now or once the connection has fewer than `maxStreams` calls running. */
   add(stream: StreamAtServer): void {
     if (this.#waiting.size === 0 && this.#streams.count <= this.#maxStreams) return this.#start(stream);
     this.#waiting.add(stream);
@@ -48,7 +48,7 @@ export class EarlyCalls {
     if (this.#waiting.delete(stream)) this.#memory.giveBackUnread(stream.requestSize);
   }
 
-  /** Starts calls in a microtask, since a stream may end in the middle of writing a frame. */
+  /** Schedules the start of calls queued beyond `maxStreams`. Uses a microtask, since a frame may be half written. */
   #schedule(): void {
     if (this.#isScheduled || this.#waiting.size === 0) return;
     this.#isScheduled = true;

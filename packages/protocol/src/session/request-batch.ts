@@ -7,7 +7,7 @@ import type { StreamAtClient } from "./stream-at-client.ts";
 export class RequestBatch {
   /** The flushed bytes that contain the batch's requests; undefined while they are still in the write buffer. */
   bytes: Uint8Array | undefined = undefined;
-  /** Whether the requests were written to the socket. */
+  /** Whether this batch of requests has been written to the socket. */
   isSent = false;
   /** The one-way calls whose requests are in this socket write. They succeed as soon as the write is made. */
   oneways: StreamAtClient[] | undefined = undefined;

@@ -58,7 +58,7 @@ export class RequestWriter {
     this.#remember(stream, bodyStart, bodyStart + size);
   }
 
-  /** Called when the buffered output is flushed as `bytes`. Returns the batch of the requests in it. */
+  /** Records that the write buffer was flushed as `bytes`, and returns the batch of requests that it contained. */
   takeBatch(bytes: Uint8Array): RequestBatch | undefined {
     const batch = this.#batch;
     if (batch === undefined) return undefined;
@@ -133,7 +133,7 @@ export class RequestWriter {
     return () => this.#beginCompressed(stream, call);
   }
 
-  /** Starts a request's frame after compression or a wait, and numbers the call in wire order. */
+  /** Starts the frame of a request that was held back, as for compression, and gives the call its sequence number. */
   #beginCompressed(stream: StreamAtClient, call: OutgoingCall): FrameStart {
     const start = this.#begin(stream, call);
     stream.ordinal = ++this.#openedCount;

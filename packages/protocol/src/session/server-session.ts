@@ -31,7 +31,7 @@ export interface ServerSessionEvents {
 /** The interval between load reports on a connection, in milliseconds. */
 const loadIntervalMs = 100;
 
-/** A stream whose request is larger than this may be what the memory budget waits for. */
+/** A stream whose request exceeds this many bytes counts as holding memory, so pausing reads could deadlock it. */
 const smallRequestBytes = 1024;
 
 /** The server side of the native protocol: passes calls to the acceptor, and ends each with one terminal frame. */
@@ -43,7 +43,10 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   readonly #acceptor: CallAcceptor;
   readonly #events: ServerSessionEvents;
   readonly #bindings: ServerBindings;
-  /** Undefined unless `maxStreams` is less than a client assumes before it has read the preface. */
+  /**
+   * The queue of calls that the client sent beyond `maxStreams` before it had read that limit in the preface. Undefined
+   * unless `maxStreams` is less than clients assume until then.
+   */
   readonly #earlyCalls: EarlyCalls | undefined;
   #openedCount = 0;
   #goAwayAcked = false;
@@ -88,8 +91,8 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   }
 
   /**
-   * Prepares for a pause in reading, or for its end. Returns false if the session cannot pause, because a stream that
-   * holds memory waits for a window update. If the budget is overdrawn, such streams are failed instead.
+   * Prepares the session for pausing or resuming socket reads. Returns false if a pause would deadlock: a stream that
+   * holds memory waits for a window update. At over twice the memory budget, such streams are failed instead.
    */
   setPaused(isPaused: boolean): boolean {
     // Pongs are not read during the pause, and replies must not wait for them.
@@ -344,7 +347,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     this.readItem(stream);
   }
 
-  /** Refuses a call beyond `maxStreams` whose client sends input without waiting for it to be accepted. */
+  /** Refuses a call that is queued beyond `maxStreams`, if its client sends more input. Returns whether it did. */
   #refuseIfWaiting(stream: StreamAtServer): boolean {
     if (this.#earlyCalls?.isWaiting(stream) !== true) return false;
     const text = `More than ${this.limits.maxStreams} concurrent calls (limits.maxStreams)`;
@@ -389,7 +392,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     this.shut(new RpcError("unavailable", `${this.peerName} closed the connection`));
   }
 
-  /** Returns a function that starts the frame of a reply that was compressed or had to wait. */
+  /** Returns a function that writes a reply's frame header later, after compression or after other long messages. */
   #replyLater(stream: StreamAtServer, trailers: Metadata | undefined, retriesReturned: number): () => FrameStart {
     return () => {
       const start = this.#beginReply(stream, Flag.message, blockOf(trailers), retriesReturned);

@@ -51,7 +51,7 @@ const nothing = new Uint8Array(0);
 
 /** The connection that gives a session (the protocol state machine, which does no I/O) its clock and its socket. */
 export interface SessionHost {
-  /** The mark that keepalive pings carry, and the last one that a pong has returned. */
+  /** Counts of output bursts: `mark` is sent in each keepalive ping, and `acknowledgedMark` is the last one echoed. */
   readonly traffic?: { readonly mark: number; acknowledgedMark: number };
   /** Returns the current time in milliseconds, from the clock that also timestamps received data. */
   nowMs(): number;
@@ -108,7 +108,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   protected readonly blocked: Set<S> = new Set<S>();
   /** The number of chunks of large messages received so far. Shows progress to the stall detector. */
   #chunkReads = 0;
-  /** The number of frames that arrived while no long message was partly received. */
+  /** The number of frames that arrived while no long message was partly received. Counts as progress on input. */
   #plainFrames = 0;
   readonly #isClient: boolean;
   /** The number of bytes of the magic number received so far. */
@@ -144,7 +144,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     return this.#incoming.unfinished || this.#parser.partial;
   }
 
-  /** Increases with each complete long message, and with each frame while no long message is partly received. */
+  /** A progress counter: complete long messages, plus frames that arrived while no long message was partly received. */
   get completedMessages(): number {
     return this.#incoming.completed + this.#plainFrames;
   }
@@ -349,7 +349,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.output.flushItemsEarly();
   }
 
-  /** Returns a function that starts the frame of an item that was compressed or had to wait. */
+  /** Returns a function that writes a stream item's frame header later, after compression or other long messages. */
   #itemLater(stream: S): () => FrameStart {
     return () => {
       const start = this.#beginItem(stream);

@@ -55,7 +55,7 @@ export class StreamIds {
   readonly #free: number[] = [];
   #slotCount = 0;
 
-  /** How many ids are in use. */
+  /** The number of stream ids that are in use on the connection. */
   get count(): number {
     return this.#slotCount - this.#free.length;
   }

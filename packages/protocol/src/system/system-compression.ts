@@ -22,7 +22,7 @@ interface Zlib {
   readonly zstdDecompress?: Coder;
 }
 
-/** Size of the pieces in which zlib returns its output. */
+/** Size in bytes of the output buffers that zlib fills while it compresses or decompresses (`chunkSize`). */
 const pieceBytes = 64 * 1024;
 /** Smallest `chunkSize` that zlib accepts. */
 const minPieceBytes = 64;

@@ -23,7 +23,7 @@ export class ByteStreamProbe implements ByteStreamHandler {
     this.stream = stream;
   }
 
-  /** Starts the stream with this probe as its handler. */
+  /** Starts reading the byte stream under test, with this test probe as its event handler. */
   start(): this {
     this.#guarded(() => this.stream.start(this));
     return this;
@@ -73,7 +73,7 @@ export class ByteStreamProbe implements ByteStreamHandler {
     return this.until(() => this.closeCount > 0);
   }
 
-  /** Everything received so far, as one array. */
+  /** Returns all bytes that the stream under test has received so far, as one array. */
   bytes(): Uint8Array {
     return Buffer.concat(this.chunks);
   }

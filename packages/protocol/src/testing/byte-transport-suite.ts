@@ -19,14 +19,14 @@ const patienceTrips = 20;
 
 /** A new transport for one test, and what the tests must know about it. */
 export interface ByteTransportUnderTest {
-  /** The transport that listens. */
+  /** The byte transport that the conformance tests listen with. */
   readonly server: ByteTransport;
-  /** The transport that connects. */
+  /** The byte transport that the conformance tests connect with. */
   readonly client: ByteTransport;
   readonly clock: Clock;
-  /** A free address to listen on. */
+  /** A free address for the conformance tests to listen on. */
   readonly where: ListenAddress;
-  /** An address on which nothing listens. */
+  /** An address on which nothing listens, for testing failed connection attempts. */
   readonly deadAddress: string;
   /** Runs a test to completion by advancing a virtual clock. Default: awaits the test in real time. */
   readonly drive?: ((law: Promise<void>) => Promise<void>) | undefined;
@@ -37,7 +37,7 @@ export interface ByteTransportUnderTest {
 /** The fixture of each test: a listening transport, and functions that open connections. */
 interface Bench extends ByteTransportUnderTest {
   readonly listener: ByteListener;
-  /** Opens a connection, and by default starts both ends. */
+  /** Opens a test connection and returns a probe for each end. By default both ends start reading. */
   readonly pair: (options?: PairOptions) => Promise<{ near: ByteStreamProbe; far: ByteStreamProbe }>;
   readonly connect: (address: string, signal?: AbortSignal) => Promise<ByteStream>;
 }

@@ -6,7 +6,7 @@ export class WeakTable<T extends object> {
     if (this.#refs.get(text)?.deref() === undefined) this.#refs.delete(text);
   });
 
-  /** The object for `text`, created by `make` if there is none. */
+  /** Returns the interned object for the key `text`, created by `make` if there is none. */
   get(text: string, make: () => T): T {
     const known = this.#refs.get(text)?.deref();
     if (known !== undefined) return known;
@@ -16,7 +16,7 @@ export class WeakTable<T extends object> {
     return made;
   }
 
-  /** The number of entries, including unreferenced ones that are not yet garbage collected. */
+  /** The number of interned objects, including unreferenced ones that are not yet garbage collected. */
   get size(): number {
     return this.#refs.size;
   }

@@ -113,8 +113,8 @@ export class FlowControl {
   }
 
   /**
-   * Whether unread messages exceed a process-wide limit that the user has set, and this connection holds over a stream
-   * window of them. By default the memory budget slows the sender down instead.
+   * Whether unread messages exceed a user-set `maxProcessUnreadBytes`, and this connection holds more than one stream
+   * window of them. Always false for the default limit, where the memory budget applies backpressure instead.
    */
   get holdsTooMuch(): boolean {
     if (this.#maxUnreadBytes === defaultLimits.maxProcessUnreadBytes) return false;

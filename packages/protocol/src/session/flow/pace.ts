@@ -42,7 +42,7 @@ const gain = 2;
 /** Decay factor of the bandwidth estimate, which is the maximum of a new sample and the decayed previous estimate. */
 const rateMemory = 0.9;
 
-/** How long the shortest round trip stays valid, in milliseconds, as in BBR. */
+/** How long the minimum measured round-trip time stays valid, in milliseconds, as in BBR. */
 const roundTripMemoryMs = 10_000;
 
 /** The minimum round trip in milliseconds, since a coarse clock may measure 0. Loopback takes about 0.02. */

@@ -26,10 +26,10 @@ export class WindowGrowth {
   /** The size that each stream's receive window gets with its next window update. */
   windowBytes: number;
   readonly #maxBytes: number;
-  /** Shortest round trip measured, so that time in queues does not count; 0 before the first one. */
+  /** Shortest round-trip time measured, in ms, so that queueing delay does not count; 0 before the first sample. */
   #roundTripMs = 0;
   #measurements = 0;
-  /** When the outstanding ping was sent. */
+  /** When the unanswered ping that measures the round-trip time was sent; undefined if there is none. */
   #pingedAtMs: number | undefined;
   #renewals = 0;
 

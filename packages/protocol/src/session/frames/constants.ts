@@ -74,11 +74,11 @@ export const firstSkippableType = 0x80;
 export const Flag = {
   /** Frame flag: a message follows the header. */
   message: 0x01,
-  /** The message is longer than a frame: this frame has its u32 size, and chunk frames carry its bytes. */
+  /** Frame flag: the message is longer than a frame. This frame has its u32 size, and chunk frames carry its bytes. */
   chunked: 0x02,
   /** Frame flag: the header contains optional fields, such as metadata or trailers. */
   fields: 0x04,
-  /** The header contains the time until the deadline (requests only). */
+  /** Frame flag: the header contains the time until the deadline (requests only). */
   deadline: 0x08,
   /** Frame flag: the message is compressed. The header then has a u8 algorithm and the u32 uncompressed size. */
   compressed: 0x10,

@@ -7,7 +7,7 @@ import { readBlock, readByte, readVarint, writeBlock, writeByte, writeVarint } f
  * fields can be added without a new protocol version.
  */
 
-/** The maximum size of a field's value: enough for metadata, with a margin. */
+/** The maximum size in bytes of an optional frame header field's value: enough for metadata, with a margin. */
 export const maxFieldBytes: number = 16 * 1024;
 
 export function writeField(writer: Writer, id: number, value: Uint8Array): void {

@@ -19,7 +19,7 @@ export interface PendingCompression {
 /** The header of a compressed message. */
 export interface CompressionHeader {
   readonly algorithm: CompressionAlgorithm;
-  /** The size of the decompressed message. */
+  /** The size of the message after decompression, in bytes. */
   readonly bytes: number;
 }
 

@@ -17,7 +17,7 @@ import { Flag } from "../frames/constants.ts";
  * messages are delivered in order.
  */
 
-/** Bookkeeping bytes that a message is charged for while it waits to be decompressed. */
+/** Memory overhead, in bytes, that is counted for each message that waits to be decompressed. */
 const waitingBytes = 512;
 
 /** The session methods that {@link IncomingMessages} uses. */
@@ -54,7 +54,7 @@ export class IncomingMessages<S extends SessionStream> {
   readonly #memory: MemoryAccount;
   readonly #limits: SessionLimits;
   readonly #compression: Compression | undefined;
-  /** The announced sizes of the partly received messages. */
+  /** Total size, in bytes, that the peer has announced for the messages that are only partly received. */
   #begunBytes = 0;
   /** The number of streams that have a message in decompression. */
   #decompressing = 0;

@@ -27,9 +27,9 @@ const headRoomBytes = 16;
 const maxBegunMessages = 4;
 const maxBegunBytes = 8 * 1024 * 1024;
 
-/** A long message that waits for others to be sent. */
+/** A long outgoing message that is queued until earlier long messages have been sent. */
 interface Queued {
-  /** The memory that the receiver needs for the message. */
+  /** Bytes of memory that the peer needs to receive the message. */
   readonly bytes: number;
   readonly begin: () => void;
 }
@@ -91,7 +91,7 @@ export class OutgoingMessages<S extends SessionStream> {
     this.#compression = compression;
   }
 
-  /** Whether a new long message may have to wait, for which {@link write} needs its `again` argument. */
+  /** Whether long messages are being sent. A new long message may then be queued, so {@link write} needs `again`. */
   get isBusy(): boolean {
     return this.#begun !== undefined && this.#begun.size > 0;
   }
@@ -246,7 +246,7 @@ export class OutgoingMessages<S extends SessionStream> {
     });
   }
 
-  /** Restarts the frame of a message that was compressed or had to wait. `message` is `body`, compressed or not. */
+  /** Writes a message that was held back for compression or behind long messages. `message` is `body` as sent. */
   #writeLater(stream: S, body: Uint8Array, message: Uint8Array, again: () => FrameStart): void {
     let begun: FrameStart;
     try {
@@ -270,7 +270,7 @@ export class OutgoingMessages<S extends SessionStream> {
     this.#done(stream);
   }
 
-  /** Whether a new long message may begin at once. */
+  /** Whether a new long message may start sending at once: no other is queued, and the peer can buffer it. */
   #isNext(bytes: number): boolean {
     return (this.#queue === undefined || this.#queue.size === 0) && this.#fits(bytes);
   }
@@ -329,7 +329,7 @@ export class OutgoingMessages<S extends SessionStream> {
   }
 }
 
-/** The memory that a receiver needs for `body`, sent as `message`: compressed, or the same bytes. */
+/** Bytes of memory that the peer needs to receive a message. `message` is `body` as sent, possibly compressed. */
 function receiverBytes(body: Uint8Array, message: Uint8Array): number {
   return message === body ? body.length : body.length + message.length;
 }

@@ -7,7 +7,7 @@ import type { ReplyHeader } from "../frames/reply-header.ts";
 /** A long message that is partly received. */
 export interface Assembly {
   readonly buffer: ReassemblyBuffer;
-  /** The announced size of the message. */
+  /** The total size of the partly received message in bytes, as announced by the peer. */
   readonly totalBytes: number;
   /** The flow-control credit that the message used; 0 for a single request or reply. */
   readonly charge: number;
