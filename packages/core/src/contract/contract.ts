@@ -61,7 +61,7 @@ export interface MethodDef<K extends MethodKind, Q, S, E> {
   readonly kind: K;
   /** Full name of the service; empty until the method is passed to `service`. */
   readonly service: string;
-  /** Name in the contract; empty until the method is passed to `service`. */
+  /** The method's name in the contract; empty until the method is passed to `service`. */
   readonly name: string;
   /** Codec or schema of the request; undefined if the method accepts any value, unvalidated. */
   readonly request: Q | undefined;

@@ -3,7 +3,7 @@ import { decodedSize } from "@pipit/codec/internal";
 import { RpcError } from "../errors/rpc-error.ts";
 import { heapStatistics } from "../runtime/system-runtime.ts";
 
-/** One decoded message may take the heap limit divided by this number. */
+/** The decoded size of one message is limited to the JavaScript heap limit divided by this number. */
 const heapDivisor = 5;
 const bytesPerWord = 8;
 
@@ -18,7 +18,7 @@ export function beginDecoding(): number {
   return outer;
 }
 
-/** Ends the limit that {@link beginDecoding} set. */
+/** Ends the limit on a message's decoded size that {@link beginDecoding} set. `outer` is that function's result. */
 export function endDecoding(outer: number): void {
   // Decoding nests if a format parses first and converts afterwards, as Hessian does.
   messageWords = Math.max(messageWords, maxWords - decodedSize.wordsLeft);

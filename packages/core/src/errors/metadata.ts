@@ -22,7 +22,7 @@ let setState: (metadata: Metadata, state: MetadataState) => void;
 export class Metadata implements Iterable<[string, string | Uint8Array]> {
   /** The metadata values by name. Allocated on first use, since most `Metadata` objects stay empty. */
   #entries: Map<string, string | Uint8Array> | undefined = undefined;
-  /** Whether the entries are this object's `own`, `shared` (copied on write), or `sealed` (sent, and immutable). */
+  /** Whether the metadata's entries are its `own`, `shared` (copied on write), or `sealed` (sent, and immutable). */
   #state: MetadataState = "own";
 
   /** Creates metadata with the entries of `init`, if given. @throws TypeError for an invalid name or value */

@@ -6,11 +6,11 @@ import { Reader } from "@pipit/codec";
 import { decodedBytesSoFar } from "../contract/decoded-size.ts";
 import { heapStatistics } from "../runtime/system-runtime.ts";
 
-/** Items are deferred while more than this part of the heap limit is in use. */
+/** Received stream items stay encoded until read while more than this fraction of the heap limit is in use. */
 const maxHeapShare = 1 / 4;
-/** The heap is measured again whenever the process has decoded this many bytes. */
+/** Interval, in decoded bytes, at which heap usage is sampled to decide whether unread stream items stay encoded. */
 const bytesPerSample = 2 ** 20;
-/** A shorter item takes less memory when decoded than when deferred. */
+/** Smallest stream item, in bytes, that is kept encoded until read. A shorter item takes less memory decoded. */
 const minDeferredBytes = 8;
 
 let nextSample = bytesPerSample;
@@ -36,7 +36,7 @@ export class DeferredItem {
     this.#decode = decode;
   }
 
-  /** @throws RpcError if the item is invalid or too large */
+  /** Decodes the stream item that was kept encoded. @throws RpcError if the item is invalid or too large */
   decode(): unknown {
     return this.#decode(new Reader(this.#bytes));
   }

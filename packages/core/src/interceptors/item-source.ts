@@ -3,7 +3,7 @@ import { syncResult } from "../errors/user-function.ts";
 
 type AnyIterator = AsyncIterator<unknown> | Iterator<unknown>;
 
-/** The members of a Node stream that are used besides its iterator. */
+/** The methods of a Node readable stream that Pipit uses to handle its errors and to destroy it. */
 interface NodeStream extends AsyncIterable<unknown> {
   on(event: "error", listener: (error: unknown) => void): unknown;
   destroy(): unknown;
@@ -26,7 +26,7 @@ export function assertIterable(source: unknown, wanted: string): asserts source 
   throw new TypeError(`${wanted} an Iterable or AsyncIterable, got ${source === null ? "null" : typeof source}`);
 }
 
-/** The iterator of a source. Its `return()` destroys a Node stream even if nothing was read. */
+/** Returns the iterator of a sync or async iterable. Its `return()` destroys a Node stream even if it is unread. */
 export function iterateSource(source: Items<unknown>): AnyIterator {
   // A string is iterable too, but the `in` operator throws for it.
   const items = source as Partial<AsyncIterable<unknown>> & Iterable<unknown>;

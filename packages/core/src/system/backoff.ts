@@ -2,7 +2,7 @@ import { type Random, uniform } from "./random.ts";
 
 /** Exponential backoff between connection attempts. */
 export interface BackoffOptions {
-  /** Wait after the first failure, in milliseconds. Default 1,000. */
+  /** Backoff delay after the first failed connection attempt, in milliseconds. Default 1,000. */
   readonly baseMs?: number | undefined;
   /** Multiplier applied to the backoff delay after each further failure. Default 1.6. */
   readonly factor?: number | undefined;
@@ -10,7 +10,7 @@ export interface BackoffOptions {
    * Random variation of each delay, as a fraction either way, so that clients do not reconnect in step. Default 0.2.
    */
   readonly jitter?: number | undefined;
-  /** Longest wait, in milliseconds, before jitter. Default 120,000. */
+  /** Maximum backoff delay between connection attempts, in milliseconds, before jitter. Default 120,000. */
   readonly maxMs?: number | undefined;
 }
 

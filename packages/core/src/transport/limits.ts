@@ -55,8 +55,8 @@ export interface SessionLimits extends ConnectionLimits {
   /** Most cancellations per connection that the server has not yet acknowledged; more close it. Default 16,384. */
   readonly maxOwedEnds: number;
   /**
-   * Flood limit: control frames (ping, cancel, window, bind) that a peer may send per call, per stream item in either
-   * direction, and per second, after the first 10,000. More close the connection. Default 100.
+   * Flood limit on control frames (ping, cancel, window, bind). A peer may send 10,000, plus this many for each call,
+   * each stream item in either direction, and each elapsed second. More close the connection. Default 100.
    */
   readonly maxControlFramesPerCall: number;
 }

@@ -221,7 +221,7 @@ export interface OutgoingStream {
   endInput(): void;
   /** Returns the bytes of consumed reply items to the flow control window. */
   release(bytes: number): void;
-  /** Cancels the call at the server. No more events come. May be called again. */
+  /** Cancels the call at the server. No more events are delivered for it. Safe to call more than once. */
   cancel(): void;
   /** The encoded request, for another attempt; undefined if it is no longer kept. */
   takeRequestBytes(): Uint8Array | undefined;
