@@ -13,7 +13,7 @@ import { ErrorCode, Flag, FrameType } from "../src/http2/frames.ts";
 import { codecFormats } from "./support/codec-formats.ts";
 import { grpcWorld, type GrpcWorld } from "./support/grpc-world.ts";
 import { http2World } from "./support/http2-world.ts";
-import { frame, number32 } from "./support/raw-http2.ts";
+import { frame, number32, type RawHttp2 } from "./support/raw-http2.ts";
 
 const Files = service("test.Files", {
   put: unary(bytes, u32),
@@ -227,6 +227,55 @@ test("a complete request without END_STREAM times out", async () => {
   assert.equal(raw.resetCode(1), undefined);
   await pass(4);
   assert.deepEqual([raw.resetCode(1), raw.ended], [ErrorCode.noError, false]);
+});
+
+/** Begins `count` requests of 1 MB on each of several connections, and returns a function that continues them all. */
+async function beginUploads(world: GrpcWorld, address: string, connections: number, count: number) {
+  const fields = [":method", "POST", ":scheme", "http", ":path", "/test.Files/put", ":authority", "server"];
+  fields.push("content-type", "application/grpc");
+  const prefix = Buffer.concat([Buffer.of(0), number32(1_000_000)]);
+  const ids = times(count, (index) => 2 * index + 1);
+  const peers: RawHttp2[] = [];
+  while (peers.length < connections) {
+    const raw = await world.stranger(address);
+    for (const id of ids) raw.send(raw.request(id, 0, fields), frame(FrameType.data, 0, id, prefix));
+    peers.push(raw);
+    await world.settle();
+  }
+  return {
+    sendByte(): void {
+      for (const raw of peers) for (const id of ids) raw.send(frame(FrameType.data, 0, id, Buffer.of(0)));
+    },
+    async close(): Promise<void> {
+      for (const raw of peers) raw.stream.destroy();
+      await world.settle();
+    },
+  };
+}
+
+test("a few connections with many slow uploads leave memory for another client", async (t) => {
+  const world = grpcWorld();
+  const limits = { maxProcessReassemblyBytes: 64 * miB };
+  const address = await world.serve((server) => server.handle(Files, files().handlers), { limits });
+  t.after((await beginUploads(world, address, 10, 40)).close);
+  const put = world.client(address).service(Files).put(zeros.subarray(0, miB), { timeoutMs: 5000 });
+  assert.equal(await world.clock.runUntil(put), miB);
+});
+
+test("peers that send their messages byte by byte do not starve another client", async (t) => {
+  const world = grpcWorld();
+  const limits = { maxProcessReassemblyBytes: 2 * miB };
+  const address = await world.serve((server) => server.handle(Files, files().handlers), { limits });
+  const uploads = await beginUploads(world, address, 3, 1);
+  t.after(uploads.close);
+  let size = 0;
+  const put = world.client(address).service(Files).put(zeros.subarray(0, miB), noDeadline);
+  void put.then((result) => (size = result));
+  for (let step = 0; step < 15; step++) {
+    uploads.sendByte();
+    await world.clock.advance(4000);
+  }
+  assert.equal(size, miB);
 });
 
 test("calls that a server refuses before its SETTINGS arrive use neither retries nor attempts", async () => {

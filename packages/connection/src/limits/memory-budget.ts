@@ -13,6 +13,12 @@ import { heapStatistics, warn } from "@pipit/core/internal";
 /** Bytes that a connection may hold even if the memory budget is exhausted, so that small calls never wait. */
 const guaranteedBytes = 128 * 1024;
 
+/**
+ * Once half of the budget is used, a connection reserves at most this fraction of the rest ahead of time. Otherwise a
+ * few slow senders would reserve everything for bytes that take minutes to arrive.
+ */
+const reservableFraction = 1 / 16;
+
 /** The limits that a {@link MemoryAccount} uses. */
 export type MemoryLimits = Pick<SessionLimits, "maxReassemblyBytes" | "maxProcessReassemblyBytes">;
 
@@ -58,6 +64,8 @@ export class MemoryAccount {
   readonly #pool: Pool;
   /** Bytes that the connection holds in the memory budget for partial messages and granted reservations. */
   #bufferedBytes = 0;
+  /** Bytes of granted reservations. */
+  #reservedBytes = 0;
   #unreadBytes = 0;
   #runningBytes = 0;
   /** The connection's memory reservations that are not granted yet, in order of arrival. Created on demand. */
@@ -189,6 +197,9 @@ export class MemoryAccount {
 
   #mayGrant(): boolean {
     if (this.#granted > 0 && this.#bufferedBytes >= this.maxPartialBytes) return false;
+    const freeBytes = this.limitBytes - this.#pool.heldBytes;
+    const isScarce = freeBytes < this.limitBytes / 2;
+    if (this.#granted > 0 && isScarce && this.#reservedBytes > freeBytes * reservableFraction) return false;
     if (this.#hasShare()) return true;
     const { granted, retainedBytes } = this.#pool;
     const ownBytes = this.#unreadBytes + this.#runningBytes;
@@ -199,6 +210,7 @@ export class MemoryAccount {
     request.isGranted = true;
     this.#granted++;
     this.#pool.granted++;
+    this.#reservedBytes += request.bytes;
     this.take(request.bytes);
   }
 
@@ -209,6 +221,7 @@ export class MemoryAccount {
     if (isGranted) {
       this.#granted--;
       this.#pool.granted--;
+      this.#reservedBytes -= request.bytes;
       this.giveBack(request.bytes);
     } else if (this.#waiting?.delete(request) === true && this.#waiting.size === 0) this.#pool.waiting.delete(this);
     this.#scheduleWake();

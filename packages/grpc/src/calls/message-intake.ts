@@ -20,6 +20,9 @@ const maxRatio = 1100;
 /** The longest time without progress on a message that has memory reserved, in milliseconds. */
 const stalledMessageMs = 30_000;
 
+/** While other messages wait for memory, only this many bytes count as progress. */
+const minContendedProgressBytes = 64 * 1024;
+
 /** A client or server call, as a receiver of messages. */
 export interface MessageReceiver {
   readonly context: ConnectionContext;
@@ -65,6 +68,8 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   #isBusy = false;
   /** A decompression that waits for the stream's reader, or until less is unread in the process. */
   #blocked: (() => void) | undefined;
+  /** Bytes received since `silentMs` was last reset. */
+  #progressBytes = 0;
   #hasMessage = false;
   #isAwaitingEnd = false;
   #isDropped = false;
@@ -89,7 +94,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   }
 
   onData(bytes: Uint8Array, start: number, end: number): void {
-    if (this.silentMs > 0) this.silentMs = 0;
+    if (this.silentMs > 0) this.#countProgress(end - start);
     try {
       const partial = readMessages(this.#partial, bytes, start, end, this);
       if (this.#isDropped) return;
@@ -192,6 +197,13 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     if (this.#isAwaitingEnd) this.#context.stalled.delete(this);
     // A running decompression keeps its reservation until it is done, so that resets cannot start unbounded work.
     if (!this.#isBusy || this.#reservation?.isGranted !== true) this.#unreserve();
+  }
+
+  #countProgress(bytes: number): void {
+    this.#progressBytes += bytes;
+    if (this.#progressBytes < minContendedProgressBytes && this.#context.memory.isContended) return;
+    this.#progressBytes = 0;
+    this.silentMs = 0;
   }
 
   #fail(error: RpcError): void {
