@@ -2,7 +2,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createTransport, systemCompression } from "@pipit/protocol";
-import { bytes, clientStream, type Server, serverStream, service, struct, u32, unary } from "pipit";
+import { seededRandom, simulatedNetwork, virtualClock } from "@pipit/simulation";
+import {
+  bytes,
+  clientStream,
+  createClient,
+  createServer,
+  type Server,
+  serverStream,
+  service,
+  struct,
+  u32,
+  unary,
+} from "pipit";
 import { bindAny, clientPreface, frame, type RawPeer, u32le } from "../../../protocol/test/support/raw-peer.ts";
 import { deferred } from "../support/outcome.ts";
 import { protocols } from "../support/protocols.ts";
@@ -86,6 +98,39 @@ for (const name of ["native", "grpc", "thrift", "dubbo"] as const) {
   check(`${name}: messages complete although their parts together exceed the budget`, transport, async (world) => {
     const address = await world.listen(serve(world.server({ limits: { maxProcessReassemblyBytes: mebibyte } }), {}));
     await world.run(Promise.all(times(4, () => putAll(world, address, 2, 2_000_000))));
+  });
+
+  test(`${name}: an upload that is paused behind unsent replies is not taken for stalled`, async () => {
+    const clock = virtualClock();
+    const network = simulatedNetwork({
+      clock,
+      random: seededRandom(1),
+      latencyMs: 1,
+      bytesPerSecond: 12_000,
+      windowBytes: 65_536,
+    });
+    const limits = { maxProcessReassemblyBytes: 200_000, maxUnsentBytes: 50_000 };
+    const server = serve(createServer({ clock, limits }), {
+      async get({ size }: { size: number }) {
+        await new Promise<void>((resolve) => clock.after(25_000, resolve));
+        return { chunk: new Uint8Array(size) };
+      },
+    });
+    const { port } = await clock.runUntil(server.listen({ transport: transport(network.host("server")) }));
+    const clients = ["a", "b"].map((host) =>
+      createClient({ target: `server:${port}`, clock, retries: false, transport: transport(network.host(host)) }),
+    );
+    const size = 700_000;
+    const calls = clients.flatMap((client) => [
+      client.call(get, { size }, longTimeout).then(sizeOf),
+      client.call(put, { chunk: new Uint8Array(size) }, longTimeout),
+    ]);
+    const results = await clock.runUntil(Promise.allSettled(calls));
+    await clock.runUntil(Promise.all([...clients, server].map((end) => end.close({ graceMs: 0 }))));
+    assert.deepEqual(
+      results,
+      times(4, () => ({ status: "fulfilled", value: { size } })),
+    );
   });
 
   check(`${name}: replies of nested calls do not wait for running calls`, transport, async (world) => {

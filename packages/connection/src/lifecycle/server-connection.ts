@@ -66,6 +66,11 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
     this.onGone();
   }
 
+  /** Whether reading is paused because more than `limits.maxUnsentBytes` are waiting for the client. */
+  get isBackedUp(): boolean {
+    return this.closeTimer.isPaused;
+  }
+
   /** Pauses or resumes reading on behalf of the {@link gate}. */
   setPaused(isPaused: boolean): boolean {
     if (isPaused) this.stream.pause();
@@ -93,6 +98,8 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
     if (this.isEnded || this.closeTimer.isPaused) return;
     if (this.stream.unsentBytes <= this.options.limits.maxUnsentBytes) return;
     this.closeTimer.pause();
+    // The client cannot complete a message now, so other connections must not wait for it.
+    if (this.gate?.isPaused === false) this.gate.open();
     // Neither the rest of a frame nor a pong can arrive while reading is paused.
     this.stopStallTimer();
     if (!this.busy) this.keepalive?.stop();

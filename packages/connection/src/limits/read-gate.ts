@@ -20,6 +20,8 @@ export interface GatedConnection {
   readonly isMidMessage: boolean;
   /** A counter that increases each time a partly received message is completed. Shows progress to the read gate. */
   readonly completedMessages: number;
+  /** Whether reading is paused because the peer is behind in reading its replies. */
+  readonly isBackedUp: boolean;
   /** Pauses or resumes reading. Returns false if the connection cannot pause now without a deadlock. */
   setPaused(isPaused: boolean): boolean;
   /** Closes the connection with the error `message`, because the client sends a message too slowly. */
@@ -69,7 +71,7 @@ export class ReadGate {
     if (this.#overBytes > graceBytes && heldBytes - this.#baseBytes > graceBytes) this.#awaitTurn();
   }
 
-  /** Stops waiting for memory and resumes reading: the connection has closed, or it needs input to free memory. */
+  /** Stops waiting and resumes reading, or ends the turn of a connection that cannot use it. */
   open(): void {
     this.#endTurn();
     this.#resume();
@@ -85,7 +87,7 @@ export class ReadGate {
 
   #beginTurn(): void {
     this.#completedBeforeTurn = this.#connection.completedMessages;
-    if (this.#connection.isMidMessage) this.#expectProgress();
+    if (this.#connection.isMidMessage && !this.#connection.isBackedUp) this.#expectProgress();
     else this.#endTurn();
     this.#resume();
   }

@@ -1,7 +1,9 @@
 import type { Clock } from "@pipit/core";
-import type { ReceiveWindow } from "../http2/receive-window.ts";
 
-/** While a connection receives this many bytes per second, no stream counts as stalled: its DATA may be queued. */
+/**
+ * Bytes per second on the connection that excuse a stream's silence. Its DATA may be queued behind other streams, and
+ * its WINDOW_UPDATE behind this side's output.
+ */
 const minBusyRate = 2 * 1024;
 
 /** A message that holds memory until the peer sends more. */
@@ -16,14 +18,15 @@ export interface AwaitedMessage {
 export class StalledMessages {
   readonly #clock: Clock;
   readonly #intervalMs: number;
-  readonly #window: ReceiveWindow;
+  /** Returns the total of DATA received and of bytes sent. */
+  readonly #transferredBytes: () => number;
   readonly #messages = new Set<AwaitedMessage>();
   #cancel: (() => void) | undefined;
 
-  constructor(clock: Clock, intervalMs: number, window: ReceiveWindow) {
+  constructor(clock: Clock, intervalMs: number, transferredBytes: () => number) {
     this.#clock = clock;
     this.#intervalMs = intervalMs;
-    this.#window = window;
+    this.#transferredBytes = transferredBytes;
   }
 
   add(message: AwaitedMessage): void {
@@ -43,12 +46,12 @@ export class StalledMessages {
   }
 
   #schedule(): void {
-    const { receivedBytes } = this.#window;
-    this.#cancel = this.#clock.after(this.#intervalMs, () => this.#check(receivedBytes), { background: true });
+    const bytes = this.#transferredBytes();
+    this.#cancel = this.#clock.after(this.#intervalMs, () => this.#check(bytes), { background: true });
   }
 
   #check(earlierBytes: number): void {
-    const isBusy = this.#window.receivedBytes - earlierBytes >= (minBusyRate * this.#intervalMs) / 1000;
+    const isBusy = this.#transferredBytes() - earlierBytes >= (minBusyRate * this.#intervalMs) / 1000;
     for (const message of isBusy ? [] : this.#messages) {
       message.silentMs += this.#intervalMs;
       message.checkSilence();

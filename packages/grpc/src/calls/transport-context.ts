@@ -45,7 +45,12 @@ export class TransportContext {
   }
 
   /** Creates the state that the calls of one connection share. */
-  messages(session: Http2Session, side: "client" | "server", { clock, limits }: EndOptions): ConnectionContext {
+  messages(
+    session: Http2Session,
+    side: "client" | "server",
+    { clock, limits }: EndOptions,
+    traffic: { readonly sentBytes: number },
+  ): ConnectionContext {
     const memory = new ConnectionMemory(limits, side, clock);
     session.window.pressure = memory;
     return {
@@ -55,7 +60,7 @@ export class TransportContext {
       streamWindowBytes: http2Limits(limits).streamWindowBytes,
       endTimeoutMs: limits.handshakeTimeoutMs,
       memory,
-      stalled: new StalledMessages(clock, stallCheckMs, session.window),
+      stalled: new StalledMessages(clock, stallCheckMs, () => session.window.receivedBytes + traffic.sentBytes),
       decompress: this.options.decompress ?? zlibDecompress,
       compress: this.options.compress ?? zlibCompress,
       reader,

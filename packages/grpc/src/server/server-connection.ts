@@ -63,7 +63,7 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     const jitter = 0.9 + 0.2 * uniform(options.random);
     if (ageMs !== undefined) this.#stopAging = clock.after(ageMs * jitter, () => this.drain(), { background: true });
     this.session.sender.writeExtension(identityFrame, 0, encodeIdentity(options.identity));
-    this.messages = context.messages(this.session, "server", options);
+    this.messages = context.messages(this.session, "server", options, this.traffic);
     this.source = { running: 0, memory: this.messages.memory };
     this.delayed = new DelayedCalls(this.session, this.messages.memory, limits.maxUnsentBytes);
   }
