@@ -95,6 +95,25 @@ for (const name of ["native", "grpc", "thrift", "dubbo"] as const) {
     });
   }
 
+  check(`${name}: the budget holds across connections with one request each`, transport, async (world) => {
+    const gate = deferred();
+    let running = 0;
+    const server = serve(world.server({ limits: { maxProcessReassemblyBytes: mebibyte } }), {
+      async put(request: Request) {
+        running++;
+        await gate.promise;
+        return sizeOf(request);
+      },
+    });
+    const address = await world.listen(server);
+    const puts = Promise.all(times(8, () => putAll(world, address, 1, 600_000)));
+    await world.pass(1000);
+    const runningAtOnce = running;
+    gate.resolve();
+    await world.run(puts);
+    assert.ok(runningAtOnce >= 1 && runningAtOnce <= 4, `${runningAtOnce} calls ran at once`);
+  });
+
   check(`${name}: messages complete although their parts together exceed the budget`, transport, async (world) => {
     const address = await world.listen(serve(world.server({ limits: { maxProcessReassemblyBytes: mebibyte } }), {}));
     await world.run(Promise.all(times(4, () => putAll(world, address, 2, 2_000_000))));

@@ -22,11 +22,6 @@ export class FrameSplitter extends FrameDecoder<FrameSink> {
   constructor(sink: FrameSink) {
     super(layout, sink);
   }
-
-  /** Memory allocated for the partly received frame, in bytes. */
-  override get heldBytes(): number {
-    return this.allocatedBytes;
-  }
 }
 
 function frameBytes(bytes: Uint8Array, start: number): number {
