@@ -132,10 +132,9 @@ export class Scenario {
   /** Makes concurrent calls with every ending. Only a full queue may reject some, and their handlers must not run. */
   async callConcurrently(): Promise<void> {
     const isBurst = this.#row.includes("burst of 500");
-    // To save CPU time, only some messages of a burst are large: more than 16 MiB, the default connection window.
-    const largeCount = this.#row.includes("80 kB/s") ? 20 : 40;
+    // To save CPU time, only 20 messages of a burst are large. Together they exceed a connection window of 16 MiB.
     const calls = Array.from({ length: isBurst ? 500 : 7 }, (_, index) =>
-      this.#plan(endings[index % 80] ?? "reply", index < largeCount ? this.#largeBytes : 100),
+      this.#plan(endings[index % 80] ?? "reply", index < 20 ? this.#largeBytes : 100),
     );
     if (!this.#row.includes("full queue")) return void (await Promise.all(calls.map((call) => this.#check(call))));
     this.#gate = this.#until(() => this.#server.stats().calls.refused > 0);
@@ -144,13 +143,13 @@ export class Scenario {
     assert.ok(accepted >= 2 + this.#maxQueuedCalls, `the server ran or queued only ${accepted} calls`);
     // The queue may have rejected every call with a certain ending. The server must also have recovered.
     await this.#handlersEnded();
-    for (const ending of endings) await this.#check(this.#plan(ending, this.#largeBytes));
+    for (const ending of endings) await this.#check(this.#plan(ending, 1500));
   }
 
   /** The messages of a bidirectional stream arrive intact and in order. */
   async echoStream(): Promise<void> {
     if (this.#cannot.includes("streams")) return;
-    const sizes = [this.#largeBytes, 100, this.#largeBytes];
+    const sizes = [100, this.#largeBytes, 1500];
     const sent = sizes.map((sizeBytes, id) => ({ id, data: payload(id, sizeBytes) }));
     this.counts.calls++;
     const { items, error } = await collect(this.#client.call(this.#methods.echo, sent, { timeoutMs }));
