@@ -55,7 +55,7 @@ export interface ByteStream {
   readonly peer: StreamPeer;
   /** Bytes taken by {@link write} that the operating system has not taken yet. */
   readonly unsentBytes: number;
-  /** @internal Bytes that the operating system has taken so far. Unlike `unsentBytes`, it changes during one write. */
+  /** Bytes that the operating system has taken so far. Unlike `unsentBytes`, it changes during one write. */
   readonly sentBytes?: number | undefined;
   /** Whether the writer may reuse an array passed to `write` once its bytes no longer count in `unsentBytes`. */
   readonly copiesWrites?: boolean | undefined;
