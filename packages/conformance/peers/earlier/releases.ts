@@ -53,6 +53,7 @@ export class Releases implements AsyncDisposable {
       ...common,
       entryPoints: [...entries, command],
       splitting: true,
+      conditions: ["pipit-source"],
       alias: Object.fromEntries([...entriesOf(release)].map(([name, file]) => [name, join(from, `${file}.ts`)])),
       external: ["@opentelemetry/api"],
       outdir: modules,
