@@ -160,6 +160,8 @@ function serverOf(world: World, registry: Registry, seen: Seen, { firstAttempt }
     authorize: () => seen.note("ServerOptions.authorize"),
     callerKey: () => (seen.note("ServerOptions.callerKey"), ""),
     onError: () => seen.note("ServerOptions.onError"),
+    // On a busy machine, calls would wait in the backlog, and some would be cancelled before their handler runs.
+    overloadProtection: false,
   });
   const inHandler = (user: string | undefined, next: () => Promise<InterceptorReply>): Promise<InterceptorReply> =>
     place.run(`handler of ${user}`, next);
