@@ -14,6 +14,7 @@ export class TripleFormats implements Formats {
   /** The content type that the Triple specification gives wrapped Java values. Java sends `application/grpc+proto`. */
   readonly contentType = "application/triple+wrapper";
   readonly timeoutField = "tri-service-timeout";
+  readonly needsFullWindow = true;
   readonly #context: DubboContext;
   readonly #known = new WeakMap<Method, MethodFormat>();
   readonly #serveNamed: ServeCall;

@@ -54,7 +54,8 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   #confirming: readonly GrpcClientCall[] = [];
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: TransportContext) {
-    super(streams, address, options, { limits: http2Limits(options.limits), reader: context.reader });
+    const limits = { ...http2Limits(options.limits), opensFullWindow: true };
+    super(streams, address, options, { limits, reader: context.reader });
     this.#context = context;
     this.#messages = context.messages(this.session, "client", options, this.traffic);
     this.session.assumeMaxStreams(context.lowMaxStreams.get(address) ?? Number.POSITIVE_INFINITY);

@@ -25,6 +25,8 @@ export interface Formats {
   readonly contentType?: string | undefined;
   /** Name of an alternative request header that gives the timeout in milliseconds, used if `grpc-timeout` is absent. */
   readonly timeoutField?: string | undefined;
+  /** Whether this protocol's clients fail without connection credit, so that a server must start with a full window. */
+  readonly needsFullWindow?: boolean | undefined;
   /** Validates a server's services before it listens. @throws RpcError `failed_precondition` with the mismatches */
   prepare?(services: readonly Service[]): void;
   /** Returns a method's path and codecs. @throws RpcError `failed_precondition` if the contract is incompatible */

@@ -5,6 +5,7 @@ import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats.ts";
 export class JoinedFormats implements Formats {
   readonly contentType: string | undefined;
   readonly timeoutField: string | undefined;
+  readonly needsFullWindow: boolean;
   readonly #parts: readonly Formats[];
 
   constructor(parts: readonly Formats[]) {
@@ -12,6 +13,7 @@ export class JoinedFormats implements Formats {
     const own = parts.find(({ contentType }) => contentType !== undefined);
     this.contentType = own?.contentType;
     this.timeoutField = own?.timeoutField;
+    this.needsFullWindow = parts.some(({ needsFullWindow }) => needsFullWindow);
   }
 
   prepare(services: readonly Service[]): void {

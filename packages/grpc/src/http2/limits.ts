@@ -8,6 +8,11 @@ export interface Http2Limits {
   readonly maxStreamWindowBytes: number;
   /** Most DATA in flight, in bytes. Stream windows shrink when 3/4 of this amount is unread. Default 32 MiB. */
   readonly connectionWindowBytes: number;
+  /**
+   * Whether the connection window starts at `connectionWindowBytes`, instead of growing to it from 1 MiB. Dubbo's Java
+   * implementation closes a connection on which it runs out of connection credit.
+   */
+  readonly opensFullWindow?: boolean | undefined;
   /** Largest frame accepted, in bytes (at least 16 KiB). A larger frame closes the connection. Default 1 MiB. */
   readonly maxFrameBytes: number;
   /**

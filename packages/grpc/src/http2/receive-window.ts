@@ -79,7 +79,12 @@ export class ReceiveWindow {
     this.#limits = limits;
     this.#initialBytes = limits.streamWindowBytes;
     this.#connectionBytes = Math.max(limits.connectionWindowBytes, defaultWindowBytes);
-    this.#inFlightBytes = Math.min(this.#connectionBytes, minConnectionBytes);
+    this.#inFlightBytes = this.#startBytes;
+  }
+
+  /** The size of the connection window before it grows, without memory pressure. */
+  get #startBytes(): number {
+    return Math.min(this.#connectionBytes, this.#limits.opensFullWindow === true ? max31 : minConnectionBytes);
   }
 
   /** Opens the connection window to its full size with a WINDOW_UPDATE. */
@@ -156,6 +161,7 @@ export class ReceiveWindow {
     if (this.#isReduced) {
       if (share > 1 / 4 || this.pressure.isHigh || receivedAtMs - this.#reducedAtMs < minReducedMs) return;
       this.#enforcedFromBytes = Number.POSITIVE_INFINITY;
+      this.#inFlightBytes = this.#startBytes;
       this.#setInitial(this.#limits.streamWindowBytes);
     } else if ((share > 3 / 4 || this.pressure.isHigh) && this.#initialBytes > minWindowBytes) {
       this.#reducedAtMs = receivedAtMs;

@@ -54,7 +54,9 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
 
   constructor(stream: ByteStream, options: ServeOptions, context: TransportContext) {
     const { clock, limits } = options;
-    super(stream, options, { limits: http2Limits(limits), reader: context.reader });
+    const shared = http2Limits(limits);
+    const http2 = context.formats.needsFullWindow === true ? { ...shared, opensFullWindow: true } : shared;
+    super(stream, options, { limits: http2, reader: context.reader });
     this.acceptor = options.acceptor;
     this.identity = options.caller;
     this.#context = context;
