@@ -1,6 +1,6 @@
 // `npm run test:runtimes [-- --only node24,bun] [-- --quick]` runs the tests from sources on other runtimes: those of every package on each
 // Node version, and on Bun and Deno those of the packages that support them. `--quick` tests every package only on the newest
-// Node, and leaves out the long tests, whose results are the same everywhere. The runtimes are npm packages, installed once per
+// Node, and leaves out most long tests, whose results are the same everywhere. The runtimes are npm packages, installed once per
 // machine in a temporary folder.
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -43,6 +43,9 @@ const quickPaths = [...purePackages, laws, "packages/registry/test/gossip/trace"
 /** What `--quick` tests on the Node versions between the oldest, which runs all tests, and the newest. */
 const betweenPaths = [laws, "packages/registry/test/gossip/trace"];
 
+/** Long tests that `--quick` keeps, because their results depend on the runtime. */
+const runtimeDependent = /\/guarantees\/\d|\/transport-tcp\//;
+
 /** The longest first, so that the others run beside it. */
 const runtimes: readonly Runtime[] = [
   { name: "node26", tool: "node", version: "26", paths: ["packages/"], quickPaths: ["packages/"] },
@@ -74,7 +77,8 @@ const wanted = runtimes.filter(({ name }) => only?.includes(name) !== false);
 await inParallel(wanted, runtimesAtOnce, testOn);
 
 async function testOn(runtime: Runtime): Promise<void> {
-  const files = values.quick ? testFiles(runtime.quickPaths) : testFiles(runtime.paths, true);
+  const isQuick = (path: string): boolean => !path.includes(".long.") || runtimeDependent.test(path);
+  const files = values.quick ? testFiles(runtime.quickPaths, true).filter(isQuick) : testFiles(runtime.paths, true);
   const binary = join(await installedTool(runtime.tool, runtime.version), "../.bin", runtime.tool);
   const { ok, output, durationMs } = await testsOn(runtime, binary, files);
   const tests = countTests(runtime.tool, output);

@@ -1,4 +1,3 @@
-// Runs in its own process: its servers run until the process ends.
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
