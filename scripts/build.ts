@@ -16,8 +16,12 @@ const modules = { bundle: true, splitting: true, format: "esm", platform: "node"
 /** Node parses less text without white space. Lines stay short because Node prints the line of an uncaught error. */
 const compact = { minifyWhitespace: true, lineLimit: 160 } as const;
 
-/** esbuild exports by getters, which would run on every call between packages. Only variables need them. */
-const plainFunctionExports = `module.exports = Object.getOwnPropertyNames(module.exports).reduce((to, name) => {
+/**
+ * esbuild exports by getters, which would run on every call between packages. Only variables need them. After a literal
+ * `module.exports =`, Node would no longer detect the file's re-exports as named exports for `import`.
+ */
+const plainFunctionExports = `const thisModule = module;
+thisModule.exports = Object.getOwnPropertyNames(module.exports).reduce((to, name) => {
   const value = module.exports[name], { enumerable, get } = Object.getOwnPropertyDescriptor(module.exports, name);
   const live = get !== undefined && typeof value !== "function";
   return Object.defineProperty(to, name, live ? { enumerable, get } : { enumerable, value, writable: true });
