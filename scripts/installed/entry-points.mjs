@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
+import { pathToFileURL } from "node:url";
 
 const require = createRequire(import.meta.url);
 const requireBundled = createRequire(require.resolve("pipit"));
@@ -14,6 +15,8 @@ for (const entry of process.argv.slice(2).filter((name) => !name.endsWith("/inte
     assert.notDeepEqual(expected, []);
     assert.deepEqual(names(await import(subpath)), expected);
     assert.deepEqual(names(require(subpath)), expected);
+    const imported = await import(pathToFileURL(require.resolve(subpath)).href);
+    for (const name of expected) assert.ok(name in imported, `${name} is missing if the CommonJS file is imported`);
   });
 }
 
