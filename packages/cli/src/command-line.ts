@@ -11,6 +11,8 @@ export const usage = `Usage: pipit COMMAND [options]
   stats ADDRESS                  print the server's connections, active calls and call counts
   members SEED                   list the members of a gossip cluster; SEED is a member's gossip address
   instances SEED [SERVICE]       list the instances of a service, or of all services
+  generate FILE …                generate a TypeScript module from .proto or .thrift files, or a descriptor set
+  generate ADDRESS [SERVICE …]   generate the module from a gRPC server, using server reflection
   import FILE                    print the services of a .proto or .thrift file as TypeScript contracts
   import ADDRESS [SERVICE]       print the services of a gRPC server as contracts, using server reflection
   export CONTRACT FILE           create or update a .proto or .thrift file; field numbers never change
@@ -32,6 +34,10 @@ Options
   --cert FILE           client certificate, for mutual TLS
   --key FILE            private key of the client certificate
   --server-name NAME    host name to verify the server's certificate against
+  --out FILE            for generate: the module to write (default: standard output)
+  --check               for generate: write nothing, and fail if the --out file is out of date
+  -I, --include DIR     folder in which to search for imported IDL files; may be repeated
+  --int64 TYPE          for generate and import: bigint, number or string (default for generate: bigint)
   --optional            for import: let senders omit fields, as in Protobuf
   --against REF         for check: also fail on breaking changes since the git revision REF
   --cluster NAME        gossip cluster name (default pipit); the key is read from GOSSIP_KEY, in base64
@@ -51,6 +57,8 @@ export function withUsageErrors<T>(create: () => T): T {
     throw new UsageError((error as Error).message, { cause: error });
   }
 }
+
+const int64Types = ["bigint", "number", "string"] as const;
 
 /** Options that several commands share. */
 export interface CommandOptions {
@@ -72,6 +80,12 @@ export interface CommandOptions {
   readonly optional: boolean;
   /** The git revision against which `check` looks for breaking changes. */
   readonly against: string | undefined;
+  /** The file that `generate` writes, or with `check` compares. */
+  readonly out: string | undefined;
+  readonly check: boolean;
+  /** The folders of `-I`. */
+  readonly includePaths: readonly string[];
+  readonly int64: (typeof int64Types)[number] | undefined;
 }
 
 /** The paths of the client's PEM files, and the name to verify the server's certificate against. */
@@ -95,6 +109,8 @@ export type Command =
   | { readonly type: "instances"; readonly seed: string; readonly service: string | undefined }
   /** The `pipit import` command. `file` is a `.proto` or `.thrift` file, or the address of a gRPC server. */
   | { readonly type: "import"; readonly file: string; readonly service: string | undefined }
+  /** The `pipit generate` command. The first input is a file, or the address of a gRPC server. */
+  | { readonly type: "generate"; readonly inputs: readonly [string, ...string[]] }
   | { readonly type: "export" | "check"; readonly contract: string; readonly file: string };
 
 /** Parses the arguments. @throws UsageError for an unknown or missing command, argument or option */
@@ -114,7 +130,14 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
     host: values.host,
     optional: values.optional === true,
     against: values.against,
+    out: values.out,
+    check: values.check === true,
+    includePaths: values.include ?? [],
+    int64: int64Types.find((type) => type === values.int64),
   };
+  if (options.int64 !== values.int64)
+    throw new UsageError(`--int64 takes ${int64Types.join(", ")}, got "${values.int64}"`);
+  if (options.check && options.out === undefined) throw new UsageError("--check needs --out FILE, the module to check");
   if (values.help === true) return { command: { type: "help" }, options };
   if (values.version === true) return { command: { type: "version" }, options };
   return { command: readCommand(positionals, options), options };
@@ -153,6 +176,10 @@ function parse(args: readonly string[]) {
         host: text,
         optional: flag,
         against: text,
+        out: text,
+        check: flag,
+        include: { ...text, short: "I", multiple: true },
+        int64: text,
       },
     });
   } catch (error) {
@@ -215,6 +242,8 @@ function readCommand([name, ...rest]: Parsed["positionals"], { contract, idl }: 
         seed: nextArgument("the gossip address of a member"),
         service: rest.shift(),
       });
+    case "generate":
+      return { type: name, inputs: [nextArgument("an IDL file, or an address"), ...rest] };
     case "import":
       return noMoreArguments({
         type: name,

@@ -16,6 +16,7 @@ import {
 import { contractSource } from "./contract-source.ts";
 import { contractsOfServer, findMethod, findServices, moduleOfFile } from "./contracts.ts";
 import { findServers, printInstances, printMembers } from "./cluster.ts";
+import { generateModule, writeModule } from "./generate-command.ts";
 import { importProto } from "./idl/proto/import-proto.ts";
 import { checkFile, exportFile, importFile } from "./idl-commands.ts";
 import { contractsOfIdl, grpcTransport, idlTransport } from "./idl-server.ts";
@@ -82,6 +83,8 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
     case "instances":
       await printInstances(command.seed, command.service, options, terminal);
       return true;
+    case "generate":
+      return writeModule(generateModule(command.inputs, { ...options, lossless: true }), options, terminal);
     case "import":
       await (isAddress(command.file)
         ? importServer(command.file, command.service, options, terminal)

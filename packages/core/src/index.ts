@@ -20,6 +20,7 @@ export {
   type Items,
   type MessageSource,
   type Method,
+  type EmbeddedIdl,
   type MethodDef,
   type MethodKind,
   type MethodMaker,

@@ -13,6 +13,9 @@ export {
   listNames,
   nameKey,
   propertyName,
+  readableChoices,
+  readableName,
+  readableNames,
 } from "./match/names.ts";
 export { choiceOf, type EnumPlan, type ScalarPlan } from "./match/plan.ts";
 export {

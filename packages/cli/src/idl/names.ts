@@ -27,7 +27,7 @@ export function pascalCase(name: string): string {
 
 /** Converts `lines` to `line`, to name the element type of a list. */
 export function singular(name: string): string {
-  return name.replace(/ies$/, "y").replace(/(?<!s)s$/, "");
+  return name.replace(/ies$/, "y").replace(/(?<!s)s$/, "") || name;
 }
 
 /** The error for a name that cannot be converted to an IDL identifier. */

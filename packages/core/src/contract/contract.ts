@@ -71,6 +71,16 @@ export interface MethodDef<K extends MethodKind, Q, S, E> {
   readonly idempotency: Idempotency;
   readonly timeoutMs: number | undefined;
   readonly compress: boolean;
+  /** The IDL that the method was generated from. Transports use it when they are given no file. */
+  readonly idl?: EmbeddedIdl | undefined;
+}
+
+/** The IDL files that `pipit generate` embeds in a module, so that transports need no file at run time. */
+export interface EmbeddedIdl {
+  /** The language of the files, such as `protobuf` or `thrift`. */
+  readonly format: string;
+  /** The text of each file, by the name that other files import it by. */
+  readonly files: Readonly<Record<string, string>>;
 }
 
 /** A method definition of any kind and message types, for code that handles all methods alike. */
@@ -183,9 +193,10 @@ const refusedNames = new Set(["then", "catch", "finally", "constructor", "protot
  * Builds a contract.
  *
  * @param name full name of the service, such as `helloworld.Greeter`, 1 to 255 characters
+ * @param options `idl` is set by `pipit generate`
  * @throws TypeError for an invalid name, a value that is not a method, or a reserved method name
  */
-export function service<const M extends Methods>(name: string, methods: M): Service<M> {
+export function service<const M extends Methods>(name: string, methods: M, options?: Pick<Method, "idl">): Service<M> {
   if (typeof name !== "string" || name.length === 0 || name.length > 255) {
     throw new TypeError(`Service name: expected a string of 1 to 255 characters, got ${describeValue(name)}`);
   }
@@ -204,7 +215,7 @@ export function service<const M extends Methods>(name: string, methods: M): Serv
       const makers = "unary(…), serverStream(…), clientStream(…), bidi(…) or oneway(…)";
       throw new TypeError(`Method "${key}" of service "${name}": expected ${makers}`);
     }
-    named[key] = Object.freeze({ ...method, service: name, name: key });
+    named[key] = Object.freeze({ ...method, service: name, name: key, ...(options?.idl && { idl: options.idl }) });
   }
   return Object.freeze({ name, methods: Object.freeze(named) as unknown as M });
 }

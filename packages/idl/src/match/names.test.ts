@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { choicesOf, findByName, inferredNames } from "./names.ts";
+import { choicesOf, findByName, findValues, inferredNames, readableChoices, readableNames } from "./names.ts";
 
 const named = (...names: string[]) => names.map((name, number) => ({ name, number }));
 
@@ -35,4 +35,37 @@ test("finding each of many names reads each declaration only a few times", () =>
   }));
   for (const [i, declaration] of all.entries()) assert.equal(findByName(all, `getItem${i}`)[0], declaration);
   assert.ok(reads <= 5 * all.length, `${reads} reads`);
+});
+
+test("readable names lowercase acronyms, and keep names that would collide", () => {
+  const namesOf = (...names: string[]) => readableNames(names.map((name) => ({ name })));
+  assert.deepEqual(namesOf("TTL", "ID", "IDs", "URLPath", "peerURLs"), ["ttl", "id", "ids", "urlPath", "peerURLs"]);
+  assert.deepEqual(namesOf("MAX_SIZE", "range_end", "HashKV", "to_string"), [
+    "maxSize",
+    "rangeEnd",
+    "hashKV",
+    "toString_",
+  ]);
+  assert.deepEqual(namesOf("get_count", "getCount", "TTL", "ttl"), ["get_count", "getCount", "TTL", "ttl"]);
+});
+
+test("readable enum values separate words", () => {
+  const values = ["PermissionDenied", "NOT_FOUND", "HTTPError"].map((name) => ({ name }));
+  assert.deepEqual(readableChoices({ name: "Code", values }), ["permission_denied", "not_found", "http_error"]);
+});
+
+test("among enum values that differ only in case or underscores, an exact match wins", () => {
+  for (const names of [
+    ["CHECKBOX", "CHECK_BOX"],
+    ["minimal", "MINIMAL"],
+    ["KIND_A_B", "KIND_AB"],
+  ]) {
+    const type = { name: "Kind", values: names.map((name) => ({ name })) };
+    for (const choices of [choicesOf(type), readableChoices(type)]) {
+      assert.deepEqual(
+        choices.flatMap((choice) => findValues(type, choice)),
+        type.values,
+      );
+    }
+  }
 });

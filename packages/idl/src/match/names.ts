@@ -79,26 +79,59 @@ export function inferredNames(fields: readonly Named[]): readonly string[] {
   });
 }
 
+/** Like {@link propertyName}, and lowercases acronyms: `ttl` for `TTL`, `ids` for `IDs`, `urlPath` for `URLPath`. */
+export function readableName(name: string): string {
+  const words = name.replaceAll(/(?<![^_])[A-Z][A-Z0-9]*s?(?![^_])/g, (word) => word.toLowerCase());
+  const camel = propertyName(words.replace(/^[A-Z]+(?=s?[^a-z]|[A-Z][a-z]|$)/, (acronym) => acronym.toLowerCase()));
+  // Every object inherits these properties, so an optional field of the same name would never be absent.
+  return camel in Object.prototype ? `${camel}_` : camel;
+}
+
+/** The {@link readableName} of each declaration. A name that would not identify its declaration is kept as it is. */
+export function readableNames(declarations: readonly Named[]): readonly string[] {
+  return declarations.map((declaration) => {
+    const name = readableName(declaration.name);
+    const [found, other] = findByName(declarations, name);
+    return found === declaration && other === undefined ? name : declaration.name;
+  });
+}
+
+/** Separates the words of a name with underscores: `Permission_Denied` for `PermissionDenied`. */
+function splitWords(name: string): string {
+  return name.replaceAll(/([a-z0-9])([A-Z])|([A-Z])(?=[A-Z][a-z])/g, "$1$3_$2");
+}
+
 /** The conventional prefix of an enum's values: `ORDER_STATUS_` for `OrderStatus`. */
-function prefixOf({ name }: AnyEnum): string {
-  const words = lastPart(name).replaceAll(/([a-z0-9])([A-Z])|([A-Z])(?=[A-Z][a-z])/g, "$1$3_$2");
-  return `${words.toUpperCase()}_`;
+function prefixOf({ name }: Named): string {
+  return `${splitWords(lastPart(name)).toUpperCase()}_`;
 }
 
 /** Finds the enum values that match a string of a contract, with or without the enum's name as a prefix. */
 export function findValues<V extends Named>(type: AnyEnum<V>, choice: string): readonly V[] {
   const key = nameKey(choice);
   const prefix = nameKey(lastPart(type.name));
-  return type.values.filter(({ name }) => nameKey(name) === key || nameKey(name) === prefix + key);
+  const found = type.values.filter(({ name }) => nameKey(name) === key || nameKey(name) === prefix + key);
+  if (found.length < 2) return found;
+  // Among values such as CHECKBOX and CHECK_BOX, an exact match wins.
+  const spellings = [choicesOf(type), readableChoices(type), type.values.map(({ name }) => name)];
+  const exact = spellings.map((names) => type.values[names.indexOf(choice)]).find((value) => value !== undefined);
+  return exact === undefined ? found : [exact];
 }
 
 /** Converts an IDL enum's value names to the strings that a contract uses: `paid` for `ORDER_STATUS_PAID`. */
-export function choicesOf(type: AnyEnum): readonly string[] {
+export function choicesOf(type: AnyEnum<Named>): readonly string[] {
   const prefix = prefixOf(type);
   const names = type.values.map(({ name }) => name);
   const start = names.every((name) => name.startsWith(prefix) && name.length > prefix.length) ? prefix.length : 0;
   const choices = names.map((name) => name.slice(start).toLowerCase());
   return new Set(choices).size === choices.length ? choices : names;
+}
+
+/** Like {@link choicesOf}, and separates words: `permission_denied` for `PermissionDenied`. */
+export function readableChoices(type: AnyEnum<Named>): readonly string[] {
+  const values = type.values.map(({ name }) => ({ name: /[a-z]/.test(name) ? splitWords(name).toUpperCase() : name }));
+  const keys = new Set(values.map(({ name }) => nameKey(name)));
+  return choicesOf(keys.size === values.length ? { name: type.name, values } : type);
 }
 
 /** The enum name for unknown numbers: that of value 0 if it is like `UNSPECIFIED` or `UNKNOWN`, else undefined. */

@@ -1,0 +1,44 @@
+/** The `pipit generate` command: it writes a TypeScript module from IDL files, or checks that one is up to date. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, extname } from "node:path";
+import { decodeText, type ReadFile } from "@pipit/idl/internal";
+import type { CommandOptions } from "./command-line.ts";
+import type { ImportOptions } from "./idl/contract-writer.ts";
+import { generateProto } from "./idl/proto/generate-proto.ts";
+import { readIfThere } from "./node-files.ts";
+import type { Terminal } from "./terminal.ts";
+
+/** Returns the source of a generated module. `inputs` are the command's arguments, of which the first is a file. */
+type Generator = (inputs: readonly string[], read: ReadFile, options: ImportOptions) => string;
+
+/** The generators by file extension. Any other file is taken for a Protobuf descriptor set, which has no fixed one. */
+const generators: Readonly<Record<string, Generator>> = {
+  ".proto": generateProto,
+};
+
+/** Returns the source of the module for the given files. */
+export function generateModule(inputs: readonly string[], options: ImportOptions): string {
+  const generate = generators[extname(inputs[0] as string).toLowerCase()] ?? generateProto;
+  return generate(inputs, readIfThere, options);
+}
+
+/** Writes a module to `--out`, or prints it. With `--check`, only returns whether the file is up to date. */
+export async function writeModule(text: string, { out, check }: CommandOptions, terminal: Terminal): Promise<boolean> {
+  if (out === undefined) {
+    await terminal.print(text);
+    return true;
+  }
+  const old = readIfThere(out);
+  // Git may check the file out with CRLF line endings.
+  const isSame = old !== undefined && decodeText(old).replaceAll("\r\n", "\n") === `${text}\n`;
+  if (check && !isSame) {
+    terminal.printError(`${out} ${old ? "is out of date" : "does not exist"}. Run the same command without --check`);
+    return false;
+  }
+  if (!isSame) {
+    mkdirSync(dirname(out), { recursive: true });
+    writeFileSync(out, `${text}\n`);
+  }
+  await terminal.print(`${out} ${isSame ? "is up to date" : "was written"}`);
+  return true;
+}
