@@ -185,6 +185,8 @@ export function connectZooKeeper(options: ConnectionOptions): Promise<ZooKeeperC
           cancel();
           const accepted = readSession(frame);
           if (accepted.id === 0n) throw new ZooKeeperError(zooKeeperCodes.sessionExpired, "a connection");
+          // Not sent with the handshake: ZooKeeper may answer it first, and that reply looks like a broken session.
+          if (digest !== undefined) socket.write(authRequest(digest));
           connection = new ZooKeeperConnection(socket, accepted, options);
           socket.unref();
           resolve(connection);
@@ -196,9 +198,11 @@ export function connectZooKeeper(options: ConnectionOptions): Promise<ZooKeeperC
     // lastZxidSeen is always 0: a server that lost its data would silently reject a higher zxid.
     const hello = new JuteWriter().int(0).long(0n).int(session.timeoutMs).long(session.id).bytes(session.password);
     socket.write(hello.bool(false).frame());
-    if (digest === undefined) return;
-    socket.write(new JuteWriter().int(xids.auth).int(operations.auth).int(0).text("digest").text(digest).frame());
   });
+}
+
+function authRequest(digest: string): Uint8Array {
+  return new JuteWriter().int(xids.auth).int(operations.auth).int(0).text("digest").text(digest).frame();
 }
 
 function readSession(frame: Buffer): ZooKeeperSession {
