@@ -24,17 +24,28 @@ if (wanted.length === 0) {
   console.error(`No folder with peers has ${parts.join(" or ")} in its path: there are ${folders.join(", ")}`);
   process.exitCode = 1;
 }
-for (const folder of wanted) {
+// Installing mostly waits for registries, so it runs ahead of the tests. One folder at a time: apt takes a lock.
+let previous: Promise<unknown> = Promise.resolve();
+const installs = wanted.map(
+  (folder) => (previous = previous.then(() => install(folder))) as ReturnType<typeof install>,
+);
+for (const [i, folder] of wanted.entries()) {
+  const env = await installs[i];
+  const flags = ["--conditions=pipit-source", "--import", "tsx"];
+  const result = env && (await run("node", [...flags, "scripts/test.ts", `${folder}/`], { env, show: true }));
+  if (result?.ok !== true) process.exitCode = 1;
+}
+
+/** Returns the environment for the folder's tests, or undefined if its programs cannot be installed. */
+async function install(folder: string): Promise<Readonly<Record<string, string>> | undefined> {
   const start = performance.now();
   try {
-    const { install } = (await import(pathToFileURL(join(root, folder, "install.ts")).href)) as Installer;
-    const env = await install();
+    const installer = (await import(pathToFileURL(join(root, folder, "install.ts")).href)) as Installer;
+    const env = await installer.install();
     console.log(`${folder}: installed in ${Math.round(performance.now() - start)} ms`);
-    const flags = ["--conditions=pipit-source", "--import", "tsx"];
-    const { ok } = await run("node", [...flags, "scripts/test.ts", `${folder}/`], { env, show: true });
-    if (!ok) process.exitCode = 1;
+    return env;
   } catch (error) {
     console.log(`not ok ${folder}: ${(error as Error).message}`);
-    process.exitCode = 1;
+    return undefined;
   }
 }
