@@ -14,6 +14,7 @@ export { assertIdempotencyKey } from "./contract/idempotency-key.ts";
 export {
   validatesReplies,
   notDecoded,
+  orEmptyStruct,
   ownsBuffer,
   type MessageType,
   decodeMessage,

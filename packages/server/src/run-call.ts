@@ -1,5 +1,5 @@
 import { type InterceptorReply, RpcError, streamsOutput } from "@pipit/core";
-import { contextEnabled, isThenable, runInContext, type Validator } from "@pipit/core/internal";
+import { contextEnabled, isThenable, orEmptyStruct, runInContext, type Validator } from "@pipit/core/internal";
 import { decodeAndCharge, mustWaitToDecode, waitToDecode } from "./call/decoded-requests.ts";
 import { endStream, endWithReply, endWith } from "./call/end-call.ts";
 import { intercept, resultOf } from "./call/interceptor-chain.ts";
@@ -135,7 +135,8 @@ function finishWithResult(call: Call, once: OnceEnd | undefined, result: unknown
 }
 
 /** Ends the call with the handler's single reply. */
-function finish(call: Call, once: OnceEnd | undefined, value: unknown): void {
+function finish(call: Call, once: OnceEnd | undefined, result: unknown): void {
+  const value = orEmptyStruct(result, call.method.response);
   // A returned error must not be sent as the reply, which would work if the reply type has a `message` field.
   if (value instanceof Error && call.method.kind !== "oneway") finishWithError(call, once, returnedError(value));
   else if (once !== undefined) once.reply(value);

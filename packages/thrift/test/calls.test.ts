@@ -274,3 +274,35 @@ test("a reply that waits for an earlier one and exceeds maxMessageBytes is answe
   assert.match(answers, /first.*resource_exhausted.*xxxx/s);
   await texts.close();
 });
+
+test("a function without arguments or result needs no {} at either end", async () => {
+  const clock = parseThrift("service Clock { void reset() void stop() oneway void tick() i32 read(1: i32 zone) }");
+  const Clock = service("Clock", {
+    reset: unary(struct({}), struct({})),
+    stop: unary<void, void>(),
+    tick: oneway(struct({})),
+    read: unary(struct({ zone: i32 }), i32),
+  });
+  const requests: unknown[] = [];
+  const both = createServer().handle(Clock, {
+    reset(request) {
+      requests.push(request);
+    },
+    async stop() {},
+    tick() {},
+    read: ({ zone }) => zone,
+  });
+  const listening = await both.listen({ transport: [tcp(), thrift({ idl: clock })] });
+  for (const transport of [tcp(), thrift({ idl: clock })]) {
+    const client = createClient({ target: `127.0.0.1:${listening.port}`, transport });
+    const { reset, stop, tick, read } = client.service(Clock);
+    assert.deepEqual([await reset(), await reset({}), await client.call(Clock.methods.reset)], [{}, {}, {}]);
+    await stop();
+    await tick();
+    // @ts-expect-error -- the function has an argument
+    await assert.rejects(read(), { code: "invalid_argument" });
+    await client.close();
+  }
+  assert.deepEqual(requests, [{}, {}, {}, {}, {}, {}]);
+  await both.close();
+});

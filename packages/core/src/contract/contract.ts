@@ -114,10 +114,14 @@ export type Awaitable<T> = T | Promise<T> | PromiseLike<T>;
 /** The messages of a stream: any sync or async iterable. */
 export type Items<T> = Iterable<T> | AsyncIterable<T>;
 
+/** The input type of a message type `C`. A struct without fields may also be left out. */
+type MessageInput<C> = InferInput<C> | ({} extends InferInput<C> ? VoidIfEmpty<keyof InferInput<C>> : never);
+type VoidIfEmpty<Keys> = [Keys] extends [never] ? void : never;
+
 interface HandlerOf<Q, S, E, X> {
-  unary(request: Infer<Q>, context: Context<E> & X): Awaitable<InferInput<S>>;
+  unary(request: Infer<Q>, context: Context<E> & X): Awaitable<MessageInput<S>>;
   server_stream(request: Infer<Q>, context: Context<E> & X): Items<InferInput<S>>;
-  client_stream(requests: AsyncIterable<Infer<Q>>, context: Context<E> & X): Awaitable<InferInput<S>>;
+  client_stream(requests: AsyncIterable<Infer<Q>>, context: Context<E> & X): Awaitable<MessageInput<S>>;
   bidi(requests: AsyncIterable<Infer<Q>>, context: Context<E> & X): Items<InferInput<S>>;
   oneway(request: Infer<Q>, context: Context<E> & X): Awaitable<void>;
 }
@@ -139,11 +143,11 @@ export type Implementation<S extends Service, X = unknown> = {
 
 /** The client-side call signature for each kind of method, with request type `Q` and reply type `S`. */
 export interface CallOf<Q, S> {
-  unary(request: InferInput<Q>, options?: CallOptions): Promise<Infer<S>>;
-  server_stream(request: InferInput<Q>, options?: CallOptions): AsyncIterableIterator<Infer<S>>;
+  unary(request: MessageInput<Q>, options?: CallOptions): Promise<Infer<S>>;
+  server_stream(request: MessageInput<Q>, options?: CallOptions): AsyncIterableIterator<Infer<S>>;
   client_stream(requests: Items<InferInput<Q>>, options?: CallOptions): Promise<Infer<S>>;
   bidi(requests: Items<InferInput<Q>>, options?: CallOptions): AsyncIterableIterator<Infer<S>>;
-  oneway(request: InferInput<Q>, options?: CallOptions): Promise<void>;
+  oneway(request: MessageInput<Q>, options?: CallOptions): Promise<void>;
 }
 
 type CallOfMethod<M> = M extends MethodDef<infer K, infer Q, infer S, infer _E> ? CallOf<Q, S>[K] : never;

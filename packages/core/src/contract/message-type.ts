@@ -72,6 +72,13 @@ class CodecType implements MessageType {
   }
 }
 
+/** Returns `{}` for an `undefined` message whose type `source` is a struct without fields, and else the message. */
+export function orEmptyStruct(message: unknown, source: unknown): unknown {
+  if (message !== undefined) return message;
+  const { schema } = (source ?? {}) as { readonly schema?: Schema };
+  return typeof schema === "object" && schema.type === "struct" && schema.fields.length === 0 ? {} : undefined;
+}
+
 /** Whether user-supplied schemas validate the method's replies or the data of its declared errors. */
 export function validatesReplies({ response, errors }: Method): boolean {
   return [response, ...Object.values(errors)].some((source) => isValidated(source as MessageSource | undefined));

@@ -78,7 +78,8 @@ export class IdlFormats implements Formats {
     const found = plan?.methods.get(name) as MethodPlan;
     const formatOf = (source: unknown, struct: StructPlan): MessageFormat => {
       const codec = new StructCodec(protocol, struct);
-      return source === undefined ? codec : withValidation(source as MaybeChecked, codec);
+      if (source !== undefined) return withValidation(source as MaybeChecked, codec);
+      return struct.members.length > 0 ? codec : acceptingUndefined(codec);
     };
     const declared = errors as Readonly<Record<string, unknown>>;
     const prefix = this.#isMultiplexed ? `${lastPart(service)}:` : "";
@@ -102,6 +103,14 @@ export class IdlFormats implements Formats {
 function resultWith(field: MemberPlan | undefined): StructPlan {
   if (field === undefined) return { kind: "struct", name: "result", form: "object", members: [] };
   return { kind: "struct", name: "result", form: "value", members: [field] };
+}
+
+/** Lets a method without codecs leave out the `{}` of a function that has no arguments, or returns `void`. */
+function acceptingUndefined(codec: StructCodec): MessageFormat {
+  return {
+    encodeTo: (writer, value) => codec.encodeTo(writer, value ?? {}),
+    decodeFrom: (reader) => codec.decodeFrom(reader),
+  };
 }
 
 function refuse(mismatches: readonly string[]): void {
