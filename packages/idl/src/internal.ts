@@ -11,6 +11,7 @@ export {
   inferredNames,
   lastPart,
   listNames,
+  methodNames,
   nameKey,
   propertyName,
   readableChoices,

@@ -79,6 +79,14 @@ export function inferredNames(fields: readonly Named[]): readonly string[] {
   });
 }
 
+/** The names of a service's methods in a contract. Names that contracts reserve get a trailing underscore. */
+export function methodNames(
+  methods: readonly Named[],
+  namesOf: typeof inferredNames = inferredNames,
+): readonly string[] {
+  return namesOf(methods).map((name) => name.replace(/^(?:then|catch|finally|constructor|prototype|toJSON)$/, "$&_"));
+}
+
 /** Like {@link propertyName}, and lowercases acronyms: `ttl` for `TTL`, `ids` for `IDs`, `urlPath` for `URLPath`. */
 export function readableName(name: string): string {
   const words = name.replaceAll(/(?<![^_])[A-Z][A-Z0-9]*s?(?![^_])/g, (word) => word.toLowerCase());

@@ -1,8 +1,8 @@
-import { inferredNames } from "@pipit/idl/internal";
+import { inferredNames, methodNames } from "@pipit/idl/internal";
 import type { Thrift, ThriftField, ThriftFile, ThriftFunction, ThriftType } from "@pipit/thrift";
 import { functionsOf, inferredErrors, inferredLeaves, requestOf } from "@pipit/thrift/internal";
 import type { SourceText } from "../../text/source-text.ts";
-import { ContractWriter, type ImportOptions, methodName, type TypeModel, zeroOf } from "../contract-writer.ts";
+import { ContractWriter, type ImportOptions, type TypeModel, zeroOf } from "../contract-writer.ts";
 import { defaultOf } from "./defaults.ts";
 import { contractName, type DeclaredType, partsOf } from "./thrift-model.ts";
 
@@ -30,8 +30,10 @@ export function importThrift({ files }: Thrift, fileName: string, options: Impor
     if (isStruct(type) || (type.kind === "enum" ? type.values : type.fields).length > 0) codecOf(writer, type);
   }
   const contracts = services.map((service, i) => {
-    const members = functionsOf(service).map((method) =>
-      writer.member(methodName(method.name), commentOf(method), () => methodOf(writer, method)),
+    const functions = functionsOf(service);
+    const names = methodNames(functions);
+    const members = functions.map((method, k) =>
+      writer.member(names[k] as string, commentOf(method), () => methodOf(writer, method)),
     );
     return writer.service(constants[i] as string, contractName(main, service.name), commentOf(service), members);
   });

@@ -111,3 +111,8 @@ test("types with one name have different constants", () => {
   assert.deepEqual(constants, ["BaseOrder", "Order", "OrderService"]);
   assert.throws(() => importText("const i32 A = 1"), { message: "shop.thrift declares no services or types" });
 });
+
+test("functions whose names differ only in case and underscores become two methods", () => {
+  const text = importText("service Counters { i32 get_count() string getCount() void then() }");
+  assert.deepEqual(text.match(/\w+(?=: unary)/g), ["get_count", "getCount", "then_"]);
+});
