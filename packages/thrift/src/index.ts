@@ -1,6 +1,9 @@
 // The transport.
 export { thrift, type ThriftOptions, type ThriftSource } from "./transport/thrift.ts";
 
+// Structs outside of calls.
+export { thriftCodec, type ThriftCodec, type ThriftCodecOptions } from "./thrift-codec.ts";
+
 // Parsing .thrift files.
 export { parseThrift } from "./idl/parse-thrift.ts";
 export type { ReadFile } from "@pipit/idl/internal";

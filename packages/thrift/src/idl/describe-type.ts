@@ -16,3 +16,8 @@ export function describeType(
       return nameOf(type);
   }
 }
+
+/** A type's name after the path of its file: `shared/money.Amount` for `Amount` in `shared/money.thrift`. */
+export function qualifiedName({ file, name }: ThriftStruct | ThriftEnum): string {
+  return `${file.replace(/\.[^./]*$/, "")}.${name}`;
+}

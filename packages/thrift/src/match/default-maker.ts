@@ -12,6 +12,8 @@ export function defaultMaker(field: Pick<ThriftField, "default" | "type">, plan:
 function convert(value: ThriftValue, type: ThriftType, plan: ValuePlan): unknown {
   switch (plan.kind) {
     case "scalar":
+      if (plan.type === "bytes" && typeof value === "string") return new TextEncoder().encode(value);
+      if (plan.type === "string" && value instanceof Uint8Array) return new TextDecoder().decode(value);
       return plan.type === "date" ? new Date(Number(value)) : convertDefault(value, plan.type);
     case "enum":
       return choiceOf(value, plan);

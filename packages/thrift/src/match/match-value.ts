@@ -41,8 +41,8 @@ const compatibleTypes: Readonly<Record<ThriftScalar, readonly ScalarType[]>> = {
   i32: integerTypes,
   i64: [...integerTypes, "date"],
   double: ["f64", "f32"],
-  string: ["string", "uuid"],
-  binary: ["bytes"],
+  string: ["string", "uuid", "bytes"],
+  binary: ["bytes", "string"],
   uuid: ["uuid"],
 };
 
@@ -55,7 +55,14 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
 
   value(schema: Schema, type: ThriftType, path: string): ValuePlan {
     if (typeof type === "string") {
-      return this.scalarPlan(schema, type, compatibleTypes[type]) ?? this.mismatch(path, schema, type);
+      const plan = this.scalarPlan(schema, type, compatibleTypes[type]);
+      if (plan === undefined) return this.mismatch(path, schema, type);
+      // `string` and `binary` have the same encoding, so the contract decides which one a value is.
+      return plan.type === "bytes"
+        ? { ...plan, wire: "binary" }
+        : type === "binary"
+          ? { ...plan, wire: "string" }
+          : plan;
     }
     if (type.kind === "enum") return this.enumPlan(schema, type, path) ?? this.mismatch(path, schema, type.name);
     if (type.kind === "map") return this.#map(schema, type, path);
@@ -81,7 +88,8 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
   }
 
   #map(schema: Schema, type: ThriftMap, path: string): ValuePlan {
-    const isCompatible = isKind(schema, "map") || (isKind(schema, "record") && type.key === "string");
+    const hasTextKeys = type.key === "string" || type.key === "binary";
+    const isCompatible = isKind(schema, "map") || (isKind(schema, "record") && hasTextKeys);
     if (!isCompatible) return this.mapMismatch(path, schema, describeType(type));
     const key = this.value(schema.type === "map" ? schema.key : "string", type.key, `${path} (key)`);
     return { kind: "map", key, value: this.value(schema.of, type.of, `${path}[]`), container: schema.type };

@@ -1,4 +1,5 @@
 import type { Writer } from "@pipit/codec";
+import { describeValue } from "@pipit/codec/internal";
 import { BinaryInput, BinaryOutput } from "./binary.ts";
 import { CompactInput, CompactOutput } from "./compact.ts";
 import type { Input } from "./input.ts";
@@ -22,3 +23,10 @@ export const compact: Protocol = {
   output: (writer) => new CompactOutput(writer),
   input: (bytes, start, end, views) => new CompactInput(bytes, start, end, views),
 };
+
+/** Returns the protocol that the `protocol` option of `caller` names. @throws TypeError for an unknown name */
+export function protocolNamed(name: unknown, caller: string): Protocol {
+  if (name === undefined || name === "binary") return binary;
+  if (name === "compact") return compact;
+  throw new TypeError(`${caller}({ protocol }): expected binary or compact, got ${describeValue(name)}`);
+}

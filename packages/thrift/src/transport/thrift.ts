@@ -4,6 +4,7 @@ import { checkOptions, describeValue, type OptionNames, readIfThere } from "@pip
 import { tcpStreams, type TlsOptions } from "@pipit/transport-tcp";
 import type { Thrift } from "../idl/model.ts";
 import { readThrift } from "../idl/read-thrift.ts";
+import { protocolNamed } from "../protocol/protocol.ts";
 import { createThriftTransport } from "./create-thrift-transport.ts";
 import { IdlFormats } from "./idl-formats.ts";
 
@@ -35,10 +36,8 @@ const optionNames: OptionNames<ThriftOptions> = { idl: 1, protocol: 1, framed: 1
  */
 export function thrift(options: ThriftOptions): Transport {
   checkOptions("thrift", options, optionNames);
-  const { idl, protocol = "binary", framed = true, multiplexed = false, tls } = options;
-  if (protocol !== "binary" && protocol !== "compact") {
-    throw new TypeError(`thrift({ protocol }): expected binary or compact, got ${describeValue(protocol)}`);
-  }
+  const { idl, framed = true, multiplexed = false, tls } = options;
+  const protocol = protocolNamed(options.protocol, "thrift").name;
   for (const [name, value] of Object.entries({ framed, multiplexed })) {
     if (typeof value !== "boolean") {
       throw new TypeError(`thrift({ ${name} }): expected true or false, got ${describeValue(value)}`);

@@ -1,0 +1,99 @@
+import {
+  type AnyCodec,
+  CodecError,
+  type DecodeOptions,
+  type EncodeOptions,
+  type Infer,
+  type InferInput,
+  Reader,
+  type StandardSchemaV1,
+  type Writer,
+} from "@pipit/codec";
+import { type MaybeChecked, toCodecError, withValidation } from "@pipit/codec/internal";
+import { checkOptions } from "@pipit/core/internal";
+import { nameKey } from "@pipit/idl/internal";
+import { StructCodec } from "./codec/struct-codec.ts";
+import { qualifiedName } from "./idl/describe-type.ts";
+import type { Thrift, ThriftStruct } from "./idl/model.ts";
+import { matchType } from "./match/match-value.ts";
+import type { StructPlan } from "./match/plan.ts";
+import { type Protocol, protocolNamed } from "./protocol/protocol.ts";
+import { WireType } from "./protocol/wire-type.ts";
+
+/** Encodes and decodes one Thrift struct, union or exception type. Values have the contract's TypeScript type. */
+export interface ThriftCodec<T, I = T> {
+  /** Encodes `value`. @throws CodecError with the path of the part that is invalid for the contract or the `.thrift` */
+  encode(value: I, options?: EncodeOptions): ReturnType<Uint8Array["slice"]>;
+  /** Decodes a struct. @throws CodecError unless `bytes` is exactly one valid struct */
+  decode(bytes: Uint8Array, options?: DecodeOptions): T;
+  /** Encodes `value` at `writer.pos`. After an error, `writer.pos` is unchanged. */
+  encodeTo(writer: Writer, value: I): void;
+  /**
+   * Decodes the struct that starts at `reader.pos`, and leaves `reader.pos` at its end. Other bytes may follow it.
+   *
+   * @throws CodecError, with the code `truncated` if the struct continues after `reader.end`. `reader.pos` is unchanged
+   */
+  decodeFrom(reader: Reader, options?: DecodeOptions): T;
+}
+
+/** Options of {@link thriftCodec}. */
+export interface ThriftCodecOptions {
+  /** The Thrift protocol. Default `binary`. */
+  readonly protocol?: "binary" | "compact" | undefined;
+}
+
+/**
+ * Creates a codec for a struct of a `.thrift` file, matched to a contract type by field name. Use it outside of calls:
+ * for Parquet metadata, Kafka or files.
+ *
+ * @example
+ * const footers = thriftCodec(FileMetaData, idl, "FileMetaData", { protocol: "compact" });
+ * const { numRows } = footers.decode(bytes);
+ * @param codec a codec, or a synchronous Standard Schema, which validates the values inferred from the `.thrift`
+ * @param name the struct's name, optionally after that of its file: `Span` or `jaeger.Span`
+ * @throws CodecError `incompatible`, listing every mismatch
+ * @throws TypeError when `idl` has no struct of this name
+ */
+export function thriftCodec<C extends AnyCodec | StandardSchemaV1>(
+  codec: C,
+  idl: Thrift,
+  name: string,
+  options: ThriftCodecOptions = {},
+): ThriftCodec<Infer<C>, InferInput<C>> {
+  checkOptions("thriftCodec", options, { protocol: 1 });
+  const protocol = protocolNamed(options.protocol, "thriftCodec");
+  const { plan, mismatches } = matchType(codec, structOf(idl, name), name);
+  if (mismatches.length > 0) throw new CodecError("incompatible", mismatches.join("; "));
+  const structs = withValidation(codec as MaybeChecked, new StructCodec(protocol, plan as StructPlan));
+  return {
+    encode: (value, given) => structs.encode(value, given),
+    decode: (bytes, given) => structs.decode(bytes, given) as Infer<C>,
+    encodeTo: (writer, value) => structs.encodeTo(writer, value),
+    decodeFrom(reader, given) {
+      const end = endOfStruct(protocol, reader);
+      const value = structs.decodeFrom(new Reader(reader.bytes, reader.pos, end), given) as Infer<C>;
+      reader.pos = end;
+      return value;
+    },
+  };
+}
+
+/** Finds the end of the struct at `reader.pos`. Thrift structs have no length prefix. */
+function endOfStruct(protocol: Protocol, { bytes, pos, end }: Reader): number {
+  const from = protocol.input(bytes, pos, end);
+  try {
+    from.skip(WireType.struct);
+    return from.pos;
+  } catch (error) {
+    throw toCodecError(error, from.pos - pos);
+  }
+}
+
+function structOf({ files }: Thrift, name: string): ThriftStruct {
+  const types = files.flatMap((file) => file.types);
+  const type = types.find((one) => one.name === name || `/${qualifiedName(one)}`.endsWith(`/${name}`));
+  if (type?.kind === "enum") throw new TypeError(`${name} is an enum, and only structs can be encoded`);
+  if (type !== undefined) return type;
+  const similar = types.find((one) => nameKey(name).endsWith(nameKey(one.name)));
+  throw new TypeError(`The .thrift has no struct ${name}${similar ? `. Did you mean ${similar.name}?` : ""}`);
+}
