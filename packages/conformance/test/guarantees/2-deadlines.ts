@@ -89,12 +89,17 @@ export const deadlineGuarantee: Guarantee = (it) => {
     assert.equal(server.stats().calls.started, 0);
   });
 
-  it("Infinity is for streams: a call with one reply refuses it at once", { needs: ["streams"] }, async (world) => {
-    const server = world.server().handle(Probe, { items: () => [{ text: "a" }] } as never);
-    const client = world.client(await world.listen(server));
-    assert.throws(() => client.call(Probe.methods.plain, { text: "" }, { timeoutMs: Infinity }), RangeError);
-    const { items } = await world.run(collect(client.call(Probe.methods.items, { text: "" }, { timeoutMs: Infinity })));
-    assert.deepEqual(items, [{ text: "a" }]);
+  it("with timeoutMs: Infinity a unary call has no deadline at either end", async (world) => {
+    const server = world.server().handle(Probe, {
+      async plain(_: unknown, { deadlineMs }: Context) {
+        await new Promise<void>((resolve) => world.clock.after(world.span(40), resolve));
+        return { text: String(deadlineMs) };
+      },
+    } as never);
+    const client = world.client(await world.listen(server), { defaults: { timeoutMs: world.span(10) } });
+    const reply = await world.run(client.call(Probe.methods.plain, { text: "" }, { timeoutMs: Infinity }));
+    assert.deepEqual(reply, { text: "Infinity" });
+    assert.throws(() => client.call(Probe.methods.once, { text: "" }, { timeoutMs: Infinity }), /need a deadline/);
   });
 
   it("a stream without a timeout of its own may last longer than the default, once the server has accepted it", {

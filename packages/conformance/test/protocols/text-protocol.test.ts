@@ -22,7 +22,7 @@ inWorld("a request above the server's maxMessageBytes fails, and the connection 
   const client = world.client(await world.listen(server));
   const error = await world.run(failure(client.call(repeat, "x".repeat(100_000))));
   assert.deepEqual([error.code, error.handled], ["resource_exhausted", "no"]);
-  assert.match(error.message, /^Request of \d+ bytes exceeds the limit of 1000 \(limits\.maxMessageBytes\)/);
+  assert.match(error.message, /^Request of \d+ bytes exceeds the limit of 1000 \(limits\.maxMessageBytes or /);
   assert.equal(await world.run(client.call(repeat, "short")), "short");
 });
 

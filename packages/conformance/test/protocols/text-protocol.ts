@@ -19,11 +19,11 @@ export function textProtocol(streams: ByteTransport): Transport {
   };
 }
 
-/** Sends a frame at the end of this turn. @throws RpcError if it exceeds `limits.maxMessageBytes` */
+/** Sends a frame at the end of this turn. @throws RpcError if it exceeds the send limit */
 function send(to: ClientConnection | ServerConnection, line: string, body: Uint8Array = Buffer.of()): void {
   const start = to.output.beginFrame(4);
   const frame = Buffer.concat([Buffer.from(`#${line}\n`), body]);
-  const size = to.output.finishFrame(start, 4, layer.rawMessages, frame, to.maxMessageBytes);
+  const size = to.output.finishFrame(start, 4, layer.rawMessages, frame, to.maxSendBytes);
   to.output.writer.view.setUint32(start, size);
 }
 

@@ -11,6 +11,7 @@ import {
 } from "@pipit/core";
 import { BaseClientConnection } from "../lifecycle/client-connection.ts";
 import { MemoryAccount } from "../limits/memory-budget.ts";
+import { receiveLimitName } from "../limits/message-size.ts";
 import { WriteBuffer } from "../output/write-buffer.ts";
 import { CallTable } from "./call-table.ts";
 import { FrameInput, type FramingOptions, type Splitter } from "./frame-input.ts";
@@ -64,7 +65,9 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
 {
   /** The server's identity: always undefined, because unary-only protocols do not identify the server process. */
   readonly server = undefined;
+  /** Largest accepted message, in bytes. */
   readonly maxMessageBytes: number;
+  readonly maxSendBytes: number;
   readonly output: WriteBuffer;
   heard = false;
   /** When bytes were last received, on the connection's clock. 0 until then. */
@@ -77,7 +80,8 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, framing: FramingOptions = {}) {
     super(streams, address, options);
-    this.maxMessageBytes = options.limits.maxMessageBytes;
+    this.maxMessageBytes = options.limits.maxReceiveMessageBytes ?? options.limits.maxMessageBytes;
+    this.maxSendBytes = options.limits.maxSendMessageBytes ?? options.limits.maxMessageBytes;
     this.session = new FrameInput((message) => this.fault(message), new MemoryAccount(options.limits, "client"));
     this.#binaryProtocol = framing.binaryProtocol;
     const { firstBatchBytes = 32 * 1024 } = framing;
@@ -154,9 +158,9 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
     return call;
   }
 
-  /** Fails a call whose reply exceeds `limits.maxMessageBytes`. */
+  /** Fails a call whose reply exceeds the receive limit. */
   protected failTooLong(id: number, size: number): void {
-    const text = `Reply of ${size} bytes exceeds the limit of ${this.maxMessageBytes} (limits.maxMessageBytes)`;
+    const text = `Reply of ${size} bytes exceeds the limit of ${this.maxMessageBytes} (${receiveLimitName})`;
     this.calls.take(id)?.fail(new RpcError("resource_exhausted", text), "yes");
   }
 

@@ -10,6 +10,7 @@ import {
   type StreamPeer,
 } from "@pipit/core";
 import { MemoryAccount } from "../limits/memory-budget.ts";
+import { receiveLimitName } from "../limits/message-size.ts";
 import { ReadGate } from "../limits/read-gate.ts";
 import { WriteBuffer } from "../output/write-buffer.ts";
 import { BaseServerConnection, serverClosing } from "../lifecycle/server-connection.ts";
@@ -138,7 +139,9 @@ export abstract class UnaryServerCall<O extends CallOwner = CallOwner, Id extend
 export abstract class UnaryServerConnection<C extends UnaryServerCall = UnaryServerCall> extends BaseServerConnection {
   readonly source: CallSource;
   readonly identity: unknown;
+  /** Largest accepted message, in bytes. */
   readonly maxMessageBytes: number;
+  readonly maxSendBytes: number;
   readonly output: WriteBuffer;
   protected readonly calls: CallTable<C> = new CallTable();
   protected readonly session: FrameInput;
@@ -158,7 +161,8 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
   constructor(stream: ByteStream, options: ServeOptions, framing: FramingOptions = {}) {
     super(stream, options);
     this.identity = options.caller;
-    this.maxMessageBytes = options.limits.maxMessageBytes;
+    this.maxMessageBytes = options.limits.maxReceiveMessageBytes ?? options.limits.maxMessageBytes;
+    this.maxSendBytes = options.limits.maxSendMessageBytes ?? options.limits.maxMessageBytes;
     const memory = new MemoryAccount(options.limits, "server");
     this.source = { running: 0, memory };
     this.gate = new ReadGate(memory, options.clock, this);
@@ -236,9 +240,9 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     this.calls.get(id)?.cancel(new RpcError("cancelled", "The caller cancelled the call"));
   }
 
-  /** The error for a request that exceeds `limits.maxMessageBytes`. */
+  /** The error for a request that exceeds the receive limit. */
   protected tooLong(size: number): RpcError {
-    const text = `Request of ${size} bytes exceeds the limit of ${this.maxMessageBytes} (limits.maxMessageBytes)`;
+    const text = `Request of ${size} bytes exceeds the limit of ${this.maxMessageBytes} (${receiveLimitName})`;
     return new RpcError("resource_exhausted", text, { handled: "no" });
   }
 

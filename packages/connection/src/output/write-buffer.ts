@@ -1,6 +1,7 @@
 import { Writer } from "@pipit/codec";
 import { appendBytes, copyBytes } from "@pipit/codec/internal";
-import { type ByteStream, RpcError } from "@pipit/core";
+import type { ByteStream } from "@pipit/core";
+import { tooLongToSend } from "../limits/message-size.ts";
 import { slabBytes, SlabPool } from "./slab-pool.ts";
 
 /** Encodes a message. Every codec implements this. */
@@ -134,8 +135,7 @@ export class WriteBuffer {
       this.encode(codec, message, writer);
       const size = writer.pos - start - headerBytes;
       if (size <= maxBytes) return size;
-      const text = `Message of ${size} bytes: at most ${maxBytes} can be sent (limits.maxMessageBytes)`;
-      throw new RpcError("resource_exhausted", text, { handled: "no" });
+      throw tooLongToSend(size, maxBytes);
     } catch (error) {
       writer.pos = start;
       throw error;

@@ -18,7 +18,7 @@ export interface CallEnd {
 
 /** Options of one call. They override, in this order, those of `client.service`, the contract and the client. */
 export interface CallOptions {
-  /** Timeout of the whole call, in milliseconds. Default 10 s. Capped by the parent call's deadline. */
+  /** Timeout of the whole call, in milliseconds; Infinity for none. Default 10 s. Capped by the parent's deadline. */
   readonly timeoutMs?: number | undefined;
   /** Cancels the call: it rejects with `cancelled` and `cause: signal.reason`. */
   readonly signal?: AbortSignal | undefined;

@@ -4,6 +4,10 @@ import { checkOptions, describeValue } from "../support/check-options.ts";
 export interface ConnectionLimits {
   /** Largest encoded message, in bytes; a larger message fails with `resource_exhausted`. Default 4 MiB. */
   readonly maxMessageBytes: number;
+  /** Largest message that is accepted, in bytes, after decompression. Default: `maxMessageBytes`. */
+  readonly maxReceiveMessageBytes?: number | undefined;
+  /** Largest message that is sent, in bytes. Default: `maxMessageBytes`; on the native protocol, the peer's limit. */
+  readonly maxSendMessageBytes?: number | undefined;
   /** Most concurrent calls per connection; more fail with `resource_exhausted`. Default 4,096; at most 1,048,576. */
   readonly maxStreams: number;
   /**
@@ -96,7 +100,7 @@ export function hasExplicitKeepalive(limits: ConnectionLimits): boolean {
  */
 export function resolveLimits(where: string, given: Partial<SessionLimits> | undefined): SessionLimits {
   if (given === undefined) return defaultLimits;
-  checkOptions(where, given, defaultLimits);
+  checkOptions(where, given, { ...defaultLimits, maxReceiveMessageBytes: 1, maxSendMessageBytes: 1 });
   const limits: Record<string, unknown> = { ...defaultLimits };
   for (const [name, value] of Object.entries(given)) {
     if (value === undefined) continue;

@@ -5,7 +5,7 @@ import { headBytes } from "./frames.ts";
 /** A connection that sends frames. */
 export interface FrameSender {
   readonly output: WriteBuffer;
-  readonly maxMessageBytes: number;
+  readonly maxSendBytes: number;
 }
 
 type WriteBody = (to: Writer) => void;
@@ -20,7 +20,7 @@ const bodyEncoder: MessageEncoder = { encodeTo: (to, write) => (write as WriteBo
 export function sendFrame(sender: FrameSender, flags: number, status: number, id: bigint, write: WriteBody): void {
   const { output } = sender;
   const start = output.beginFrame(headBytes);
-  const size = output.finishFrame(start, headBytes, bodyEncoder, write, sender.maxMessageBytes);
+  const size = output.finishFrame(start, headBytes, bodyEncoder, write, sender.maxSendBytes);
   const { view } = output.writer;
   view.setUint16(start, 0xdabb);
   view.setUint8(start + 2, flags);

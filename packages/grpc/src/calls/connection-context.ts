@@ -7,7 +7,9 @@ import type { StalledMessages } from "./stalled-messages.ts";
 /** The state that the calls of one connection share for sending and receiving messages. */
 export interface ConnectionContext {
   readonly session: Http2Session;
+  /** Largest accepted message, in bytes. */
   readonly maxMessageBytes: number;
+  readonly maxSendBytes: number;
   readonly side: "client" | "server";
   /** A stream's next message stays compressed while this many decompressed bytes are unread. */
   readonly streamWindowBytes: number;

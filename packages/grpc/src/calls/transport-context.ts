@@ -55,7 +55,8 @@ export class TransportContext {
     session.window.pressure = memory;
     return {
       session,
-      maxMessageBytes: limits.maxMessageBytes,
+      maxMessageBytes: limits.maxReceiveMessageBytes ?? limits.maxMessageBytes,
+      maxSendBytes: limits.maxSendMessageBytes ?? limits.maxMessageBytes,
       side,
       streamWindowBytes: http2Limits(limits).streamWindowBytes,
       endTimeoutMs: limits.handshakeTimeoutMs,

@@ -1,6 +1,6 @@
 import { CodecError } from "@pipit/codec";
 import { RpcError } from "@pipit/core";
-import { encodeWhole, type MessageFormat, rawMessages } from "@pipit/connection/unstable";
+import { encodeWhole, type MessageFormat, rawMessages, tooLongToSend } from "@pipit/connection/unstable";
 import type { HeaderBlock } from "../http2/hpack-encoder.ts";
 import { messagePrefixBytes } from "../rules/envelope.ts";
 import type { MessageReceiver } from "./message-intake.ts";
@@ -44,7 +44,7 @@ export function writeOnlyMessage(
 
 /** Encodes a message, with its 5-byte gRPC prefix, into the DATA frame that was begun at buffer offset `frame`. */
 function encodeFramed(
-  { session: { sender }, maxMessageBytes }: ConnectionContext,
+  { session: { sender }, maxSendBytes }: ConnectionContext,
   frame: number,
   format: MessageFormat,
   message: unknown,
@@ -54,7 +54,7 @@ function encodeFramed(
   try {
     sender.encode(format, message);
     const size = sender.writer.pos - body;
-    if (size > maxMessageBytes) throw tooLong(size, maxMessageBytes);
+    if (size > maxSendBytes) throw tooLongToSend(size, maxSendBytes);
     const { view } = sender.writer;
     view.setUint8(body - messagePrefixBytes, 0);
     view.setUint32(body - messagePrefixBytes + 1, size);
@@ -70,13 +70,13 @@ function notEncoded(error: unknown, code: "invalid_argument" | "internal"): unkn
 
 /** Encodes a message to be written later. @throws the same errors as {@link writeMessage} */
 export function encodeForLater(
-  { maxMessageBytes }: ConnectionContext,
+  { maxSendBytes }: ConnectionContext,
   format: MessageFormat,
   message: unknown,
   code: "invalid_argument" | "internal",
 ): Uint8Array {
   const bytes = encodeWhole(format, message, code);
-  if (bytes.length > maxMessageBytes) throw tooLong(bytes.length, maxMessageBytes);
+  if (bytes.length > maxSendBytes) throw tooLongToSend(bytes.length, maxSendBytes);
   return bytes;
 }
 
@@ -96,9 +96,4 @@ export function writeEncoded(
   view.setUint8(prefix, isCompressed ? 1 : 0);
   view.setUint32(prefix + 1, bytes.length);
   sender.endData(stream, frame, isLast);
-}
-
-function tooLong(size: number, maxMessageBytes: number): RpcError {
-  const text = `Message of ${size} bytes: at most ${maxMessageBytes} can be sent (limits.maxMessageBytes)`;
-  return new RpcError("resource_exhausted", text, { handled: "no" });
 }

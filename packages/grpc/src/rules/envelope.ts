@@ -1,4 +1,4 @@
-import { FrameAssembler, type FrameLayout } from "@pipit/connection/unstable";
+import { FrameAssembler, type FrameLayout, receiveLimitName } from "@pipit/connection/unstable";
 import { RpcError } from "@pipit/core";
 
 /** Size of gRPC's message prefix: the compressed flag (0 or 1), and a 4-byte big-endian length. */
@@ -61,6 +61,6 @@ function frameBytes(bytes: Uint8Array, pos: number, { maxMessageBytes }: Message
   if (length <= maxMessageBytes) return messagePrefixBytes + length;
   throw new RpcError(
     "resource_exhausted",
-    `Message of ${length} bytes: at most ${maxMessageBytes} are accepted (limits.maxMessageBytes)`,
+    `Message of ${length} bytes: at most ${maxMessageBytes} are accepted (${receiveLimitName})`,
   );
 }

@@ -1,3 +1,4 @@
+import { receiveLimitName } from "@pipit/connection/unstable";
 import { RpcError } from "@pipit/core";
 import type { Compress, Decompress } from "./compression.ts";
 
@@ -22,7 +23,7 @@ async function decompress(...[encoding, compressed, maxBytes, done]: Parameters<
     if ((error as NodeJS.ErrnoException).code !== "ERR_BUFFER_TOO_LARGE") {
       return done(new RpcError("internal", "Failed to decompress the message", { cause: error }));
     }
-    done(new RpcError("resource_exhausted", `Decompressed message exceeds ${maxBytes} bytes (limits.maxMessageBytes)`));
+    done(new RpcError("resource_exhausted", `Decompressed message exceeds ${maxBytes} bytes (${receiveLimitName})`));
   });
 }
 

@@ -255,7 +255,8 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     this.flood.countWork(1);
     const flags = readFlags(reader, "reply");
     // Fast path: most replies are a message without fields.
-    if (flags === Flag.message && stream.binding.hasOneReply) this.#decodeReply(stream, reader);
+    const isCommon = flags === Flag.message && stream.binding.hasOneReply;
+    if (isCommon && !this.exceedsLimit(reader)) this.#decodeReply(stream, reader);
     else this.#readReply(stream, flags, reader);
   }
 

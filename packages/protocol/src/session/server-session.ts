@@ -289,7 +289,8 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     const stream = new StreamAtServer(this, streamId, bound as ServerBinding, this.receivedAtMs + leftMs);
     this.streams.add(stream);
     // Fast path: most requests are a message with a deadline and no other fields.
-    if (flags === (Flag.message | Flag.deadline) && !stream.streamsInput) this.#dispatch(stream, reader);
+    const isCommon = flags === (Flag.message | Flag.deadline) && !stream.streamsInput;
+    if (isCommon && !this.exceedsLimit(reader)) this.#dispatch(stream, reader);
     else this.#open(stream, flags, reader);
   }
 

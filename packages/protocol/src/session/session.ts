@@ -121,7 +121,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.#isClient = end === "client";
     this.memory = new MemoryAccount(limits, end);
     this.output = new Output(options.slabs, this, end);
-    this.outgoing = new OutgoingMessages(this, this.output, limits.maxMessageBytes, compression);
+    this.outgoing = new OutgoingMessages(this, this.output, limits, compression);
     this.#incoming = new IncomingMessages(this, this.memory, limits, compression);
     this.flood = new FloodGuard(limits);
     this.#flow = new FlowControl(limits, unread);
@@ -371,9 +371,15 @@ export abstract class Session<S extends SessionStream = SessionStream>
    */
   protected readMessage(stream: S, flags: number, charge: number): void {
     const { reader } = this;
-    if (!isPlain(flags)) this.#incoming.begin(stream, this.stateOf(stream), reader, flags, charge);
+    if (!isPlain(flags) || this.exceedsLimit(reader)) this.#incoming.begin(stream, this.stateOf(stream), reader, flags, charge);
     else if (stream.state?.arriving === undefined) this.deliver(stream, reader, charge);
     else this.#incoming.arrive(stream, reader, charge);
+  }
+
+  /** Whether a message in a single frame exceeds `maxReceiveMessageBytes`. `maxMessageBytes` does not apply to it. */
+  protected exceedsLimit({ pos, end }: Reader): boolean {
+    const maxBytes = this.limits.maxReceiveMessageBytes;
+    return maxBytes !== undefined && end - pos > maxBytes;
   }
 
   /** Defers the current frame until the earlier messages of its stream are complete and decompressed. */

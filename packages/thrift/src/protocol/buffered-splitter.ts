@@ -1,5 +1,5 @@
 import { fail, toCodecError } from "@pipit/codec/internal";
-import { type MessageSink, ReassemblyBuffer, type Splitter } from "@pipit/connection/unstable";
+import { type MessageSink, ReassemblyBuffer, receiveLimitName, type Splitter } from "@pipit/connection/unstable";
 import { HeadReader } from "./message-head.ts";
 import type { Protocol } from "./protocol.ts";
 import { StructScanner } from "./struct-scanner.ts";
@@ -51,7 +51,7 @@ export class BufferedSplitter implements Splitter {
       }
       if (next === undefined) {
         if (end - start > sink.maxMessageBytes) {
-          return sink.onFault(`a message of more than ${sink.maxMessageBytes} bytes (limits.maxMessageBytes)`);
+          return sink.onFault(`a message of more than ${sink.maxMessageBytes} bytes (${receiveLimitName})`);
         }
         // The buffer of a long message is kept, so that it is not copied for each chunk.
         if (start === 0 && bytes.length > end) this.#part.reset(bytes, end);

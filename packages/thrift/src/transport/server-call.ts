@@ -140,7 +140,7 @@ export class ThriftServerCall extends UnaryServerCall<ThriftServerConnection> im
     try {
       next.#write(queued.type, rawMessages, queued.bytes);
     } catch (thrown) {
-      // The reply exceeds `maxMessageBytes`. Its handler has ended, so the error is sent from here.
+      // The reply exceeds the send limit. Its handler has ended, so the error is sent from here.
       const { code, message } = RpcError.from(thrown);
       next.writeError(new RpcError(code, message), false);
     }

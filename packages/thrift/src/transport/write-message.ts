@@ -15,10 +15,10 @@ export interface MessageOwner {
  * Writes a Thrift message to a connection's output. Nothing is sent if this function throws.
  *
  * @throws RpcError `invalid_argument` for a request that cannot be encoded, `internal` for such a response, and
- * `resource_exhausted` for a message above `maxMessageBytes`
+ * `resource_exhausted` for a message above the send limit
  */
 export function writeMessage(
-  { output, maxMessageBytes }: { readonly output: WriteBuffer; readonly maxMessageBytes: number },
+  { output, maxSendBytes }: { readonly output: WriteBuffer; readonly maxSendBytes: number },
   { protocol, isFramed }: Style,
   type: MessageType,
   { name, seqid }: MessageOwner,
@@ -30,7 +30,7 @@ export function writeMessage(
   const writer = output.open(mostHeadBytes(name));
   writer.pos = writeHead(writer, protocol, type, name, seqid);
   try {
-    const size = output.finishFrame(start, prefixBytes, format, value, maxMessageBytes);
+    const size = output.finishFrame(start, prefixBytes, format, value, maxSendBytes);
     if (isFramed) writer.view.setInt32(start, size);
   } catch (error) {
     const code = type === MessageType.call || type === MessageType.oneway ? "invalid_argument" : "internal";

@@ -42,7 +42,7 @@ export interface CallHost {
   readonly counts: ClientCounts;
   readonly sleepers: LazySet<Cancellable>;
   readonly asking: LazySet<Cancellable>;
-  /** Open streaming calls without a deadline. Tracked here because the deadline timer wheel does not hold them. */
+  /** Open calls without a deadline. Tracked here because the deadline timer wheel does not hold them. */
   readonly endless: LazySet<Cancellable>;
   readonly closed: boolean;
   inFlight: number;

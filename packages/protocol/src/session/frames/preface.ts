@@ -23,7 +23,7 @@ const maxIdentityBytes = 128;
 
 /** Builds the preface (the handshake with versions, identity and limits) that this side sends. */
 export function ownPreface(limits: SessionLimits, identity: ServerIdentity, features = 0): Preface {
-  const { maxStreams, streamWindowBytes, connectionWindowBytes, maxMessageBytes } = limits;
+  const { maxStreams, streamWindowBytes, connectionWindowBytes } = limits;
   return {
     lowest: lowestVersion,
     highest: highestVersion,
@@ -32,7 +32,7 @@ export function ownPreface(limits: SessionLimits, identity: ServerIdentity, feat
     maxStreams,
     streamWindowBytes,
     connectionWindowBytes,
-    maxMessageBytes,
+    maxMessageBytes: limits.maxReceiveMessageBytes ?? limits.maxMessageBytes,
   };
 }
 

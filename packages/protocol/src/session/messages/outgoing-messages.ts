@@ -1,6 +1,7 @@
 import { CodecError, type Writer } from "@pipit/codec";
 import { appendBytes, copyBytes } from "@pipit/codec/internal";
-import { RpcError } from "@pipit/core";
+import { receiveLimitName, tooLongToSend } from "@pipit/connection/unstable";
+import { RpcError, type SessionLimits } from "@pipit/core";
 import type { MessageType } from "@pipit/core/internal";
 import type { Compression, CompressionAlgorithm } from "../../system/compression.ts";
 import { BulkSend } from "../output/bulk-send.ts";
@@ -78,16 +79,18 @@ export class OutgoingMessages<S extends SessionStream> {
   readonly #compression: Compression | undefined;
   /** The compression algorithm that both sides support; undefined before the handshake, or if there is none. */
   #algorithm: CompressionAlgorithm | undefined;
+  /** The peer's receive limit. Until its preface arrives, this side's own limit is assumed. */
   #maxMessageBytes: number;
+  readonly #maxSendBytes: number;
   /** The long messages that are being sent, with the memory that the receiver needs for each. Created on demand. */
   #begun: Map<BulkSend, number> | undefined;
   #queue: Map<PendingCompression, Queued> | undefined;
 
-  /** Creates the message writer. @param maxMessageBytes the size limit until the peer's handshake announces its own */
-  constructor(source: MessageOwner<S>, output: Output, maxMessageBytes: number, compression: Compression | undefined) {
+  constructor(source: MessageOwner<S>, output: Output, limits: SessionLimits, compression: Compression | undefined) {
     this.#source = source;
     this.#output = output;
-    this.#maxMessageBytes = maxMessageBytes;
+    this.#maxMessageBytes = limits.maxSendMessageBytes ?? limits.maxMessageBytes;
+    this.#maxSendBytes = limits.maxSendMessageBytes ?? Number.POSITIVE_INFINITY;
     this.#compression = compression;
   }
 
@@ -109,7 +112,7 @@ export class OutgoingMessages<S extends SessionStream> {
    * @param flagsAt the position of the frame's flags
    * @param again restarts the frame. If given, the message may be compressed or wait for other long messages: the frame
    * is then discarded, and restarted with this function
-   * @throws RpcError `invalid_argument` if encoding fails, `resource_exhausted` if the message exceeds the peer's limit
+   * @throws RpcError `invalid_argument` if encoding fails, `resource_exhausted` if the message exceeds a size limit
    */
   write(
     stream: S,
@@ -130,7 +133,7 @@ export class OutgoingMessages<S extends SessionStream> {
       throw this.#takeBack(start, error);
     }
     const size = output.writer.pos - bodyStart;
-    if (size <= chunkBytes && again === undefined) {
+    if (size <= chunkBytes && again === undefined && size <= this.#maxSendBytes) {
       output.end(start);
       return size;
     }
@@ -176,6 +179,7 @@ export class OutgoingMessages<S extends SessionStream> {
   ): number {
     const output = this.#output;
     const size = apart === undefined ? output.writer.pos - bodyStart : apart.pos;
+    if (size > this.#maxSendBytes) throw this.#takeBack(start, tooLongToSend(size, this.#maxSendBytes));
     const mayCompress = again !== undefined && this.#algorithm !== undefined && size >= minCompressedBytes;
     const packs = mayCompress && this.#source.compresses(stream);
     if (size <= chunkBytes && !packs) {
@@ -187,10 +191,9 @@ export class OutgoingMessages<S extends SessionStream> {
       return size;
     }
     if (size > this.#maxMessageBytes) {
+      const limit = `the peer accepts at most ${this.#maxMessageBytes} (its ${receiveLimitName})`;
       output.undo(start);
-      const limit = `the peer accepts at most ${this.#maxMessageBytes} (its limits.maxMessageBytes)`;
-      const text = `Message of ${size} bytes: ${limit}`;
-      throw new RpcError("resource_exhausted", text, { handled: "no" });
+      throw new RpcError("resource_exhausted", `Message of ${size} bytes: ${limit}`, { handled: "no" });
     }
     if (packs) {
       const body = apart?.bytes.subarray(0, size) ?? copyBytes(output.writer.bytes, bodyStart, size);

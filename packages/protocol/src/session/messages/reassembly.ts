@@ -1,5 +1,5 @@
 import type { SessionLimits } from "@pipit/core";
-import type { MemoryAccount } from "@pipit/connection/unstable";
+import { type MemoryAccount, receiveLimitName } from "@pipit/connection/unstable";
 
 /**
  * Why a long or compressed message must be rejected; undefined if it is within the limits.
@@ -10,13 +10,13 @@ import type { MemoryAccount } from "@pipit/connection/unstable";
  */
 export function reassemblyExcess(
   memory: MemoryAccount,
-  { maxMessageBytes }: SessionLimits,
+  { maxMessageBytes, maxReceiveMessageBytes: maxBytes = maxMessageBytes }: SessionLimits,
   begunBytes: number,
   totalBytes: number,
   chunkedBytes: number,
 ): string | undefined {
-  if (totalBytes > maxMessageBytes) {
-    const bound = `at most ${maxMessageBytes} are accepted (limits.maxMessageBytes of the receiver)`;
+  if (totalBytes > maxBytes) {
+    const bound = `at most ${maxBytes} are accepted (${receiveLimitName} of the receiver)`;
     return `Message of ${totalBytes} bytes: ${bound}`;
   }
   // Chunks of all begun messages share the socket, so the receiver cannot make only some of them wait.

@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { type ConnectionLimits, serverStream, service, string, struct, u32, unary } from "pipit";
+import { collect, failure } from "../support/outcome.ts";
+import type { Guarantee } from "../support/suite.ts";
+import type { World } from "../support/world.ts";
+
+const Request = struct({ text: string, replyLength: u32 });
+const Text = struct({ text: string });
+const Sizes = service("laws.Sizes", { get: unary(Request, Text), list: serverStream(Request, Text) });
+
+type Limits = Partial<ConnectionLimits>;
+
+/** Starts a server and a client with these limits. `get` takes the lengths of the request and of its reply. */
+async function connect(world: World, limits: { readonly server?: Limits; readonly client?: Limits }) {
+  const server = world.server({ limits: limits.server, onError: () => undefined }).handle(Sizes, {
+    get: ({ replyLength }) => ({ text: "r".repeat(replyLength) }),
+    list: ({ replyLength }) => [{ text: "first" }, { text: "r".repeat(replyLength) }],
+  });
+  const sizes = world.client(await world.listen(server), { limits: limits.client }).service(Sizes);
+  const get = (length: number, replyLength: number) => sizes.get({ text: "q".repeat(length), replyLength });
+  return { sizes, get };
+}
+
+/** The send limit and the receive limit apply to one direction each, and override `maxMessageBytes`. */
+export const messageSize: Guarantee = (it) => {
+  const cases = [
+    ["client", "maxSendMessageBytes", "request"],
+    ["server", "maxReceiveMessageBytes", "request"],
+    ["server", "maxSendMessageBytes", "reply"],
+    ["client", "maxReceiveMessageBytes", "reply"],
+  ] as const;
+  for (const [side, option, limited] of cases) {
+    it(`${option} of the ${side} limits only the ${limited}`, async (world) => {
+      const { get } = await connect(world, { [side]: { [option]: 2000 } });
+      const call = (inLimited: number, inOther: number) =>
+        limited === "request" ? get(inLimited, inOther) : get(inOther, inLimited);
+      // The native protocol sends the longer message in several frames.
+      for (const length of [2001, 70_000]) {
+        const { code, message } = await world.run(failure(call(length, 0)));
+        assert.equal(code, "resource_exhausted");
+        assert.match(message, /Bytes/);
+        await world.run(call(1000, length));
+      }
+    });
+  }
+
+  it("the limits of one direction may be higher than maxMessageBytes", async (world) => {
+    const limits = { maxMessageBytes: 1000, maxSendMessageBytes: 80_000, maxReceiveMessageBytes: 80_000 };
+    const { get } = await connect(world, { server: limits, client: limits });
+    assert.equal((await world.run(get(70_000, 70_000))).text.length, 70_000);
+  });
+
+  it("the limits apply to each message of a stream", { needs: ["streams"] }, async (world) => {
+    for (const limits of [{ server: { maxSendMessageBytes: 2000 } }, { client: { maxReceiveMessageBytes: 2000 } }]) {
+      const { sizes } = await connect(world, limits);
+      const { items, error } = await world.run(collect(sizes.list({ text: "", replyLength: 2001 })));
+      assert.deepEqual([items, error?.code], [[{ text: "first" }], "resource_exhausted"]);
+    }
+  });
+};
