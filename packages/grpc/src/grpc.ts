@@ -28,9 +28,14 @@ export interface GrpcOptions {
    * connection indefinitely, and would otherwise never use servers that were added later. Default: never.
    */
   readonly maxConnectionAgeMs?: number | undefined;
+  /**
+   * Client: compresses the requests of methods with `compress: true` from the first call. A server without gzip then
+   * rejects them with `unimplemented`. Default false: compression starts once the server has announced gzip.
+   */
+  readonly assumeGzip?: boolean | undefined;
 }
 
-const optionNames: OptionNames<GrpcOptions> = { proto: 1, tls: 1, maxConnectionAgeMs: 1, reflection: 1 };
+const optionNames: OptionNames<GrpcOptions> = { proto: 1, tls: 1, maxConnectionAgeMs: 1, reflection: 1, assumeGzip: 1 };
 
 /**
  * Creates a gRPC transport for clients and servers, with Protobuf messages as defined in the `.proto` files. Contracts
@@ -42,7 +47,7 @@ const optionNames: OptionNames<GrpcOptions> = { proto: 1, tls: 1, maxConnectionA
  */
 export function grpc(options: GrpcOptions): Transport {
   checkOptions("grpc", options, optionNames);
-  const { proto, tls, maxConnectionAgeMs, reflection = false } = options;
+  const { proto, tls, maxConnectionAgeMs, reflection = false, assumeGzip } = options;
   if (maxConnectionAgeMs !== undefined && !(maxConnectionAgeMs > 0)) {
     throw new RangeError(
       `grpc({ maxConnectionAgeMs }): expected a number above 0, got ${describeValue(maxConnectionAgeMs)}`,
@@ -57,7 +62,7 @@ export function grpc(options: GrpcOptions): Transport {
     protos,
     reflection ? new Reflection(protos, reflection !== "authorized") : undefined,
   );
-  return createGrpcTransport(streamsOf(tls), formats, { isSecure: tls !== undefined, maxConnectionAgeMs });
+  return createGrpcTransport(streamsOf(tls), formats, { isSecure: tls !== undefined, maxConnectionAgeMs, assumeGzip });
 }
 
 /**
@@ -66,11 +71,12 @@ export function grpc(options: GrpcOptions): Transport {
  *
  * @throws the same errors as {@link grpc}
  */
-export function grpcClient(options: Pick<GrpcOptions, "proto" | "tls">): Transport {
-  checkOptions("grpcClient", options, { proto: 1, tls: 1 });
-  const { proto, tls } = options;
+export function grpcClient(options: Pick<GrpcOptions, "proto" | "tls" | "assumeGzip">): Transport {
+  checkOptions("grpcClient", options, { proto: 1, tls: 1, assumeGzip: 1 });
+  const { proto, tls, assumeGzip } = options;
   const formats = new ProtoFormats(loadProtos("grpcClient", proto));
-  return createClientTransport(streamsOf(tls), new TransportContext(formats, { isSecure: tls !== undefined }));
+  const context = new TransportContext(formats, { isSecure: tls !== undefined, assumeGzip });
+  return createClientTransport(streamsOf(tls), context);
 }
 
 function streamsOf(tls: GrpcOptions["tls"]): ByteTransport {

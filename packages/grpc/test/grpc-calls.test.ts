@@ -172,6 +172,7 @@ const answeredAtOnce: Readonly<Record<string, readonly [fields: string[], status
   "an unknown service": [head("/none/greet"), { "grpc-status": "12" }],
   "a malformed timeout": [head("/shop.Shop/greet", "grpc-timeout", "5"), { "grpc-status": "13" }],
   "another content type": [[...head("/shop.Shop/greet").slice(0, -1), "text/plain"], { ":status": "415" }],
+  "JSON messages": [[...head("/shop.Shop/greet").slice(0, -1), "application/grpc+json"], { "grpc-status": "12" }],
   "another HTTP method": [
     head("/shop.Shop/greet").map((text) => (text === "POST" ? "GET" : text)),
     { ":status": "405" },
@@ -191,13 +192,14 @@ for (const [name, [fields, status]] of Object.entries(answeredAtOnce)) {
 }
 
 const badBodies: Readonly<Record<string, readonly [body: Uint8Array, status: string, fields?: string[]]>> = {
-  "no message": [Buffer.alloc(0), "13"],
+  "no message": [Buffer.alloc(0), "12"],
   "a message that is cut off": [message(greeting("Ann")).subarray(0, 7), "13"],
-  "two messages": [Buffer.concat([message(greeting("Ann")), message(greeting("Bob"))]), "13"],
+  "two messages": [Buffer.concat([message(greeting("Ann")), message(greeting("Bob"))]), "12"],
   "a message that does not decode": [message(Uint8Array.of(255, 255, 255)), "3"],
   "a length of 4 GiB": [Buffer.of(0, 255, 255, 255, 255, 1), "8"],
   "a compressed message without grpc-encoding": [message(gzipSync(greeting("Ann")), 1), "13"],
-  "a message packed in an unknown way": [message(greeting("Ann"), 1), "12", ["grpc-encoding", "zip"]],
+  "an empty compressed message without grpc-encoding": [message(Buffer.alloc(0), 1), "13"],
+  "an unknown grpc-encoding": [message(greeting("Ann")), "12", ["grpc-encoding", "zip"]],
   "a damaged compressed message": [message(greeting("Ann"), 1), "13", ["grpc-encoding", "gzip"]],
   "a gzip bomb": [message(gzipSync(Buffer.alloc(5_000_000)), 1), "8", ["grpc-encoding", "gzip"]],
   "metadata of more than 16 KiB": [message(greeting("Ann")), "8", ["large", "x".repeat(17_000)]],
@@ -379,11 +381,13 @@ test("the health check of gRPC tells whether the server takes calls", async () =
   });
 });
 
-test("a health watch tells the state of the server, and that it drains", async () => {
+test("a health watch tells the state of the server, a service that is added, and the drain", async () => {
   const { clock, serve, stranger } = grpcWorld();
+  let add = (): unknown => undefined;
   let close = (): Promise<void> => Promise.resolve();
   const address = await serve((server) => {
     server.handle(Shop, handlers);
+    add = () => server.handle(service("late", { greet: unary(string, string) }), {} as never);
     close = () => server.close();
   });
   const client = await stranger(address);
@@ -397,15 +401,21 @@ test("a health watch tells the state of the server, and that it drains", async (
       .frames()
       .flatMap(({ type, streamId, payload }) => (type === FrameType.data ? [[streamId, payload.at(-1)]] : []));
   watch(1, Buffer.alloc(0));
-  watch(3, Buffer.from("\n\x04none"));
+  watch(3, Buffer.from("\n\x04late"));
   await clock.advance(20);
   const [serving, notServing, unknown] = [1, 2, 3];
   assert.deepEqual(states(), [
     [1, serving],
     [3, unknown],
   ]);
+  add();
+  await clock.advance(20);
+  assert.deepEqual(states().slice(2), [[3, serving]]);
   await clock.runUntil(close());
-  assert.deepEqual(states().slice(2), [[1, notServing]]);
+  assert.deepEqual(states().slice(3), [
+    [1, notServing],
+    [3, notServing],
+  ]);
 });
 
 test("a stream that another server refuses goes there again, with all of its items", async () => {
@@ -518,6 +528,18 @@ test("a client packs its long requests once the server has said that it reads th
       [isPacked, longer],
     ]);
   }
+});
+
+test("with assumeGzip a client compresses its first request", async () => {
+  const { address, clock, network, requests } = await http2World({ serve: () => undefined });
+  const options = { compress: packOn(clock), assumeGzip: true };
+  const transport = createGrpcTransport(network.host("client"), codecFormats, options);
+  const client = createClient({ target: address, clock, random: seededRandom(1), transport });
+  const { echo } = client.service(service("shop.Zip", { echo: unary(string, string, { compress: true }) }));
+  await assert.rejects(clock.runUntil(echo(long)), { code: "deadline_exceeded" });
+  const { head: asked, body } = requests[0] ?? assert.fail();
+  assert.ok(asked.fields.includes("grpc-encoding"));
+  assert.deepEqual(packedTexts(Buffer.concat(body)), [[true, long]]);
 });
 
 test("metadata belong to one call: who changes them changes nothing for calls with equal ones", async () => {

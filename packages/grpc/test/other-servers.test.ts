@@ -5,12 +5,12 @@ import { type AddressInfo, createServer } from "node:net";
 import test from "node:test";
 import { string } from "@pipit/codec";
 import { createClient } from "@pipit/client";
-import { type CallEnd, RpcError, service, unary } from "@pipit/protocol";
+import { type CallEnd, type Clock, RpcError, service, unary } from "@pipit/protocol";
 import { parseProto } from "@pipit/protobuf";
 import { grpc } from "@pipit/grpc";
 import { createGrpcTransport } from "@pipit/grpc/wire";
+import { ErrorCode } from "../src/http2/frames.ts";
 import { HeaderBlock } from "../src/http2/hpack-encoder.ts";
-import type { Decompress } from "../src/rules/compression.ts";
 import { seededRandom } from "@pipit/simulation";
 import { codecFormats } from "./support/codec-formats.ts";
 import { http2World, sendBytes } from "./support/http2-world.ts";
@@ -46,9 +46,7 @@ async function callOf({ head, body, trailers, drains }: Answer, onEnd?: (end: Ca
       if (trailers !== undefined) session.sender.endBody(stream, new HeaderBlock([]), trailers);
     },
   });
-  const decompress: Decompress = (encoding, _packed, _maxBytes, done) =>
-    done(new RpcError("unimplemented", `By ${encoding}`));
-  const transport = createGrpcTransport(network.host("client"), codecFormats, { decompress });
+  const transport = createGrpcTransport(network.host("client"), codecFormats);
   const client = createClient({ target: address, clock, random: seededRandom(1), transport });
   try {
     return await clock.runUntil(client.service(Shop).greet("Ann", { onEnd }));
@@ -106,7 +104,32 @@ const answers: Readonly<Record<string, readonly [Answer, result: string]>> = {
       body: Buffer.concat([Buffer.of(1), reply.subarray(1)]),
       trailers: ["grpc-status", "0"],
     },
-    "internal: By br",
+    'internal: Unsupported grpc-encoding "br": expected gzip or deflate',
+  ],
+  "JSON messages": [
+    { head: [":status", "200", "content-type", "application/grpc+json"], body: reply, trailers: ["grpc-status", "0"] },
+    'internal: Unsupported content-type "application/grpc+json": expected Protobuf messages',
+  ],
+  "an empty compressed reply without grpc-encoding": [
+    { head: grpcHead, body: Buffer.of(1, 0, 0, 0, 0), trailers: ["grpc-status", "0"] },
+    "internal: Compressed flag set without a grpc-encoding",
+  ],
+  "OK without a reply": [{ head: [...grpcHead, "grpc-status", "0"] }, "unimplemented: The server sent no reply"],
+  "two replies": [
+    { head: grpcHead, body: Buffer.concat([reply, reply]), trailers: ["grpc-status", "0"] },
+    "unimplemented: Received more than one message on a call that takes only one",
+  ],
+  "a status in the headers, followed by a body": [
+    { head: [...grpcHead, "grpc-status", "0"], body: reply },
+    `unknown: ${noStatus}`,
+  ],
+  "a status in the headers, followed by a body and trailers": [
+    { head: [...grpcHead, "grpc-status", "9"], body: reply, trailers: ["grpc-status", "0"] },
+    "hello",
+  ],
+  "a status in the headers, followed by an empty DATA frame": [
+    { head: [...grpcHead, "grpc-status", "5", "grpc-message", "gone"], body: Buffer.alloc(0) },
+    "not_found: gone",
   ],
   "a call that is cancelled on purpose": [
     { head: [...grpcHead, "grpc-status", "1", "grpc-message", "Changed my mind"] },
@@ -149,6 +172,25 @@ test("a call that runs too long does not say that the server is silent", async (
   const transport = createGrpcTransport(network.host("client"), codecFormats);
   const client = createClient({ target: address, clock, random: seededRandom(1), transport });
   await assert.rejects(clock.runUntil(client.service(Shop).greet("Ann")), { message: /^The deadline passed \(/ });
+});
+
+test("a reset is deadline_exceeded once the deadline has passed, even if the caller's timer is late", async () => {
+  const codes: string[] = [];
+  for (const resetMs of [50, 100]) {
+    const { address, clock, network } = await http2World({
+      serve: ({ session, stream }) => void clock.after(resetMs, () => session.reset(stream, ErrorCode.cancel)),
+    });
+    const late: Clock = {
+      now: () => clock.now(),
+      soon: (fn) => clock.soon(fn),
+      after: (ms, fn, options) => clock.after(ms + 1000, fn, options),
+    };
+    const transport = createGrpcTransport(network.host("client"), codecFormats);
+    const client = createClient({ target: address, clock: late, random: seededRandom(1), transport });
+    const call = client.service(Shop).greet("Ann", { timeoutMs: 100 });
+    codes.push(await clock.runUntil(call.catch((error: RpcError) => error.code)));
+  }
+  assert.deepEqual(codes, ["cancelled", "deadline_exceeded"]);
 });
 
 test("a server that accepts the connection and says nothing did not break HTTP/2", async () => {

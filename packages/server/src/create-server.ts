@@ -111,6 +111,7 @@ class PipitServer implements Server {
 
   handle<S extends Service>(contract: S, implementation: Implementation<S>): this {
     this.#table.add(contract, implementation);
+    for (const listener of this.#core.serviceListeners) listener();
     return this;
   }
 

@@ -91,6 +91,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly home: AsyncScope = detached(keepScope);
   readonly #newScope = scopesFrom(this.home);
   readonly outlived: Set<Call> = new Set();
+  readonly serviceListeners: Set<() => void> = new Set();
   /** Whether the server accepts calls. `/readyz` and the health service report it. */
   accepting = true;
 

@@ -18,6 +18,7 @@ holdsOver(
       "criticality",
       "keepalive",
       "go-away",
+      "size limits",
       "room",
     ],
   },

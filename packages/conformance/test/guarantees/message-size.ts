@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type ConnectionLimits, serverStream, service, string, struct, u32, unary } from "pipit";
+import { type ServerOptions, serverStream, service, string, struct, u32, unary } from "pipit";
 import { collect, failure } from "../support/outcome.ts";
 import type { Guarantee } from "../support/suite.ts";
 import type { World } from "../support/world.ts";
@@ -8,7 +8,7 @@ const Request = struct({ text: string, replyLength: u32 });
 const Text = struct({ text: string });
 const Sizes = service("laws.Sizes", { get: unary(Request, Text), list: serverStream(Request, Text) });
 
-type Limits = Partial<ConnectionLimits>;
+type Limits = ServerOptions["limits"];
 
 /** Starts a server and a client with these limits. `get` takes the lengths of the request and of its reply. */
 async function connect(world: World, limits: { readonly server?: Limits; readonly client?: Limits }) {
@@ -30,7 +30,7 @@ export const messageSize: Guarantee = (it) => {
     ["client", "maxReceiveMessageBytes", "reply"],
   ] as const;
   for (const [side, option, limited] of cases) {
-    it(`${option} of the ${side} limits only the ${limited}`, async (world) => {
+    it(`${option} of the ${side} limits only the ${limited}`, { needs: ["size limits"] }, async (world) => {
       const { get } = await connect(world, { [side]: { [option]: 2000 } });
       const call = (inLimited: number, inOther: number) =>
         limited === "request" ? get(inLimited, inOther) : get(inOther, inLimited);
@@ -44,13 +44,13 @@ export const messageSize: Guarantee = (it) => {
     });
   }
 
-  it("the limits of one direction may be higher than maxMessageBytes", async (world) => {
+  it("the limits of one direction may be higher than maxMessageBytes", { needs: ["size limits"] }, async (world) => {
     const limits = { maxMessageBytes: 1000, maxSendMessageBytes: 80_000, maxReceiveMessageBytes: 80_000 };
     const { get } = await connect(world, { server: limits, client: limits });
     assert.equal((await world.run(get(70_000, 70_000))).text.length, 70_000);
   });
 
-  it("the limits apply to each message of a stream", { needs: ["streams"] }, async (world) => {
+  it("the limits apply to each message of a stream", { needs: ["streams", "size limits"] }, async (world) => {
     for (const limits of [{ server: { maxSendMessageBytes: 2000 } }, { client: { maxReceiveMessageBytes: 2000 } }]) {
       const { sizes } = await connect(world, limits);
       const { items, error } = await world.run(collect(sizes.list({ text: "", replyLength: 2001 })));

@@ -100,6 +100,19 @@ test("Watch is authorized as Check is, and passes through interceptors under its
   assert.deepEqual(intercepted, ["pipit.Health/check"]);
 });
 
+test("List has the status of the server and of each service, and is authorized as Check is", async (t) => {
+  const { session, statusOf } = await serve(t, {
+    authorize: (method, _, metadata) => method === Health.methods.check && metadata.has("token"),
+  });
+  const path = "/grpc.health.v1.Health/List";
+  assert.equal(await statusOf(path, noFields), Status.permissionDenied);
+  const entries = "\x0a\x06\x0a\x00\x12\x02\x08\x01\x0a\x0f\x0a\x09shop.Shop\x12\x02\x08\x01";
+  assert.deepEqual(await grpcRequest(session, path, noFields, { token: "a" }).ended, {
+    status: Status.ok,
+    body: envelope(Buffer.from(entries)),
+  });
+});
+
 test("Watch and reflection end at their deadline", async (t) => {
   const { session, statusOf } = await serve(t);
   assert.equal(await statusOf(watchPath, noFields, { "grpc-timeout": "20m" }), Status.deadlineExceeded);

@@ -17,6 +17,7 @@ import { type MakeTransport, type MakeWorld, type World, worlds, worldsOf } from
  * - `keepalive`: a silent peer is noticed while calls are open
  * - `go-away`: a closing server tells which calls it has not taken
  * - `schemas`: the server reads the requests of a contract that has changed
+ * - `size limits`: separate limits for the size of sent and of received messages
  * - `room`: a connection takes calls before it is open, and the server says how many bytes of messages it holds
  */
 export type Promised =
@@ -33,6 +34,7 @@ export type Promised =
   | "keepalive"
   | "go-away"
   | "schemas"
+  | "size limits"
   | "room";
 
 /** Options for one test of a guarantee. */

@@ -244,6 +244,8 @@ export interface CallAcceptor {
   lookup(service: string, method: string): Method | undefined;
   /** All user services, for protocols with their own method names, health checks or reflection. */
   services?(): readonly Service[];
+  /** Functions that the server calls after it has added a service. @internal */
+  readonly serviceListeners?: Set<() => void>;
   /**
    * A peer connected. Returns its identity, which every context of its calls gets. A throw or rejection refuses the
    * connection.

@@ -111,6 +111,9 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     const call = this.#call;
     const size = end - start + messagePrefixBytes;
     if (!call.isStream && this.#hasMessage && (isCompressed || this.#later !== undefined)) throw secondMessage();
+    if (isCompressed && (call.encoding || "identity") === "identity") {
+      throw new RpcError("internal", "Compressed flag set without a grpc-encoding");
+    }
     this.#partial = undefined; // any partial message is now complete
     this.#hasMessage = true;
     if (!call.isStream) this.#context.session.consume(call.stream, size);
@@ -340,6 +343,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   }
 }
 
-function secondMessage(): RpcError {
-  return new RpcError("internal", "Received more than one message on a call that takes only one");
+/** The error for a cardinality violation, which is UNIMPLEMENTED according to gRPC's `doc/statuscodes.md`. */
+export function secondMessage(): RpcError {
+  return new RpcError("unimplemented", "Received more than one message on a call that takes only one");
 }

@@ -17,6 +17,8 @@ export interface GrpcTransportOptions {
   readonly isSecure?: boolean | undefined;
   /** Server: drains each connection after this many milliseconds, with 10 % jitter (gRFC A9). Default: never. */
   readonly maxConnectionAgeMs?: number | undefined;
+  /** Client: compresses requests without waiting for the server to announce that it accepts gzip. Default false. */
+  readonly assumeGzip?: boolean | undefined;
   /** Decompresses received messages. Default: `node:zlib`, in its thread pool. */
   readonly decompress?: Decompress | undefined;
   /** Compresses the messages of methods with `compress`. Default: `node:zlib`, in its thread pool. */

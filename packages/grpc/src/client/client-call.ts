@@ -23,11 +23,11 @@ import { decodeStatusDetails } from "../rules/status-details.ts";
 import { type EndFields, noMethodText, readEndFields } from "../calls/call-fields.ts";
 import type { MethodFormat } from "../formats/formats.ts";
 import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
-import type { MessageIntake, MessageReceiver } from "../calls/message-intake.ts";
+import { type MessageIntake, type MessageReceiver, secondMessage } from "../calls/message-intake.ts";
 import type { ConnectionContext } from "../calls/connection-context.ts";
 import { acceptedFrame } from "../calls/extension-frames.ts";
 import { CompressedMessages } from "../calls/compressed-messages.ts";
-import { effectOf, tooLong } from "./response-headers.ts";
+import { effectOf, type HeadersEffect, tooLong } from "./response-headers.ts";
 import { encodeForLater, writeMessage, writeOnlyMessage } from "../calls/write-message.ts";
 
 /** The part of a gRPC client connection that its calls use. */
@@ -87,6 +87,8 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
   /** Whether the call has ended or was cancelled, so that it reports no more events. */
   #isOver = false;
   #isAccepted = false;
+  /** Whether the headers have a `grpc-status` and nothing has followed them. Only then does that status count. */
+  #isTrailersOnly = false;
   /** The compressing sender that all request messages go through. Undefined if the call does not use compression. */
   readonly #compressed: CompressedMessages | undefined;
 
@@ -203,6 +205,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
   }
 
   onData(bytes: Uint8Array, start: number, end: number): void {
+    if (this.#isTrailersOnly && end > start) this.#ignoreEarlyStatus();
     receiveData(this, bytes, start, end);
   }
 
@@ -213,13 +216,21 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
   onResponse(headers: ResponseHeaders): void {
     this.#headers = headers;
     if (headers.note === undefined) {
-      headers.note = effectOf(headers);
+      headers.note = fieldOf(headers.fields, "grpc-status") === undefined ? effectOf(headers) : "status";
       if (acceptsGzip(headers.fields)) this.#owner.onAcceptsGzip();
     }
-    if (headers.note !== "nothing" && !this.#isOver) this.#onHeadersEffect(headers.note as RpcError | Metadata);
+    if (headers.note === "status") this.#isTrailersOnly = true;
+    else this.#onHeadersEffect(headers.note as HeadersEffect);
   }
 
-  #onHeadersEffect(result: RpcError | Metadata): void {
+  /** Treats headers with a `grpc-status` as ordinary headers, because a body or trailers follow them. */
+  #ignoreEarlyStatus(): void {
+    this.#isTrailersOnly = false;
+    this.#onHeadersEffect(effectOf(this.#headers as ResponseHeaders));
+  }
+
+  #onHeadersEffect(result: HeadersEffect): void {
+    if (result === "nothing" || this.#isOver) return;
     if (!(result instanceof RpcError)) return this.#call.onMetadata(new Metadata(result));
     this.#fail(result, "maybe", false);
     this.context.session.reset(this.stream, ErrorCode.cancel);
@@ -249,8 +260,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
         : this.#decode(bytes, start, end);
     if (this.#isOver) return;
     if (this.isStream) return this.#call.onItem(value, charge);
-    if (this.#reply !== nothing)
-      return this.onUnreadable(new RpcError("internal", "The server sent more than one reply"));
+    if (this.#reply !== nothing) return this.onUnreadable(secondMessage());
     this.#reply = value;
   }
 
@@ -265,9 +275,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
 
   onUnreadable(error: RpcError): void {
     if (this.#isOver) return;
-    // To a caller, `unimplemented` means an unknown method, so it must not signal an unsupported encoding.
-    const isUnsupportedEncoding = error.code === "unimplemented";
-    this.#fail(isUnsupportedEncoding ? new RpcError("internal", error.message) : error, "yes", false);
+    this.#fail(error, "yes", false);
     this.context.session.reset(this.stream, ErrorCode.cancel);
   }
 
@@ -287,7 +295,9 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     // A server that has begun its response has processed the stream, whatever it says later.
     const refused = code === ErrorCode.refusedStream && this.#headers === undefined;
     const handled = refused ? "no" : "maybe";
-    const error = new RpcError(resetCodes[code] ?? "internal", `${reason}: ${nameOfError(code)}`, { handled });
+    // Servers reset a stream at its deadline, which can be noticed before the caller's own timer fires.
+    const status = !refused && this.#call.leftMs <= 0 ? "deadline_exceeded" : (resetCodes[code] ?? "internal");
+    const error = new RpcError(status, `${reason}: ${nameOfError(code)}`, { handled });
     this.#end();
     // After GOAWAY the server may be restarting, which takes a backoff.
     const streamRefused = refused && this.#owner.state !== "draining";
@@ -299,11 +309,11 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
   }
 
   #onEnd(trailers: Trailers | undefined): void {
+    if (this.#isTrailersOnly && trailers !== undefined) this.#ignoreEarlyStatus();
     if (this.#isOver) return;
-    // A trailers-only response has its status in the headers.
     const end =
       trailers === undefined
-        ? readEnd(this.#headers?.fields ?? [], false)
+        ? readEnd(this.#isTrailersOnly ? (this.#headers as ResponseHeaders).fields : [], false)
         : (trailers.note ??= readEnd(trailers.fields, trailers.isTruncated));
     const { status, fields } = end as CallEnd;
     if (status?.code !== undefined) return this.#failWith(status, fields, trailers === undefined);
@@ -312,7 +322,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     if (this.intake?.isPartial === true)
       return this.#fail(new RpcError("internal", "The response ended in the middle of a message"), "yes", false);
     const reply = this.isStream ? undefined : this.#reply;
-    if (reply === nothing) return this.#fail(new RpcError("internal", "The server sent no reply"), "yes", false);
+    if (reply === nothing) return this.#fail(new RpcError("unimplemented", "The server sent no reply"), "yes", false);
     if (reply instanceof RpcError) return this.#failAs(reply, fields);
     this.#end();
     this.#call.onReply(reply, ownCopy(fields.metadata), this.#call.retriesLent - fields.retriesUsed);

@@ -166,7 +166,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     for (const [name, value] of Object.entries({ ":path": format.path, ...format.fields })) {
       assertFieldValue(`Header ${name}`, value);
     }
-    const compresses = method.compress && this.#acceptsGzip;
+    const compresses = method.compress && (this.#acceptsGzip || this.#context.options.assumeGzip === true);
     const isPlain = method.kind === "unary" && !compresses;
     const blocks = {
       format,

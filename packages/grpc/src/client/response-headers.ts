@@ -1,6 +1,7 @@
 import { type Metadata, RpcError } from "@pipit/core";
 import type { ResponseHeaders } from "../http2/headers.ts";
 import { fieldOf } from "../rules/header-fields.ts";
+import { unsupportedFormat } from "../rules/message-format.ts";
 import { fieldsToMetadata } from "../rules/metadata.ts";
 import { codeOfHttpStatus } from "../rules/status.ts";
 
@@ -8,20 +9,20 @@ import { codeOfHttpStatus } from "../rules/status.ts";
 const framed = /^application\/(?:grpc|triple\+wrapper)(?:$|[+;])/i;
 
 /**
- * The effect of response headers on a call: none, metadata for the caller, or an error because the response is not gRPC
- * or its metadata was truncated.
+ * The effect of response headers on a call: none, metadata for the caller, or an error because the response is not
+ * gRPC, has an unsupported format, or its metadata was truncated.
  */
 export type HeadersEffect = "nothing" | Metadata | RpcError;
 
 export function effectOf({ status, fields, isTruncated }: ResponseHeaders): HeadersEffect {
-  // The status and metadata of a trailers-only response are read when the stream ends.
-  if (fieldOf(fields, "grpc-status") !== undefined) return "nothing";
   const type = fieldOf(fields, "content-type");
   // Some minimal servers send no content-type.
   if (status !== 200 || (type !== undefined && !framed.test(type))) {
     const what = `HTTP status ${status}${type === undefined ? "" : `, ${type}`}`;
     return new RpcError(codeOfHttpStatus(status), `The response is not from a gRPC server: ${what}`);
   }
+  const unsupported = unsupportedFormat(fields);
+  if (unsupported !== undefined) return new RpcError("internal", unsupported);
   if (isTruncated) return tooLong("headers");
   return fieldsToMetadata(fields) ?? "nothing";
 }

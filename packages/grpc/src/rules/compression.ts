@@ -4,7 +4,7 @@ import { fieldOf } from "./header-fields.ts";
 /**
  * Decompresses a message without blocking the event loop. Calls `done` once, asynchronously.
  *
- * @param encoding the peer's `grpc-encoding`; undefined if absent
+ * @param encoding the peer's `grpc-encoding`: `gzip` or `deflate`
  * @param maxBytes the size limit of the result. No more than this is allocated
  */
 export type Decompress = (

@@ -16,7 +16,6 @@ async function compress(...[message, done]: Parameters<Compress>): Promise<void>
 
 async function decompress(...[encoding, compressed, maxBytes, done]: Parameters<Decompress>): Promise<void> {
   const zlib = await import("node:zlib"); // loaded on first use, since most processes never need it
-  if (encoding !== "gzip" && encoding !== "deflate") return done(unreadable(encoding));
   const coder = encoding === "gzip" ? zlib.gunzip : zlib.inflate;
   coder(compressed, { maxOutputLength: Math.max(maxBytes, 1) }, (error, bytes) => {
     if (error === null) return done(bytes);
@@ -25,10 +24,4 @@ async function decompress(...[encoding, compressed, maxBytes, done]: Parameters<
     }
     done(new RpcError("resource_exhausted", `Decompressed message exceeds ${maxBytes} bytes (${receiveLimitName})`));
   });
-}
-
-function unreadable(encoding: string | undefined): RpcError {
-  return encoding === undefined || encoding === "identity"
-    ? new RpcError("internal", "Compressed flag set without a grpc-encoding")
-    : new RpcError("unimplemented", `Unsupported grpc-encoding "${encoding}": expected gzip or deflate`);
 }

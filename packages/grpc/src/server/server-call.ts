@@ -22,7 +22,7 @@ import { encodeStatusDetails } from "../rules/status-details.ts";
 import { failureFields, noFields, replyFields } from "../calls/call-fields.ts";
 import type { FoundMethod } from "../formats/formats.ts";
 import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
-import { MessageIntake, type MessageReceiver } from "../calls/message-intake.ts";
+import { MessageIntake, type MessageReceiver, secondMessage } from "../calls/message-intake.ts";
 import type { GrpcServerConnection } from "./server-connection.ts";
 import { acceptedFrame } from "../calls/extension-frames.ts";
 import type { ConnectionContext } from "../calls/connection-context.ts";
@@ -183,8 +183,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   deliver(bytes: Uint8Array, start: number, end: number, charge: number): void {
     if (!this.open) return;
     if (this.isStream) return this.#deliverItem(bytes, start, end, charge);
-    if (this.#hasRequest)
-      return this.onUnreadable(new RpcError("internal", "The client sent more than one request message"));
+    if (this.#hasRequest) return this.onUnreadable(secondMessage());
     this.#hasRequest = true;
     this.#request = bytes;
     this.#start = start;
@@ -260,7 +259,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     if (this.intake?.isPartial === true)
       return this.onUnreadable(new RpcError("internal", "The request ended in the middle of a message"));
     if (this.isStream) return this.handler?.onInputEnd();
-    if (!this.#hasRequest) return this.onUnreadable(new RpcError("internal", "The call has no request message"));
+    if (!this.#hasRequest) return this.onUnreadable(new RpcError("unimplemented", "The call has no request message"));
     this.begin();
     this.intake?.drop();
     if (!this.#isKept) this.#keepRequest();

@@ -7,6 +7,7 @@ import { fieldOf } from "../rules/header-fields.ts";
 import { HeaderBlock } from "../http2/hpack-encoder.ts";
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import { Http2ServerConnection } from "../http2/server-connection.ts";
+import { unsupportedFormat } from "../rules/message-format.ts";
 import { statusToFields } from "../rules/status.ts";
 import { parseTimeout } from "../rules/timeout.ts";
 import { acceptedEncodings, sentEncoding, acceptsGzip } from "../rules/compression.ts";
@@ -49,7 +50,7 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
   #needsNotice = false;
   readonly #context: TransportContext;
   readonly #stopAging: (() => void) | undefined;
-  #isDraining = false;
+  isDraining = false;
   #drainListeners: Set<() => void> | undefined = undefined;
 
   constructor(stream: ByteStream, options: ServeOptions, context: TransportContext) {
@@ -77,7 +78,7 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
 
   override drain(why?: RpcError): void {
     if (why !== undefined) return this.reject(why);
-    this.#isDraining = true;
+    this.isDraining = true;
     for (const listener of this.#drainListeners ?? []) listener();
     if (!this.#needsNotice) return super.drain();
     this.options.clock.after(noticeMs, () => super.drain(), { background: true });
@@ -104,24 +105,26 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     super.onGone();
   }
 
-  hasService(name: string): boolean {
-    return this.acceptor.services?.().some((service) => service.name === name) === true;
+  serviceNames(): readonly string[] {
+    return this.acceptor.services?.().map(({ name }) => name) ?? [];
   }
 
   isServing(): boolean {
     return this.acceptor.ready();
   }
 
-  untilDrain(signal: AbortSignal): Promise<void> {
-    if (this.#isDraining || signal.aborted) return Promise.resolve();
+  untilChange(signal: AbortSignal): Promise<void> {
     const listeners = (this.#drainListeners ??= new Set());
     return new Promise((resolve) => {
       const done = (): void => {
         listeners.delete(done);
+        this.acceptor.serviceListeners?.delete(done);
+        signal.removeEventListener("abort", done);
         resolve();
       };
       listeners.add(done);
-      signal.addEventListener("abort", done, { once: true });
+      this.acceptor.serviceListeners?.add(done);
+      signal.addEventListener("abort", done);
     });
   }
 
@@ -173,6 +176,8 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     if (!/^application\/grpc(?:$|[+;])/.test(type) && type !== formats.contentType)
       return new HeaderBlock([":status", "415"]);
     if (isTruncated) return new RpcError("resource_exhausted", "The request headers exceed the header list size limit");
+    const unsupported = unsupportedFormat(fields);
+    if (unsupported !== undefined) return new RpcError("unimplemented", unsupported);
     const timeoutMs = timeoutOf(fields, formats);
     if (timeoutMs === undefined) return new RpcError("internal", "The grpc-timeout is malformed");
     const lookup: Lookup = (service, name) => this.acceptor.lookup(service, name);

@@ -1,12 +1,12 @@
-import { type Infer, enumeration, string, struct } from "@pipit/codec";
+import { type Infer, enumeration, record, string, struct } from "@pipit/codec";
 import { parseProto, type Proto, protobuf, type ProtobufCodec } from "@pipit/protobuf";
-import { type Context, type Method, RpcError, serverStream, service } from "@pipit/core";
+import { type Context, type Method, RpcError, serverStream, service, unary } from "@pipit/core";
 import type { MessageFormat } from "@pipit/connection/unstable";
 import type { FoundMethod, Lookup, MethodFormat } from "../formats/formats.ts";
 
 /*
  * `grpc.health.v1.Health`, used by load balancers, Kubernetes and clients. `Check` maps to Pipit's `pipit.Health`.
- * `Watch` sends the current status immediately, and the changed status when the connection drains.
+ * `List` has the status of every service. `Watch` sends the current status immediately, and then every change.
  */
 
 const text = `
@@ -17,8 +17,11 @@ message HealthCheckResponse {
   enum ServingStatus { UNKNOWN = 0; SERVING = 1; NOT_SERVING = 2; SERVICE_UNKNOWN = 3; }
   ServingStatus status = 1;
 }
+message HealthListRequest {}
+message HealthListResponse { map<string, HealthCheckResponse> statuses = 1; }
 service Health {
   rpc Check(HealthCheckRequest) returns (HealthCheckResponse);
+  rpc List(HealthListRequest) returns (HealthListResponse);
   rpc Watch(HealthCheckRequest) returns (stream HealthCheckResponse);
 }`;
 
@@ -26,24 +29,25 @@ const Request = struct({ service: string });
 const Response = struct({ status: enumeration(["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"]) });
 type Status = Infer<typeof Response>["status"];
 
-/** The server and connection state from which the gRPC health service's `Watch` method reports the serving status. */
+/** The server and connection state from which the gRPC health service reports the serving status. */
 export interface HealthSource {
-  hasService(name: string): boolean;
+  readonly isDraining: boolean;
+  serviceNames(): readonly string[];
   /** Whether the server accepts calls. */
   isServing(): boolean;
-  /** Resolves when the connection drains, or when the signal is aborted. */
-  untilDrain(signal: AbortSignal): Promise<void>;
+  /** Resolves when the connection drains, the server adds a service, or the signal is aborted. */
+  untilChange(signal: AbortSignal): Promise<void>;
 }
 
 interface Messages {
   readonly request: ProtobufCodec<Infer<typeof Request>>;
   readonly response: ProtobufCodec<Infer<typeof Response>>;
-  readonly watch: Method;
 }
 
 /** The parsed `.proto` file of `grpc.health.v1.Health`, created on first use. */
 let proto: Proto | undefined;
 let messages: Messages | undefined;
+let builtIns: Readonly<Record<"List" | "Watch", FoundMethod>> | undefined;
 
 /** The parsed `.proto` file of the health service. */
 export function healthProto(): Proto {
@@ -60,22 +64,35 @@ function makeMessages(): Messages {
   return {
     request: protobuf(Request, file, "grpc.health.v1.HealthCheckRequest"),
     response: protobuf(Response, file, "grpc.health.v1.HealthCheckResponse"),
-    // Named like `Check`, so that one rule in an interceptor covers both.
-    watch: service("pipit.Health", { check: serverStream(Request, Response) }).methods.check,
   };
 }
 
 /** The health method for a request path; undefined for other paths, or if the server has no health check. */
 export function findHealth(path: string, lookup: Lookup, source: HealthSource): FoundMethod | undefined {
-  const [, rpc] = /^\/grpc\.health\.v1\.Health\/(Check|Watch)$/.exec(path) ?? [];
+  const [, rpc] = /^\/grpc\.health\.v1\.Health\/(Check|List|Watch)$/.exec(path) ?? [];
   const check = rpc === undefined ? undefined : lookup("pipit.Health", "check");
   if (check === undefined) return undefined;
-  const { request, response, watch } = (messages ??= makeMessages());
   if (rpc === "Check") return { method: check, format: checkFormat(path) };
-  const format = { path, request, response, errors: new Map() } as MethodFormat;
   const handler = (input: unknown, context: Context): unknown =>
-    watchHealth(input as Infer<typeof Request>, context, source);
-  return { method: watch, format, builtIn: { handler, authorizeAs: check } };
+    rpc === "List" ? listHealth(source) : watchHealth((input as Infer<typeof Request>).service, context, source);
+  return { ...(builtIns ??= makeBuiltIns())[rpc as "List" | "Watch"], builtIn: { handler, authorizeAs: check } };
+}
+
+function makeBuiltIns(): NonNullable<typeof builtIns> {
+  const [NoFields, Statuses] = [struct({}), struct({ statuses: record(Response) })];
+  const list = {
+    request: protobuf(NoFields, healthProto(), "grpc.health.v1.HealthListRequest"),
+    response: protobuf(Statuses, healthProto(), "grpc.health.v1.HealthListResponse"),
+  };
+  // Both are named like `Check`, so that one rule in an interceptor covers all three.
+  const found = (rpc: string, check: Method, { request, response }: Record<keyof Messages, unknown>): FoundMethod => ({
+    method: service("pipit.Health", { check }).methods.check,
+    format: { path: `/grpc.health.v1.Health/${rpc}`, request, response, errors: new Map() } as MethodFormat,
+  });
+  return {
+    List: found("List", unary(NoFields, Statuses), list),
+    Watch: found("Watch", serverStream(Request, Response), (messages ??= makeMessages())),
+  };
 }
 
 /** The format that maps the messages of `pipit.Health` to those of gRPC's `Check`. */
@@ -102,19 +119,24 @@ export function checkFormat(path = "/grpc.health.v1.Health/Check"): MethodFormat
   return { path, request: requests, response: replies, errors: new Map() };
 }
 
-async function* watchHealth(
-  { service: name }: Infer<typeof Request>,
-  { signal }: Context,
-  source: HealthSource,
-): AsyncGenerator<Infer<typeof Response>> {
-  const current = (): Status => {
-    if (name !== "" && !source.hasService(name)) return "SERVICE_UNKNOWN";
-    return source.isServing() ? "SERVING" : "NOT_SERVING";
-  };
-  const first = current();
-  yield { status: first };
-  await source.untilDrain(signal);
-  const last = current();
-  if (last !== first) yield { status: last };
+/** The status of a service, or of the whole server for an empty name. */
+function statusOf(name: string, source: HealthSource): Status {
+  if (name !== "" && !source.serviceNames().includes(name)) return "SERVICE_UNKNOWN";
+  return source.isServing() ? "SERVING" : "NOT_SERVING";
+}
+
+function listHealth(source: HealthSource): unknown {
+  const status = statusOf("", source);
+  return { statuses: Object.fromEntries(["", ...source.serviceNames()].map((name) => [name, { status }])) };
+}
+
+async function* watchHealth(name: string, { signal }: Context, source: HealthSource): AsyncGenerator {
+  let sent: Status | undefined;
+  while (!signal.aborted) {
+    const status = statusOf(name, source);
+    if (status !== sent) yield { status: (sent = status) };
+    else if (source.isDraining) break;
+    else await source.untilChange(signal);
+  }
   throw new RpcError("unavailable", "The connection is closing");
 }

@@ -371,7 +371,8 @@ export abstract class Session<S extends SessionStream = SessionStream>
    */
   protected readMessage(stream: S, flags: number, charge: number): void {
     const { reader } = this;
-    if (!isPlain(flags) || this.exceedsLimit(reader)) this.#incoming.begin(stream, this.stateOf(stream), reader, flags, charge);
+    if (!isPlain(flags) || this.exceedsLimit(reader))
+      this.#incoming.begin(stream, this.stateOf(stream), reader, flags, charge);
     else if (stream.state?.arriving === undefined) this.deliver(stream, reader, charge);
     else this.#incoming.arrive(stream, reader, charge);
   }
