@@ -20,6 +20,8 @@ export { expected, expectedNumber, fail, failTruncated, toCodecError, withSegmen
 export { getOwn, setOwn } from "./engine/own-properties.ts";
 export { viewOf } from "./bytes/reader.ts";
 export { maxDepth } from "./engine/state.ts";
+export { keyChecker, unknownKey } from "./engine/unknown-keys.ts";
+export { checkTimestamp, toTimestamp } from "./kinds/message.ts";
 export { Slabs } from "./bytes/slabs.ts";
 export { allocate, appendBytes } from "./bytes/writer.ts";
 export { readLatin1, readUtf8, writeUtf8 } from "./bytes/text-encodings.ts";

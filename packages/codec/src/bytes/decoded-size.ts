@@ -28,7 +28,18 @@ export function grownArrayWords(length: number): number {
   return length === 0 ? 4 : objectWords + Math.max(length, 17);
 }
 
-const boxed: Readonly<Record<string, number>> = { string: 3, uuid: 7, date: 12, u64: 3, i64: 3, f32: 2, f64: 2 };
+const boxed: Readonly<Record<string, number>> = {
+  string: 3,
+  uuid: 7,
+  date: 12,
+  u64: 3,
+  i64: 3,
+  f32: 2,
+  f64: 2,
+  int64: 3,
+  uint64: 3,
+  int64String: 5,
+};
 
 /** Estimates the heap size, in machine words, of a decoded scalar of this type. 0 if it needs no heap object. */
 export function boxedWords(type: string): number {

@@ -8,6 +8,8 @@ export interface OptionalDef extends Def {
   readonly inner?: Def;
   /** Creates the default value, if the field has one. */
   readonly makeDefault: (() => unknown) | undefined;
+  /** Whether the field comes from `implicit()`: its default is the zero value. */
+  readonly implicit?: true;
 }
 
 // In this file, `what` names the function or member that received the codec, such as `array`, for error messages.

@@ -15,6 +15,10 @@ export interface Def extends Declaration {
   readonly foreign?: boolean;
   /** Whether the codec comes from `checked()`. Such a codec cannot be nested, because its validator would not run. */
   readonly checked?: boolean;
+  /** The decoded value of an omitted `implicit` field, if it is not the usual one for this kind. */
+  readonly zero?: unknown;
+  /** The embedded IDL that declares this `message`, and its full name there. */
+  readonly idl?: readonly [source: object, name: string] | undefined;
   /** Builds the object that encodes and decodes this type. May call the user's getters and `lazy` functions. */
   build(nodes: NodeBuilder): Node;
   /** Returns the schema of this type as plain data. */

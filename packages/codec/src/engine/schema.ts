@@ -20,6 +20,7 @@ export type LeafType =
   | "bytes"
   | "date"
   | "uuid"
+  | "int64String"
   | "any";
 
 /** One field in the schema of a struct. */
@@ -27,6 +28,8 @@ export interface FieldSchema {
   readonly name: string;
   readonly of: Schema;
   readonly optional?: true;
+  /** Whether an omitted value decodes to the zero value of its type. Such a field is also `optional`. */
+  readonly implicit?: true;
   /** Earlier names of the field, which other versions may still use. */
   readonly aliases?: readonly string[];
 }
@@ -52,12 +55,16 @@ export type Schema =
       readonly id?: number;
       readonly name?: string;
       readonly doc?: string;
+      /** Set for a `message`: encoding rejects undeclared properties, and the last field is `$unknown`. */
+      readonly strict?: true;
     }
   | {
       readonly type: "enumeration";
       readonly of: readonly string[];
       readonly id?: number;
       readonly name?: string;
+      /** Set for an `openEnumeration`: the number of each name. Its bytes and fingerprint are those of `i32`. */
+      readonly numbers?: readonly number[];
       /** The enum value to decode when the sender's schema has a value that this schema lacks. */
       readonly fallback?: string;
     }
@@ -77,6 +84,8 @@ export interface SchemaBuilder {
   composite(def: Def, type: string, getMembers: () => object): Schema;
   /** The function that creates each field's default value. Kept separately, because a schema is plain data. */
   readonly defaults: Map<FieldSchema, () => unknown>;
+  /** Set by `int64` and `uint64`, whose schemas are those of `i64` and `u64`. */
+  acceptsNumbers: boolean;
 }
 
 /** Converts a codec's declaration to its plain-data schema. Calls the declaration's getters and `lazy` functions. */
@@ -95,6 +104,8 @@ export interface TypeGraph {
   readonly defaults: ReadonlyMap<FieldSchema, () => unknown>;
   /** Maps each composite type's schema to the declaration (a codec's `~def`) that it was built from. */
   readonly declarations: ReadonlyMap<Schema, Declaration>;
+  /** Whether the type contains `int64` or `uint64`, so that encoding a bigint must also accept a safe integer. */
+  readonly acceptsNumbers: boolean;
 }
 
 /** Returns a codec's type graph, for other wire formats. `undefined` for a non-codec, such as a Standard Schema. */
@@ -108,8 +119,9 @@ function describe(def: Declaration, again: (known: { id?: number }) => Schema): 
   const described = new Map<Def, { id?: number }>();
   const defaults = new Map<FieldSchema, () => unknown>();
   const declarations = new Map<Schema, Declaration>();
-  const schema = (def as Def).describe({
+  const builder: SchemaBuilder = {
     defaults,
+    acceptsNumbers: false,
     composite(one, type, getMembers) {
       const known = described.get(one);
       if (known !== undefined) return again(known);
@@ -118,8 +130,9 @@ function describe(def: Declaration, again: (known: { id?: number }) => Schema): 
       declarations.set(created as Schema, one);
       return Object.assign(created, getMembers()) as Schema;
     },
-  });
-  return { schema, defaults, declarations };
+  };
+  const schema = (def as Def).describe(builder);
+  return { schema, defaults, declarations, acceptsNumbers: builder.acceptsNumbers };
 }
 
 /** The direct children of a schema. */
@@ -157,7 +170,8 @@ interface Composite {
 
 /** Reduces a schema to what affects the bytes, without docs or aliases (docs/codec-format.md, section 8). */
 export function canonical(schema: Schema): unknown {
-  if (typeof schema === "string") return schema;
+  if (typeof schema === "string") return schema === "int64String" ? "string" : schema;
+  if (schema.type === "enumeration" && schema.numbers !== undefined) return "i32";
   const { type, id = 0, key, of, fields } = schema as unknown as Composite;
   if (type === "ref") return [type, id];
   if (type === "struct") return [type, id, fields.map((f) => [f.name, f.optional === true ? 1 : 0, canonical(f.of)])];

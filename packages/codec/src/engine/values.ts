@@ -52,6 +52,14 @@ export function toDate(ms: number): Date {
   return new Date(ms);
 }
 
+/** Converts a decimal string, safe integer or bigint of 64 bits, signed or not, to a bigint. Otherwise `undefined`. */
+export function parseInt64(value: unknown): bigint | undefined {
+  const isText = typeof value === "string" && /^-?\d{1,20}$/.test(value);
+  if (!isText && typeof value !== "bigint" && !Number.isSafeInteger(value)) return undefined;
+  const integer = BigInt(value as string);
+  return integer >= -(2n ** 63n) && integer < 2n ** 64n ? integer : undefined;
+}
+
 /** Like `instanceof`, but also matches the class in another realm, as used by test runners such as Jest. */
 function isInstance<T>(value: unknown, type: abstract new (...parts: never[]) => T): value is T {
   return value instanceof type || classNameOf(value) === type.name;

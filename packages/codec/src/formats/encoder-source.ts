@@ -2,6 +2,7 @@ import type { Writer } from "../bytes/writer.ts";
 import { getOwn } from "../engine/own-properties.ts";
 import { runProgram, Source } from "../engine/source.ts";
 import { maxDepth } from "../engine/state.ts";
+import { keyChecker } from "../engine/unknown-keys.ts";
 import { isBytes, mapPairs, recordPairs } from "../engine/values.ts";
 import { toUuid } from "../kinds/uuid.ts";
 import { itemsOf, type ListContainer } from "./containers.ts";
@@ -55,13 +56,14 @@ export class EncoderSource extends Source {
   }
 
   /** Emits code that checks the type of the message being encoded and reads its fields. Returns their variables. */
-  bindMembers(form: MessageForm, members: readonly MemberBase[]): readonly string[] {
+  bindMembers(form: MessageForm, members: readonly MemberBase[], isStrict = false): readonly string[] {
     if (form === "value") return ["v"];
     if (form === "tuple") {
       this.line(`if(!Array.isArray(v)||v.length!==${members.length})bad();`);
       return members.map((_, i) => this.bind(`v[${i}]`));
     }
     this.line('if(typeof v!=="object"||v===null)bad();');
+    if (isStrict) this.line(`${this.external(keyChecker(members.map(({ name }) => name)))}(v);`);
     const values = members.map(({ name }) =>
       this.bind(isPlainName(name) ? `v.${name}` : `${this.external(getOwn)}(v,${this.external(name)})`),
     );
@@ -86,13 +88,10 @@ export class EncoderSource extends Source {
   /** Emits the lookup of the enum name `v`, and returns the variable that holds its number. Unknown names bail out. */
   bindEnumNumber(plan: EnumChoices, v: string): string {
     const { numbers } = tablesOf(plan);
-    if (numbers.size > maxCompared) {
-      const n = this.bind(`${this.external(numbers)}.get(${v})`);
-      this.line(`if(${n}===undefined)bad();`);
-      return n;
-    }
+    const other = plan.isOpen === true ? `(${v}|0)===${v}?${v}:bad()` : "bad()";
+    if (numbers.size > maxCompared) return this.bind(`${this.external(numbers)}.get(${v})??(${other})`);
     const choices = [...numbers].map(([name, number]) => `${v}===${this.external(name)}?${number}:`);
-    return this.bind(`${choices.join("")}bad()`);
+    return this.bind(`${choices.join("")}${other}`);
   }
 
   /** Emits the statements that check and write a string. */

@@ -1,4 +1,5 @@
 import { expected, expectedNumber, fail } from "../bytes/fault.ts";
+import { parseInt64 } from "../engine/values.ts";
 import { toBigint, toNumber } from "./varint.ts";
 
 /**
@@ -22,6 +23,9 @@ export type ScalarType =
   | "int"
   | "u64"
   | "i64"
+  | "int64"
+  | "uint64"
+  | "int64String"
   | "integer";
 
 /** The minimum and maximum value of a type. */
@@ -44,12 +48,15 @@ export const contractRanges: Readonly<Partial<Record<ScalarType, Range>>> = {
   int: [Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER],
   u64,
   i64,
+  int64: i64,
+  uint64: u64,
+  int64String: [i64[0], u64[1]],
   integer: [-(2n ** 63n), 2n ** 64n - 1n],
 };
 
-/** Whether numbers of this type are bigints. */
+/** Whether integers of this type are converted through bigints. `int64String` then formats them as strings. */
 export function isBigintType(type: ScalarType): boolean {
-  return type === "u64" || type === "i64";
+  return type === "u64" || type === "i64" || type.includes("int64");
 }
 
 /** Returns the source of a condition that is true if `v` is not an integer in the range of `type`. Not for bigints. */
@@ -83,24 +90,29 @@ export function integerChecker(
   const [min, max] = contractRanges[type] as Range;
   const [wireMin, wireMax] = wireRange;
   const isBigint = isBigintType(type);
-  return (value) => {
+  const acceptsBoth = type === "integer" || type.includes("int64");
+  return (given) => {
+    const value = type === "int64String" ? (parseInt64(given) ?? given) : given;
     if (typeof value !== "number" && typeof value !== "bigint") expected(type, value);
-    if (type !== "integer" && (typeof value === "bigint") !== isBigint) expected(type, value);
+    if (!acceptsBoth && (typeof value === "bigint") !== isBigint) expected(type, value);
     if (typeof value === "number" && !Number.isSafeInteger(value)) expectedNumber(type, value);
     if (value < min || value > max) expectedNumber(type, value);
     if (value < wireMin || value > wireMax) expectedNumber(wireName, value);
-    return value;
+    return isBigint && typeof value === "number" ? BigInt(value) : value;
   };
 }
 
 /** Returns a function that joins two decoded 32-bit halves into an integer of `type`, and throws if out of range. */
-export function integerJoiner(type: ScalarType, isSigned: boolean): (low: number, high: number) => number | bigint {
+export function integerJoiner(
+  type: ScalarType,
+  isSigned: boolean,
+): (low: number, high: number) => number | bigint | string {
   const [min, max] = contractRanges[type] as Range;
   const isBigint = isBigintType(type);
   return (low, high) => {
     let value: number | bigint = isBigint ? toBigint(low, high, isSigned) : toNumber(low, high, isSigned);
     if (type === "integer" && !Number.isSafeInteger(value)) value = toBigint(low, high, isSigned);
     if (value < min || value > max) fail("range", `expected ${type}, got ${toBigint(low, high, isSigned)}`);
-    return value;
+    return type === "int64String" ? String(value) : value;
   };
 }

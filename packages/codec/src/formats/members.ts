@@ -3,6 +3,7 @@ import { classNameOf, fieldSegment } from "../bytes/codec-error.ts";
 import { expected, fail } from "../bytes/fault.ts";
 import { objectMaker, slotsOf } from "../engine/fast-objects.ts";
 import { defineOwn, getOwn } from "../engine/own-properties.ts";
+import { keyChecker } from "../engine/unknown-keys.ts";
 
 /** A field of a Protobuf or Thrift message, as the TypeScript contract represents it. */
 export interface MemberBase {
@@ -68,6 +69,14 @@ export function isPlainName(name: string): boolean {
 /** The JavaScript form of a Protobuf or Thrift message. `value` means a single-field message, unwrapped. */
 export type MessageForm = "object" | "tuple" | "value" | "union";
 
+/** How a contract represents a message. */
+interface MessageShape {
+  readonly form: MessageForm;
+  readonly members: readonly MemberBase[];
+  /** Whether encoding rejects properties other than the members and `$unknown`. */
+  readonly isStrict?: boolean | undefined;
+}
+
 /** Converts between a message's JavaScript value and the list of its field values, for Protobuf and Thrift. */
 export class MemberLayout {
   readonly #form: MessageForm;
@@ -75,8 +84,10 @@ export class MemberLayout {
   /** For each member, whether `Object.prototype` has a property of that name, such as `toString`. */
   readonly #inherited: readonly boolean[];
   readonly #createObject = objectMaker();
+  readonly #checkKeys: ((object: object) => void) | undefined;
 
-  constructor({ form, members }: { readonly form: MessageForm; readonly members: readonly MemberBase[] }) {
+  constructor({ form, members, isStrict }: MessageShape) {
+    this.#checkKeys = isStrict === true ? keyChecker(members.map(({ name }) => name)) : undefined;
     this.#form = form;
     this.#members = members;
     this.#inherited = members.map(({ name }) => name in Object.prototype);
@@ -91,6 +102,7 @@ export class MemberLayout {
       return value;
     }
     if (typeof value !== "object" || value === null) expected("object", value);
+    this.#checkKeys?.(value);
     const object = value as Record<string, unknown>;
     const parts: unknown[] = [];
     let isEmpty = true;

@@ -49,11 +49,17 @@ export function struct<F extends Readonly<Record<string, any>>>(
   return makeCodec<StructCodec<F>>(structDef(members, options, aliases));
 }
 
-/** The declaration of a struct. `aliases` maps each field name to its earlier names. */
+/**
+ * The declaration of a struct.
+ *
+ * @param aliases maps each field name to its earlier names
+ * @param checkKeys throws for an object with undeclared properties. Only a `message` has it
+ */
 export function structDef(
   members: readonly Member<OptionalDef>[],
   { name, doc }: StructOptions,
   aliases: StructNode["aliases"],
+  checkKeys?: (value: object) => void,
 ): Def {
   const names = new Set(members.map(([member]) => member));
   for (const name of aliases.keys()) {
@@ -64,7 +70,7 @@ export function structDef(
     build(nodes) {
       const fields: Field[] = [];
       const children: Node[] = [];
-      const node = nodes.register(def, structNode(fields, children, aliases));
+      const node = nodes.register(def, structNode(fields, children, aliases, checkKeys));
       for (const [name, get] of members) {
         const { inner, makeDefault } = get();
         const child = nodes.node(inner ?? get());
@@ -77,12 +83,14 @@ export function structDef(
       schemas.composite(def, "struct", () => ({
         ...(name === undefined ? {} : { name }),
         ...(doc === undefined ? {} : { doc }),
+        ...(checkKeys && { strict: true }),
         fields: members.map(([name, get]) => {
-          const { inner, makeDefault } = get();
+          const { inner, makeDefault, implicit } = get();
           const field: FieldSchema = {
             name,
             of: get().describe(schemas),
             ...(inner === undefined ? {} : { optional: true }),
+            ...(implicit && { implicit }),
             ...(aliases.has(name) ? { aliases: [...(aliases.get(name) as readonly string[])] } : {}),
           };
           if (makeDefault !== undefined) schemas.defaults.set(field, makeDefault);
@@ -99,10 +107,16 @@ export interface StructNode extends Node {
   readonly aliases: ReadonlyMap<string, readonly string[]>;
 }
 
-function structNode(fields: readonly Field[], children: readonly Node[], aliases: StructNode["aliases"]): StructNode {
+function structNode(
+  fields: readonly Field[],
+  children: readonly Node[],
+  aliases: StructNode["aliases"],
+  checkKeys?: (value: object) => void,
+): StructNode {
   let canBeEmpty: boolean | undefined;
   const check = (value: unknown): void => {
     if (typeof value !== "object" || value === null) expected("object", value);
+    checkKeys?.(value);
     canBeEmpty ??= mayBeEmpty(fields);
     // Reject an array, `Map`, date or promise that passes as an empty object: its contents would be lost.
     if (
@@ -118,7 +132,10 @@ function structNode(fields: readonly Field[], children: readonly Node[], aliases
     fields,
     aliases,
     children,
-    genEncode: (g, v) => genStructEncode(g, fields, v, check),
+    genEncode(g, v) {
+      if (checkKeys) g.line(`${g.external(checkKeys)}(${v});`);
+      genStructEncode(g, fields, v, check);
+    },
     genDecode: (g) => genStructDecode(g, fields),
   };
 }

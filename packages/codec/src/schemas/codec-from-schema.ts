@@ -2,6 +2,10 @@ import { any } from "../kinds/any.ts";
 import { makeCodec } from "../engine/codec.ts";
 import { toCodecError } from "../bytes/fault.ts";
 import { leaves } from "../kinds/leaves.ts";
+import { int64String } from "../kinds/int64.ts";
+import { implicit } from "../kinds/message.ts";
+import { openEnumeration } from "../kinds/open-enumeration.ts";
+import { keyChecker } from "../engine/unknown-keys.ts";
 import { parseSchema } from "./parse-schema.ts";
 import { planOf } from "../engine/plan.ts";
 import type { Schema } from "../engine/schema.ts";
@@ -14,7 +18,7 @@ import type { Codec } from "../engine/types.ts";
  * @throws CodecError `schema` when the schema is invalid, or exceeds 64 KiB, 4,096 nodes or 64 levels
  */
 export function codecFromSchema(schema: Schema): Codec<unknown> {
-  const def = parseSchema(schema, { ...leaves, any });
+  const def = parseSchema(schema, { ...leaves, any, int64String }, { implicit, keyChecker, openEnumeration });
   try {
     planOf(def);
   } catch (error) {

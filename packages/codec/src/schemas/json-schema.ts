@@ -20,6 +20,7 @@ const leaves: Readonly<Record<string, JsonSchema>> = /* @__PURE__ */ (() => {
     i16: integer(-0x8000, 0x7fff),
     i32: integer(-0x80000000, 0x7fffffff),
     i64: { type, pattern: "^-?[0-9]+$" },
+    int64String: { type, pattern: "^-?[0-9]+$" },
     uint: integer(0, most),
     int: integer(-most, most),
     f32: number,
@@ -75,7 +76,7 @@ function convertComposite(
     case "tuple":
       return fixedList(schema.of.map(convertChild));
     case "enumeration":
-      return { enum: schema.of };
+      return schema.numbers === undefined ? { enum: schema.of } : { anyOf: [{ enum: schema.of }, leaves["i32"]] };
     case "typedArray":
       return { type: "string", contentEncoding: "base64", description: schema.of };
     case "union":
@@ -93,6 +94,7 @@ function convertComposite(
         ...(schema.doc === undefined ? {} : { description: schema.doc }),
         properties: Object.fromEntries(schema.fields.map((field) => [field.name, convertChild(field.of)])),
         required: schema.fields.filter((field) => !field.optional).map((field) => field.name),
+        ...(schema.strict && { additionalProperties: false }),
       };
   }
 }

@@ -16,6 +16,9 @@ import { structDef } from "../kinds/struct.ts";
 import { tuple } from "../kinds/tuple.ts";
 import { elementBytes, typedArray } from "../kinds/typed-array.ts";
 import type { AnyCodec, Declaration } from "../engine/types.ts";
+import type { implicit } from "../kinds/message.ts";
+import type { openEnumeration } from "../kinds/open-enumeration.ts";
+import type { keyChecker } from "../engine/unknown-keys.ts";
 import { unionDef } from "../kinds/union.ts";
 
 /** The maximum characters of names and docs in an untrusted schema. Each type or string counts as 16 more. */
@@ -26,7 +29,16 @@ const maxSchemaNodes = 4096;
 const maxSchemaDepth = 64;
 
 /** A composite type in an untrusted schema, whose properties are not validated yet. */
-type Raw = Readonly<Record<"type" | "id" | "key" | "of" | "fields" | "fallback" | "name" | "doc", unknown>>;
+type Raw = Readonly<
+  Record<"type" | "id" | "key" | "of" | "fields" | "fallback" | "name" | "doc" | "numbers" | "strict", unknown>
+>;
+
+/** The constructors that affect only values, not bytes. Passed in, so that `readerOf` does not bundle them. */
+interface ValueTypes {
+  readonly implicit: typeof implicit;
+  readonly keyChecker: typeof keyChecker;
+  readonly openEnumeration: typeof openEnumeration;
+}
 
 /** Throws a `schema` error. */
 function failSchema(detail: string): never {
@@ -59,7 +71,7 @@ function distinct<M extends Member<Def>>(members: readonly M[]): readonly M[] {
  * @param leaves the types without children, by name
  * @throws CodecError `schema` when the schema is invalid or exceeds the limits
  */
-export function parseSchema(schema: unknown, leaves: Readonly<Record<string, AnyCodec>>): Def {
+export function parseSchema(schema: unknown, leaves: Readonly<Record<string, AnyCodec>>, types?: ValueTypes): Def {
   /** The codecs parsed so far by their schema `id`, to resolve `ref` entries. */
   const codecs = new Map<unknown, AnyCodec>();
   let nodeCount = 0;
@@ -95,7 +107,8 @@ export function parseSchema(schema: unknown, leaves: Readonly<Record<string, Any
     return codec;
   };
 
-  const create = (type: string, { key, of, fields, fallback, name, doc }: Raw, depth: number): AnyCodec => {
+  const create = (type: string, raw: Raw, depth: number): AnyCodec => {
+    const { key, of, fields, fallback, name, doc, numbers, strict } = raw;
     const child = (value: unknown): AnyCodec => parse(value, depth);
     const fallbackName = fallback === undefined ? undefined : asText(fallback);
     switch (type) {
@@ -112,6 +125,11 @@ export function parseSchema(schema: unknown, leaves: Readonly<Record<string, Any
       case "tuple":
         return tuple(asList(of).map(child));
       case "enumeration":
+        if (numbers !== undefined) {
+          if (types === undefined) return child("i32");
+          const values = asList(of).map((value, i) => [asText(value), asList(numbers)[i] as number] as const);
+          return types.openEnumeration(Object.fromEntries(values), { name: optionalText(name) });
+        }
         return enumeration(asList(of).map(asText), {
           fallback: fallbackName,
           name: name === undefined ? undefined : asText(name),
@@ -132,13 +150,16 @@ export function parseSchema(schema: unknown, leaves: Readonly<Record<string, Any
       case "struct": {
         const aliases = new Map<string, string[]>();
         const members = asList(fields).map((field) => {
-          const raw = Object(field) as Readonly<Record<"name" | "of" | "optional" | "aliases", unknown>>;
+          const raw = Object(field) as Readonly<Record<"name" | "of" | "optional" | "implicit" | "aliases", unknown>>;
           const name = asText(raw.name);
           if (raw.aliases !== undefined) aliases.set(name, asList(raw.aliases).map(asText));
           const codec = child(raw.of);
-          return memberOf(name, raw.optional === true ? optional(codec) : codec);
+          if (raw.optional !== true) return memberOf(name, codec);
+          return memberOf(name, raw.implicit === true && types ? types.implicit(codec) : optional(codec));
         });
-        return makeCodec(structDef(distinct(members), { name: optionalText(name), doc: optionalText(doc) }, aliases));
+        const checkKeys = strict === true ? types?.keyChecker(members.map(([name]) => name)) : undefined;
+        const options = { name: optionalText(name), doc: optionalText(doc) };
+        return makeCodec(structDef(distinct(members), options, aliases, checkKeys));
       }
     }
     return failSchema("unknown type in schema");

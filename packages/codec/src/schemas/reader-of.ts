@@ -8,7 +8,7 @@ import type { Def } from "../engine/node.ts";
 import { parseSchema } from "./parse-schema.ts";
 import { planOf } from "../engine/plan.ts";
 import { resolve } from "./resolve.ts";
-import { bytes } from "../kinds/scalars.ts";
+import { bytes, string } from "../kinds/scalars.ts";
 import { canonical, type Schema, schemaOf } from "../engine/schema.ts";
 import type { AnyCodec, Declaration, Decoder } from "../engine/types.ts";
 import { assertBytes } from "../engine/values.ts";
@@ -72,7 +72,7 @@ export function isCodec(value: Schema | HasDef): value is HasDef {
 
 /** Builds a decode-only type from the schema that a peer writes with. @throws CodecError `schema` if it is invalid */
 export function writerDef(schema: Schema): Def {
-  return parseSchema(schema, { ...leaves, bytes: skippedType("bytes"), any: skippedType("any") });
+  return parseSchema(schema, { ...leaves, int64String: string, bytes: skippedType("bytes"), any: skippedType("any") });
 }
 
 /** Creates a stand-in codec that skips a length-prefixed value. It decodes only fields that the reader ignores. */

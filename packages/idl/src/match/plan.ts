@@ -16,6 +16,8 @@ export interface EnumPlan {
   readonly choices: readonly { readonly name: string; readonly number: number }[];
   /** The enum name that an unknown enum number decodes to. If absent, unknown numbers are rejected. */
   readonly fallback?: string | undefined;
+  /** Whether unknown enum numbers pass through as numbers. Otherwise they are rejected, unless `fallback` is set. */
+  readonly isOpen?: boolean | undefined;
 }
 
 /** The string that an enum number decodes to. Undefined if the number is unknown and there is no fallback. */

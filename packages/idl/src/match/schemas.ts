@@ -1,6 +1,6 @@
 /** How the types of a contract correspond to the scalars, lists and structs that every IDL has. */
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
-import { copyBytes, type ScalarType, type TypedArrayName } from "@pipit/codec/internal";
+import { copyBytes, isBigintType, type ScalarType, type TypedArrayName, unknownKey } from "@pipit/codec/internal";
 
 /** The contract types that match any integer type of an IDL. Ranges are checked per value. */
 export const integerTypes: readonly ScalarType[] = [
@@ -14,6 +14,7 @@ export const integerTypes: readonly ScalarType[] = [
   "i32",
   "int",
   "i64",
+  "int64String",
 ];
 
 /** The contract type of the elements of each typed array. */
@@ -47,9 +48,17 @@ export function listOf(schema: Schema): { container: "array" | "set" | TypedArra
   return container in typedArrayItems ? { container, item: typedArrayItems[container] } : undefined;
 }
 
-/** The fields of a struct, or a tuple's elements as the fields `item1`, `item2`, …. Undefined for other types. */
-export function fieldsOf(schema: Schema): { form: "object" | "tuple"; fields: readonly FieldSchema[] } | undefined {
-  if (isKind(schema, "struct")) return { form: "object", fields: schema.fields };
+/**
+ * The fields of a struct, or a tuple's elements as the fields `item1`, `item2`, …. Undefined for other types. For a
+ * `message`, `isStrict` is set and `$unknown` is left out.
+ */
+export function fieldsOf(
+  schema: Schema,
+): { form: "object" | "tuple"; fields: readonly FieldSchema[]; isStrict?: true } | undefined {
+  if (isKind(schema, "struct")) {
+    if (schema.strict !== true) return { form: "object", fields: schema.fields };
+    return { form: "object", fields: schema.fields.filter(({ name }) => name !== unknownKey), isStrict: true };
+  }
   if (!isKind(schema, "tuple")) return undefined;
   return { form: "tuple", fields: schema.of.map((of, i) => ({ name: `item${i + 1}`, of })) };
 }
@@ -68,6 +77,7 @@ export function wrapsItself<Type>(start: Type, unwrap: (type: Type) => Type | un
 export function convertDefault(value: unknown, type: ScalarType): unknown {
   if (value instanceof Uint8Array) return copyBytes(value);
   if (typeof value !== "bigint" && typeof value !== "number") return value;
+  if (type === "int64String") return String(value);
   const isLarge = type === "integer" && !Number.isSafeInteger(Number(value));
-  return type === "u64" || type === "i64" || isLarge ? BigInt(value) : Number(value);
+  return isBigintType(type) || isLarge ? BigInt(value) : Number(value);
 }

@@ -26,6 +26,8 @@ export abstract class TypeMatcher<Type, Plan> {
   protected abstract readonly placeholder: Plan;
   /** The factories of the contract's default values, by field. */
   readonly #defaults: ReadonlyMap<FieldSchema, () => unknown>;
+  /** Whether the contract's 64-bit integers also accept numbers. */
+  readonly #acceptsNumbers: boolean;
   readonly #plans = new Map<Schema, Map<Type, Plan>>();
 
   /** Creates a matcher for the contract type `source`. If it is not a codec, `infer` derives a schema from the IDL. */
@@ -35,6 +37,7 @@ export abstract class TypeMatcher<Type, Plan> {
     this.mismatches = mismatches;
     this.isInferred = graph === undefined;
     this.#defaults = graph?.defaults ?? new Map();
+    this.#acceptsNumbers = graph?.acceptsNumbers === true;
   }
 
   /** Reports that `schema` is incompatible with the IDL type named `type`. Returns a stand-in so matching goes on. */
@@ -56,10 +59,17 @@ export abstract class TypeMatcher<Type, Plan> {
   }
 
   /** Matches a contract type to the IDL scalar `wire`. Returns its encoding, or undefined if it is not in `allowed`. */
-  protected scalarPlan<W, T>(schema: Schema, wire: W, allowed: readonly T[]): ScalarPlan<W, T | "integer"> | undefined {
+  protected scalarPlan<W, T>(
+    schema: Schema,
+    wire: W,
+    allowed: readonly T[],
+  ): ScalarPlan<W, T | "integer" | "int64" | "uint64"> | undefined {
     const name = isKind(schema, "typedArray") && schema.of === "Uint8Array" ? "bytes" : schema;
     const type = allowed.find((candidate) => candidate === name);
     if (type === undefined) return undefined;
+    if (this.#acceptsNumbers && (type === "i64" || type === "u64")) {
+      return { kind: "scalar", wire, type: type === "i64" ? "int64" : "uint64" };
+    }
     // Without a codec, large integers decode to bigints, so no precision is lost.
     return { kind: "scalar", wire, type: this.isInferred && (type === "int" || type === "uint") ? "integer" : type };
   }
@@ -68,6 +78,14 @@ export abstract class TypeMatcher<Type, Plan> {
   protected enumPlan(schema: Schema, type: AnyEnum, path: string): EnumPlan | undefined {
     if (!isKind(schema, "enumeration")) return undefined;
     const report = (text: string): void => this.mismatches.add(path, text, type.name);
+    if (schema.numbers !== undefined) {
+      const choices = schema.numbers.map((number, i) => ({ name: schema.of[i] as string, number }));
+      const numbers = new Set(type.values.map(({ number }) => number));
+      for (const { name, number } of choices) {
+        if (!numbers.has(number)) report(`${type.name} has no value with the number ${number} of "${name}"`);
+      }
+      return { kind: "enum", choices, isOpen: true };
+    }
     const matched = new Map<Named, string>();
     const choices = schema.of.flatMap((name) => {
       const found = findValues(type, name);

@@ -59,7 +59,8 @@ class ProtoMatcher extends TypeMatcher<ProtoMessage, ValuePlan> {
     if (known !== undefined) return known;
     const struct = fieldsOf(schema);
     const members: MemberPlan[] = [];
-    const plan: MessagePlan = { kind: "message", name: type.name, form: struct?.form ?? "value", members };
+    const strict = struct?.isStrict && { isStrict: true, acceptsDate: type.name === "google.protobuf.Timestamp" };
+    const plan: MessagePlan = { kind: "message", name: type.name, form: struct?.form ?? "value", members, ...strict };
     this.plansOf(schema).set(type, plan);
     const matched = struct ? this.#members(struct.fields, type, path) : this.#onlyMember(schema, type, path);
     if (matched === undefined) return this.mismatch(path, schema, type.name);
@@ -77,6 +78,10 @@ class ProtoMatcher extends TypeMatcher<ProtoMessage, ValuePlan> {
     const owner = { name, fields: membersOf(message), required, explainMissing };
     return this.pairFields(fields, owner, path, (given, member, where): MemberPlan => {
       const plan = this.#member(given, member, where);
+      if (given.implicit && plan.absent !== "null" && (plan.kind !== "field" || plan.presence === "implicit")) {
+        // The default is Protobuf's own zero value, which needs no factory and is never sent.
+        return { ...plan, absent: "refused", makeDefault: undefined, mayBeOmitted: true };
+      }
       // In a `google.protobuf.Value`, null is a value.
       const isJson = plan.kind === "field" && plan.value.kind === "json";
       return this.isInferred && !isJson ? { ...plan, mayBeOmitted: true } : plan;
@@ -120,6 +125,7 @@ class ProtoMatcher extends TypeMatcher<ProtoMessage, ValuePlan> {
   #enum(schema: Schema, type: ProtoEnum, path: string): ValuePlan {
     const plan = this.enumPlan(schema, type, path);
     if (plan === undefined) return this.mismatch(path, schema, type.name);
+    if (plan.isOpen) return plan;
     const { fallback } = plan;
     const choices = [...plan.choices];
     // A fallback without a number of its own is encoded as zero, unless another choice has that number.

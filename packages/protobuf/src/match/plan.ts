@@ -20,8 +20,6 @@ export interface ScalarPlan extends IdlScalarPlan<ProtoScalar, ScalarType> {
 
 /** Maps the strings of a contract's enumeration to the numbers of a Protobuf enum. */
 export interface EnumPlan extends IdlEnumPlan {
-  /** Whether unknown enum numbers pass through as numbers. Otherwise they are rejected, unless `fallback` is set. */
-  readonly isOpen?: boolean | undefined;
   /**
    * All numbers of a closed enum, possibly more than in `choices`. Without a `fallback`, other numbers are decoded as
    * unknown fields: a singular field is then absent, a list lacks the item, and a map lacks the entry.
@@ -43,6 +41,10 @@ export interface MessagePlan {
    */
   readonly form: "object" | "tuple" | "value";
   readonly members: readonly MemberPlan[];
+  /** Set for a contract's `message`: unknown fields are kept in `$unknown`, and undeclared properties are rejected. */
+  readonly isStrict?: boolean | undefined;
+  /** Whether encoding also accepts a `Date`, for a `google.protobuf.Timestamp`. */
+  readonly acceptsDate?: boolean | undefined;
 }
 
 /**

@@ -67,6 +67,7 @@ const leafTypes: Readonly<Record<LeafType, string>> = {
   i32: "int32",
   int: "int64",
   i64: "int64",
+  int64String: "int64",
   date: "google.protobuf.Timestamp",
   any: "google.protobuf.Value",
 };

@@ -49,6 +49,7 @@ const leafTypes: Readonly<Record<Exclude<LeafType, "any">, string>> = {
   i32: "i32",
   int: "i64",
   i64: "i64",
+  int64String: "i64",
   date: "i64",
 };
 

@@ -13,6 +13,7 @@ export function compileDecoder(plan: ValuePlan): CompiledDecoder {
 }
 
 const skipFunction = `
+function A(p){const t=U(p);if(H!==0||P-p>5||P-p>1&&B[P-1]===0)bad();return t;}
 function K(p,t,g=1){
 switch(t&7){
 case 0:U(p);return P;
@@ -21,8 +22,8 @@ case 2:{const n=U(p);if(H!==0)bad();return P+n;}
 case 3:
 if(g>${maxDepth})bad();
 for(;;){
-const s=U(p);p=P;
-if(H!==0||s<8)bad();
+const s=A(p);p=P;
+if(s<8)bad();
 if((s&7)!==4)p=K(p,s,g+1);
 else if(s===t+1)return p;
 else bad();

@@ -6,6 +6,8 @@
  * | `e`, `t` | the end of the current message, and the tag of the current field |
  * | `G` | the position after the last group |
  * | `U(p)` | reads a varint: returns the lower 32 bits, and leaves the upper bits in `H` |
+ * | `A(p)` | reads a tag, which must be in its shortest form |
+ * | `u` | the positions of the unknown fields of a message that keeps them |
  * | `K(p,t)` | skips the value of an unknown field, and returns the position after it |
  *
  * Rare encodings fall back to the interpreter: a message split over several fields, a group where the `.proto` declares
@@ -37,6 +39,7 @@ import { joinHalves, type WireInteger, wireIntegers } from "../nodes/integers.ts
 import { createNodes } from "../nodes/create-nodes.ts";
 import { skipsUnknown } from "../nodes/scalars.ts";
 import { conversionOf } from "../nodes/well-known.ts";
+import { addRange, keepUnknown } from "../wire/unknown-fields.ts";
 import { Wire, tagOf, wireTypeOf } from "../wire/wire-type.ts";
 
 /** Generates the JavaScript source of a Protobuf decoder, with one function per message type. */
@@ -76,14 +79,15 @@ export class DecoderGenerator {
   }
 
   /** Emits the loop that reads all fields of a message into the generated variables `f0`, `f1` and so on. */
-  #fields({ members }: MessagePlan, group: number): void {
+  #fields({ members, isStrict }: MessagePlan, group: number): void {
     const { source } = this;
     const fields = members.flatMap((member, i) => this.#casesOf(member, `f${i}`)).sort((a, b) => a.tag - b.tag);
     if (members.length > 0) source.line(`let ${members.map((member, i) => `f${i}=${this.#initial(member)}`).join()};`);
     const groupEnd = tagOf(group, Wire.groupEnd);
     const isShort = groupEnd < 128 && fields.every(({ tag }) => tag < 128);
     // If all known tags are single bytes, a longer tag is unknown and the default case handles it.
-    const next = isShort ? "t=B[p++];" : "t=B[p++];if(t>127){t=U(p-1);p=P;if(H!==0)bad();}";
+    const next = isShort ? "t=B[p++];" : "t=B[p++];if(t>127){t=A(p-1);p=P;}";
+    if (isStrict) source.line("let u;");
     if (group > 0) source.line("G=0;");
     source.line(`if(p<e){let ${next}\nfields:for(;;){switch(t){`);
     if (group > 0) source.line(`case ${groupEnd}:G=p;break fields;`);
@@ -102,9 +106,10 @@ export class DecoderGenerator {
     }
     const others = members.flatMap(otherForms);
     if (others.length > 0) source.line(`${others.map((tag) => `case ${tag}:`).join("")}bad();`);
-    // A known tag in a non-minimal encoding falls back to the interpreter.
-    source.line(`default:${isShort ? "if(t>127){t=U(p-1);p=P;if(H!==0||t<128)bad();}" : ""}if(t<8)bad();`);
-    source.line(`p=K(p,t);if(p>=e)break fields;${next}}}}`);
+    source.line(`default:${isShort ? "if(t>127){t=A(p-1);p=P;}" : ""}if(t<8)bad();`);
+    // The field starts with its tag, which has seven bits per byte.
+    const skip = isStrict ? `u=${source.external(addRange)}(u,p-((38-Math.clz32(t))/7|0),p=K(p,t))` : "p=K(p,t)";
+    source.line(`${skip};if(p>=e)break fields;${next}}}}`);
     source.line(group > 0 ? "if(G!==p||p>e)bad();" : "if(p!==e)bad();");
   }
 
@@ -293,8 +298,8 @@ export class DecoderGenerator {
       else if (isSigned) source.line(`${x}|=0;`);
     }
     if (isBigintType(type)) {
-      if (type === "u64" && isSigned) source.line(`if(${x}<0)bad();`);
-      return `BigInt(${x})`;
+      if (type.startsWith("u") && isSigned) source.line(`if(${x}<0)bad();`);
+      return `${type === "int64String" ? "String" : "BigInt"}(${x})`;
     }
     const isCovered = type === "int" || type === "integer" || (!is64 && type === (isSigned ? "i32" : "u32"));
     if (!isCovered) source.line(`if(${isOutside(type, x)})bad();`);
@@ -313,13 +318,18 @@ export class DecoderGenerator {
     if (plan.kind !== "scalar" || plan.type === "uuid" || plan.wire === "bytes") return undefined;
     if (plan.wire === "string") return '""';
     if (plan.wire === "bool") return "false";
+    if (plan.type === "int64String") return '"0"';
     return isBigintType(plan.type) ? "0n" : "0";
   }
 
   /** Emits the code that handles a message's absent fields, and returns the expression for the decoded message. */
-  #assemble({ form, members }: MessagePlan): string {
+  #assemble({ form, members, isStrict }: MessagePlan): string {
     members.forEach((member, i) => this.#finish(member, `f${i}`));
-    return this.source.assemble(form, members);
+    const { source } = this;
+    if (!isStrict) return source.assemble(form, members);
+    const message = source.bind(source.assemble(form, members));
+    source.line(`if(u)${source.external(keepUnknown)}(${message},B,u);`);
+    return message;
   }
 
   /** Emits the code that fills in an absent field, and converts a decoded list to its container, such as a `Set`. */

@@ -7,8 +7,11 @@
 import {
   EncoderSource,
   isAbsent,
+  isBigintType,
   isOutside,
   maxVarintBytes,
+  toTimestamp,
+  unknownKey,
   writeInteger,
   writeVarint32,
   writeZigzag,
@@ -25,6 +28,7 @@ import type {
 } from "../../match/plan.ts";
 import { writeBigint } from "../nodes/integers.ts";
 import { conversionOf } from "../nodes/well-known.ts";
+import { checkUnknown } from "../wire/unknown-fields.ts";
 import { Wire, tagOf, wireTypeOf } from "../wire/wire-type.ts";
 
 /** Generates the JavaScript source of a Protobuf encoder, with one function per message type. */
@@ -45,12 +49,17 @@ export class EncoderGenerator {
     return this.source.functionFor(plan, maxBytesOf(plan), () => this.#members(plan));
   }
 
-  #members({ form, members }: MessagePlan): void {
-    const values = this.source.bindMembers(form, members);
+  #members({ form, members, isStrict, acceptsDate }: MessagePlan): void {
+    const { source } = this;
+    if (acceptsDate) source.line(`v=${source.external(toTimestamp)}(v);`);
+    const values = source.bindMembers(form, members, isStrict);
     members
       .map((member, i) => [firstNumber(member), member, values[i] as string] as const)
       .sort(([a], [b]) => a - b)
       .forEach(([, member, value]) => this.#member(member, value));
+    if (!isStrict) return;
+    source.line(`const u=v.${unknownKey};if(u!==undefined){`);
+    source.line(`G(p,${source.external(checkUnknown)}(u).length);B.set(u,p);p+=u.length;}`);
   }
 
   #member(member: MemberPlan, v: string): void {
@@ -136,7 +145,7 @@ export class EncoderGenerator {
 
   #integer(wire: ScalarPlan["wire"], type: ScalarPlan["type"], v: string): void {
     const { source } = this;
-    if (type === "u64" || type === "i64" || type === "integer") {
+    if (isBigintType(type) || type === "integer") {
       return source.line(`p=${source.external(writeBigint(wire, type))}(B,V,p,${v});`);
     }
     source.line(`if(${isOutside(type, v)})bad();`);
@@ -269,7 +278,8 @@ function sendCondition(plan: ValuePlan, v: string): string | undefined {
       // Negative zero is sent.
       return `${v}!==0||1/${v}<0`;
     default:
-      if (plan.type === "integer") return `${v}!==0&&${v}!==0n`;
+      if (plan.type === "int64String") return `${v}!=="0"&&${v}!==0&&${v}!==0n`;
+      if (plan.type === "integer" || plan.type.endsWith("int64")) return `${v}!==0&&${v}!==0n`;
       return plan.type === "u64" || plan.type === "i64" ? `${v}!==0n` : `${v}!==0`;
   }
 }

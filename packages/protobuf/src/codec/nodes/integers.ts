@@ -59,7 +59,7 @@ export function writeBigint(
 }
 
 /** Returns a function for generated code that converts the raw 32-bit halves of a wire integer to a contract value. */
-export function joinHalves(plan: ScalarPlan): (low: number, high: number) => number | bigint {
+export function joinHalves(plan: ScalarPlan): (low: number, high: number) => unknown {
   const { join } = integerParts(plan);
   const { form } = wireIntegers[plan.wire] as WireInteger;
   return form === "zigzag" ? withUnzigzag(join) : join;
@@ -71,6 +71,7 @@ export function integerNode(plan: ScalarPlan): ValueNode {
   const { isSigned, is64 } = wireIntegers[plan.wire] as WireInteger;
   const isBigint = isBigintType(plan.type);
   const words = boxedWords(plan.type);
+  const zero = join(0, 0);
   return {
     wire: wireOf[form],
     write({ writer }, value) {
@@ -83,8 +84,8 @@ export function integerNode(plan: ScalarPlan): ValueNode {
       readHalves(from, form, isSigned, is64);
       return join(from.low, from.high);
     },
-    isZero: (value) => value === 0 || value === 0n,
-    zero: () => (isBigint ? 0n : 0),
+    isZero: (value) => value === 0 || value === 0n || value === zero,
+    zero: () => zero,
   };
 }
 
@@ -95,7 +96,7 @@ interface IntegerParts {
   /** Writes an integer, whose range is already checked, at the offset `start`. Returns the offset after it. */
   readonly put: (bytes: Uint8Array, view: DataView, start: number, value: number | bigint) => number;
   /** Joins the low and high 32 bits into one integer. Throws if it is out of range for the contract type. */
-  readonly join: (low: number, high: number) => number | bigint;
+  readonly join: (low: number, high: number) => unknown;
 }
 
 function integerParts({ wire, type }: ScalarPlan): IntegerParts {

@@ -32,7 +32,8 @@ export function listNode(plan: ListPlan, nodeOf: NodeOf): MemberNode {
       try {
         for (; i < items.length; i++) {
           if (isBlock) node.write(out, items[i]);
-          else writeField(out, number, node, items[i], delimited);
+          // As in JSON, `undefined` in a `ListValue` becomes null.
+          else writeField(out, number, node, plan.value.kind === "json" ? (items[i] ?? null) : items[i], delimited);
         }
       } catch (error) {
         throw withSegment(error, `[${i}]`);

@@ -37,6 +37,8 @@ export function mapNode(plan: MapPlan, nodeOf: NodeOf): MemberNode {
       const value = given === undefined ? plan.makeDefault?.() : given;
       const [keys, values] = container === "record" ? recordPairs(value) : mapPairs(value);
       keys.forEach((key, i) => {
+        // As in JSON, a `Struct` omits properties that are `undefined`.
+        if (values[i] === undefined && plan.value.kind === "json") return;
         try {
           out.varint(tagOf(number, Wire.delimited));
           const start = out.begin();

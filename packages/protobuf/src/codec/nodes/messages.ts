@@ -1,4 +1,4 @@
-import { fail, MemberLayout, withSegment } from "@pipit/codec/internal";
+import { fail, MemberLayout, toTimestamp, unknownKey, withSegment } from "@pipit/codec/internal";
 import type { MemberPlan, MessagePlan } from "../../match/plan.ts";
 import { costOf } from "../wire/costs.ts";
 import { fieldNode, oneofNode } from "./fields.ts";
@@ -6,6 +6,7 @@ import type { Input } from "../wire/input.ts";
 import { listNode } from "./lists.ts";
 import { mapNode } from "./maps.ts";
 import type { MemberNode, NodeOf, ValueNode } from "./node.ts";
+import { addRange, checkUnknown, keepUnknown } from "../wire/unknown-fields.ts";
 import { Wire } from "../wire/wire-type.ts";
 
 /** The encoder and decoder of a field or oneof, with its index among the members of its message. */
@@ -27,7 +28,8 @@ interface Members {
 export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
   let built: Members | undefined;
   const message: NonNullable<ValueNode["message"]> = {
-    writeFields(out, value) {
+    writeFields(out, given) {
+      const value = plan.acceptsDate ? toTimestamp(given) : given;
       built ??= buildMembers(plan, nodeOf);
       out.enter(value);
       const parts = built.layout.split(value);
@@ -40,6 +42,8 @@ export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
       } catch (error) {
         throw withSegment(error, built.layout.segmentOf(at));
       }
+      const unknown = plan.isStrict ? (value as Record<string, unknown>)[unknownKey] : undefined;
+      if (unknown !== undefined) out.bytes(checkUnknown(unknown));
       out.leave();
     },
     readPieces(from, pieces) {
@@ -49,13 +53,18 @@ export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
       const { pos, end } = from;
       const slots: unknown[] = [];
       for (let i = 0; i < plan.members.length; i++) slots.push(undefined);
+      let unknown: number[] | undefined;
       for (let k = 0; k < pieces.length; k += 2) {
         from.pos = pieces[k] as number;
         from.end = pieces[k + 1] as number;
-        while (from.pos < from.end) readField(from, built, slots);
+        while (from.pos < from.end) {
+          const start = from.pos;
+          if (!readField(from, built, slots) && plan.isStrict) unknown = addRange(unknown, start, from.pos);
+        }
       }
       finishMembers(from, built, slots);
       const value = built.layout.assemble(slots);
+      if (unknown !== undefined) keepUnknown(value, from.bytes, unknown);
       from.pos = pos;
       from.end = end;
       from.leave();
@@ -104,17 +113,18 @@ function memberNode(plan: MemberPlan, nodeOf: NodeOf): MemberNode {
   }
 }
 
-function readField(from: Input, { byNumber, layout }: Members, slots: unknown[]): void {
+/** Reads the next field into `slots`. Returns `false` if it was skipped as an unknown field. */
+function readField(from: Input, { byNumber, layout }: Members, slots: unknown[]): boolean {
   const tag = from.tag();
   const member = byNumber.get(tag >>> 3);
-  if (member === undefined) return from.skip(tag);
   const { pos } = from;
   try {
-    if (member.node.read(from, tag, slots, member.i)) return;
+    if (member?.node.read(from, tag, slots, member.i)) return true;
     from.pos = pos;
     from.skip(tag);
+    return false;
   } catch (error) {
-    throw withSegment(error, layout.segmentOf(member.i));
+    throw member === undefined ? error : withSegment(error, layout.segmentOf(member.i));
   }
 }
 

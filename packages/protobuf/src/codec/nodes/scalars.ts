@@ -140,7 +140,7 @@ export function enumNode(plan: EnumPlan): ValueNode {
   return {
     wire: Wire.varint,
     write({ writer }, value) {
-      const number = isOpen && isInt32(value) ? value : numberOf(numbers, value);
+      const number = numberOf(numbers, value, isOpen);
       writer.reserve(maxVarintBytes);
       writer.pos = writeVarint64(writer.bytes, writer.pos, number, highHalf(number));
     },
@@ -156,8 +156,4 @@ export function enumNode(plan: EnumPlan): ValueNode {
 /** Whether the decoder skips an enum's unlisted numbers as unknown fields: true if closed and without a fallback. */
 export function skipsUnknown({ closed, fallback }: EnumPlan): boolean {
   return closed !== undefined && fallback === undefined;
-}
-
-function isInt32(value: unknown): value is number {
-  return typeof value === "number" && (value | 0) === value;
 }

@@ -4,6 +4,7 @@
  */
 import {
   chargeMemory,
+  checkTimestamp,
   classNameOf,
   expected,
   expectedNumber,
@@ -46,13 +47,10 @@ function secondsAndNanos(name: string): MessagePlan {
   };
 }
 
-/** First and last millisecond that `Timestamp` allows: the years 1 to 9999. */
-const [firstMs, lastMs] = [-62_135_596_800_000, 253_402_300_799_999];
-
 const timestamp: Conversion = {
   plan: /* @__PURE__ */ secondsAndNanos("google.protobuf.Timestamp"),
   send(value) {
-    const ms = checkDate(toMs(value));
+    const ms = checkTimestamp(toMs(value));
     const seconds = Math.floor(ms / 1000);
     return [seconds, (ms - seconds * 1000) * 1e6];
   },
@@ -60,13 +58,9 @@ const timestamp: Conversion = {
     const [seconds, nanos] = value as [number, number];
     // Together with the pair of fields, which is garbage now, this is the size of a `Date`.
     chargeMemory(4);
-    return new Date(checkDate(seconds * 1000 + Math.floor(nanos / 1e6)));
+    return new Date(checkTimestamp(seconds * 1000 + Math.floor(nanos / 1e6)));
   },
 };
-
-function checkDate(ms: number): number {
-  return ms >= firstMs && ms <= lastMs ? ms : fail("range", "expected a date in the years 1 to 9999");
-}
 
 /** The longest `google.protobuf.Duration` in milliseconds: 10,000 years. */
 const longestMs = 315_576_000_000_000;
@@ -164,27 +158,22 @@ function jsonValue(): Conversion {
     send: toTagged,
     receive(received) {
       const { type, value: inner } = (received ?? { type: "null" }) as { type: string; value: unknown };
-      return type === "null" ? null : type === "number" ? checkFinite(inner) : inner;
+      return type === "null" ? null : inner;
     },
   };
   return json;
 }
 
-/** Converts a JSON value to `{ type, value }`, the oneof of `google.protobuf.Value`. Throws for non-JSON values. */
+/** Converts a JSON value to `{ type, value }`, the oneof of `google.protobuf.Value`. NaN and Infinity are allowed. */
 function toTagged(value: unknown): unknown {
   if (value === null) return { type: "null", value: "null" };
   const type = Array.isArray(value) ? "array" : typeof value;
-  if (type === "number") checkFinite(value);
   if (type === "object") {
     if (classNameOf(value) !== "Object") expected("a JSON value", value);
     return { type, value: withoutUndefined(value) };
   }
   if (type !== "array" && type !== "number" && type !== "string" && type !== "boolean") expected("a JSON value", value);
   return { type, value };
-}
-
-function checkFinite(value: unknown): unknown {
-  return Number.isFinite(value) ? value : expected("a JSON value", value, "range");
 }
 
 /** Returns an object without the properties whose value is `undefined`, which JSON also omits. */

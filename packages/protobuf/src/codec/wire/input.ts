@@ -15,7 +15,9 @@ export class Input extends MessageInput {
 
   /** Reads the tag of the next field. */
   tag(): number {
+    const { pos } = this;
     this.varint();
+    if (this.pos - pos > 5) fail("malformed", "protobuf tag of more than 5 bytes");
     const tag = this.low >>> 0;
     if (this.high !== 0 || tag < 8) fail("malformed", "invalid field number in a protobuf tag: expected 1 to 2^29 - 1");
     return tag;

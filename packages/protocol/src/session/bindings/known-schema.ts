@@ -92,7 +92,9 @@ export function ownSchema({ codec, schema }: MessageType): KnownSchema | undefin
   if (schema === undefined) return undefined;
   let own = ownSchemas.get(codec);
   if (own === undefined) {
-    const bytes = any.encode(schema);
+    // An open enum is sent as `i32`, which its bytes are: peers that do not know `numbers` would misread them.
+    const json = JSON.stringify(schema, (_, part?: { numbers?: unknown }) => (part?.numbers ? "i32" : part));
+    const bytes = any.encode(JSON.parse(json));
     if (bytes.length > maxSchemaBytes) {
       const text = `The schema of a message takes ${bytes.length} bytes: at most ${maxSchemaBytes} can be sent`;
       throw new RpcError("failed_precondition", text, { handled: "no" });

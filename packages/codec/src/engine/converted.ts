@@ -1,0 +1,56 @@
+import { expected } from "../bytes/fault.ts";
+import type { DenseList } from "../lists/dense-list.ts";
+import { makeCodec } from "./codec.ts";
+import type { Def, Node } from "./node.ts";
+import type { AnyCodec } from "./types.ts";
+
+/** Converts between the values that a program uses and those of the codec that encodes them. */
+export interface Conversion {
+  /** Converts a value before it is encoded. Returns an invalid value unchanged, so that the codec reports it. */
+  readonly send: (value: unknown) => unknown;
+  /** Converts a decoded value. Default: no conversion. */
+  readonly receive?: (value: unknown) => unknown;
+  /** The packed encoding of the codec's lists, if it has one. */
+  readonly list?: DenseList;
+  /** Returns the schema. Default: that of the codec. */
+  readonly describe?: Def["describe"];
+  /** The decoded value of an omitted `implicit` field. Default: that of the codec. */
+  readonly zero?: unknown;
+}
+
+/** Creates a codec with the bytes of `codec` and other values. `codec` must not be recursive or use header bits. */
+export function converted<C>(codec: AnyCodec, { send, receive, list, describe, zero }: Conversion): C {
+  const base = codec["~def"] as Def;
+  const decoded = receive ?? ((value: unknown): unknown => value);
+  const denseList =
+    list &&
+    ({
+      ...list,
+      write: (out, values, n) => list.write(out, values.map(send), n),
+      read: (from, n) => (receive === undefined ? list.read(from, n) : list.read(from, n).map(receive)),
+    } satisfies DenseList);
+  const convert = (node: Node): Node => ({
+    ...node,
+    denseList,
+    sent: send,
+    encode(out, value, head) {
+      const sent = send(value);
+      // `is` accepts only what decoding returns.
+      if (out.requiresDefaults && decoded(sent) !== value) expected("a decoded value", value);
+      node.encode(out, sent, head);
+    },
+    decode: (from, head) => decoded(node.decode(from, head)),
+    genEncode: (g, v, head) => node.genEncode(g, g.bind(`${g.external(send)}(${v})`), head),
+    genDecode(g, head) {
+      const x = node.genDecode(g, head);
+      return receive === undefined ? x : g.bind(`${g.external(receive)}(${x})`);
+    },
+  });
+  const def: Def = {
+    ...base,
+    zero,
+    build: (nodes) => nodes.register(def, convert(nodes.node(base))),
+    describe: describe ?? base.describe,
+  };
+  return makeCodec<C>(def);
+}

@@ -1,0 +1,93 @@
+/** The types that represent the messages of IDL files without losing data. */
+import { classNameOf } from "../bytes/codec-error.ts";
+import { fail } from "../bytes/fault.ts";
+import { assertOptions } from "../engine/assert-options.ts";
+import { childDef, fieldDef, membersOf, type OptionalDef } from "../engine/children.ts";
+import { makeCodec, makeField } from "../engine/codec.ts";
+import { converted } from "../engine/converted.ts";
+import type { AnyCodec, Codec, OptionalField } from "../engine/types.ts";
+import { keyChecker, unknownKey } from "../engine/unknown-keys.ts";
+import { toMs } from "../engine/values.ts";
+import { int64 } from "./int64.ts";
+import { i32 } from "./numbers.ts";
+import { optional } from "./optional.ts";
+import { bytes } from "./scalars.ts";
+import { type StructCodec, structDef, type StructOptions } from "./struct.ts";
+
+/** Options of {@link message}. None of them changes the bytes. */
+export interface MessageOptions extends StructOptions {
+  /** The embedded IDL that declares this message, and the message's full name in it. Set by `pipit generate`. */
+  readonly idl?: readonly [source: object, name: string] | undefined;
+}
+
+/** A codec for a message with the fields `F`, and the unknown fields of a newer peer. */
+export interface MessageCodec<F>
+  extends StructCodec<F & { readonly $unknown: OptionalField<Codec<Uint8Array>, true> }> {}
+
+/**
+ * A `struct` for a Protobuf message or a Thrift struct. Received fields that it does not declare are kept, encoded, in
+ * the optional property `$unknown`, and sent again. Encoding rejects a property that it does not declare.
+ *
+ * @example
+ * const Order = message({ id: implicit(int64), note: optional(string) });
+ */
+// biome-ignore lint/suspicious/noExplicitAny: as for struct, a constraint would call getters
+export function message<F extends Readonly<Record<string, any>>>(
+  fields: F,
+  options: MessageOptions = {},
+): MessageCodec<F> {
+  assertOptions("message", options, "name", "doc", "aliases", "idl");
+  const members = membersOf("message", fields, (member, name) => fieldDef(member, `message field "${name}"`));
+  const names = members.map(([name]) => name);
+  if (names.includes(unknownKey)) throw new TypeError(`message reserves the field name "${unknownKey}"`);
+  const unknown = optional(bytes)["~def"] as OptionalDef;
+  members.push([unknownKey, () => unknown]);
+  const def = structDef(members, options, new Map(Object.entries(options.aliases ?? {})), keyChecker(names));
+  return makeCodec<MessageCodec<F>>(Object.assign(def, { idl: options.idl }));
+}
+
+/** The zero value of each kind of type, or a function that creates it. */
+function zeroOf(kind: string): unknown {
+  if (/^(?:[uif](?:8|16|32)|f64|u?int)$/.test(kind)) return 0;
+  const containers = { array: () => [], record: () => ({}), map: () => new Map(), set: () => new Set() };
+  // Empty bytes cannot be changed, so all messages share one value.
+  return { bool: false, nullable: null, string: "", bytes: new Uint8Array(), i64: 0n, u64: 0n, ...containers }[kind];
+}
+
+/**
+ * A field with implicit presence, as in proto3. It may be omitted when encoding, and then decodes to its zero value: 0,
+ * `false`, `null`, the enum value 0, or an empty string, list or map.
+ *
+ * @throws TypeError for a type without a zero value, such as a message
+ */
+export function implicit<C extends AnyCodec>(codec: C): OptionalField<C, "input"> {
+  const { kind, zero = zeroOf(kind) } = childDef(codec, "implicit");
+  if (zero === undefined) throw new TypeError(`implicit takes a type with a zero value, got ${kind}: use optional`);
+  const def: OptionalDef = { ...(optional(codec, { default: zero as never })["~def"] as OptionalDef), implicit: true };
+  return makeField<OptionalField<C, "input">>(def);
+}
+
+/** The first and last millisecond that `google.protobuf.Timestamp` allows: the years 1 to 9999. */
+const [firstMs, lastMs] = [-62_135_596_800_000, 253_402_300_799_999];
+
+/** Returns `ms`, a time since 1970. Throws if a `google.protobuf.Timestamp` cannot represent it. */
+export function checkTimestamp(ms: number): number {
+  return ms >= firstMs && ms <= lastMs ? ms : fail("range", "expected a date in the years 1 to 9999");
+}
+
+/** Converts a `Date` to the fields of a `google.protobuf.Timestamp`. Returns any other value unchanged. */
+export function toTimestamp(value: unknown): unknown {
+  if ((value as { seconds?: unknown } | null)?.seconds !== undefined || classNameOf(value) !== "Date") return value;
+  const ms = checkTimestamp(toMs(value));
+  const seconds = Math.floor(ms / 1000);
+  return { seconds, nanos: (ms - seconds * 1000) * 1e6 };
+}
+
+/** A `google.protobuf.Timestamp`: seconds since 1970, and nanoseconds. Encoding also accepts a `Date`. */
+export const timestamp: Codec<
+  { seconds: bigint; nanos: number; $unknown?: Uint8Array },
+  Date | { readonly seconds?: bigint | number; readonly nanos?: number; readonly $unknown?: Uint8Array | undefined }
+> = /* @__PURE__ */ (() => {
+  const fields = message({ seconds: implicit(int64), nanos: implicit(i32) }, { name: "Timestamp" });
+  return converted(fields, { send: toTimestamp });
+})();

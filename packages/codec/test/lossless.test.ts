@@ -1,0 +1,133 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { compiledAtOnce } from "../src/engine/codec.ts";
+import {
+  array,
+  bytes,
+  type Codec,
+  codecFromSchema,
+  fingerprintOf,
+  i32,
+  i64,
+  type Infer,
+  implicit,
+  int64,
+  int64String,
+  interpreted,
+  map,
+  message,
+  openEnumeration,
+  optional,
+  readerOf,
+  string,
+  struct,
+  timestamp,
+  toJsonSchema,
+  u64,
+  uint64,
+} from "../src/index.ts";
+
+const Status = openEnumeration({ unspecified: 0, paid: 1, settled: 1 });
+const Order = message({
+  id: implicit(uint64),
+  displayName: implicit(string),
+  status: implicit(Status),
+  history: implicit(array(Status)),
+  ids: implicit(array(int64)),
+  text: implicit(int64String),
+  byId: implicit(map(int64, Status)),
+  limit: optional(i32),
+  at: optional(timestamp),
+});
+const empty = { id: 0n, displayName: "", status: "unspecified", history: [], ids: [], text: "0", byId: new Map() };
+
+for (const [engine, codec] of Object.entries({ interpreted: interpreted(Order), compiled: compiledAtOnce(Order) })) {
+  describe(`message, ${engine}`, () => {
+    it("fills in zero values, and leaves optional fields absent", () => {
+      assert.deepEqual(codec.decode(codec.encode({})), empty);
+    });
+
+    it("accepts numbers and dates, and keeps unknown enum numbers and fields", () => {
+      const same = { status: 7, $unknown: Uint8Array.of(8, 1) };
+      const lists = { history: ["settled", -3, 0], ids: [1, -(2n ** 63n)], byId: new Map([[1, 1]]) } as const;
+      assert.deepEqual(codec.decode(codec.encode({ ...same, ...lists, id: 5, text: 9, at: new Date(-1) })), {
+        ...empty,
+        ...same,
+        id: 5n,
+        history: ["paid", -3, "unspecified"],
+        ids: [1n, -(2n ** 63n)],
+        text: "9",
+        byId: new Map([[1n, "paid"]]),
+        at: { seconds: -1n, nanos: 999_000_000 },
+      });
+    });
+
+    it("rejects a misspelt field, and names the nearest", () => {
+      assert.throws(
+        // @ts-expect-error: a misspelt field does not compile either
+        () => codec.encode({ display_name: "a" }),
+        /unknown field "display_name". Did you mean "displayName"/,
+      );
+      assert.throws(
+        // @ts-expect-error: a misspelt field does not compile either
+        () => codec.encode({ at: { secnds: 1 } }),
+        /\$\.at: unknown field "secnds". Did you mean "seconds"/,
+      );
+    });
+
+    it("rejects values that would change", () => {
+      const colliding = new Map<number | bigint, number>().set(1, 0).set(1n, 1);
+      const values = [{ id: 2 ** 53 }, { id: -1 }, { ids: [0.5] }, { status: 2 ** 31 }, { status: "x" }];
+      for (const value of [...values, { text: "1e3" }, { text: 2n ** 64n }, { byId: colliding }]) {
+        assert.throws(() => codec.encode(value as never), { name: "CodecError" });
+      }
+    });
+  });
+}
+
+describe("the schema of a message", () => {
+  it("has the bytes and fingerprint of a struct of the basic types", () => {
+    const lossless = message({ a: implicit(int64), b: array(Status), c: int64String, d: uint64 });
+    const plain = struct({ a: optional(i64), b: array(i32), c: string, d: u64, $unknown: optional(bytes) });
+    assert.equal(fingerprintOf(lossless), fingerprintOf(plain));
+    assert.deepEqual(
+      lossless.encode({ a: 1, b: ["paid", 9], c: 2n, d: 3 }),
+      plain.encode({ a: 1n, b: [1, 9], c: "2", d: 3n }),
+    );
+  });
+
+  it("gives codecFromSchema the same values", () => {
+    const copy: Codec<unknown> = codecFromSchema(JSON.parse(JSON.stringify(Order.schema)) as typeof Order.schema);
+    const encoded = Order.encode({ history: ["paid", 5], at: new Date(1) });
+    assert.deepEqual(copy.decode(encoded), Order.decode(encoded));
+    assert.deepEqual(copy.schema, Order.schema);
+    assert.throws(() => copy.encode({ stats: 1 }), /Did you mean "status"/);
+  });
+
+  it("lets readerOf read the enum values of a newer writer as numbers", () => {
+    const Newer = openEnumeration({ none: 0, paid: 1, sent: 2 });
+    const writer = message({ status: implicit(Newer), history: implicit(array(Newer)), text: implicit(int64String) });
+    const encoded = writer.encode({ status: "sent", history: ["none", "sent"], text: 4 });
+    const order: Infer<typeof Order> = readerOf(Order, writer.schema).decode(encoded);
+    assert.deepEqual(order, { ...empty, status: 2, history: ["unspecified", 2], text: "4" });
+  });
+
+  it("becomes a JSON Schema that allows enum numbers and no other properties", () => {
+    const { properties, additionalProperties, required } = toJsonSchema(message({ status: implicit(Status) }));
+    const { anyOf } = (properties as { status: { anyOf: { enum?: string[]; type?: string }[] } }).status;
+    assert.deepEqual([anyOf[0]?.enum, anyOf[1]?.type], [["unspecified", "paid", "settled"], "integer"]);
+    assert.deepEqual([additionalProperties, required], [false, []]);
+  });
+
+  it("supports recursion, and `is` accepts only decoded values", () => {
+    const Tree = message({
+      size: implicit(int64),
+      get children() {
+        return implicit(array(Tree));
+      },
+    });
+    const tree = Tree.decode(Tree.encode({ children: [{ size: 1 }] }));
+    assert.equal(tree.children[0]?.size, 1n);
+    assert.deepEqual([Tree.is(tree), Tree.is({ ...tree, size: 1 })], [true, false]);
+  });
+});
