@@ -41,7 +41,14 @@ export { streamsInput, streamsOutput } from "./contract/method-kind.ts";
 export type { AttemptRecord, CallDecision, CallRecord, NoRetryReason } from "./errors/call-record.ts";
 export { Code, codeFromNumber, codeToNumber, isCode, isTemporary } from "./errors/code.ts";
 export { maxMetadataBytes, Metadata, type MetadataInit } from "./errors/metadata.ts";
-export { type DeclaredError, type Handled, isRpcError, RpcError, type RpcErrorOptions } from "./errors/rpc-error.ts";
+export {
+  type DeclaredError,
+  type ErrorDetail,
+  type Handled,
+  isRpcError,
+  RpcError,
+  type RpcErrorOptions,
+} from "./errors/rpc-error.ts";
 export type {
   Interceptor,
   InterceptorReply,

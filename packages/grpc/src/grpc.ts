@@ -18,6 +18,8 @@ export interface GrpcOptions {
   readonly proto: ProtoSource | readonly ProtoSource[];
   /** TLS options. `true` uses the defaults, for servers whose certificate Node trusts. Default: no TLS. */
   readonly tls?: Omit<TlsOptions, "alpn"> | true | undefined;
+  /** Client: names the application in the `user-agent` header. `"shop/1.2"` is sent as `shop/1.2 pipit`. */
+  readonly userAgent?: string | undefined;
   /**
    * Server: serves gRPC reflection from the `.proto` files, for tools such as grpcurl. With `"authorized"` its calls
    * pass through `authorize` and interceptors; with `true` they skip both. `identify` always applies. Default false.
@@ -35,7 +37,14 @@ export interface GrpcOptions {
   readonly assumeGzip?: boolean | undefined;
 }
 
-const optionNames: OptionNames<GrpcOptions> = { proto: 1, tls: 1, maxConnectionAgeMs: 1, reflection: 1, assumeGzip: 1 };
+const optionNames: OptionNames<GrpcOptions> = {
+  proto: 1,
+  tls: 1,
+  maxConnectionAgeMs: 1,
+  reflection: 1,
+  assumeGzip: 1,
+  userAgent: 1,
+};
 
 /**
  * Creates a gRPC transport for clients and servers, with Protobuf messages as defined in the `.proto` files. Contracts
@@ -62,7 +71,12 @@ export function grpc(options: GrpcOptions): Transport {
     protos,
     reflection ? new Reflection(protos, reflection !== "authorized") : undefined,
   );
-  return createGrpcTransport(streamsOf(tls), formats, { isSecure: tls !== undefined, maxConnectionAgeMs, assumeGzip });
+  return createGrpcTransport(streamsOf(tls), formats, {
+    isSecure: tls !== undefined,
+    maxConnectionAgeMs,
+    assumeGzip,
+    userAgent: agentOf(options),
+  });
 }
 
 /**
@@ -71,12 +85,21 @@ export function grpc(options: GrpcOptions): Transport {
  *
  * @throws the same errors as {@link grpc}
  */
-export function grpcClient(options: Pick<GrpcOptions, "proto" | "tls" | "assumeGzip">): Transport {
-  checkOptions("grpcClient", options, { proto: 1, tls: 1, assumeGzip: 1 });
+export function grpcClient(options: Pick<GrpcOptions, "proto" | "tls" | "assumeGzip" | "userAgent">): Transport {
+  checkOptions("grpcClient", options, { proto: 1, tls: 1, assumeGzip: 1, userAgent: 1 });
   const { proto, tls, assumeGzip } = options;
   const formats = new ProtoFormats(loadProtos("grpcClient", proto));
-  const context = new TransportContext(formats, { isSecure: tls !== undefined, assumeGzip });
+  const context = new TransportContext(formats, {
+    isSecure: tls !== undefined,
+    assumeGzip,
+    userAgent: agentOf(options),
+  });
   return createClientTransport(streamsOf(tls), context);
+}
+
+function agentOf({ userAgent }: Pick<GrpcOptions, "userAgent">): string | undefined {
+  if (userAgent === undefined || (typeof userAgent === "string" && /^[ -~]+$/.test(userAgent))) return userAgent;
+  throw new TypeError(`Option userAgent: expected printable ASCII text, got ${describeValue(userAgent)}`);
 }
 
 function streamsOf(tls: GrpcOptions["tls"]): ByteTransport {

@@ -33,7 +33,7 @@ export class ProtoFormats implements Formats {
       throw incompatible(`it defines ${theirs.join(", ") || "no services"}, but the server has ${ours.join(", ")}`);
     }
     const mismatches = known.flatMap(
-      (service) => matchService(service, this.#protoOf(service.name) as Proto).mismatches,
+      (service) => matchService(service, this.#protoOf(service.name) as Proto, this.#protos).mismatches,
     );
     if (mismatches.length > 0) throw incompatible(mismatches.join("; "));
   }
@@ -65,7 +65,11 @@ export class ProtoFormats implements Formats {
     const { service, name, request, response, errors } = method;
     if (service === "pipit.Health") return checkFormat();
     const proto = this.#protoOf(service) ?? this.#protos[0];
-    const { plan, mismatches } = matchService({ name: service, methods: { [name]: method } }, proto as Proto);
+    const { plan, mismatches } = matchService(
+      { name: service, methods: { [name]: method } },
+      proto as Proto,
+      this.#protos,
+    );
     const matched = plan?.methods.get(name);
     if (matched === undefined || mismatches.length > 0) {
       throw incompatible(mismatches.join("; "));

@@ -123,6 +123,7 @@ export {
   type Criticality,
   currentContext,
   detached,
+  type ErrorDetail,
   type Handled,
   type Interceptor,
   type InterceptorReply,

@@ -48,6 +48,7 @@ export {
   type EndOptions,
   type Errors,
   type ErrorsOf,
+  type ErrorDetail,
   type Handled,
   type Handler,
   type Idempotency,

@@ -58,9 +58,9 @@ export function formatHandled(error: RpcError, isRefused: boolean, isPipitClient
   return isPipitClient || (handled !== "refused" && handled !== "no") ? handled : undefined;
 }
 
-/** Checks the size of outgoing metadata. @throws RpcError `invalid_argument` above {@link maxMetadataBytes} */
-export function assertMetadataSize({ byteLength }: Metadata): void {
-  if (byteLength <= maxMetadataBytes) return;
-  const text = `Metadata of ${byteLength} bytes: at most ${maxMetadataBytes} can be sent`;
+/** Checks the size of outgoing metadata. @throws RpcError `invalid_argument` above `maxBytes` */
+export function assertMetadataSize({ byteLength }: Metadata, maxBytes: number = maxMetadataBytes): void {
+  if (byteLength <= maxBytes) return;
+  const text = `Metadata of ${byteLength} bytes: at most ${maxBytes} can be sent (limits.maxMetadataBytes)`;
   throw new RpcError("invalid_argument", text, { handled: "no" });
 }

@@ -22,7 +22,7 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
   /** Cancels the call: it rejects with `cancelled` and `cause: signal.reason`. */
   readonly signal?: AbortSignal | undefined;
-  /** Request metadata (headers) sent with the call: lower-case names, at most 8 KiB in all. */
+  /** Request metadata (headers) sent with the call. Names are case-insensitive. See `limits.maxMetadataBytes`. */
   readonly metadata?: MetadataInit | undefined;
   /**
    * Key of a `once` call. A later call with the same key gets the stored reply or error, if it reaches the same server

@@ -2,7 +2,7 @@ import type { InferInput } from "@pipit/codec";
 import type { CallContext } from "./call-context.ts";
 import type { Code } from "../errors/code.ts";
 import type { Method } from "./contract.ts";
-import type { Metadata } from "../errors/metadata.ts";
+import type { Metadata, MetadataInit } from "../errors/metadata.ts";
 import type { RpcError } from "../errors/rpc-error.ts";
 
 /** The caller's connection and authenticated identity. */
@@ -42,8 +42,15 @@ export interface Context<E = {}> extends CallContext {
   readonly metadata: Metadata;
   /** Whether the caller sent metadata. Cheaper for observers than reading {@link metadata}, which allocates. */
   readonly hasMetadata?: boolean | undefined;
-  /** Response headers, sent before the first reply. Changing them afterwards throws. */
+  /** Response headers, sent before the first reply or the error. Changing them afterwards throws. */
   readonly replyMetadata: Metadata;
+  /**
+   * Sends the response headers now, after adding `metadata` to {@link replyMetadata}. Protocols without early headers
+   * send them with the reply.
+   *
+   * @throws RpcError if the protocol cannot carry them; Error if `metadata` has entries and headers were already sent
+   */
+  sendMetadata(this: void, metadata?: MetadataInit): void;
   /** Response trailers: metadata that is sent to the caller when the call ends. */
   readonly trailers: Metadata;
   readonly method: Method;
@@ -54,6 +61,10 @@ export interface Context<E = {}> extends CallContext {
   readonly protocol?: string | undefined;
   /** The protocol's full method name, if it differs from the contract's: `shop.Shop/GetPrice` for `getPrice`. */
   readonly wireName?: string | undefined;
+  /** The request's `user-agent` header, over gRPC and Triple. */
+  readonly userAgent?: string | undefined;
+  /** The host that the caller addressed (`:authority`), over gRPC and Triple. The caller chooses it freely. */
+  readonly authority?: string | undefined;
   /** Number of this attempt, from 1. */
   readonly attempt: number;
   /** The idempotency key that identifies retries of the same call, for methods with `idempotency: "once"`. */

@@ -1,27 +1,28 @@
+/** A metadata value: text or bytes. */
+type Value = string | Uint8Array;
+
 /** Initial entries of {@link Metadata}. */
 export type MetadataInit = Metadata | Readonly<Record<string, string | Uint8Array>>;
 
-/** Maximum size of metadata on the wire, in bytes. Limited because it stays in memory for the whole call. */
+/** The metadata size, in bytes, that every Pipit peer accepts. `limits.maxMetadataBytes` allows more. */
 export const maxMetadataBytes = 8192;
-
-/** Matches a valid metadata name: characters that other systems' headers accept too, in lower case only. */
-const namePattern = /^[a-z0-9_.-]{1,128}$/;
-
-const utf8 = new TextEncoder();
 
 type MetadataState = "own" | "shared" | "sealed";
 
 /** Returns whether a `Metadata` object's entries are its own, shared (copy-on-write), or sealed after sending. */
 let stateOf: (metadata: Metadata) => MetadataState;
 let setState: (metadata: Metadata, state: MetadataState) => void;
+let listsOf: (metadata: Metadata) => ReadonlyMap<string, readonly Value[]> | undefined;
 
 /**
- * Names and values that travel beside a message: request ids, tenants, tokens. Names are lower-case ASCII; a value is a
- * string or bytes; one value per name. At most {@link maxMetadataBytes} together, checked when it is sent.
+ * Names and values that travel beside a message: request ids, tenants, tokens. Names are ASCII, case-insensitive, and
+ * sent in lower case. A value is a string or bytes, and a name can have several. The size is checked when it is sent.
  */
 export class Metadata implements Iterable<[string, string | Uint8Array]> {
-  /** The metadata values by name. Allocated on first use, since most `Metadata` objects stay empty. */
-  #entries: Map<string, string | Uint8Array> | undefined = undefined;
+  /** The result of `get` for each name. Allocated on first use, since most `Metadata` objects stay empty. */
+  #entries: Map<string, Value> | undefined = undefined;
+  /** All values of the names that have several. Shared and copied together with the entries. */
+  #lists: Map<string, Value[]> | undefined = undefined;
   /** Whether the metadata's entries are its `own`, `shared` (copied on write), or `sealed` (sent, and immutable). */
   #state: MetadataState = "own";
 
@@ -32,71 +33,108 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   }
 
   #take(init: MetadataInit): void {
-    if (#entries in init) {
-      if (init.#entries === undefined) return;
-      this.#entries = init.#entries;
-      this.#state = "shared";
-      if (init.#state === "own") init.#state = "shared";
-      return;
-    }
-    for (const [name, value] of isMetadata(init) ? init : Object.entries(init)) this.set(name, value);
+    if (!(#entries in init)) return void this.setAll(init);
+    if (init.#entries === undefined) return;
+    this.#entries = init.#entries;
+    this.#lists = init.#lists;
+    this.#state = "shared";
+    if (init.#state === "own") init.#state = "shared";
   }
 
-  /** The value of `name`, or undefined. */
+  /**
+   * The value of `name`, or undefined. Several text values are joined with `,` (`; ` for `cookie`), as in HTTP. Of
+   * several binary values, returns the first.
+   */
   get(name: string): string | Uint8Array | undefined {
-    return this.#entries?.get(name);
+    return this.#entries?.get(name) ?? this.#entries?.get(lowerCaseName(name) ?? "");
   }
 
-  /** The value of `name` if it is a string. */
+  /** All values of `name`, in order; empty if there is none. */
+  getAll(name: string): (string | Uint8Array)[] {
+    const value = this.get(name);
+    return value === undefined ? [] : (this.#lists?.get(name.toLowerCase())?.slice() ?? [value]);
+  }
+
+  /** The result of {@link get} if it is a string. */
   text(name: string): string | undefined {
-    const value = this.#entries?.get(name);
+    const value = this.get(name);
     return typeof value === "string" ? value : undefined;
   }
 
   has(name: string): boolean {
-    return this.#entries?.has(name) === true;
+    return this.get(name) !== undefined;
   }
 
   /**
-   * Sets or replaces a value.
+   * Sets the value of `name`, replacing any that it had.
    *
-   * @throws TypeError when the name is not `[a-z0-9_.-]`, 1 to 128 characters, or the value is neither string nor bytes
+   * @throws TypeError when the name is not `[A-Za-z0-9_.-]`, 1 to 128 long, or the value is neither string nor bytes
    */
   set(name: string, value: string | Uint8Array): this {
-    if (!namePattern.test(name)) {
-      throw new TypeError(`Metadata name ${JSON.stringify(name)}: expected 1 to 128 of a-z 0-9 _ . -`);
+    const key = checkedName(name, value);
+    this.#own(key).set(key, value);
+    this.#lists?.delete(key);
+    return this;
+  }
+
+  /** Adds a value to those that `name` already has. @throws TypeError as {@link set} does */
+  append(name: string, value: string | Uint8Array): this {
+    const key = checkedName(name, value);
+    const entries = this.#own(key);
+    const before = entries.get(key);
+    if (before === undefined) entries.set(key, value);
+    else {
+      const list = (this.#lists ??= new Map<string, Value[]>()).get(key) ?? [before];
+      list.push(value);
+      this.#lists.set(key, list);
+      const isText = typeof before === "string" && typeof value === "string";
+      if (isText) entries.set(key, `${before}${key === "cookie" ? "; " : ","}${value}`);
     }
-    if (typeof value !== "string" && !(value instanceof Uint8Array)) {
-      throw new TypeError(
-        `Metadata value of "${name}": expected a string or bytes, got ${value === null ? "null" : typeof value}`,
-      );
+    return this;
+  }
+
+  /** Sets every name of `from` to its values there, and keeps the other names. @throws TypeError as {@link set} does */
+  setAll(from: MetadataInit | undefined): this {
+    if (from === undefined) return this;
+    if (!isMetadata(from)) for (const name of Object.keys(from)) this.set(name, from[name] as Value);
+    else if (from !== this) {
+      for (const [name, value] of from) {
+        const list = listsOf(from)?.get(name);
+        this.set(name, list?.[0] ?? value);
+        if (list !== undefined) for (const other of list.slice(1)) this.append(name, other);
+      }
     }
-    this.#own(name).set(name, value);
     return this;
   }
 
   delete(name: string): boolean {
-    return this.has(name) && this.#own(name).delete(name);
+    if (!this.has(name)) return false;
+    const key = name.toLowerCase();
+    this.#own(key).delete(key);
+    this.#lists?.delete(key);
+    return true;
   }
 
   /** Returns the metadata's map for writing, copied first if shared. Throws, quoting `name`, if it was already sent. */
-  #own(name: string): Map<string, string | Uint8Array> {
+  #own(name: string): Map<string, Value> {
     if (this.#state === "sealed") {
       throw new Error(`Cannot change metadata "${name}": it was already sent with the first reply`);
     }
-    if (this.#state === "shared" || this.#entries === undefined) {
+    if (this.#state === "shared") {
       this.#entries = new Map(this.#entries);
+      this.#lists &&= new Map(Array.from(this.#lists, ([key, list]) => [key, list.slice()]));
       this.#state = "own";
     }
-    return this.#entries;
+    return (this.#entries ??= new Map());
   }
 
   static {
     stateOf = (metadata) => metadata.#state;
     setState = (metadata, state) => void (metadata.#state = state);
+    listsOf = (metadata) => (#lists in metadata ? metadata.#lists : undefined);
   }
 
-  /** Number of metadata entries. */
+  /** Number of names. */
   get size(): number {
     return this.#entries?.size ?? 0;
   }
@@ -104,13 +142,13 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   /** Size on the wire in bytes: names and values as UTF-8, the length of each, and one byte for the value's kind. */
   get byteLength(): number {
     let total = 0;
-    for (const [name, value] of this) {
-      total +=
-        1 + withLength(name.length) + withLength((typeof value === "string" ? utf8.encode(value) : value).length);
+    for (const [name, value] of eachValue(this)) {
+      total += 1 + withLength(name.length) + withLength(typeof value === "string" ? utf8Length(value) : value.length);
     }
     return total;
   }
 
+  /** Iterates over the names, each with the result of {@link get}. */
   [Symbol.iterator](): IterableIterator<[string, string | Uint8Array]> {
     return (this.#entries ??= new Map()).entries();
   }
@@ -140,6 +178,45 @@ export function seal(metadata: Metadata): void {
 /** Whether the metadata was marked as sent by {@link seal}, and so can no longer be changed. */
 export function isSealed(metadata: Metadata): boolean {
   return stateOf(metadata) === "sealed";
+}
+
+/** Iterates over all values, repeating a name that has several. */
+export function eachValue(metadata: Metadata): Iterable<[string, Value]> {
+  const lists = listsOf(metadata);
+  if (lists === undefined) return metadata;
+  return [...metadata].flatMap(([name, one]) =>
+    (lists.get(name) ?? [one]).map((value): [string, Value] => [name, value]),
+  );
+}
+
+/** Returns a metadata name in lower case; undefined if it is not 1 to 128 characters that all protocols accept. */
+export function lowerCaseName(name: string): string | undefined {
+  if (typeof name !== "string" || name.length === 0 || name.length > 128) return undefined;
+  let hasUpperCase = false;
+  for (let i = 0; i < name.length; i++) {
+    const code = name.charCodeAt(i);
+    // a to z, _, and the range from - to 9 without the slash.
+    if ((code >= 0x61 && code <= 0x7a) || code === 0x5f || (code >= 0x2d && code <= 0x39 && code !== 0x2f)) continue;
+    if (code < 0x41 || code > 0x5a) return undefined;
+    hasUpperCase = true;
+  }
+  return hasUpperCase ? name.toLowerCase() : name;
+}
+
+/** Validates a metadata entry, and returns its name in lower case. */
+function checkedName(name: string, value: unknown): string {
+  const key = lowerCaseName(name);
+  if (key === undefined)
+    throw new TypeError(`Metadata name ${JSON.stringify(name)}: expected 1 to 128 of a-z 0-9 _ . -`);
+  if (typeof value === "string" || value instanceof Uint8Array) return key;
+  const got = value === null ? "null" : typeof value;
+  throw new TypeError(`Metadata value of "${name}": expected a string or bytes, got ${got}`);
+}
+
+/** The size of a text in UTF-8. Allocates nothing, except in browsers. */
+function utf8Length(text: string): number {
+  const { Buffer } = globalThis as { Buffer?: { byteLength(text: string): number } };
+  return Buffer?.byteLength(text) ?? new TextEncoder().encode(text).length;
 }
 
 /** Returns the encoded size of a metadata name or value of `bytes` bytes, including its length prefix. */

@@ -7,6 +7,13 @@ import type { Metadata } from "./metadata.ts";
 /** Whether the handler ran: `"no"` for certain, `"yes"` for certain, or `"maybe"`. */
 export type Handled = "no" | "maybe" | "yes";
 
+/** An error detail of gRPC's rich error model: an encoded message and its type, as in `google.protobuf.Any`. */
+export interface ErrorDetail {
+  /** Such as `type.googleapis.com/google.rpc.BadRequest`. */
+  readonly typeUrl: string;
+  readonly value: Uint8Array;
+}
+
 /** What an {@link RpcError} can carry beside its code and message. */
 export interface RpcErrorOptions {
   readonly cause?: unknown;
@@ -15,6 +22,10 @@ export interface RpcErrorOptions {
   /** Data of the declared error. */
   readonly data?: unknown;
   readonly metadata?: Metadata | undefined;
+  /** Encoded error details to send with the error. The contract need not declare them. */
+  readonly details?: readonly ErrorDetail[] | undefined;
+  /** The message as a server sent it. Set by transports. */
+  readonly serverMessage?: string | undefined;
   readonly target?: string | undefined;
   readonly service?: string | undefined;
   readonly method?: string | undefined;
@@ -27,10 +38,12 @@ export interface RpcErrorOptions {
 }
 
 /** The optional properties of an `RpcError`. Each is set only if it has a value, since loggers print them all. */
-const details = [
+const optionalNames = [
   "error",
   "data",
   "metadata",
+  "details",
+  "serverMessage",
   "target",
   "service",
   "method",
@@ -61,6 +74,10 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
   declare readonly data: Data;
   /** Trailers that came with the error. */
   declare readonly metadata: Metadata | undefined;
+  /** The encoded error details that came with the error, declared or not. */
+  declare readonly details: readonly ErrorDetail[] | undefined;
+  /** The message exactly as the server sent it. Undefined if the client made the error, as for a lost connection. */
+  declare readonly serverMessage: string | undefined;
   /** Address of the last attempt, `host:port`; the client's target if there was none. */
   declare readonly target: string | undefined;
   declare readonly service: string | undefined;
@@ -79,8 +96,8 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     if (!isCode(code)) throw unknownCode(code);
     this.code = code;
-    const known = this as { -readonly [N in (typeof details)[number]]?: unknown };
-    for (const name of details) if (options[name] !== undefined) known[name] = options[name];
+    const known = this as { -readonly [N in (typeof optionalNames)[number]]?: unknown };
+    for (const name of optionalNames) if (options[name] !== undefined) known[name] = options[name];
     Object.defineProperty(this, brand, { value: true });
   }
 
@@ -90,7 +107,25 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
     return new RpcError(code, messageOf(thrown), { cause: thrown });
   }
 
-  /** Copies the error with a new message and more details. Details missing from `options` are kept. */
+  /**
+   * For gateways: makes the error of a nested call the handler's own, so that the caller gets the server's code,
+   * message, details and trailers unchanged. Errors that no server sent are returned as they are, and stay hidden.
+   *
+   * @example
+   * ```ts
+   * return backend.find(request).catch((error) => Promise.reject(RpcError.forward(error)));
+   * ```
+   */
+  static forward<T>(thrown: T): T | RpcError {
+    if (!isRpcError(thrown) || thrown.serverMessage === undefined) return thrown;
+    const { code, serverMessage, details, error, data, metadata, retryAfterMs } = thrown;
+    return new RpcError(code, serverMessage, { serverMessage, details, error, data, metadata, retryAfterMs });
+  }
+
+  /**
+   * Copies the error with a new message and more properties. Those missing from `options` are kept, except the
+   * `details` and `serverMessage` of a nested call, which may be confidential.
+   */
   static with(error: RpcError, message: string, options: RpcErrorOptions): RpcError {
     const copy = new RpcError(error.code, message, { ...options, ...kept(error, options) });
     if (options.handled === undefined && isFromCall(error))
@@ -125,7 +160,10 @@ function unknownCode(code: unknown): TypeError {
 }
 
 function kept(error: RpcError, options: RpcErrorOptions): RpcErrorOptions {
+  const status = error.record === undefined || options.record !== undefined ? error : undefined;
   return {
+    details: options.details ?? status?.details,
+    serverMessage: options.serverMessage ?? status?.serverMessage,
     error: options.error ?? error.error,
     data: options.data ?? error.data,
     metadata: options.metadata ?? error.metadata,

@@ -1,3 +1,4 @@
+import { maxMetadataBytes } from "../errors/metadata.ts";
 import { checkOptions, describeValue } from "../support/check-options.ts";
 
 /** Connection limits that every protocol has. */
@@ -8,6 +9,11 @@ export interface ConnectionLimits {
   readonly maxReceiveMessageBytes?: number | undefined;
   /** Largest message that is sent, in bytes. Default: `maxMessageBytes`; on the native protocol, the peer's limit. */
   readonly maxSendMessageBytes?: number | undefined;
+  /**
+   * Largest metadata that is sent or accepted, in bytes. Raise it at both ends. Default 8 KiB; over gRPC and Triple
+   * 16 KiB, where the receiver counts all headers and 32 bytes for each. From 8 KiB to 1 MiB.
+   */
+  readonly maxMetadataBytes?: number | undefined;
   /** Most concurrent calls per connection; more fail with `resource_exhausted`. Default 4,096; at most 1,048,576. */
   readonly maxStreams: number;
   /**
@@ -100,7 +106,7 @@ export function hasExplicitKeepalive(limits: ConnectionLimits): boolean {
  */
 export function resolveLimits(where: string, given: Partial<SessionLimits> | undefined): SessionLimits {
   if (given === undefined) return defaultLimits;
-  checkOptions(where, given, { ...defaultLimits, maxReceiveMessageBytes: 1, maxSendMessageBytes: 1 });
+  checkOptions(where, given, { ...defaultLimits, maxReceiveMessageBytes: 1, maxSendMessageBytes: 1, maxMetadataBytes });
   const limits: Record<string, unknown> = { ...defaultLimits };
   for (const [name, value] of Object.entries(given)) {
     if (value === undefined) continue;
@@ -108,6 +114,12 @@ export function resolveLimits(where: string, given: Partial<SessionLimits> | und
       throw new RangeError(`Option limits.${name}: expected a number of at least 0, got ${describeValue(value)}`);
     }
     limits[name] = value;
+  }
+  const { maxMetadataBytes: metadataBytes = maxMetadataBytes } = given;
+  if (!Number.isInteger(metadataBytes) || metadataBytes < maxMetadataBytes || metadataBytes > 2 ** 20) {
+    throw new RangeError(
+      `Option limits.maxMetadataBytes: expected an integer from 8192 to 1048576, got ${metadataBytes}`,
+    );
   }
   if (given.keepaliveMs !== undefined) withExplicitKeepalive.add(limits);
   return limits as unknown as SessionLimits;

@@ -331,6 +331,11 @@ export interface IncomingCall {
   readonly protocol?: string | undefined;
   /** The protocol's full method name, if it differs from the contract's: `shop.Shop/GetPrice` for `getPrice`. */
   readonly wireName?: string | undefined;
+  /** The request's `user-agent` and `:authority` headers, if the protocol has them. */
+  readonly userAgent?: string | undefined;
+  readonly authority?: string | undefined;
+  /** The largest response headers, and the largest trailers, that can be sent, in bytes. Default 8 KiB. */
+  readonly maxMetadataBytes?: number | undefined;
   /**
    * The one request message, encoded; empty for streams of requests, and after `decodeRequest`. The server may read or
    * decode it long after `onCall` has returned, so a request that is still a view of a borrowed chunk must be copied
@@ -361,6 +366,7 @@ export interface IncomingCall {
   handler: IncomingHandler | undefined;
   /** Notifies the client that a streaming call's handler is starting. The client sends no request item before this. */
   accept(): void;
+  /** Sends the response headers. They are empty only if the handler asked to send them early. */
   sendMetadata(metadata: Metadata): void;
   /** Whether flow control allows another reply item. If not, `onWritable` follows. */
   readonly writable: boolean;

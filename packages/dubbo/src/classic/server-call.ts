@@ -82,7 +82,9 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
   }
 
   override sendMetadata(metadata: Metadata): void {
-    this.#metadata = metadata;
+    // Throws now if it cannot be sent, which would otherwise also keep the error from being sent.
+    replyAttachments(metadata, undefined, 0);
+    if (metadata.size > 0) this.#metadata = metadata;
   }
 
   override end(trailers: Metadata | undefined, retriesReturned: number): void {

@@ -59,9 +59,10 @@ export class JavaCall implements IncomingCall {
     return this.#types.roundTrip(part, message);
   }
 
-  /** Defers the metadata until the reply: Java expects it in the trailers, and an exception needs an extra header. */
+  /** Defers the metadata for Java callers: they expect it in the trailers, and an exception needs an extra header. */
   sendMetadata(metadata: Metadata): void {
-    this.#metadata = metadata;
+    if (this.#isFromJava) this.#metadata = metadata;
+    else this.#call.sendMetadata(metadata);
   }
 
   reply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void {
@@ -83,18 +84,14 @@ export class JavaCall implements IncomingCall {
     this.#call.reply(message, this.#sendHeaders(trailers, exceptionMark), retriesReturned);
   }
 
-  /** Sends the response headers, and returns the trailers to send. For Java callers, metadata moves to the trailers. */
+  /** Returns the trailers to send. For Java callers, sends `mark` as headers, and moves metadata to the trailers. */
   #sendHeaders(trailers: Metadata | undefined, mark?: Metadata): Metadata | undefined {
     const metadata = this.#metadata;
-    if (!this.#isFromJava) {
-      if (metadata !== undefined) this.#call.sendMetadata(metadata);
-      return trailers;
-    }
+    if (!this.#isFromJava) return trailers;
     if (mark !== undefined) this.#call.sendMetadata(mark);
     const { header } = this.#attachments;
     if (metadata === undefined && (trailers === undefined || header === undefined)) return trailers;
-    const all = new Metadata(metadata);
-    for (const [name, value] of trailers ?? []) all.set(name, value);
+    const all = new Metadata(metadata).setAll(trailers);
     if (header !== undefined) all.set(spellingsField, header);
     return all;
   }
@@ -138,6 +135,18 @@ export class JavaCall implements IncomingCall {
 
   get protocol(): string {
     return "tri";
+  }
+
+  get userAgent(): string | undefined {
+    return this.#call.userAgent;
+  }
+
+  get authority(): string | undefined {
+    return this.#call.authority;
+  }
+
+  get maxMetadataBytes(): number | undefined {
+    return this.#call.maxMetadataBytes;
   }
 
   get source(): CallSource {

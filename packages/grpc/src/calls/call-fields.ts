@@ -1,5 +1,6 @@
 import { type Handled, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
 import {
+  assertMetadataSize,
   type CallHeaders,
   formatHandled,
   parseCount,
@@ -25,8 +26,20 @@ const field = {
   pushback: "grpc-retry-pushback-ms",
 } as const;
 
+/** The `retryAfterMs` of an error that must not be retried. */
+const never = Number.MAX_SAFE_INTEGER;
+
 /** The `user-agent` of Pipit clients. */
 export const userAgent = "pipit";
+
+/** Whether request headers come from a Pipit client. The `userAgent` option puts the application's name first. */
+export function isPipitAgent(fields: readonly string[]): boolean {
+  const agent = fieldOf(fields, "user-agent");
+  return agent === userAgent || agent?.endsWith(` ${userAgent}`) === true;
+}
+
+/** The trailer that names a declared error whose data was too large to send. */
+export const errorNameField = "pipit-error";
 
 /** The shared empty list, for calls without extra header fields. */
 export const noFields: readonly string[] = [];
@@ -36,14 +49,15 @@ export const noFields: readonly string[] = [];
  *
  * @throws RpcError if gRPC cannot carry the metadata or the idempotency key
  */
-export function requestFields(call: OutgoingCall): readonly string[] {
+export function requestFields(call: OutgoingCall, maxMetadataBytes: number): readonly string[] {
   const { metadata, attempt, traceparent, idempotencyKey, criticality } = call;
   const isPlain = metadata === undefined && traceparent === undefined && idempotencyKey === undefined;
-  return isPlain && attempt === 1 && criticality === 1 ? noFields : unusualFields(call);
+  return isPlain && attempt === 1 && criticality === 1 ? noFields : unusualFields(call, maxMetadataBytes);
 }
 
-function unusualFields(call: OutgoingCall): readonly string[] {
+function unusualFields(call: OutgoingCall, maxMetadataBytes: number): readonly string[] {
   const { metadata, attempt, idempotencyKey, criticality } = call;
+  if (metadata !== undefined) assertMetadataSize(metadata, maxMetadataBytes);
   // A malformed trace context counts as absent.
   const traceparent = isFieldValue(call.traceparent ?? "") ? call.traceparent : undefined;
   const fields = metadataToFields(traceparent === undefined ? metadata : withoutTraceparent(metadata));
@@ -80,29 +94,37 @@ export function commonFields(timeout: string | undefined, retriesLent: number): 
   return fields;
 }
 
-const plainCall: CallHeaders = {
-  metadata: undefined,
-  attempt: 1,
-  traceparent: undefined,
-  idempotencyKey: undefined,
-  retriesLent: 0,
-  criticality: 1,
-};
+/** The call fields of a request. Its metadata is parsed when it is first read, which many handlers never do. */
+export class CallFields implements CallHeaders {
+  attempt = 1;
+  traceparent: string | undefined = undefined;
+  idempotencyKey: string | undefined = undefined;
+  retriesLent = 0;
+  criticality: 0 | 1 | 2 = 1;
+  readonly #fields: readonly string[];
+  /** The parsed metadata; null until it is read. */
+  #metadata: Metadata | undefined | null = null;
 
-export function readCallFields(fields: readonly string[]): CallHeaders {
-  const metadata = fieldsToMetadata(fields);
-  const isPlain = metadata === undefined && !fields.some((name) => name === field.attempt || name.startsWith("pipit-"));
-  if (isPlain) return plainCall;
-  const traceparent = metadata?.text(field.traceparent);
-  if (traceparent !== undefined) metadata?.delete(field.traceparent);
-  return {
-    metadata: metadata?.size === 0 ? undefined : metadata,
-    attempt: 1 + parseCount(fieldOf(fields, field.attempt), 0),
-    traceparent: parseTraceparent(traceparent),
-    idempotencyKey: fieldOf(fields, PipitHeader.idempotencyKey),
-    retriesLent: parseRetryBudget(fieldOf(fields, PipitHeader.retryBudget)),
-    criticality: parseCriticality(fieldOf(fields, PipitHeader.criticality)),
-  };
+  constructor(fields: readonly string[]) {
+    this.#fields = fields;
+    let traceparents = 0;
+    // Backwards, so that the first of repeated fields wins.
+    for (let i = fields.length - 2; i >= 0; i -= 2) {
+      const name = fields[i];
+      const value = fields[i + 1];
+      // Two trace contexts invalidate each other.
+      if (name === field.traceparent) this.traceparent = traceparents++ === 0 ? parseTraceparent(value) : undefined;
+      else if (name === field.attempt) this.attempt = 1 + parseCount(value, 0);
+      else if (name === PipitHeader.idempotencyKey) this.idempotencyKey = value;
+      else if (name === PipitHeader.retryBudget) this.retriesLent = parseRetryBudget(value);
+      else if (name === PipitHeader.criticality) this.criticality = parseCriticality(value);
+    }
+  }
+
+  get metadata(): Metadata | undefined {
+    if (this.#metadata === null) this.#metadata = fieldsToMetadata(this.#fields, field.traceparent);
+    return this.#metadata;
+  }
 }
 
 /** The trailers of a successful call, other than its status. */
@@ -129,21 +151,14 @@ export function failureFields(
   isRefused: boolean,
   isPipitClient: boolean,
 ): string[] {
-  const fields = [...replyFields(sendable(trailers), retriesUsed)];
+  // Trailers that gRPC cannot carry are skipped, so that the call's error still reaches the caller.
+  const fields = [...metadataToFields(trailers, true), ...replyFields(undefined, retriesUsed)];
   const handled = formatHandled(error, isRefused, isPipitClient);
   if (handled !== undefined) fields.push(PipitHeader.handled, handled);
-  if (error.retryAfterMs !== undefined) fields.push(field.pushback, String(Math.ceil(error.retryAfterMs)));
+  const { retryAfterMs } = error;
+  if (retryAfterMs !== undefined)
+    fields.push(field.pushback, String(retryAfterMs < never ? Math.ceil(retryAfterMs) : -1));
   return fields;
-}
-
-/** Returns the trailers if gRPC can carry them, else undefined, so that the call's error still reaches the caller. */
-function sendable(trailers: Metadata | undefined): Metadata | undefined {
-  try {
-    metadataToFields(trailers);
-    return trailers;
-  } catch {
-    return undefined;
-  }
 }
 
 /** The parsed trailers of a call, other than its status. */
@@ -153,6 +168,7 @@ export interface EndFields {
   readonly handled: Handled | undefined;
   readonly isRefused: boolean;
   readonly retryAfterMs: number | undefined;
+  readonly errorName: string | undefined;
 }
 
 export function readEndFields(fields: readonly string[]): EndFields {
@@ -163,7 +179,8 @@ export function readEndFields(fields: readonly string[]): EndFields {
     retriesUsed: parseCount(fieldOf(fields, PipitHeader.retriesUsed), 0),
     handled: parseHandled(handled),
     isRefused: handled === "refused",
+    errorName: fieldOf(fields, errorNameField),
     // A negative or malformed pushback forbids retries (gRFC A6), so it becomes longer than any call.
-    retryAfterMs: pushback === undefined ? undefined : parseCount(pushback, Number.MAX_SAFE_INTEGER),
+    retryAfterMs: pushback === undefined ? undefined : parseCount(pushback, never),
   };
 }

@@ -10,6 +10,7 @@ export interface ConnectionContext {
   /** Largest accepted message, in bytes. */
   readonly maxMessageBytes: number;
   readonly maxSendBytes: number;
+  readonly maxMetadataBytes: number;
   readonly side: "client" | "server";
   /** A stream's next message stays compressed while this many decompressed bytes are unread. */
   readonly streamWindowBytes: number;

@@ -23,6 +23,7 @@ function toHttp2(limits: SessionLimits): Http2Limits {
     streamWindowBytes: toWindow(Math.max(limits.streamWindowBytes, defaultHttp2Limits.streamWindowBytes)),
     maxStreamWindowBytes,
     connectionWindowBytes: toWindow(limits.connectionWindowBytes),
+    maxHeaderListBytes: limits.maxMetadataBytes ?? defaultHttp2Limits.maxHeaderListBytes,
     maxUnsentBytes,
     maxControlFramesPerCall,
     handshakeTimeoutMs,

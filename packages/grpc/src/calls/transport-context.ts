@@ -19,6 +19,8 @@ export interface GrpcTransportOptions {
   readonly maxConnectionAgeMs?: number | undefined;
   /** Client: compresses requests without waiting for the server to announce that it accepts gzip. Default false. */
   readonly assumeGzip?: boolean | undefined;
+  /** Client: the application's part of the `user-agent` header. */
+  readonly userAgent?: string | undefined;
   /** Decompresses received messages. Default: `node:zlib`, in its thread pool. */
   readonly decompress?: Decompress | undefined;
   /** Compresses the messages of methods with `compress`. Default: `node:zlib`, in its thread pool. */
@@ -59,6 +61,7 @@ export class TransportContext {
       session,
       maxMessageBytes: limits.maxReceiveMessageBytes ?? limits.maxMessageBytes,
       maxSendBytes: limits.maxSendMessageBytes ?? limits.maxMessageBytes,
+      maxMetadataBytes: http2Limits(limits).maxHeaderListBytes,
       side,
       streamWindowBytes: http2Limits(limits).streamWindowBytes,
       endTimeoutMs: limits.handshakeTimeoutMs,

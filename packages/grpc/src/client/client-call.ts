@@ -2,6 +2,7 @@ import { shouldStayEncoded } from "@pipit/core/internal";
 import {
   type ClientConnection,
   type Code,
+  type ErrorDetail,
   type Handled,
   Metadata,
   type OutgoingCall,
@@ -19,7 +20,7 @@ import { messagePrefixBytes } from "../rules/envelope.ts";
 import { ownCopy } from "../rules/metadata.ts";
 import { acceptsGzip } from "../rules/compression.ts";
 import { type GrpcStatus, readStatus } from "../rules/status.ts";
-import { decodeStatusDetails } from "../rules/status-details.ts";
+import { decodeStatusDetails, typeOf } from "../rules/status-details.ts";
 import { type EndFields, noMethodText, readEndFields } from "../calls/call-fields.ts";
 import type { MethodFormat } from "../formats/formats.ts";
 import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
@@ -316,8 +317,8 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
         ? readEnd(this.#isTrailersOnly ? (this.#headers as ResponseHeaders).fields : [], false)
         : (trailers.note ??= readEnd(trailers.fields, trailers.isTruncated));
     const { status, fields } = end as CallEnd;
-    if (status?.code !== undefined) return this.#failWith(status, fields, trailers === undefined);
-    if (trailers?.isTruncated === true) return this.#fail(tooLong("trailers"), "maybe", false);
+    if (status?.code !== undefined) return this.#failWith(status, fields, trailers);
+    if ((trailers ?? this.#headers)?.isTruncated === true) return this.#fail(tooLong("trailers"), "maybe", false);
     if (status === undefined) return this.#fail(new RpcError("unknown", withoutStatus), "maybe", false);
     if (this.intake?.isPartial === true)
       return this.#fail(new RpcError("internal", "The response ended in the middle of a message"), "yes", false);
@@ -334,7 +335,8 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     this.#fail(known, error.handled ?? "yes", false, this.#call.retriesLent - retriesUsed);
   }
 
-  #failWith({ code = "unknown", message, details }: GrpcStatus, fields: EndFields, isTrailersOnly: boolean): void {
+  #failWith({ code = "unknown", message, details: encoded }: GrpcStatus, fields: EndFields, trailers?: Trailers): void {
+    const isTrailersOnly = trailers === undefined;
     const { retryAfterMs } = fields;
     const metadata = ownCopy(fields.metadata);
     const isUnknown = code === "unimplemented" && fields.handled === undefined;
@@ -342,13 +344,20 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     const isRefused =
       isTrailersOnly && (fields.isRefused || (isUnknown && message === noMethodText(this.#format.path)));
     const handled = isRefused ? "no" : (fields.handled ?? "maybe");
-    const declared = details === undefined ? undefined : this.#declaredError(details);
+    const details = encoded && decodeStatusDetails(encoded);
+    const name =
+      fields.errorName && [...this.#format.errors.keys()].find((one) => encodeURIComponent(one) === fields.errorName);
+    const declared = details === undefined ? { error: name || undefined } : this.#declaredError(details);
+    const isTruncated = (trailers ?? this.#headers)?.isTruncated === true;
     const { ifUnimplemented: advice } = this.#format;
     // gRPC's C core cancels calls that reach a server during its shutdown. The caller did not cancel.
     const isCutOff = code === "cancelled" && fields.handled === undefined && this.#owner.state === "draining";
     const error = isCutOff
       ? new RpcError("unavailable", "The server cancelled the call while it shut down", { metadata })
       : new RpcError(code, isUnknown && advice !== undefined ? `${message}; ${advice}` : message, {
+          cause: isTruncated ? tooLong("trailers") : undefined,
+          serverMessage: message,
+          details,
           metadata,
           retryAfterMs,
           ...declared,
@@ -357,10 +366,9 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
   }
 
   /** Finds a declared error in the status details. Returns undefined if there is none, or its data does not decode. */
-  #declaredError(details: Uint8Array): { readonly error: string; readonly data: unknown } | undefined {
-    const sent = decodeStatusDetails(details);
+  #declaredError(details: readonly ErrorDetail[]): { readonly error: string; readonly data: unknown } | undefined {
     for (const [name, { type, format }] of this.#format.errors) {
-      const detail = sent.find((one) => one.type === type);
+      const detail = details.find((one) => typeOf(one) === type);
       if (detail === undefined) continue;
       try {
         return {

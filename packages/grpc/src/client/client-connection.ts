@@ -103,7 +103,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   start(call: OutgoingCall): OutgoingStream {
     const { method } = call;
     const blocks = this.#blocks.get(method) ?? this.#blocksOf(method);
-    const fields = requestFields(call);
+    const fields = requestFields(call, this.#messages.maxMetadataBytes);
     const grpcCall = new GrpcClientCall(this.#messages, this, call, blocks.format, blocks.compresses);
     const block = this.#blockFor(blocks, call.leftMs, call.retriesLent);
     this.openCalls++;
@@ -135,12 +135,17 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     this.#messages.stalled.stop();
   }
 
+  /** Whether the server reports that it accepted a call. Older Pipit servers do so only for the default user agent. */
+  get #isNotified(): boolean {
+    return this.server !== undefined && this.#context.options.userAgent === undefined;
+  }
+
   /**
    * Delays a streaming call's sending until the server accepts it, since messages sent earlier could be lost. Pipit
    * servers report acceptance; for others, it suffices that they read the headers without refusing the stream.
    */
   #accepted(call: GrpcClientCall): GrpcClientCall {
-    if (this.server !== undefined) return call;
+    if (this.#isNotified) return call;
     this.#unaccepted.push(call);
     if (this.session.isReady && this.#unaccepted.length === 1) this.#confirmSoon();
     return call;
@@ -155,7 +160,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   }
 
   #confirm(): void {
-    if (this.server !== undefined) this.#unaccepted.length = 0;
+    if (this.#isNotified) this.#unaccepted.length = 0;
     if (this.#confirming.length > 0 || this.#unaccepted.length === 0 || this.closed) return;
     this.#confirming = this.#unaccepted.splice(0);
     this.session.confirmRead();
@@ -218,7 +223,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
       ":authority": authority.replace(/[^\x21-\x7e]+/g, (text) => encodeURIComponent(text)),
       te: "trailers",
       "content-type": "application/grpc",
-      "user-agent": userAgent,
+      "user-agent": `${this.#context.options.userAgent ?? ""} ${userAgent}`.trim(),
       "grpc-accept-encoding": acceptedEncodings,
       ...own,
     };

@@ -1,3 +1,4 @@
+import { maxStatusBytes } from "./hpack-decoder.ts";
 import { ErrorCode, Flag, frameHeaderBytes, FrameType, max31, preface } from "./frames.ts";
 import { readResponseHeaders, readTrailers, type ResponseHeaders, type Trailers } from "./headers.ts";
 import { Http2Session, type Http2SessionOptions, protocolError } from "./http2-session.ts";
@@ -57,7 +58,7 @@ export class Http2ClientSession extends Http2Session {
       [Setting.enablePush, 0],
       [Setting.initialWindowSize, streamWindowBytes],
       [Setting.maxFrameSize, maxFrameBytes],
-      [Setting.maxHeaderListSize, maxHeaderListBytes],
+      [Setting.maxHeaderListSize, maxHeaderListBytes + maxStatusBytes],
     ]);
   }
 

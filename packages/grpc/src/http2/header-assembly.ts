@@ -1,10 +1,7 @@
 import { ErrorCode, Http2Fault } from "./frames.ts";
 
-/** Maximum encoded size of a received header block, in bytes. Decoded, it would far exceed the header list limit. */
-const maxBlockBytes = 32 * 1024;
-
-/** Most frames per header block, as protection against CONTINUATION floods. */
-const maxBlockFrames = 8;
+/** A header block may have one frame per this many bytes of its size limit, which stops CONTINUATION floods. */
+const bytesPerFrame = 8 * 1024;
 
 /** Reassembles a header block from a HEADERS frame and its CONTINUATION frames. */
 export class HeaderAssembly {
@@ -12,9 +9,11 @@ export class HeaderAssembly {
   /** The flags of the HEADERS frame that began the header block, such as END_STREAM. */
   readonly flags: number;
   readonly #parts: Uint8Array[] = [];
+  readonly #maxBytes: number;
   #bytes = 0;
 
-  constructor(streamId: number, flags: number) {
+  constructor(streamId: number, flags: number, maxBytes: number) {
+    this.#maxBytes = maxBytes;
     this.streamId = streamId;
     this.flags = flags;
   }
@@ -23,11 +22,12 @@ export class HeaderAssembly {
   add(bytes: Uint8Array, start: number, end: number): void {
     this.#bytes += end - start;
     this.#parts.push(new Uint8Array(bytes.subarray(start, end)));
-    if (this.#bytes <= maxBlockBytes && this.#parts.length <= maxBlockFrames) return;
+    const maxBlockFrames = Math.max(8, Math.ceil(this.#maxBytes / bytesPerFrame));
+    if (this.#bytes <= this.#maxBytes && this.#parts.length <= maxBlockFrames) return;
     const size = `${this.#bytes} bytes in ${this.#parts.length} frames`;
     throw new Http2Fault(
       ErrorCode.enhanceYourCalm,
-      `Header block of ${size}: at most ${maxBlockBytes} bytes in ${maxBlockFrames} frames are accepted`,
+      `Header block of ${size}: at most ${this.#maxBytes} bytes in ${maxBlockFrames} frames are accepted`,
     );
   }
 

@@ -6,7 +6,7 @@ import { sensitiveNames, intern } from "./intern.ts";
 /** Header fields as alternating names and values, in wire order. Each character represents one byte. */
 export type HeaderFields = readonly string[];
 
-/** A callback that parses decoded header fields. `isTruncated` is true if the size limit cut off the last fields. */
+/** A callback that parses decoded header fields. `isTruncated` is true if the size limit dropped some fields. */
 export type Interpret<T> = (fields: HeaderFields, isTruncated: boolean) => T;
 
 /** Bytes that each table entry and each field of a header list counts on top of its text (RFC 7541, section 4.1). */
@@ -17,6 +17,14 @@ const maxTableBytes = 4096;
 
 /** A header list that exceeds the limit by this factor is a connection error, and is not decoded further. */
 const fatalSizeFactor = 4;
+
+/** Bytes that a client accepts for the status of a response (code, message and details), on top of its list limit. */
+export const maxStatusBytes: number = 192 * 1024;
+
+/** A longer `grpc-message` is truncated to this many bytes. */
+const maxStatusMessageBytes = 64 * 1024;
+
+const statusNames = new Set(["grpc-status", "grpc-message", "grpc-status-details-bin"]);
 
 /** Maximum decoded header blocks cached per connection, which calls few methods, each with few distinct blocks. */
 const maxCachedBlocks = 64;
@@ -39,6 +47,7 @@ export interface CachedBlock<T> {
  */
 export class HpackDecoder {
   readonly #maxListBytes: number;
+  readonly #isClient: boolean;
   /** The header names in the HPACK dynamic table, newest last. */
   #names: readonly string[] = [];
   #values: readonly string[] = [];
@@ -50,8 +59,17 @@ export class HpackDecoder {
   #pos = 0;
 
   /** Creates a decoder that drops header fields beyond `maxListBytes`, counting 32 bytes of overhead per field. */
-  constructor(maxListBytes: number) {
+  constructor(maxListBytes: number, isClient = false) {
     this.#maxListBytes = maxListBytes;
+    this.#isClient = isClient;
+  }
+
+  /**
+   * The largest encoded header block, in bytes; a larger one is a connection error. Clients are more tolerant, since
+   * servers put stack traces and whole requests into error messages.
+   */
+  get maxBlockBytes(): number {
+    return this.#isClient ? 4 * 1024 * 1024 : 2 * this.#maxListBytes;
   }
 
   /**
@@ -97,6 +115,11 @@ export class HpackDecoder {
   #read<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): T {
     const fields: string[] = [];
     let listBytes = 0;
+    // For a client, only a list that is much larger than its block, an HPACK bomb, is fatal.
+    const fatalBytes = this.#maxListBytes * fatalSizeFactor + (this.#isClient ? 2 * (end - start) : 0);
+    let metadataRoom = this.#maxListBytes;
+    let statusRoom = maxStatusBytes;
+    let isTruncated = false;
     this.#pos = start;
     while (this.#pos < end) {
       const first = bytes[this.#pos] as number;
@@ -113,12 +136,21 @@ export class HpackDecoder {
       const value = isIndexed ? this.#lookUp(staticValues, this.#values, index) : this.#text(bytes, end);
       if (isAdded) this.#add(name, value);
       listBytes += name.length + value.length + fieldOverheadBytes;
-      if (listBytes <= this.#maxListBytes) fields.push(name, value);
-      else if (listBytes > this.#maxListBytes * fatalSizeFactor) {
+      if (listBytes > fatalBytes) {
         throw new Http2Fault(ErrorCode.enhanceYourCalm, `Header list too large: at least ${listBytes} bytes`);
       }
+      const isStatus = this.#isClient && statusNames.has(name);
+      const kept = isStatus && name === "grpc-message" ? cutStatusMessage(value) : value;
+      const size = name.length + kept.length + fieldOverheadBytes;
+      if (size > (isStatus ? statusRoom : metadataRoom)) {
+        isTruncated = true;
+        continue;
+      }
+      fields.push(name, kept);
+      if (isStatus) statusRoom -= size;
+      else metadataRoom -= size;
     }
-    return interpret(fields, listBytes > this.#maxListBytes);
+    return interpret(fields, isTruncated);
   }
 
   #lookUp(fixed: readonly string[], added: readonly string[], index: number): string {
@@ -177,6 +209,12 @@ export class HpackDecoder {
     this.#names = this.#names.slice(count);
     this.#values = this.#values.slice(count);
   }
+}
+
+/** Truncates a long percent-encoded `grpc-message` at a character boundary, and adds an ellipsis. */
+function cutStatusMessage(text: string): string {
+  if (text.length <= maxStatusMessageBytes) return text;
+  return `${text.slice(0, maxStatusMessageBytes).replace(/(?:%[c-f].(?:%[89ab].){0,3})?(?:%.?)?$/i, "")}%E2%80%A6`;
 }
 
 function latin1(bytes: Uint8Array, start: number, end: number): string {

@@ -65,6 +65,8 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   frames = 0;
   /** HEADERS and DATA frames read so far. */
   contentFrames = 0;
+  /** The largest header list that the peer accepts, in bytes, if it has announced a limit. */
+  peerHeaderListBytes: number | undefined = undefined;
   protected readonly limits: Http2Limits;
   readonly sender: Http2Sender;
   protected readonly streams: CallTable<Http2Stream> = new CallTable(2);
@@ -90,7 +92,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     this.window = new ReceiveWindow(this, limits);
     this.#sendWindow = new SendWindow(this.sender);
     this.flood = new FloodGuard(limits);
-    this.decoder = new HpackDecoder(limits.maxHeaderListBytes);
+    this.decoder = new HpackDecoder(limits.maxHeaderListBytes, end === "client");
   }
 
   /** Number of HTTP/2 streams that are open or half-closed. */
@@ -369,7 +371,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     if (from > to) throw protocolError("Padding exceeds the frame payload");
     const isEnd = (flags & Flag.endStream) !== 0;
     if ((flags & Flag.endHeaders) !== 0) return this.onHeaderBlock(streamId, bytes, from, to, isEnd);
-    this.#headers = new HeaderAssembly(streamId, flags);
+    this.#headers = new HeaderAssembly(streamId, flags, this.decoder.maxBlockBytes);
     this.#headers.add(bytes, from, to);
   }
 
@@ -416,6 +418,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
 
   #applySetting(name: number, value: number): void {
     if (name === Setting.headerTableSize) this.sender.encoder.setTableSize(value);
+    if (name === Setting.maxHeaderListSize) this.peerHeaderListBytes = value;
     if (name === Setting.maxFrameSize) this.sender.queue.maxFrameBytes = value;
     if (name === Setting.initialWindowSize) this.#changeWindows(value);
     this.onSettings(name, value);

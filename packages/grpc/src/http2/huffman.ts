@@ -34,6 +34,9 @@ interface HuffmanTable {
 /** The lookup table for decoding HPACK's Huffman code, built on first use. */
 let table: HuffmanTable | undefined;
 
+/** The buffer that all but the longest strings are decoded into. */
+let scratch: Buffer | undefined;
+
 /**
  * Decodes `bytes[start … end)` to a string with one character per byte.
  *
@@ -42,7 +45,10 @@ let table: HuffmanTable | undefined;
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string {
   const { steps, mayEnd } = (table ??= buildTable());
   let node = 0;
-  let text = "";
+  // No code is shorter than 5 bits.
+  const text =
+    (end - start) * 2 <= 4096 ? (scratch ??= Buffer.allocUnsafeSlow(4096)) : Buffer.allocUnsafeSlow((end - start) * 2);
+  let length = 0;
   for (let pos = start; pos < end; pos++) {
     const byte = bytes[pos] as number;
     for (let shift = 4; shift >= 0; shift -= 4) {
@@ -51,13 +57,13 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number): st
         const symbol = (step >> symbolShift) & 511;
         if (symbol === endOfString)
           throw new Http2Fault(ErrorCode.compressionError, "EOS symbol inside a Huffman-coded string");
-        text += String.fromCharCode(symbol);
+        text[length++] = symbol;
       }
       node = step & 255;
     }
   }
   if (mayEnd[node] === 0) throw new Http2Fault(ErrorCode.compressionError, "Invalid padding in a Huffman-coded string");
-  return text;
+  return text.toString("latin1", 0, length);
 }
 
 /** A Huffman tree node: its child indexes for the bits 0 and 1. A negative value is a leaf with symbol `-2 - value`. */

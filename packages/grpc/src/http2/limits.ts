@@ -16,8 +16,8 @@ export interface Http2Limits {
   /** Largest frame accepted, in bytes (at least 16 KiB). A larger frame closes the connection. Default 1 MiB. */
   readonly maxFrameBytes: number;
   /**
-   * Maximum size of received headers, in bytes, counting 32 extra per field. Longer lists are truncated; a list of four
-   * times the limit closes the connection. Default 16 KiB.
+   * Maximum size of received headers, in bytes, counting 32 extra per field. Longer lists are truncated; a request
+   * with four times the limit closes the connection. Default 16 KiB.
    */
   readonly maxHeaderListBytes: number;
   /**

@@ -1,60 +1,72 @@
-import { assertMetadataSize } from "@pipit/connection/unstable";
 import { Metadata, RpcError } from "@pipit/core";
+import { eachValue, lowerCaseName } from "@pipit/core/internal";
 
-/** Header names that HTTP/2, gRPC and Pipit reserve, and that cannot be used for metadata. */
-const reserved = new RegExp(
-  "^(?::|grpc-|pipit-)|^(?:content-type|te|host|accept-encoding|content-length|user-agent|" +
-    "connection|proxy-connection|keep-alive|transfer-encoding|upgrade)$",
+/** Header names that HTTP reserves, and that cannot be used for metadata. */
+const httpNames = new Set(
+  (
+    "content-type te host accept-encoding content-length user-agent " +
+    "connection proxy-connection keep-alive transfer-encoding upgrade"
+  ).split(" "),
 );
+
+function isReserved(name: string): boolean {
+  return name.startsWith("grpc-") || name.startsWith("pipit-") || httpNames.has(name);
+}
+
+/** Most binary values that are read from one header field. Each takes far more memory than its comma. */
+const maxJoinedValues = 32;
 
 /** Name of the Dubbo Triple header that lists how other header names are capitalized. Hidden from received metadata. */
 const spellings = "tri-header-convert";
 
-/** The characters allowed in ASCII metadata values. */
-const printable = /^[\x20-\x7e]*$/;
+/** Matches a character that ASCII metadata values cannot have. Scans long tokens several times faster than a loop. */
+const unprintable = /[^\x20-\x7e]/;
 
 /**
- * Converts metadata to alternating header names and values. `-bin` values become base64; others must be ASCII.
+ * Converts metadata to alternating header names and values, with one field per value. `-bin` values become base64.
  *
+ * @param isLenient skips the values that gRPC cannot carry
  * @throws RpcError `invalid_argument` for metadata that gRPC cannot carry
  */
-export function metadataToFields(metadata: Metadata | undefined): string[] {
+export function metadataToFields(metadata: Metadata | undefined, isLenient = false): string[] {
   const fields: string[] = [];
   if (metadata === undefined) return fields;
-  assertMetadataSize(metadata);
-  for (const [name, value] of metadata) {
-    if (reserved.test(name)) throw refused(name, "the name is reserved by gRPC or HTTP");
-    if (name.endsWith("-bin")) fields.push(name, toBase64(value));
-    else if (typeof value !== "string") throw refused(name, "a binary value needs a name that ends in -bin");
-    else if (!printable.test(value)) throw refused(name, "text beyond printable ASCII needs a name that ends in -bin");
-    else fields.push(name, value.trim()); // HTTP/2 forbids surrounding spaces, and Node drops such fields
+  for (const [name, value] of eachValue(metadata)) {
+    const problem = problemOf(name, value);
+    // HTTP/2 forbids surrounding spaces, and Node drops such fields.
+    if (problem === undefined) fields.push(name, name.endsWith("-bin") ? toBase64(value) : (value as string).trim());
+    else if (!isLenient) throw refused(name, problem);
   }
   return fields;
 }
 
-/** Whether {@link metadataToFields} accepts this entry. */
-export function isSendable(name: string, value: string): boolean {
-  return !reserved.test(name) && (name.endsWith("-bin") || printable.test(value));
+/** Why gRPC cannot carry a metadata entry; undefined if it can. */
+function problemOf(name: string, value: string | Uint8Array): string | undefined {
+  if (name === "user-agent") return "the name is reserved; set it with grpc({ userAgent })";
+  if (isReserved(name)) return "the name is reserved by gRPC or HTTP";
+  if (name.endsWith("-bin")) return undefined;
+  if (typeof value !== "string") return "a binary value needs a name that ends in -bin";
+  return unprintable.test(value) ? "text beyond printable ASCII needs a name that ends in -bin" : undefined;
 }
 
-/** Extracts the metadata from header fields; undefined if there is none. */
-export function fieldsToMetadata(fields: readonly string[]): Metadata | undefined {
+/** Whether {@link metadataToFields} accepts this entry. */
+export function isSendable(name: string, value: string): boolean {
+  return problemOf(name, value) === undefined;
+}
+
+/** Extracts the metadata from header fields, without the field `except`; undefined if there is none. */
+export function fieldsToMetadata(fields: readonly string[], except?: string): Metadata | undefined {
   let metadata: Metadata | undefined;
   for (let i = 0; i < fields.length; i += 2) {
     const name = fields[i] as string;
     const value = fields[i + 1] as string;
-    if (reserved.test(name) || name === spellings || !/^[a-z0-9_.-]{1,128}$/.test(name)) continue;
+    if (isReserved(name) || name === spellings || name === except || lowerCaseName(name) !== name) continue;
     // Dropped, as in grpc-js. Otherwise a server that forwards its metadata would fail to send it.
-    if (!printable.test(value)) continue;
+    if (unprintable.test(value)) continue;
     metadata ??= new Metadata();
-    if (name.endsWith("-bin")) {
-      // The first of several values wins, whether they arrive in one field or in several.
-      if (!metadata.has(name)) metadata.set(name, fromBase64(value));
-    } else {
-      // Repeated fields are equivalent to one field with comma-separated values.
-      const before = metadata.text(name);
-      metadata.set(name, before === undefined ? value : `${before},${value}`);
-    }
+    if (!name.endsWith("-bin")) metadata.append(name, value);
+    // A proxy may have joined several binary values with commas.
+    else for (const part of value.split(",", maxJoinedValues)) metadata.append(name, fromBase64(part));
   }
   return metadata;
 }

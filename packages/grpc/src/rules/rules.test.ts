@@ -58,15 +58,15 @@ test("a status survives, and a long one is cut so that every peer takes it", () 
   assert.equal(readStatus(["grpc-status", "99"])?.code, "unknown");
   assert.equal(readStatus(["grpc-status", "0"])?.code, undefined);
   assert.equal(readStatus(["other", "0"]), undefined);
-  const long = statusToFields("internal", "😀".repeat(10_000), new Uint8Array(5000));
+  const long = statusToFields("internal", "😀".repeat(10_000), undefined);
   assert.ok(long.join("").length < 2200);
   assert.match(readStatus(long)?.message ?? "", /^(?:😀)+…$/u);
 });
 
 test("details of errors survive, and malformed ones are left out", () => {
   const details = [
-    { type: "google.rpc.BadRequest", value: new Uint8Array(200).fill(7) },
-    { type: "shop.v1.Sold", value: new Uint8Array() },
+    { typeUrl: "type.googleapis.com/google.rpc.BadRequest", value: new Uint8Array(200).fill(7) },
+    { typeUrl: "example.com/shop.v1.Sold", value: new Uint8Array() },
   ];
   const bytes = encodeStatusDetails("aborted", "sold", details);
   assert.deepEqual(decodeStatusDetails(bytes), details);

@@ -1,4 +1,4 @@
-import { type Code, codeToNumber } from "@pipit/core";
+import { type Code, codeToNumber, type ErrorDetail } from "@pipit/core";
 import { delimited, fieldsOf } from "./plain-fields.ts";
 
 /*
@@ -6,36 +6,35 @@ import { delimited, fieldsOf } from "./plain-fields.ts";
  * { 1: code, 2: message, 3: repeated Any { 1: type_url, 2: value } }
  */
 
-/** One error detail: an encoded message and its type. */
-export interface StatusDetail {
-  /** Full name of the message, such as `google.rpc.BadRequest`. */
-  readonly type: string;
-  readonly value: Uint8Array;
-}
-
-const typeUrlPrefix = "type.googleapis.com/";
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** Maximum number of error details that are decoded from one `google.rpc.Status`. */
-const maxDetails = 32;
+const maxDetails = 1024;
 
-export function encodeStatusDetails(code: Code, message: string, details: readonly StatusDetail[]): Uint8Array {
-  const any = details.flatMap(({ type, value }) => {
-    const detail = [...delimited(1, encoder.encode(typeUrlPrefix + type)), ...delimited(2, value)];
-    return delimited(3, detail);
-  });
+/** The encoded status that each list of received details came from, so that a gateway forwards the same bytes. */
+export const receivedStatus: WeakMap<readonly ErrorDetail[], Uint8Array> = new WeakMap();
+
+export function encodeStatusDetails(code: Code, message: string, details: readonly ErrorDetail[]): Uint8Array {
+  const any = details.flatMap(({ typeUrl, value }) =>
+    delimited(3, [...delimited(1, encoder.encode(typeUrl)), ...delimited(2, value)]),
+  );
   return Uint8Array.from([0x08, codeToNumber(code), ...delimited(2, encoder.encode(message)), ...any]);
 }
 
 /** Decodes the details of a status. Stops at malformed data instead of throwing, so that the error still arrives. */
-export function decodeStatusDetails(bytes: Uint8Array): StatusDetail[] {
-  const details: StatusDetail[] = [];
+export function decodeStatusDetails(bytes: Uint8Array): ErrorDetail[] {
+  const details: ErrorDetail[] = [];
   for (const [number, value] of fieldsOf(bytes)) {
     if (number !== 3 || details.length === maxDetails) continue;
     const any = new Map(fieldsOf(value));
-    const url = decoder.decode(any.get(1));
-    details.push({ type: url.slice(url.lastIndexOf("/") + 1), value: any.get(2) ?? new Uint8Array() });
+    details.push({ typeUrl: decoder.decode(any.get(1)), value: new Uint8Array(any.get(2) ?? []) });
   }
+  receivedStatus.set(details, bytes);
   return details;
+}
+
+/** The full name of a detail's message, such as `google.rpc.BadRequest`. */
+export function typeOf({ typeUrl }: ErrorDetail): string {
+  return typeUrl.slice(typeUrl.lastIndexOf("/") + 1);
 }

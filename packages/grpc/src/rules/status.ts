@@ -13,8 +13,7 @@ export interface GrpcStatus {
 }
 
 /** Maximum encoded size of `grpc-message`, in bytes. Leaves space for metadata in gRPC C core's 8 KiB header limit. */
-const maxTextBytes = 2048;
-const maxDetailsBytes = 3000;
+export const maxTextBytes = 2048;
 
 /** Reads the status from trailers, or from the headers of a trailers-only response; undefined if absent. */
 export function readStatus(fields: readonly string[]): GrpcStatus | undefined {
@@ -28,20 +27,23 @@ export function readStatus(fields: readonly string[]): GrpcStatus | undefined {
   };
 }
 
-/** The status fields of a failed call. Truncates a long message and omits long details, so that all peers accept it. */
-export function statusToFields(code: Code, message: string, details: Uint8Array | undefined): string[] {
+/** The status fields of a failed call. A message that takes more than `maxBytes` is truncated. */
+export function statusToFields(
+  code: Code,
+  message: string,
+  details: Uint8Array | undefined,
+  maxBytes: number = maxTextBytes,
+): string[] {
   const fields = ["grpc-status", String(codeToNumber(code))];
-  if (message !== "") fields.push("grpc-message", encodeStatusText(cut(message)));
-  if (details !== undefined && details.length <= maxDetailsBytes) {
-    fields.push("grpc-status-details-bin", toBase64(details));
-  }
+  if (message !== "") fields.push("grpc-message", encodeStatusText(cutMessage(message, maxBytes)));
+  if (details !== undefined) fields.push("grpc-status-details-bin", toBase64(details));
   return fields;
 }
 
 /** Truncates a status message at a character boundary, so that it fits `grpc-message` once percent-encoded. */
-function cut(text: string): string {
-  let end = Math.min(text.length, maxTextBytes);
-  while (encodeStatusText(text.slice(0, end)).length > maxTextBytes) end = Math.floor(end * 0.8);
+export function cutMessage(text: string, maxBytes: number = maxTextBytes): string {
+  let end = Math.min(text.length, maxBytes);
+  while (encodeStatusText(text.slice(0, end)).length > maxBytes) end = Math.floor(end * 0.8);
   if (end === text.length) return text;
   const isInsidePair = /[\ud800-\udbff]$/.test(text.slice(0, end));
   return `${text.slice(0, isInsidePair ? end - 1 : end)}…`;

@@ -3,6 +3,7 @@ import {
   type CallSource,
   type IncomingCall,
   type IncomingHandler,
+  maxMetadataBytes,
   type Metadata,
   type Method,
   RpcError,
@@ -12,13 +13,13 @@ import {
 } from "@pipit/core";
 import { type BuiltInMethod, decodedBytesSoFar, shouldStayEncoded } from "@pipit/core/internal";
 import { type CallHeaders, decodeWhole, deferItem, roundTrip } from "@pipit/connection/unstable";
-import { CodecError, Writer } from "@pipit/codec";
 import { ErrorCode } from "../http2/frames.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";
 import { messagePrefixBytes } from "../rules/envelope.ts";
 import { metadataToFields, ownCopy } from "../rules/metadata.ts";
-import { statusToFields } from "../rules/status.ts";
-import { encodeStatusDetails } from "../rules/status-details.ts";
+import { fieldOf } from "../rules/header-fields.ts";
+import type { RequestHeaders } from "../http2/headers.ts";
+import { errorTrailers } from "./error-status.ts";
 import { failureFields, noFields, replyFields } from "../calls/call-fields.ts";
 import type { FoundMethod } from "../formats/formats.ts";
 import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
@@ -34,6 +35,7 @@ export interface Route extends FoundMethod {
   /** The call's timeout in milliseconds; Infinity if there is none. */
   readonly timeoutMs: number;
   readonly encoding: string | undefined;
+  readonly headers: RequestHeaders;
   readonly fields: CallHeaders;
   /** Whether the client is a Pipit client. */
   readonly isPipitClient: boolean;
@@ -95,6 +97,26 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
 
   get wireName(): string | undefined {
     return this.#route.protocol === undefined ? this.#route.format.path.slice(1) : undefined;
+  }
+
+  get userAgent(): string | undefined {
+    return fieldOf(this.#route.headers.fields, "user-agent");
+  }
+
+  get authority(): string | undefined {
+    return this.#route.headers.authority || undefined;
+  }
+
+  get maxMetadataBytes(): number {
+    return Math.max(maxMetadataBytes, Math.min(this.context.maxMetadataBytes, this.#maxListBytes));
+  }
+
+  /** The largest header list that the client is sure to accept, in bytes. */
+  get #maxListBytes(): number {
+    // Clients that announce no limit, such as grpc-js, accept at least 64 KiB.
+    const bytes = this.context.session.peerHeaderListBytes ?? Math.max(60 * 1024, this.context.maxMetadataBytes);
+    // gRPC's C core announces 16 KiB, but rejects at random from 8 KiB on.
+    return bytes === 16 * 1024 && !this.#route.isPipitClient ? 8 * 1024 : bytes;
   }
 
   get source(): CallSource {
@@ -337,11 +359,12 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   fail(error: RpcError, trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
     const retriesUsed = this.retriesLent - retriesReturned;
-    this.#failWith(error, failureFields(error, trailers, retriesUsed, false, this.#route.isPipitClient));
+    this.#failWith(error, trailers, failureFields(error, trailers, retriesUsed, false, this.#route.isPipitClient));
   }
 
   refuse(error: RpcError): void {
-    if (this.open) this.#failWith(error, failureFields(error, undefined, 0, true, this.#route.isPipitClient));
+    if (this.open)
+      this.#failWith(error, undefined, failureFields(error, undefined, 0, true, this.#route.isPipitClient));
   }
 
   #write(message: unknown): void {
@@ -368,28 +391,13 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     else this.#compressed.end(this.#connection.okTrailers, fields);
   }
 
-  #failWith(error: RpcError, fields: readonly string[]): void {
-    const status = statusToFields(error.code, error.message, this.#detailsOf(error));
+  #failWith(error: RpcError, trailers: Metadata | undefined, others: readonly string[]): void {
+    const fields = errorTrailers(error, this.#route.format, trailers, others, this.#maxListBytes);
     this.#finish();
     const { sender } = this.context.session;
-    const { errorTrailers } = this.#connection;
-    if (this.#compressed !== undefined) this.#compressed.end(errorTrailers, [...status, ...fields]);
-    else if (this.#hasSentHeaders) sender.endBody(this.stream, errorTrailers, [...status, ...fields]);
-    else sender.sendHeaders(this.stream, this.#connection.okHeaders, [...status, ...fields], true);
-  }
-
-  /** Encodes a declared error as `google.rpc.Status` details. @throws RpcError if its data does not encode */
-  #detailsOf({ code, message, error, data }: RpcError): Uint8Array | undefined {
-    const declared = error === undefined ? undefined : this.#route.format.errors.get(error);
-    if (declared === undefined) return undefined;
-    const writer = new Writer(256);
-    try {
-      declared.format.encodeTo(writer, data);
-    } catch (thrown) {
-      if (!(thrown instanceof CodecError)) throw thrown;
-      throw new RpcError("internal", thrown.message, { cause: thrown });
-    }
-    return encodeStatusDetails(code, message, [{ type: declared.type, value: writer.take() }]);
+    if (this.#compressed !== undefined) this.#compressed.end(this.#connection.errorTrailers, fields);
+    else if (this.#hasSentHeaders) sender.endBody(this.stream, this.#connection.errorTrailers, fields);
+    else sender.sendHeaders(this.stream, this.#connection.okHeaders, fields, true);
   }
 
   #finish(): void {

@@ -11,7 +11,7 @@ import { unsupportedFormat } from "../rules/message-format.ts";
 import { statusToFields } from "../rules/status.ts";
 import { parseTimeout } from "../rules/timeout.ts";
 import { acceptedEncodings, sentEncoding, acceptsGzip } from "../rules/compression.ts";
-import { failureFields, noFields, noMethodText, readCallFields, userAgent } from "../calls/call-fields.ts";
+import { CallFields, failureFields, isPipitAgent, noFields, noMethodText } from "../calls/call-fields.ts";
 import type { Formats, Lookup } from "../formats/formats.ts";
 import type { TransportContext } from "../calls/transport-context.ts";
 import { findHealth, type HealthSource } from "../services/health.ts";
@@ -25,6 +25,8 @@ import { GrpcServerCall, type Route } from "./server-call.ts";
 const okFields = [":status", "200", "content-type", "application/grpc", "grpc-accept-encoding", acceptedEncodings];
 const compressedFields = [...okFields, "grpc-encoding", sentEncoding];
 const okTrailerFields = ["grpc-status", "0"];
+
+const tooLong = "The request headers exceed the header list size limit (limits.maxMetadataBytes)";
 
 /** The result of routing a request: the method to call, or the error or HTTP response to send instead. */
 interface Resolution {
@@ -152,7 +154,7 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     const { answer } = headers.note as Resolution;
     if (answer instanceof HeaderBlock) return session.sender.sendHeaders(stream, answer, [], true);
     const status = statusToFields(answer?.code ?? "internal", answer?.message ?? "", undefined);
-    const isPipitClient = fieldOf(headers.fields, "user-agent") === userAgent;
+    const isPipitClient = isPipitAgent(headers.fields);
     if (answer?.code === "unimplemented") status.push(...failureFields(answer, undefined, 0, true, isPipitClient));
     session.sender.sendHeaders(stream, this.okHeaders, status, true);
   }
@@ -173,9 +175,9 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     const { formats } = this.#context;
     const type = fieldOf(fields, "content-type") ?? "";
     if (headers.method !== "POST") return new HeaderBlock([":status", "405", "allow", "POST"]);
+    if (isTruncated) return new RpcError("resource_exhausted", tooLong);
     if (!/^application\/grpc(?:$|[+;])/.test(type) && type !== formats.contentType)
       return new HeaderBlock([":status", "415"]);
-    if (isTruncated) return new RpcError("resource_exhausted", "The request headers exceed the header list size limit");
     const unsupported = unsupportedFormat(fields);
     if (unsupported !== undefined) return new RpcError("unimplemented", unsupported);
     const timeoutMs = timeoutOf(fields, formats);
@@ -184,9 +186,9 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     const found = formats.find(path, lookup) ?? findHealth(path, lookup, this);
     if (found === undefined) return new RpcError("unimplemented", noMethodText(path));
     const encoding = fieldOf(fields, "grpc-encoding");
-    const isPipitClient = fieldOf(fields, "user-agent") === userAgent;
+    const isPipitClient = isPipitAgent(fields);
     const compresses = found.method.compress && acceptsGzip(fields);
-    return { ...found, timeoutMs, encoding, isPipitClient, compresses, fields: readCallFields(fields) };
+    return { ...found, timeoutMs, encoding, isPipitClient, compresses, headers, fields: new CallFields(fields) };
   }
 }
 

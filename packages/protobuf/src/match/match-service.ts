@@ -38,8 +38,12 @@ export interface ErrorPlan {
 /** The result of {@link matchService}. `plan` is undefined if the `.proto` has no such service. */
 export type ServiceMatch = MatchResult<ServicePlan | undefined>;
 
-/** Matches a contract against the service with the same full name. */
-export function matchService(contract: Contract, proto: Proto): ServiceMatch {
+/**
+ * Matches a contract against the service with the same full name.
+ *
+ * @param others further files with the messages of declared errors, which the file of a service rarely imports
+ */
+export function matchService(contract: Contract, proto: Proto, others: readonly Proto[] = []): ServiceMatch {
   const mismatches = new Mismatches(language);
   const service = proto.services.get(contract.name);
   if (service === undefined) {
@@ -53,7 +57,7 @@ export function matchService(contract: Contract, proto: Proto): ServiceMatch {
     const errors = new Map<string, ErrorPlan>();
     for (const [name, source] of Object.entries(given.errors)) {
       const where = `${path} error ${name}`;
-      const message = errorMessage(name, service, proto);
+      const message = errorMessage(name, service, [proto]) ?? errorMessage(name, service, [proto, ...others]);
       if (message !== undefined) errors.set(name, { message, value: planMessage(source, message, where, mismatches) });
       else mismatches.add(where, "the .proto has no message of this name. `pipit export` adds it", name);
     }
@@ -100,9 +104,11 @@ function messagesNamed(name: string, proto: Proto): readonly ProtoMessage[] {
 }
 
 /** Finds the message of a declared error: `NotFound` for `notFound`. Prefers the service's package, then google.rpc. */
-function errorMessage(name: string, service: ProtoService, proto: Proto): ProtoMessage | undefined {
-  const found = messagesNamed(name, proto);
+function errorMessage(name: string, service: ProtoService, protos: readonly Proto[]): ProtoMessage | undefined {
+  const found = protos.flatMap((proto) => messagesNamed(name, proto));
   const packageName = service.name.slice(0, -lastPart(service.name).length);
   const inPackage = (wanted: string) => found.find((type) => type.name === wanted + lastPart(type.name));
-  return inPackage(packageName) ?? inPackage("google.rpc.") ?? (found.length === 1 ? found[0] : undefined);
+  // Several files may import the same message.
+  const isUnique = found.every((type) => type.name === found[0]?.name);
+  return inPackage(packageName) ?? inPackage("google.rpc.") ?? (isUnique ? found[0] : undefined);
 }

@@ -224,6 +224,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   }
 
   sendMetadata(stream: StreamAtServer, metadata: Metadata): void {
+    if (metadata.size === 0) return;
     const block = metadataBytes(metadata);
     this.outgoing.inOrder(stream, () => {
       const start = this.output.begin(FrameType.metadata, stream.id, block.length);

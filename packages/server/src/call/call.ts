@@ -61,7 +61,7 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
   /** Starts delivering events to the call: cancellation by the caller, deadline expiry and streamed requests. */
   watch(): void;
   /** Sends the response headers, once, if the handler has set any. @throws RpcError if they are too large */
-  sendMetadata(): void;
+  sendHeaders(): void;
   /** Ends the call with a single reply. @throws RpcError if encoding fails; the call then stays open */
   reply(message: unknown): void;
   /** Ends a stream of replies. */

@@ -35,10 +35,8 @@ export function intercept(interceptors: readonly Interceptor[], call: Call, inpu
  */
 export function resultOf(call: Call, reply: InterceptorReply): unknown {
   assertInterceptor("reply", reply);
-  if (reply.metadata !== call.replyMetadata) {
-    for (const [name, value] of reply.metadata) call.replyMetadata.set(name, value);
-  }
-  if (reply.trailers !== call.trailers) for (const [name, value] of reply.trailers) call.trailers.set(name, value);
+  if (reply.metadata !== call.replyMetadata) call.replyMetadata.setAll(reply.metadata);
+  if (reply.trailers !== call.trailers) call.trailers.setAll(reply.trailers);
   return reply.streaming ? reply.messages : reply.message;
 }
 

@@ -96,7 +96,7 @@ export class ReplyPump {
       return;
     }
     try {
-      this.#call.sendMetadata();
+      this.#call.sendHeaders();
       this.#call.incoming.send(replyToSend(this.#call, step.value));
     } catch (error) {
       this.#leave(error);

@@ -4,7 +4,6 @@ import {
   type Context,
   type DeclaredErrorOptions,
   type IncomingCall,
-  maxMetadataBytes,
   Metadata,
   type Method,
   type Peer,
@@ -29,6 +28,7 @@ import { unsendable } from "./handler-error.ts";
 import type { HandlerEntry } from "./handler-table.ts";
 import { CancelState, ContextState, RunState } from "./call-state.ts";
 import type { ClaimedCall } from "./claimed-call.ts";
+import { checkedSize, sendBeforeError, trailersWith } from "./response-metadata.ts";
 import { endObserving } from "./observe-call.ts";
 
 /**
@@ -73,7 +73,7 @@ export class ServerCall implements Call {
     return this.incoming.deadlineMs;
   }
 
-  // The context's two functions are getters, so that a handler can destructure them: `({ id }, { error })`.
+  // The context's functions are getters, so that a handler can destructure them: `({ id }, { error })`.
 
   get remainingMs(): Context["remainingMs"] {
     return () => {
@@ -112,6 +112,13 @@ export class ServerCall implements Call {
     return (this.#useContext().replyMetadata ??= new Metadata());
   }
 
+  get sendMetadata(): Context["sendMetadata"] {
+    return (metadata) => {
+      this.replyMetadata.setAll(metadata);
+      if (!this.#ended) this.sendHeaders(true);
+    };
+  }
+
   get trailers(): Metadata {
     return (this.#useContext().trailers ??= new Metadata());
   }
@@ -135,6 +142,14 @@ export class ServerCall implements Call {
 
   get wireName(): string | undefined {
     return this.incoming.wireName;
+  }
+
+  get userAgent(): string | undefined {
+    return this.incoming.userAgent;
+  }
+
+  get authority(): string | undefined {
+    return this.incoming.authority;
   }
 
   get attempt(): number {
@@ -270,10 +285,11 @@ export class ServerCall implements Call {
     return requests;
   }
 
-  sendMetadata(): void {
+  sendHeaders(evenIfEmpty = false): void {
     const metadata = this.#context?.replyMetadata;
     if (metadata === undefined || isSealed(metadata)) return;
-    if (metadata.size > 0) this.incoming.sendMetadata(checkedSize("Reply metadata", metadata));
+    if (metadata.size > 0 || evenIfEmpty)
+      this.incoming.sendMetadata(checkedSize("Reply metadata", metadata, this.incoming));
     seal(metadata);
   }
 
@@ -285,21 +301,23 @@ export class ServerCall implements Call {
   }
 
   #replyWithMetadata(message: unknown): void {
-    this.sendMetadata();
+    this.sendHeaders();
     this.incoming.reply(message, this.#sentTrailers(), this.#retriesLeft());
   }
 
   end(): void {
     if (this.#ended) return;
-    this.sendMetadata();
+    this.sendHeaders();
     this.incoming.end(this.#sentTrailers(), this.#retriesLeft());
     this.#finish();
   }
 
   fail(error: RpcError): void {
     if (this.#ended) return;
+    if (this.#context !== undefined) sendBeforeError(this.#context.replyMetadata, this.incoming);
     try {
-      this.incoming.fail(errorToSend(this, error), trailersWith(error, this.#context?.trailers), this.#retriesLeft());
+      const trailers = trailersWith(error, this.#context?.trailers, this.incoming);
+      this.incoming.fail(errorToSend(this, error), trailers, this.#retriesLeft());
     } catch (thrown) {
       return this.fail(this.core.judge(this, unsendable(error, thrown)));
     }
@@ -369,7 +387,7 @@ export class ServerCall implements Call {
   /** The trailers to send; undefined if there are none. @throws RpcError when they are too long */
   #sentTrailers(): Metadata | undefined {
     const trailers = this.#context?.trailers;
-    return trailers === undefined || trailers.size === 0 ? undefined : checkedSize("Trailers", trailers);
+    return trailers === undefined || trailers.size === 0 ? undefined : checkedSize("Trailers", trailers, this.incoming);
   }
 
   // Events from the connection and the deadline wheel.
@@ -408,22 +426,4 @@ function declaredError(method: Method, name: string, data: unknown, options: Dec
     throw new TypeError(`Error "${name}" is not declared by ${method.service}/${method.name}, which has ${known}`);
   }
   return new RpcError(options.code ?? "failed_precondition", options.message ?? name, { error: name, data });
-}
-
-/**
- * Merges an error's metadata with the call's trailers. Drops what exceeds the size limit, so that the error is sent.
- */
-function trailersWith({ metadata }: RpcError, trailers: Metadata | undefined): Metadata | undefined {
-  let all = trailers ?? metadata;
-  if (trailers !== undefined && metadata !== undefined) {
-    all = new Metadata(trailers);
-    for (const [name, value] of metadata) all.set(name, value);
-  }
-  return [all, trailers].find((each) => each !== undefined && each.byteLength <= maxMetadataBytes);
-}
-
-function checkedSize(what: string, metadata: Metadata): Metadata {
-  const { byteLength } = metadata;
-  if (byteLength <= maxMetadataBytes) return metadata;
-  throw new RpcError("internal", `${what} of ${byteLength} bytes: at most ${maxMetadataBytes} can be sent`);
 }

@@ -17,12 +17,12 @@ export function replyToSend(call: Call, reply: unknown): unknown {
 
 /** Validates a declared error's data, and removes the fields that its schema strips. @throws InvalidReplyError */
 export function errorToSend(call: Call, failure: RpcError): RpcError {
-  const { code, message, error, metadata, handled, retryAfterMs } = failure;
+  const { code, message, error, metadata, details, handled, retryAfterMs } = failure;
   if (error === undefined || failure.data === undefined) return failure;
   const validator = call.entry.validators?.errors.get(error);
   if (validator === undefined) return failure;
   const data = messageToSend(call, validator, { error }, failure.data);
-  return new RpcError(code, message, { error, data, metadata, handled, retryAfterMs });
+  return new RpcError(code, message, { error, data, metadata, details, handled, retryAfterMs });
 }
 
 /** Returns the call's method definition without validators, for encoding and decoding messages unchanged. */

@@ -1,5 +1,13 @@
-import { type CallOptions, type Criticality, type Method, streamsInput, streamsOutput } from "@pipit/core";
-import { describeValue, validatesReplies } from "@pipit/core/internal";
+import {
+  type CallOptions,
+  type Criticality,
+  Metadata,
+  type MetadataInit,
+  type Method,
+  streamsInput,
+  streamsOutput,
+} from "@pipit/core";
+import { describeValue, eachValue, lowerCaseName, validatesReplies } from "@pipit/core/internal";
 import type { CallHost } from "./call-host.ts";
 import { type ResolvedRetry, type RetryOptions, resolveRetry } from "./retry-options.ts";
 import type { RetryBudget } from "./retry-budget.ts";
@@ -86,7 +94,7 @@ export function mergeOptions(under: CallOptions | undefined, over: CallOptions |
   const merged: Record<string, unknown> = { ...under };
   for (const [name, value] of Object.entries(over)) if (value !== undefined) merged[name] = value;
   if (under.metadata !== undefined && over.metadata !== undefined) {
-    merged["metadata"] = Object.fromEntries([...entriesOf(under.metadata), ...entriesOf(over.metadata)]);
+    merged["metadata"] = mergeMetadata(under.metadata, over.metadata);
   }
   return merged;
 }
@@ -116,6 +124,17 @@ export function criticalityNumber(criticality: Criticality): 0 | 1 | 2 {
   }
 }
 
-function entriesOf(metadata: NonNullable<CallOptions["metadata"]>): Iterable<[string, string | Uint8Array]> {
+function mergeMetadata(under: MetadataInit, over: MetadataInit): MetadataInit {
+  if (hasSeveralValues(under) || hasSeveralValues(over)) return new Metadata(under).setAll(over);
+  // Stays a plain object, which is validated when the call starts.
+  const entries = [...entriesOf(under), ...entriesOf(over)];
+  return Object.fromEntries(entries.map(([name, value]) => [lowerCaseName(name) ?? name, value]));
+}
+
+function hasSeveralValues(metadata: MetadataInit): boolean {
+  return metadata instanceof Metadata && eachValue(metadata) !== metadata;
+}
+
+function entriesOf(metadata: MetadataInit): Iterable<[string, string | Uint8Array]> {
   return Symbol.iterator in metadata ? (metadata as Iterable<[string, string | Uint8Array]>) : Object.entries(metadata);
 }

@@ -57,7 +57,7 @@ export function sendWithCredentials(
 
 function addTo(call: Call, secret: Metadata): void {
   const rare = call.useRare();
-  for (const [name, value] of rare.ownMetadata ?? []) secret.set(name, value);
+  secret.setAll(rare.ownMetadata);
   rare.metadata = secret;
 }
 

@@ -1,0 +1,34 @@
+import { type IncomingCall, maxMetadataBytes, Metadata, RpcError } from "@pipit/core";
+import { isSealed } from "@pipit/core/internal";
+
+/** Sends the response headers of a failing call, unless they are empty, were sent already, or cannot be sent. */
+export function sendBeforeError(metadata: Metadata | undefined, incoming: IncomingCall): void {
+  if (metadata === undefined || metadata.size === 0 || isSealed(metadata)) return;
+  try {
+    // They are not sealed, since the handler of a cancelled call may still be running and set some.
+    incoming.sendMetadata(checkedSize("Reply metadata", metadata, incoming));
+  } catch {
+    // The error must still reach the caller.
+  }
+}
+
+/** Merges an error's metadata with the call's trailers. Drops what exceeds the limit, so that the error is sent. */
+export function trailersWith(
+  error: RpcError,
+  trailers: Metadata | undefined,
+  incoming: IncomingCall,
+): Metadata | undefined {
+  const all = trailers && error.metadata ? new Metadata(trailers).setAll(error.metadata) : (trailers ?? error.metadata);
+  return [all, trailers].find((each) => each !== undefined && each.byteLength <= limitOf(incoming));
+}
+
+/** Returns response headers or trailers. @throws RpcError `internal` if they exceed the size limit */
+export function checkedSize(what: string, metadata: Metadata, incoming: IncomingCall): Metadata {
+  const { byteLength } = metadata;
+  if (byteLength <= limitOf(incoming)) return metadata;
+  throw new RpcError("internal", `${what} of ${byteLength} bytes: at most ${limitOf(incoming)} can be sent`);
+}
+
+function limitOf(incoming: IncomingCall): number {
+  return incoming.maxMetadataBytes ?? maxMetadataBytes;
+}
