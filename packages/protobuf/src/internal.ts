@@ -8,4 +8,5 @@ export {
 } from "./match/inferred-schema.ts";
 export { declaredNames } from "./proto/link/declared-names.ts";
 export { maxFieldNumber } from "./proto/parse/parse-message.ts";
+export { type Int64Form, losslessCodecs, losslessLeaf } from "./match/lossless-codec.ts";
 export { messageCodec } from "./protobuf.ts";

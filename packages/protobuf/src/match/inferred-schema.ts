@@ -53,9 +53,12 @@ export interface InferredMember {
 }
 
 /** The fields and oneofs of a message, in declaration order. */
-export function inferredMembers({ fields }: ProtoMessage): readonly InferredMember[] {
+export function inferredMembers(
+  { fields }: ProtoMessage,
+  namesOf: typeof inferredNames = inferredNames,
+): readonly InferredMember[] {
   const firsts = fields.filter(({ oneof }, i) => oneof === undefined || fields[i - 1]?.oneof !== oneof);
-  const names = inferredNames(firsts.map(({ oneof, name }) => ({ name: oneof ?? name })));
+  const names = namesOf(firsts.map(({ oneof, name }) => ({ name: oneof ?? name })));
   return firsts.map((field, i) => {
     const { oneof, presence } = field;
     const cases = oneof === undefined ? undefined : fields.filter((one) => one.oneof === oneof);
