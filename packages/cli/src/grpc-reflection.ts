@@ -1,11 +1,13 @@
 /** A client of gRPC server reflection: https://github.com/grpc/grpc/blob/master/doc/server-reflection.md */
-import { parseProto, type Proto, protobuf, readProto } from "@pipit/protobuf";
+import { parseProto, type Proto } from "@pipit/protobuf";
+import { builtInFile } from "@pipit/protobuf/internal";
 import type { PipitClient } from "@pipit/client";
 import { array, bytes, i32, string, struct, union } from "@pipit/codec";
 import { bidi, isRpcError, service } from "@pipit/core";
 import { UsageError } from "./command-line.ts";
-import { matchesName, unchecked } from "./contracts.ts";
-import { type FileDescriptor, textOfDescriptor } from "./idl/proto/descriptor-text.ts";
+import { matchesName } from "./contracts.ts";
+import type { FileDescriptor } from "./idl/proto/descriptor-text.ts";
+import { descriptorDecoder, protoOfDescriptors } from "./idl/proto/descriptors.ts";
 
 /** The versions of the gRPC reflection service. A server has one or both; they differ only in their package name. */
 const versions = ["v1", "v1alpha"] as const;
@@ -55,40 +57,43 @@ const builtIn = /^grpc\.(?:reflection|health|channelz)\./;
 /** The maximum number of files to request, so that a server cannot keep the command running forever. */
 const maxFiles = 1000;
 
-const descriptorProto = parseProto('syntax = "proto3"; import "google/protobuf/descriptor.proto";');
-
 /**
- * Downloads the `.proto` file that declares a server's services, with its imports.
+ * Downloads the `.proto` files that declare a server's services, with their imports. The result is that of `parseAll`.
  *
- * @param wanted a service name, which may omit the package. Required if the services are declared in several files
- * @throws UsageError if the server does not support reflection, or lacks the service
+ * @param wanted service names, which may omit the package. Default: all services
+ * @throws UsageError if the server does not support reflection, or lacks a service
  */
-export async function protoOfServer(client: PipitClient, wanted: string | undefined): Promise<Proto> {
-  const server = await ServerFiles.of(client);
-  const services = server.services.filter((name) => matchesName(name, wanted));
-  const all = server.services.join(", ");
-  if (services.length === 0) throw new UsageError(`Unknown service "${wanted}". Available services: ${all}`);
+export async function protoOfServer(
+  client: PipitClient,
+  wanted: string | readonly string[] = [],
+  metadata: Metadata = {},
+): Promise<Proto> {
+  const server = await ServerFiles.of(client, metadata);
+  const names: readonly (string | undefined)[] = [wanted].flat();
   const mains = new Set<string>();
-  for (const name of services) mains.add(await server.fileWith(name));
-  const [name = "", ...more] = mains;
-  if (more.length > 0) throw new UsageError(`The services span several files. Add a service name: ${all}`);
-  return server.read(name);
+  for (const name of names.length === 0 ? [undefined] : names) {
+    const services = server.services.filter((service) => matchesName(service, name));
+    const available = `Available services: ${server.services.join(", ") || "none"}`;
+    if (services.length === 0) throw new UsageError(`Unknown service "${name ?? "*"}". ${available}`);
+    for (const service of services) mains.add(await server.fileWith(service));
+  }
+  return server.read([...mains].sort());
 }
 
 class ServerFiles {
   readonly services: readonly string[];
   readonly #query: Query;
   readonly #files = new Map<string, FileDescriptor>();
-  readonly #codec = protobuf(unchecked, descriptorProto, "google.protobuf.FileDescriptorProto");
+  readonly #decode = descriptorDecoder<FileDescriptor>("FileDescriptorProto");
 
   constructor(services: readonly string[], query: Query) {
     this.services = services;
     this.#query = query;
   }
 
-  static async of(client: PipitClient): Promise<ServerFiles> {
+  static async of(client: PipitClient, metadata: Metadata): Promise<ServerFiles> {
     for (const version of versions) {
-      const query = queryOf(client, version);
+      const query = queryOf(client, version, metadata);
       try {
         const response = await query({ type: "listServices", value: "" });
         const listed = response.type === "listServicesResponse" ? response.value.service.map(({ name }) => name) : [];
@@ -100,55 +105,53 @@ class ServerFiles {
         if (!isRpcError(error) || error.code !== "unimplemented") throw error;
       }
     }
-    throw new UsageError("The server does not support gRPC reflection. Import its .proto file instead");
+    throw new UsageError("The server does not support gRPC reflection. Pass its .proto file instead");
   }
 
   /** The name of the file that declares a service. */
   async fileWith(name: string): Promise<string> {
     const files = await this.#get({ type: "fileContainingSymbol", value: name });
     const names = (file: FileDescriptor): readonly string[] =>
-      file.service.map((one) => (file.package === undefined ? one.name : `${file.package}.${one.name}`));
+      file.service?.map((one) => (file.package ? `${file.package}.${one.name}` : one.name)) ?? [];
     const main = files.find((file) => names(file).includes(name));
     if (main?.name === undefined) throw new Error(`The server returned no file descriptor for the service ${name}`);
     return main.name;
   }
 
-  /** Downloads and parses a file with its transitive imports. */
-  async read(name: string): Promise<Proto> {
-    const texts = new Map<string, Uint8Array>();
-    const missing = [name];
-    for (let path = missing.pop(); path !== undefined; path = missing.pop()) {
-      // The parser has the well-known types built in.
-      if (texts.has(path) || path.startsWith("google/protobuf/")) continue;
-      if (texts.size === maxFiles) throw new Error(`${name} imports more than ${maxFiles} files`);
+  /** Downloads and parses files with their transitive imports. */
+  async read(names: readonly string[]): Promise<Proto> {
+    const paths = new Set(names);
+    for (const path of paths) {
+      if (builtInFile(path) !== undefined) continue;
+      if (paths.size > maxFiles) throw new Error(`${names.join(", ")} imports more than ${maxFiles} files`);
+      // Servers often lack the files that only define options. The parser reports a missing file that is needed.
       if (!this.#files.has(path)) await this.#get({ type: "fileByFilename", value: path });
-      const file = this.#files.get(path);
-      if (file === undefined) throw new Error(`The server returned no file descriptor for ${path}`);
-      texts.set(path, new TextEncoder().encode(textOfDescriptor(file)));
-      missing.push(...file.dependency);
+      for (const imported of this.#files.get(path)?.dependency ?? []) paths.add(imported);
     }
-    return readProto(name, (path) => texts.get(path));
+    return protoOfDescriptors(names, this.#files);
   }
 
   /** Requests a file descriptor. Some servers also return the descriptors of its imports. */
   async #get(request: RequestValue): Promise<readonly FileDescriptor[]> {
     const response = await this.#query(request);
     const encoded = response.type === "fileDescriptorResponse" ? response.value.fileDescriptorProto : [];
-    const files = encoded.map((one) => this.#codec.decode(one) as FileDescriptor);
-    for (const file of files) this.#files.set(file.name ?? "", file);
+    const files = encoded.map(this.#decode);
+    for (const file of files) this.#files.set(file.name, file);
     return files;
   }
 }
 
 type RequestValue = Parameters<typeof Request.encode>[0];
 type ResponseValue = ReturnType<typeof Response.decode>;
+type Metadata = Readonly<Record<string, string>>;
 type Query = (request: RequestValue) => Promise<ResponseValue>;
 
-function queryOf(client: PipitClient, version: (typeof versions)[number]): Query {
+function queryOf(client: PipitClient, version: (typeof versions)[number], metadata: Metadata): Query {
   const { serverReflectionInfo } = client.service(contractOf(version));
   return async (request) => {
-    for await (const { messageResponse } of serverReflectionInfo([{ messageRequest: request }])) {
-      if (messageResponse.type === "errorResponse") throw new Error(messageResponse.value.errorMessage);
+    for await (const { messageResponse } of serverReflectionInfo([{ messageRequest: request }], { metadata })) {
+      const isFailure = messageResponse.type === "errorResponse" && request.type !== "fileByFilename";
+      if (isFailure) throw new Error(messageResponse.value.errorMessage);
       return messageResponse;
     }
     throw new Error("The server closed the reflection stream without a response");

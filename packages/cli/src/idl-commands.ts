@@ -1,7 +1,7 @@
 /** The commands that work on `.proto` and `.thrift` files: `pipit import`, `export` and `check`. */
 import { writeFileSync } from "node:fs";
 import { basename } from "node:path";
-import { UsageError } from "./command-line.ts";
+import { type CommandOptions, UsageError } from "./command-line.ts";
 import { moduleOfFile } from "./contracts.ts";
 import type { Terminal } from "./terminal.ts";
 import type { ImportOptions } from "./idl/contract-writer.ts";
@@ -13,20 +13,25 @@ import { thriftFormat } from "./idl/thrift/thrift-format.ts";
 /** The import, export and check operations of each IDL (Protobuf, Thrift), by file extension. */
 const formats: Readonly<Record<string, IdlFormat>> = { ".proto": protoFormat, ".thrift": thriftFormat };
 
-function formatOf(path: string): IdlFormat {
+function formatOf(path: string, { includePaths = [] }: ImportOptions): IdlFormat {
   const format = Object.entries(formats).find(([extension]) => path.toLowerCase().endsWith(extension))?.[1];
-  if (format !== undefined) return format;
+  if (format !== undefined) return format.withIncludes(includePaths);
   throw new UsageError(`Unsupported file type: ${path}. Expected ${Object.keys(formats).join(" or ")}`);
 }
 
 /** Prints the services of a file as contracts. */
 export async function importFile(path: string, options: ImportOptions, terminal: Terminal): Promise<void> {
-  await terminal.print(formatOf(path).importFile(path, readIfThere, options));
+  await terminal.print(formatOf(path, options).importFile(path, readIfThere, options));
 }
 
 /** Exports a module's contracts to an IDL file. On errors, returns false and leaves the file unchanged. */
-export async function exportFile(contract: string, path: string, terminal: Terminal): Promise<boolean> {
-  const format = formatOf(path);
+export async function exportFile(
+  contract: string,
+  path: string,
+  options: ImportOptions,
+  terminal: Terminal,
+): Promise<boolean> {
+  const format = formatOf(path, options);
   const { text, notes, problems } = format.exportFile(await moduleOfFile(contract), path, readIfThere);
   if (problems.length > 0) {
     for (const problem of problems) terminal.printError(problem);
@@ -41,18 +46,15 @@ export async function exportFile(contract: string, path: string, terminal: Termi
   return true;
 }
 
-/**
- * Prints the mismatches between contracts and an IDL file, and any breaking changes. Returns true if there are none.
- *
- * @param against the git revision to compare the file with; undefined skips the check for breaking changes
- */
+/** Prints the mismatches between contracts and an IDL file, and any breaking changes. Returns true if there are none. */
 export async function checkFile(
   contract: string,
   path: string,
-  against: string | undefined,
+  options: CommandOptions,
   terminal: Terminal,
 ): Promise<boolean> {
-  const format = formatOf(path);
+  const { against } = options;
+  const format = formatOf(path, options);
   const module = await moduleOfFile(contract);
   const found = [...format.mismatches(module, path, readIfThere)];
   if (against !== undefined) {

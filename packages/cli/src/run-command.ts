@@ -17,7 +17,7 @@ import { contractSource } from "./contract-source.ts";
 import { contractsOfServer, findMethod, findServices, moduleOfFile } from "./contracts.ts";
 import { findServers, printInstances, printMembers } from "./cluster.ts";
 import { generateModule, writeModule } from "./generate-command.ts";
-import { importProto } from "./idl/proto/import-proto.ts";
+import { moduleOfProto } from "./idl/proto/generate-proto.ts";
 import { checkFile, exportFile, importFile } from "./idl-commands.ts";
 import { contractsOfIdl, grpcTransport, idlTransport } from "./idl-server.ts";
 import { toJson } from "./json-values.ts";
@@ -83,33 +83,34 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
     case "instances":
       await printInstances(command.seed, command.service, options, terminal);
       return true;
-    case "generate":
-      return writeModule(generateModule(command.inputs, { ...options, lossless: true }), options, terminal);
+    case "generate": {
+      const [first, ...services] = command.inputs;
+      const lossless = { ...options, optional: false, lossless: true };
+      const text = isAddress(first)
+        ? await moduleOfServer(first, services, lossless)
+        : generateModule(command.inputs, lossless);
+      return writeModule(text, options, terminal);
+    }
     case "import":
       await (isAddress(command.file)
-        ? importServer(command.file, command.service, options, terminal)
+        ? terminal.print(await moduleOfServer(command.file, command.service ?? [], options))
         : importFile(command.file, options, terminal));
       return true;
     case "export":
-      return exportFile(command.contract, command.file, terminal);
+      return exportFile(command.contract, command.file, options, terminal);
     case "check":
-      return checkFile(command.contract, command.file, options.against, terminal);
+      return checkFile(command.contract, command.file, options, terminal);
   }
 }
 
-/** Prints the services of a gRPC server as contracts, using server reflection. */
-async function importServer(
-  address: string,
-  service: string | undefined,
-  options: CommandOptions,
-  terminal: Terminal,
-): Promise<void> {
+/** Returns the source of a module with a gRPC server's contracts and schema, using server reflection. */
+async function moduleOfServer(address: string, services: string | string[], options: CommandOptions): Promise<string> {
   // Loaded on demand, because the module parses `reflection.proto` when it is imported.
   const { protoOfServer, reflectionProtos } = await import("./grpc-reflection.ts");
   const transport = await grpcTransport(reflectionProtos, options.tls && (await readTls(options.tls)));
   const client = withUsageErrors(() => createClient({ target: address, transport }));
   try {
-    await terminal.print(importProto(await protoOfServer(client, service), address, options));
+    return moduleOfProto(await protoOfServer(client, services, options.metadata), options);
   } finally {
     await client.close({ graceMs: 0 });
   }

@@ -377,7 +377,10 @@ test("import ADDRESS prints the contracts of a server that speaks gRPC, as impor
     const { port } = await server.listen({ transport: grpc({ proto, reflection: true }) });
     const imported = await pipit(["import", `127.0.0.1:${port}`, "Kinds"]);
     assert.equal(imported.errors, "");
-    assert.equal(imported.out.replace(`127.0.0.1:${port}`, file), (await pipit(["import", proto])).out);
+    // The server's schema is embedded, because there is no file to give to grpc().
+    const embedded = /\/\*\* The schema [^]*?\n\};\n\n|\s+type EmbeddedIdl,|, \{ idl \}/g;
+    assert.equal(imported.out.match(embedded)?.length, 3);
+    assert.equal(imported.out.replaceAll(embedded, ""), (await pipit(["import", proto])).out);
     assert.match(imported.out, /ask: unary\(Text, Text/);
     const { errors } = await pipit(["import", `127.0.0.1:${port}`, "None"]);
     assert.ok(errors.startsWith(`Unknown service "None". Available services: ${name}`), errors);

@@ -34,6 +34,7 @@ export {
   type Service,
   service,
   type Unary,
+  type UntypedService,
   unary,
 } from "./contract/contract.ts";
 export { decodeMessageBytes, encodeMessage, type MessagePart } from "./contract/message-bytes.ts";

@@ -14,8 +14,10 @@ export type ProtoSource = string | URL | Proto;
 
 /** Options of {@link grpc}. */
 export interface GrpcOptions {
-  /** The `.proto` files of the services. Imports are resolved in each file's folder and its parent folders. */
-  readonly proto: ProtoSource | readonly ProtoSource[];
+  /** The `.proto` files of the services. Default: none, which suffices for contracts from `pipit generate`. */
+  readonly proto?: ProtoSource | readonly ProtoSource[] | undefined;
+  /** Folders to search for imports, like protoc's `-I`, before each file's folder and its parents. Default: none. */
+  readonly includePaths?: readonly string[] | undefined;
   /** TLS options. `true` uses the defaults, for servers whose certificate Node trusts. Default: no TLS. */
   readonly tls?: Omit<TlsOptions, "alpn"> | true | undefined;
   /** Client: names the application in the `user-agent` header. `"shop/1.2"` is sent as `shop/1.2 pipit`. */
@@ -39,6 +41,7 @@ export interface GrpcOptions {
 
 const optionNames: OptionNames<GrpcOptions> = {
   proto: 1,
+  includePaths: 1,
   tls: 1,
   maxConnectionAgeMs: 1,
   reflection: 1,
@@ -54,7 +57,7 @@ const optionNames: OptionNames<GrpcOptions> = {
  * const client = createClient({ target: "127.0.0.1:50051", transport: grpc({ proto: "helloworld.proto" }) });
  * @throws Error if a file does not exist; SyntaxError, with line and column, if a file is not valid `.proto` syntax
  */
-export function grpc(options: GrpcOptions): Transport {
+export function grpc(options: GrpcOptions = {}): Transport {
   checkOptions("grpc", options, optionNames);
   const { proto, tls, maxConnectionAgeMs, reflection = false, assumeGzip } = options;
   if (maxConnectionAgeMs !== undefined && !(maxConnectionAgeMs > 0)) {
@@ -66,7 +69,7 @@ export function grpc(options: GrpcOptions): Transport {
   if (typeof reflection === "string" && /^auth/i.test(reflection) && reflection !== "authorized") {
     throw new TypeError(`grpc({ reflection }): expected true, false or "authorized", got ${describeValue(reflection)}`);
   }
-  const protos = loadProtos("grpc", proto);
+  const protos = loadProtos("grpc", proto, options.includePaths);
   const formats = new ProtoFormats(
     protos,
     reflection ? new Reflection(protos, reflection !== "authorized") : undefined,
@@ -85,10 +88,12 @@ export function grpc(options: GrpcOptions): Transport {
  *
  * @throws the same errors as {@link grpc}
  */
-export function grpcClient(options: Pick<GrpcOptions, "proto" | "tls" | "assumeGzip" | "userAgent">): Transport {
-  checkOptions("grpcClient", options, { proto: 1, tls: 1, assumeGzip: 1, userAgent: 1 });
+export function grpcClient(
+  options: Pick<GrpcOptions, "proto" | "includePaths" | "tls" | "assumeGzip" | "userAgent"> = {},
+): Transport {
+  checkOptions("grpcClient", options, { proto: 1, includePaths: 1, tls: 1, assumeGzip: 1, userAgent: 1 });
   const { proto, tls, assumeGzip } = options;
-  const formats = new ProtoFormats(loadProtos("grpcClient", proto));
+  const formats = new ProtoFormats(loadProtos("grpcClient", proto, options.includePaths));
   const context = new TransportContext(formats, {
     isSecure: tls !== undefined,
     assumeGzip,
@@ -107,15 +112,20 @@ function streamsOf(tls: GrpcOptions["tls"]): ByteTransport {
 }
 
 /** Loads the `.proto` files of the `proto` option. @throws the same errors as {@link grpc} */
-export function loadProtos(where: string, proto: ProtoSource | readonly ProtoSource[]): readonly Proto[] {
+export function loadProtos(
+  where: string,
+  proto: GrpcOptions["proto"],
+  includePaths?: readonly string[],
+): readonly Proto[] {
+  if (proto === undefined) return [];
   const sources = Array.isArray(proto) ? (proto as readonly ProtoSource[]) : [proto as ProtoSource];
   if (sources.length === 0) throw new TypeError(`${where}({ proto }): expected at least one .proto`);
-  return sources.map((source) => load(where, source));
+  return sources.map((source) => load(where, source, includePaths));
 }
 
-function load(where: string, source: ProtoSource): Proto {
-  if (typeof source === "string") return readProto(source, readIfThere, process.cwd());
-  if (source instanceof URL) return readProto(fileURLToPath(source), readIfThere);
+function load(where: string, source: ProtoSource, includePaths: readonly string[] | undefined): Proto {
+  if (typeof source === "string") return readProto(source, readIfThere, process.cwd(), includePaths);
+  if (source instanceof URL) return readProto(fileURLToPath(source), readIfThere, process.cwd(), includePaths);
   if (typeof source === "object" && source !== null && "services" in source) return source;
   throw new TypeError(`${where}({ proto }): expected a path, a URL or a parsed .proto, got ${describeValue(source)}`);
 }

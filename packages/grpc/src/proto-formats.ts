@@ -1,8 +1,8 @@
 import { type Method, RpcError, type Service } from "@pipit/core";
 import { ownsBuffer } from "@pipit/core/internal";
-import { propertyName } from "@pipit/idl/internal";
+import { propertyName, readableName } from "@pipit/idl/internal";
 import { matchService, type Proto } from "@pipit/protobuf";
-import { messageCodec } from "@pipit/protobuf/internal";
+import { embeddedProto, messageCodec } from "@pipit/protobuf/internal";
 import type { MessageFormat } from "@pipit/connection/unstable";
 import type { Reflection } from "./services/reflection.ts";
 import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats/formats.ts";
@@ -11,13 +11,28 @@ import { checkFormat } from "./services/health.ts";
 
 /** Wraps a method lookup so that it also tries the contract's spelling of a name: `sayHello` for `SayHello`. */
 function toContract(lookup: Lookup): Lookup {
-  return (service, name) => lookup(service, name) ?? lookup(service, propertyName(name));
+  return (service, name) =>
+    lookup(service, name) ??
+    lookup(service, propertyName(name)) ??
+    lookup(service, readableName(name)) ??
+    // The generated name of a method such as `Then`, which contracts reserve.
+    lookup(service, `${propertyName(name)}_`);
 }
+
+/** The `.proto` files that are embedded in a generated method, if they declare its service. */
+function embeddedIn({ idl, service }: Method): Proto | undefined {
+  const proto = idl?.format === "protobuf" ? embeddedProto(idl) : undefined;
+  return proto?.services.has(service) === true ? proto : undefined;
+}
+
+const noProto = "Pass the .proto file, as in grpc({ proto }), or use contracts from `pipit generate`";
 
 /** Provides each method's gRPC path and Protobuf codecs, by matching contracts with `.proto` files by name. */
 export class ProtoFormats implements Formats {
   readonly #protos: readonly Proto[];
   readonly #reflection: Reflection | undefined;
+  /** The embedded `.proto` files of a server's generated services, by service name. */
+  readonly #embedded = new Map<string, Proto>();
   readonly #known = new WeakMap<Method, MethodFormat>();
 
   constructor(protos: readonly Proto[], reflection?: Reflection) {
@@ -26,10 +41,11 @@ export class ProtoFormats implements Formats {
   }
 
   prepare(services: readonly Service[]): void {
-    const known = services.filter(({ name }) => this.#protoOf(name) !== undefined);
+    const known = this.select(services);
     if (services.length > 0 && known.length === 0) {
       const theirs = this.#protos.flatMap((proto) => [...proto.services.keys()]);
       const ours = services.map(({ name }) => name);
+      if (this.#protos.length === 0) throw incompatible(`there is none for ${ours.join(", ")}. ${noProto}`);
       throw incompatible(`it defines ${theirs.join(", ") || "no services"}, but the server has ${ours.join(", ")}`);
     }
     const mismatches = known.flatMap(
@@ -38,9 +54,15 @@ export class ProtoFormats implements Formats {
     if (mismatches.length > 0) throw incompatible(mismatches.join("; "));
   }
 
-  /** Whether one of the loaded `.proto` files defines the service. */
-  has(service: string): boolean {
-    return this.#protoOf(service) !== undefined;
+  /** Returns those of a server's services that have a `.proto`, and registers the embedded files. */
+  select(services: readonly Service[]): readonly Service[] {
+    for (const method of services.flatMap(({ methods }) => Object.values(methods))) this.#register(method);
+    return services.filter(({ name }) => this.has(name));
+  }
+
+  /** Whether a loaded `.proto` file defines the service, or else the files that are embedded in `method`. */
+  has(service: string, method?: Method): boolean {
+    return this.#protoOf(service, method) !== undefined;
   }
 
   of(method: Method): MethodFormat {
@@ -51,25 +73,33 @@ export class ProtoFormats implements Formats {
 
   find(path: string, lookup: Lookup): FoundMethod | undefined {
     const [, service = "", name = "", ...rest] = path.split("/");
-    const found = rest.length > 0 ? undefined : this.#protoOf(service)?.services.get(service);
-    if (!found?.methods.some((method) => method.name === name)) return this.#reflection?.find(path, toContract(lookup));
     const method = toContract(lookup)(service, name);
+    // The service may have been added after the server began to listen.
+    if (method !== undefined) this.#register(method);
+    const found = rest.length > 0 ? undefined : this.#protoOf(service, method)?.services.get(service);
+    if (!found?.methods.some((rpc) => rpc.name === name)) return this.#reflection?.find(path, toContract(lookup));
     return method === undefined ? undefined : { method, format: this.of(method) };
   }
 
-  #protoOf(service: string): Proto | undefined {
-    return this.#protos.find(({ services }) => services.has(service));
+  #register(method: Method): void {
+    const proto = method.idl === undefined || this.has(method.service) ? undefined : embeddedIn(method);
+    if (proto === undefined) return;
+    this.#embedded.set(method.service, proto);
+    this.#reflection?.add(proto);
+  }
+
+  /** Finds the `.proto` of a service. A file that the transport was given is preferred to an embedded one. */
+  #protoOf(service: string, method?: Method): Proto | undefined {
+    const given = this.#protos.find(({ services }) => services.has(service));
+    return given ?? (method && embeddedIn(method)) ?? this.#embedded.get(service);
   }
 
   #match(method: Method): MethodFormat {
     const { service, name, request, response, errors } = method;
     if (service === "pipit.Health") return checkFormat();
-    const proto = this.#protoOf(service) ?? this.#protos[0];
-    const { plan, mismatches } = matchService(
-      { name: service, methods: { [name]: method } },
-      proto as Proto,
-      this.#protos,
-    );
+    const proto = this.#protoOf(service, method) ?? this.#protos[0];
+    if (proto === undefined) throw incompatible(`there is none for ${service}. ${noProto}`);
+    const { plan, mismatches } = matchService({ name: service, methods: { [name]: method } }, proto, this.#protos);
     const matched = plan?.methods.get(name);
     if (matched === undefined || mismatches.length > 0) {
       throw incompatible(mismatches.join("; "));

@@ -103,6 +103,7 @@ export {
   type Service,
   service,
   type Unary,
+  type UntypedService,
   unary,
 } from "@pipit/core";
 

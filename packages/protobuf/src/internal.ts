@@ -6,6 +6,9 @@ export {
   inferredSchema,
   inferredTypes,
 } from "./match/inferred-schema.ts";
+export { embeddedProto } from "./proto/embedded-proto.ts";
+export { builtInFile, parseAll } from "./proto/parse-proto.ts";
+export { readProtos } from "./proto/read-proto.ts";
 export { declaredNames } from "./proto/link/declared-names.ts";
 export { maxFieldNumber } from "./proto/parse/parse-message.ts";
 export { type Int64Form, losslessCodecs, losslessLeaf } from "./match/lossless-codec.ts";

@@ -1,5 +1,5 @@
 /** The IDL-independent part of `pipit import` and `generate`: it writes a module with types and contracts. */
-import { choicesOf, fallbackOf, propertyName } from "@pipit/idl/internal";
+import { choicesOf, fallbackOf, readableChoices } from "@pipit/idl/internal";
 import { bracket, commented, format, type SourceText, surround } from "../text/source-text.ts";
 import type { Numbered } from "./names.ts";
 import { reachable } from "./reachable.ts";
@@ -50,6 +50,7 @@ export class ContractWriter<Type> {
   readonly #declarations: string[] = [];
   /** The name of the constant generated for each IDL type. `isOpen` is true until its definition is complete. */
   readonly #types = new Map<Type, { readonly name: string; isOpen: boolean }>();
+  readonly #reserved = new Map<Type, string>();
   /** Whether the property being generated must be a getter, because it refers to a constant not yet initialized. */
   #needsGetter = false;
   /** The declaration of the embedded IDL. Undefined if there is none. */
@@ -59,9 +60,13 @@ export class ContractWriter<Type> {
   constructor(model: TypeModel<Type>, types: readonly Type[], options: ImportOptions) {
     this.options = options;
     this.#model = model;
-    if (options.lossless)
-      for (const name of ["idl", "EmbeddedIdl", "InferInput", "Uint8Array"]) this.#constants.add(name);
+    if (this.#hasInputTypes) for (const name of ["Codec", "InferInput", "Uint8Array"]) this.#constants.add(name);
     this.#nested = reachable(types.flatMap(model.partsOf), model.partsOf);
+  }
+
+  /** Whether each struct also gets a type for encoding, which accepts more than decoding returns. */
+  get #hasInputTypes(): boolean {
+    return this.options.lossless === true || this.options.int64 !== undefined;
   }
 
   /** Adds a function or codec to the generated module's imports from `pipit`, and returns its name. */
@@ -85,8 +90,19 @@ export class ContractWriter<Type> {
     return { open: `${this.import(name)}({`, members, close: "})" };
   }
 
-  /** Returns the source of an `enumeration([…])` call for an IDL enum, with a doc comment for each value. */
+  /** Returns the source of a `message({ … })` call. `idlName` is the type's full name in the embedded IDL. */
+  message(members: readonly SourceText[], idlName?: string): SourceText {
+    const close = idlName === undefined ? "})" : `}, { idl: [idl, ${JSON.stringify(idlName)}] })`;
+    return { open: `${this.import("message")}({`, members, close };
+  }
+
+  /** Returns the source of the codec of an IDL enum, with a doc comment for each value. If `lossless`, it is open. */
   enumeration<Value extends Numbered>(type: Enum<Value>, commentOf: (value: Value) => string): SourceText {
+    if (this.options.lossless) {
+      const keys = readableChoices(type).map(keyOf);
+      const members = type.values.map((value, i) => commented(commentOf(value), `${keys[i]}: ${value.number}`));
+      return { open: `${this.import("openEnumeration")}({`, members, close: "})" };
+    }
     const [choices, fallback] = [choicesOf(type), fallbackOf(type)];
     const members = type.values.map((value, i) => commented(commentOf(value), JSON.stringify(choices[i])));
     const close = fallback === undefined ? "])" : `], { fallback: ${JSON.stringify(fallback)} })`;
@@ -113,11 +129,17 @@ export class ContractWriter<Type> {
 
   /** Reserves a name for a constant: the first available candidate, or else the last candidate with a number. */
   constant(candidates: readonly string[]): string {
-    const last = candidates.at(-1) as string;
-    let name = candidates.find((candidate) => !this.#constants.has(candidate)) ?? last;
+    const names = candidates.map((candidate) => candidate.replace(/^(?=\d)|^$/, "_"));
+    const last = names.at(-1) as string;
+    let name = names.find((candidate) => !this.#constants.has(candidate)) ?? last;
     for (let count = 2; this.#constants.has(name); count++) name = `${last}${count}`;
     this.#constants.add(name);
     return name;
+  }
+
+  /** Reserves the names of types in this order, before other types can take them. */
+  reserve(types: readonly Type[]): void {
+    for (const type of types) this.#reserved.set(type, this.constant(this.#model.constantNames(type)));
   }
 
   /**
@@ -130,7 +152,7 @@ export class ContractWriter<Type> {
     const known = this.#types.get(type);
     if (known?.isOpen === true) this.#needsGetter = true;
     if (known !== undefined) return known.name;
-    const name = this.constant(this.#model.constantNames(type));
+    const name = this.#reserved.get(type) ?? this.constant(this.#model.constantNames(type));
     const state = { name, isOpen: true };
     this.#types.set(type, state);
     const text = this.#model.define(this, type);
@@ -138,14 +160,19 @@ export class ContractWriter<Type> {
     const isAnnotated = isStruct && this.#needsAnnotation(type);
     const constant = isAnnotated ? this.constant([`${name}Struct`]) : name;
     const open = `${isAnnotated ? "" : "export "}const ${constant} = `;
-    const infer = `Infer<typeof ${constant}>`;
+    const infer = `${this.#importType("Infer")}<typeof ${constant}>`;
+    const input = isStruct && this.#hasInputTypes ? this.constant([`${name}Input`, `${name}Init`]) : undefined;
     const lines = [
       format(commented(this.#model.commentOf(type), surround(open, text, ";"))),
       isStruct ? `export interface ${name} extends ${infer} {}` : `export type ${name} = ${infer};`,
-      ...(isAnnotated ? [`export const ${name}: CodecFor<${name}> = ${constant};`] : []),
     ];
-    this.import("type Infer");
-    if (isAnnotated) this.import("type CodecFor");
+    if (input) lines.push(`export interface ${input} extends ${this.#importType("InferInput")}<typeof ${constant}> {}`);
+    if (isAnnotated) {
+      const codec = input
+        ? `${this.#importType("Codec")}<${name}, ${input}>`
+        : `${this.#importType("CodecFor")}<${name}>`;
+      lines.push(`export const ${name}: ${codec} = ${constant};`);
+    }
     this.#declarations.push(lines.join("\n"));
     return name;
   }
@@ -158,9 +185,10 @@ export class ContractWriter<Type> {
   /** Embeds IDL files, by name, as the constant `idl`. The services that are written afterwards refer to it. */
   embed(language: string, files: Iterable<readonly [name: string, text: string]>): void {
     const members = Array.from(files, ([name, text]) => `    ${keyOf(name)}: ${templateOf(text)},`);
+    this.#constants.add("idl").add("EmbeddedIdl");
     this.#idl = [
       "/** The schema that transports use, so that they need no file at run time. */",
-      `export const idl: ${this.import("type EmbeddedIdl").slice("type ".length)} = {`,
+      `export const idl: ${this.#importType("EmbeddedIdl")} = {`,
       `  format: "${language}",\n  files: {\n${members.join("\n")}\n  },\n};`,
     ].join("\n");
   }
@@ -181,23 +209,28 @@ export class ContractWriter<Type> {
     const names = [...this.#imports].sort((a, b) => (a.replace("type ", "") < b.replace("type ", "") ? -1 : 1));
     const imports = format(bracket("import {", names, '} from "pipit";'));
     const idl = this.#idl === undefined ? [] : [this.#idl];
-    return [`${comment}\n${imports}`, ...this.#declarations, ...idl, ...contracts].join("\n\n");
+    return [`${comment}\n${imports}`, ...idl, ...this.#declarations, ...contracts].join("\n\n");
+  }
+
+  #importType(name: string): string {
+    this.import(`type ${name}`);
+    return name;
   }
 
   /**
    * Whether a struct's generated constant gets an explicit type, so that enclosing structs do not repeat its fields in
-   * the `.d.ts`. False if it is recursive or has defaults, which make its input and output types differ.
+   * the `.d.ts`. False if it is recursive, or if it has defaults but no type for its input.
    */
   #needsAnnotation(type: Type): boolean {
     if (!this.#nested.has(type) || this.options.optional) return false;
     const { partsOf, hasDefaults } = this.#model;
     const parts = reachable(partsOf(type), partsOf);
-    return !parts.has(type) && ![type, ...parts].some(hasDefaults);
+    return !parts.has(type) && (this.#hasInputTypes || ![type, ...parts].some(hasDefaults));
   }
 }
 
 /** Returns the source of a property name in an object literal. A plain `__proto__` key would set the prototype. */
-function keyOf(name: string): string {
+export function keyOf(name: string): string {
   if (name === "__proto__") return `["${name}"]`;
   return /^[\p{ID_Start}_$][\p{ID_Continue}$]*$/u.test(name) ? name : JSON.stringify(name);
 }
@@ -208,12 +241,6 @@ function templateOf(text: string): string {
   return `\`${escaped.replaceAll(/(?![\n\t])[\p{Cc}\p{Cs}]/gu, (char) => JSON.stringify(char).slice(1, -1))}\``;
 }
 
-/** A method's name in TypeScript. Names that contracts reserve get a trailing underscore, and still match the IDL. */
-export function methodName(name: string): string {
-  const property = propertyName(name);
-  return /^(?:then|catch|finally|constructor|prototype|toJSON)$/.test(property) ? `${property}_` : property;
-}
-
 /** Returns the TypeScript source of a primitive or collection type's zero value, for the `default` option. */
 export function zeroOf(type: string): string {
   const zeros: Readonly<Record<string, string>> = {
@@ -222,6 +249,9 @@ export function zeroOf(type: string): string {
     bytes: "() => new Uint8Array()",
     u64: "0n",
     i64: "0n",
+    uint64: "0n",
+    int64: "0n",
+    int64String: '"0"',
     array: "() => []",
     record: "() => ({})",
     map: "() => new Map()",

@@ -13,11 +13,13 @@ export interface IdlFormat {
   mismatches(module: ContractModule, path: string, read: ReadFile): readonly string[];
   /** Lists the breaking changes since the version of the file that `readOld` reads. */
   breaks(module: ContractModule, path: string, read: ReadFile, readOld: ReadFile): readonly string[];
+  /** Returns operations that search the folders of `-I` for imported files. */
+  withIncludes(includePaths: readonly string[]): IdlFormat;
 }
 
 /** The parts of an {@link IdlFormat} that differ between IDLs. `Idl` is a parsed file with its imports. */
 export interface IdlLanguage<Idl> extends Exporter<Idl> {
-  readonly parse: (path: string, read: ReadFile) => Idl;
+  readonly parse: (path: string, read: ReadFile, includePaths?: readonly string[]) => Idl;
   readonly importIdl: (idl: Idl, fileName: string, options: ImportOptions) => string;
   readonly breaks: (old: Idl, now: Idl, contracts: readonly Service[]) => readonly string[];
 }
@@ -26,6 +28,7 @@ export interface IdlLanguage<Idl> extends Exporter<Idl> {
 export function createFormat<Idl>(language: IdlLanguage<Idl>): IdlFormat {
   const { parse, importIdl, contractsIn, match, breaks } = language;
   return {
+    withIncludes: (folders) => createFormat({ ...language, parse: (path, read) => parse(path, read, folders) }),
     importFile: (path, read, options) => importIdl(parse(path, read), path.replace(/^.*[\\/]/, ""), options),
     exportFile(module, path, read) {
       const old = read(path);

@@ -48,7 +48,8 @@ export function format(text: SourceText, indent = ""): string {
 /** Formats a doc comment, followed by the indentation of the next line. */
 function commentLines(comment: string | undefined, indent: string): string {
   if (comment === undefined) return "";
-  const lines = comment.replaceAll("*/", "* /").split("\n");
+  // The text must neither end the comment nor be a compiler directive.
+  const lines = comment.replaceAll("*/", "* /").replaceAll("@ts-", "@ ts-").split("\n");
   if (lines.length === 1) return `/** ${lines[0]} */\n${indent}`;
   return `/**\n${lines.map((line) => `${indent} * ${line}`.trimEnd()).join("\n")}\n${indent} */\n${indent}`;
 }

@@ -96,6 +96,10 @@ export interface Service<M extends Methods = Methods> {
   readonly methods: M;
 }
 
+/** A contract that was made at run time, so that the compiler checks neither its methods nor their messages. */
+// oxlint-disable-next-line typescript/no-explicit-any -- every kind of call must compile
+export type UntypedService = Service<Readonly<Record<string, MethodDef<any, AnyValue<any>, AnyValue<any>, {}>>>>;
+
 /** The type of a unary method with request `Req` and reply `Res`, for annotating an exported contract. */
 export type Unary<Req, Res, E = {}> = MethodDef<"unary", AnyValue<Req>, AnyValue<Res>, ErrorsOf<E>>;
 /** The type of a server-streaming method with request `Req` and replies `Res`, for annotating a contract. */

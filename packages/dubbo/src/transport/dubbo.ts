@@ -66,6 +66,6 @@ export function dubbo(options: DubboOptions = {}): Transport {
   const tlsOptions = tls === true ? {} : tls;
   if (protocol === "dubbo") return createClassicTransport(tcpStreams({ tls: tlsOptions }), context);
   const streams = tcpStreams(tlsOptions === undefined ? {} : { tls: { ...tlsOptions, alpn: ["h2"] } });
-  const plain = proto === undefined ? undefined : new ProtoFormats(loadProtos("dubbo", proto));
+  const plain = new ProtoFormats(loadProtos("dubbo", proto));
   return createTripleTransport(streams, context, { isSecure: tls !== undefined, plain });
 }

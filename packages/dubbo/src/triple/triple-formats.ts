@@ -31,17 +31,13 @@ export class TripleFormats implements Formats {
 
   /** Validates only services with a `.proto` file, since Java interfaces have no schema to check in advance. */
   prepare(services: readonly Service[]): void {
-    const plain = services.filter(({ name }) => this.#isPlain(name));
+    const plain = this.#plain?.select(services) ?? [];
     if (plain.length > 0) this.#plain?.prepare(plain);
   }
 
-  /** Whether a service is defined in a `.proto` file, and so uses plain gRPC instead of Hessian2 Java values. */
-  #isPlain(service: string): boolean {
-    return this.#plain?.has(service) === true;
-  }
-
   of(method: Method): MethodFormat {
-    if (this.#plain !== undefined && this.#isPlain(method.service)) return this.#plain.of(method);
+    // A service that is defined in a `.proto` file uses plain gRPC instead of Hessian2 Java values.
+    if (this.#plain?.has(method.service, method) === true) return this.#plain.of(method);
     let format = this.#known.get(method);
     if (format === undefined) this.#known.set(method, (format = this.#formatOf(method)));
     return format;
@@ -50,7 +46,7 @@ export class TripleFormats implements Formats {
   find(path: string, lookup: Lookup): FoundMethod | undefined {
     // There may be a context path before the service.
     const [name = "", service = ""] = path.split("/").reverse();
-    if (this.#plain !== undefined && this.#isPlain(service)) return this.#plain.find(`/${service}/${name}`, lookup);
+    if (this.#plain?.has(service) === true) return this.#plain.find(`/${service}/${name}`, lookup);
     if (genericNames.has(name) || name === echoName) return this.#dispatch(service, name);
     const found = this.#context.signatures.find(service, name, undefined).flatMap((one) => lookup(service, one) ?? []);
     const [method] = found;

@@ -35,7 +35,7 @@ const encoder = new TextEncoder();
 
 /** Serves gRPC reflection from `.proto` files. */
 export class Reflection {
-  readonly #protos: readonly Proto[];
+  readonly #protos: Set<Proto>;
   readonly #files: DescribedFiles;
   readonly #isPublic: boolean;
   /** The method that `identify`, `authorize` and interceptors see for reflection calls, both v1 and v1alpha. */
@@ -45,11 +45,18 @@ export class Reflection {
   /** Creates the reflection service for `protos`. With `isPublic`, its calls skip `authorize` and interceptors. */
   constructor(protos: readonly Proto[], isPublic: boolean) {
     this.#isPublic = isPublic;
-    this.#protos = protos;
+    this.#protos = new Set(protos);
     this.#files = new DescribedFiles(protos);
     if (this.#files.fileWith(healthName) === undefined) {
       this.#files.add(healthProto().files[0] as ProtoFile, healthPath);
     }
+  }
+
+  /** Also serves the files that are embedded in a generated service. */
+  add(proto: Proto): void {
+    if (this.#protos.has(proto)) return;
+    this.#protos.add(proto);
+    for (const file of proto.files) this.#files.add(file, file.path);
   }
 
   /** Returns the server reflection method if `path` is its v1 or v1alpha request path, and otherwise undefined. */
@@ -92,7 +99,7 @@ export class Reflection {
 
   /** Lists the services of the `.proto` files that the server implements. */
   #listServices(lookup: Lookup): number[] {
-    const services = this.#protos.flatMap((proto) => [...proto.services.values()]);
+    const services = [...this.#protos].flatMap((proto) => [...proto.services.values()]);
     const served = services.filter(({ name, methods }) => methods.some((method) => lookup(name, method.name)));
     const names = new Set(served.map(({ name }) => name));
     if (hasHealth(lookup)) names.add(healthName);

@@ -194,7 +194,7 @@ function methodOf(method: ProtoMethod): Descriptor {
 /** Converts standard options to their descriptor form, skipping custom and `{ … }` ones. Undefined if none remain. */
 function optionsOf(options: readonly ProtoOption[]): Descriptor | undefined {
   const found: Record<string, unknown> = {};
-  for (const { name, value } of options) {
+  for (const { name, value } of options.flatMap(splitFeatures)) {
     if (name.includes("(") || (typeof value === "object" && "aggregate" in value)) continue;
     const parts = name.split(".").map(camelCase);
     const last = parts.pop() as string;
@@ -204,6 +204,14 @@ function optionsOf(options: readonly ProtoOption[]): Descriptor | undefined {
       typeof value === "bigint" ? Number(value) : typeof value === "object" ? identifierValue(value.identifier) : value;
   }
   return Object.keys(found).length === 0 ? undefined : found;
+}
+
+/** Splits `features = { enum_type: OPEN, … }` into options such as `features.enum_type = OPEN`. */
+function splitFeatures(option: ProtoOption): readonly ProtoOption[] {
+  const { name, value } = option;
+  if (name !== "features" || typeof value !== "object" || !("aggregate" in value)) return [option];
+  const pairs = value.aggregate.matchAll(/(\w+)\s*:\s*(\w+)/g);
+  return Array.from(pairs, ([, key, identifier = ""]) => ({ name: `features.${key}`, value: { identifier } }));
 }
 
 function identifierValue(word: string): string | boolean {

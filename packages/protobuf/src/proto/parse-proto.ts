@@ -1,5 +1,6 @@
 import { assertSize, type Draft } from "@pipit/idl/internal";
 import { descriptorFile } from "./descriptor-file.ts";
+import { googleFiles } from "./google-files.ts";
 import { link } from "./link/link.ts";
 import { parseFile } from "./parse/parse-file.ts";
 import type { Proto, ProtoImport } from "./model/proto.ts";
@@ -13,7 +14,7 @@ export type ReadImport = (path: string, importer: string) => string | undefined;
  * Parses a `.proto` file: proto2, proto3, or an edition up to 2024.
  *
  * A missing import is an error only if one of its types is used, so imports that only define options, such as
- * `google/api/annotations.proto`, can be absent. `google/protobuf/…` is built in.
+ * `google/api/annotations.proto`, can be absent. `google/protobuf/…` and `google/rpc/…` are built in.
  *
  * @param text the text of the file, with or without a byte order mark
  * @param imports the texts of the imported files, keyed by import path
@@ -24,11 +25,7 @@ export type ReadImport = (path: string, importer: string) => string | undefined;
  */
 export function parseProto(text: string, imports: Readonly<Record<string, string>> | ReadImport = {}): Proto {
   if (typeof text !== "string") throw new TypeError(`parseProto takes the text of a .proto file, got ${typeof text}`);
-  const read =
-    typeof imports === "function"
-      ? imports
-      : (path: string) => (Object.hasOwn(imports, path) ? imports[path] : undefined);
-  return parseFiles("", text, read);
+  return parseFiles("", text, typeof imports === "function" ? imports : (path) => textIn(imports, path));
 }
 
 /**
@@ -52,15 +49,31 @@ export function parseFiles(
     const parsed = parseFile({ path: name, text: content });
     files.set(name, parsed);
     for (const one of parsed.file.imports as readonly Draft<ProtoImport>[]) {
-      if (builtIn(one.path) === undefined) one.path = nameOf(one.path, name);
-      const imported = files.has(one.path) ? undefined : (builtIn(one.path) ?? read(one.path, name));
+      if (builtInFile(one.path) === undefined) one.path = nameOf(one.path, name);
+      if (files.has(one.path)) continue;
+      const imported = builtInFile(one.path) ?? read(one.path, name) ?? textIn(googleFiles, one.path);
       if (imported !== undefined) pending.push([one.path, imported]);
     }
   }
   return link(files);
 }
 
-function builtIn(path: string): string | undefined {
-  if (path === "google/protobuf/descriptor.proto") return descriptorFile;
-  return Object.hasOwn(wellKnownFiles, path) ? wellKnownFiles[path] : undefined;
+/** Parses several files together. The first file of the result has no name, and does nothing but import them. */
+export function parseAll(
+  names: readonly string[],
+  read: ReadImport,
+  nameOf: (path: string, importer: string) => string = (imported) => imported,
+): Proto {
+  // The files are imported by index, because a name may be a path that an `import` cannot have.
+  const text = names.map((_, i) => `import "${i}";`).join("\n");
+  return parseFiles("", text, read, (path, importer) => (importer ? nameOf(path, importer) : `${names[Number(path)]}`));
+}
+
+/** The text of a built-in file of `google/protobuf`, which is never read from elsewhere. */
+export function builtInFile(path: string): string | undefined {
+  return path === "google/protobuf/descriptor.proto" ? descriptorFile : textIn(wellKnownFiles, path);
+}
+
+function textIn(texts: Readonly<Record<string, string>>, path: string): string | undefined {
+  return Object.hasOwn(texts, path) ? texts[path] : undefined;
 }

@@ -1,19 +1,19 @@
 import { decodeText, folderOf, foldersAbove, isAbsolute, joinPath, type ReadFile, readText } from "@pipit/idl/internal";
-import { parseFiles } from "./parse-proto.ts";
+import { parseAll, parseFiles } from "./parse-proto.ts";
 import type { Proto } from "./model/proto.ts";
 
 /**
- * Reads and parses a `.proto` file and its imports, without an include path. An import is searched for in the folder of
- * the importing file, then in its ancestors, then in folders where other imports were found. An import that starts with
- * `./` or `../` (rejected by protoc, required by protobuf.js) is relative to the importing file.
+ * Reads and parses a `.proto` file and its imports. An import is searched for in `includePaths`, then in the folder of
+ * the importing file and its ancestors, then in folders where other imports were found. An import that starts with `./`
+ * or `../` (rejected by protoc, required by protobuf.js) is relative to the importing file.
  *
  * @param path separated by `/`, or `\` on Windows. Error messages start with it
  * @param cwd the current folder, such as `process.cwd()`, to recognize `../shop/a.proto` and `a.proto` as one file
  * @throws SyntaxError as {@link parseProto}, Error if the file does not exist
  */
-export function readProto(path: string, read: ReadFile, cwd = ""): Proto {
+export function readProto(path: string, read: ReadFile, cwd = "", includePaths: readonly string[] = []): Proto {
   const text = readText(path, read, "parseProto");
-  const imports = new Imports(path, read, cwd);
+  const imports = new Imports([path], read, cwd, includePaths);
   return parseFiles(
     path,
     text,
@@ -22,9 +22,21 @@ export function readProto(path: string, read: ReadFile, cwd = ""): Proto {
   );
 }
 
+/** Like {@link readProto} for several absolute paths, with the result of {@link parseAll}. */
+export function readProtos(paths: readonly string[], read: ReadFile, includePaths: readonly string[]): Proto {
+  const texts = new Map(paths.map((path) => [path, readText(path, read, "parseProto")]));
+  const imports = new Imports(paths, read, "", includePaths);
+  return parseAll(
+    paths,
+    (name) => texts.get(name) ?? imports.textOf(name),
+    (name, importer) => imports.nameOf(name, importer),
+  );
+}
+
 /** Finds imported files, and gives each file one canonical name, whichever path it is imported by. */
 class Imports {
-  readonly #main: string;
+  readonly #mains: readonly string[];
+  readonly #includePaths: readonly string[];
   readonly #read: ReadFile;
   readonly #cwd: string;
   /** The location of each `.proto` file, by its canonical name. */
@@ -34,11 +46,12 @@ class Imports {
   /** Folders in which imports were found. */
   readonly #roots = new Set<string>();
 
-  constructor(main: string, read: ReadFile, cwd: string) {
-    this.#main = main;
+  constructor(mains: readonly string[], read: ReadFile, cwd: string, includePaths: readonly string[]) {
+    this.#mains = mains;
+    this.#includePaths = includePaths.map(withSlash);
     this.#read = read;
-    this.#cwd = cwd === "" ? "" : cwd.replace(/[\\/]?$/, "/");
-    this.#add(main, joinPath("", main));
+    this.#cwd = withSlash(cwd);
+    for (const main of mains) this.#add(main, joinPath("", main));
   }
 
   textOf(name: string): string | undefined {
@@ -49,7 +62,7 @@ class Imports {
     const isRelative = path.startsWith(".");
     if (!isRelative && this.#locations.has(path)) return path;
     const folder = folderOf(this.#locations.get(importer) ?? "");
-    const folders = isRelative ? [folder] : [...foldersAbove(folder), ...this.#roots];
+    const folders = isRelative ? [folder] : [...this.#includePaths, ...foldersAbove(folder), ...this.#roots];
     for (const root of folders) {
       const location = joinPath(root, path);
       const known = this.#names.get(this.#absolute(location));
@@ -76,9 +89,13 @@ class Imports {
 
   /** Converts a relative import, such as `../money.proto`, to a unique file name without `..`, as protoc requires. */
   #nameFor(path: string, importer: string): string {
-    const folder = importer === this.#main ? "" : folderOf(importer);
+    const folder = this.#mains.includes(importer) ? "" : folderOf(importer);
     let name = joinPath(folder, path).replace(/^(?:\.\.\/)+/, "");
     while (this.#locations.has(name)) name = `other/${name}`;
     return name;
   }
+}
+
+function withSlash(folder: string): string {
+  return folder === "" ? "" : folder.replace(/[\\/]?$/, "/");
 }

@@ -1,18 +1,21 @@
+import { methodNames } from "@pipit/idl/internal";
 import type { Proto, ProtoMethod } from "@pipit/protobuf";
 import { inferredSchema } from "@pipit/protobuf/internal";
 import type { MethodDescription, ServiceDescription } from "@pipit/server";
-import { methodName } from "../contract-writer.ts";
 import { withRefs } from "../with-refs.ts";
 import { kindOf } from "./proto-model.ts";
 
 /** Describes the services of a `.proto` file in the format of Pipit's server reflection. */
 export function describeProto(proto: Proto): readonly ServiceDescription[] {
-  return Array.from(proto.services.values(), ({ name, methods }) => ({ name, methods: methods.map(describeMethod) }));
+  return Array.from(proto.services.values(), ({ name, methods }) => {
+    const names = methodNames(methods);
+    return { name, methods: methods.map((method, i) => describeMethod(method, names[i] as string)) };
+  });
 }
 
-function describeMethod(method: ProtoMethod): MethodDescription {
+function describeMethod(method: ProtoMethod, name: string): MethodDescription {
   return {
-    name: methodName(method.name),
+    name,
     kind: kindOf(method),
     idempotency: method.idempotency,
     // Protobuf lets a sender omit any field. Responses are printed with the zero values filled in.

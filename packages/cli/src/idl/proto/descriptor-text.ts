@@ -1,156 +1,237 @@
 /*
- * Converts file descriptors (`google/protobuf/descriptor.proto`), as gRPC reflection returns them, to `.proto` source.
- * The types below list only the fields that contracts depend on.
+ * Converts file descriptors (`google/protobuf/descriptor.proto`) to `.proto` source. A descriptor is either decoded
+ * from a descriptor set or from gRPC reflection (`"optional"`), or made by `descriptorOf` (`"LABEL_OPTIONAL"`).
  */
+import { groupBy, lastPart } from "@pipit/idl/internal";
+import { snakeCase } from "../names.ts";
+
+/** The members that all descriptors have. */
+interface Declaration {
+  readonly name: string;
+  readonly options?: Readonly<Record<string, unknown>>;
+}
 
 /** The parts of a `google.protobuf.FileDescriptorProto`, the parsed form of a `.proto` file, that contracts need. */
-export interface FileDescriptor {
-  readonly name?: string;
+export interface FileDescriptor extends Declaration {
   readonly package?: string;
-  readonly dependency: readonly string[];
+  readonly dependency?: readonly string[];
   /** The indexes in `dependency` of the `import public` statements. */
-  readonly publicDependency: readonly number[];
-  readonly messageType: readonly MessageDescriptor[];
-  readonly enumType: readonly EnumDescriptor[];
-  readonly service: readonly ServiceDescriptor[];
+  readonly publicDependency?: readonly number[];
+  readonly messageType?: readonly MessageDescriptor[];
+  readonly enumType?: readonly EnumDescriptor[];
+  readonly service?: readonly (Declaration & { readonly method?: readonly MethodDescriptor[] })[];
+  readonly extension?: readonly FieldDescriptor[];
   readonly syntax?: string;
   readonly edition?: string;
-  readonly options?: Featured;
+  /** The comments. A `path` alternates field numbers of descriptors and indexes, from the file to a declaration. */
+  readonly sourceCodeInfo?: {
+    readonly location: readonly { path: readonly number[]; leadingComments?: string; trailingComments?: string }[];
+  };
 }
 
-/** Descriptor options with the Protobuf edition features that are needed here: field presence and enum type. */
-interface Featured {
-  readonly features?: { readonly fieldPresence?: string; readonly enumType?: string };
+interface MessageDescriptor extends Declaration {
+  readonly field?: readonly FieldDescriptor[];
+  readonly nestedType?: readonly MessageDescriptor[];
+  readonly enumType?: readonly EnumDescriptor[];
+  readonly oneofDecl?: readonly Declaration[];
+  readonly extension?: readonly FieldDescriptor[];
+  /** Each range excludes its `end`. */
+  readonly extensionRange?: readonly { readonly start: number; readonly end: number }[];
 }
 
-interface MessageDescriptor {
-  readonly name: string;
-  readonly field: readonly FieldDescriptor[];
-  readonly nestedType: readonly MessageDescriptor[];
-  readonly enumType: readonly EnumDescriptor[];
-  readonly oneofDecl: readonly { readonly name: string }[];
-  readonly options?: { readonly mapEntry?: boolean };
-}
-
-interface FieldDescriptor {
-  readonly name: string;
+interface FieldDescriptor extends Declaration {
   readonly number: number;
-  readonly label?: "optional" | "required" | "repeated";
-  readonly type: string;
+  readonly label?: string;
+  readonly type?: string;
   /** The fully qualified name of a message or enum type, with a leading dot. */
   readonly typeName?: string;
+  readonly extendee?: string;
   readonly oneofIndex?: number;
   readonly proto3Optional?: boolean;
   readonly defaultValue?: string;
-  readonly options?: Featured;
+  readonly jsonName?: string;
 }
 
-interface EnumDescriptor {
-  readonly name: string;
-  readonly value: readonly { readonly name: string; readonly number: number }[];
-  readonly options?: Featured & { readonly allowAlias?: boolean };
+interface EnumDescriptor extends Declaration {
+  readonly value: readonly (Declaration & { readonly number?: number })[];
 }
 
-interface ServiceDescriptor {
-  readonly name: string;
-  readonly method: readonly {
-    readonly name: string;
-    readonly inputType: string;
-    readonly outputType: string;
-    readonly clientStreaming?: boolean;
-    readonly serverStreaming?: boolean;
-    readonly options?: { readonly idempotencyLevel?: string };
-  }[];
+interface MethodDescriptor extends Declaration {
+  readonly inputType: string;
+  readonly outputType: string;
+  readonly clientStreaming?: boolean;
+  readonly serverStreaming?: boolean;
 }
 
-/** The `.proto` source of a file. Omits most options, extensions and reserved numbers, which contracts do not need. */
+/** The `.proto` source of a file. Omits reserved numbers, and the options that affect neither contracts nor data. */
 export function textOfDescriptor(file: FileDescriptor): string {
-  const syntax =
-    file.syntax === "editions"
-      ? `edition = "${file.edition?.replace(/^edition_/, "")}";`
-      : `syntax = "${file.syntax ?? "proto2"}";`;
+  const { syntax, edition, dependency = [], publicDependency = [], service = [] } = file;
+  const printer = new Printer(file);
   return [
-    syntax,
-    ...(file.package === undefined ? [] : [`package ${file.package};`]),
-    ...featuresOf(file).map((feature) => `option ${feature};`),
-    ...file.dependency.map((path, i) => {
-      return `import ${file.publicDependency.includes(i) ? "public " : ""}${JSON.stringify(path)};`;
-    }),
-    ...file.enumType.map(enumText),
-    ...file.messageType.map((type) => messageText(type, file.syntax)),
-    ...file.service.map(serviceText),
+    syntax === "editions" ? `edition = "${wordOf(edition)}";` : `syntax = "${syntax || "proto2"}";`,
+    ...(file.package ? [`package ${file.package};`] : []),
+    ...optionStatements(file),
+    ...dependency.map((path, i) => `import ${publicDependency.includes(i) ? "public " : ""}${quoted(path)};`),
+    ...printer.declarations(file, file.messageType),
+    ...service.flatMap((one) => printer.block("service", one, one.method?.flatMap((rpc) => printer.method(rpc)) ?? [])),
   ].join("\n");
 }
 
-function featuresOf({ options }: { readonly options?: Featured }): string[] {
-  const { fieldPresence, enumType } = options?.features ?? {};
-  return [
-    ...(fieldPresence === undefined ? [] : [`features.field_presence = ${fieldPresence.toUpperCase()}`]),
-    ...(enumType === undefined ? [] : [`features.enum_type = ${enumType.toUpperCase()}`]),
-  ];
-}
+/** The members of descriptors that a path of `sourceCodeInfo` passes through, by the kind of descriptor and number. */
+const pathMembers: Readonly<Record<string, Readonly<Record<number, string>>>> = {
+  file: { 4: "messageType", 5: "enumType", 6: "service" },
+  messageType: { 2: "field", 3: "nestedType", 4: "enumType", 8: "oneofDecl" },
+  nestedType: { 2: "field", 3: "nestedType", 4: "enumType", 8: "oneofDecl" },
+  enumType: { 2: "value" },
+  service: { 2: "method" },
+};
 
-function messageText(type: MessageDescriptor, syntax: string | undefined): string {
-  const entries = type.nestedType.filter(({ options }) => options?.mapEntry === true);
-  const textOf = (field: FieldDescriptor, isInOneof: boolean): string => {
-    const entry = entries.find(({ name }) => field.typeName?.endsWith(`.${name}`));
-    if (entry !== undefined) {
-      const [key, value] = entry.field.map(typeOf);
-      return `map<${key}, ${value}> ${field.name} = ${field.number};`;
+/** Prints the declarations of one file, as lines. */
+class Printer {
+  readonly #isProto2: boolean;
+  readonly #comments = new Map<unknown, string>();
+
+  constructor(file: FileDescriptor) {
+    this.#isProto2 = file.syntax !== "proto3" && file.syntax !== "editions";
+    for (const { path, leadingComments, trailingComments } of file.sourceCodeInfo?.location ?? []) {
+      let [member, found]: [string, unknown] = ["file", file];
+      for (let i = 0; i < path.length; i += 2) {
+        member = pathMembers[member]?.[path[i] as number] ?? "";
+        found = (found as Record<string, unknown[]> | undefined)?.[member]?.[path[i + 1] as number];
+      }
+      const comment = leadingComments || trailingComments;
+      if (comment) this.#comments.set(found, comment);
     }
-    const isProto2 = syntax !== "proto3" && syntax !== "editions";
-    const hasLabel = !isInOneof && (isProto2 || field.label === "repeated" || field.proto3Optional === true);
-    const options = [...defaultOf(field), ...featuresOf(field)];
-    const bracket = options.length > 0 ? ` [${options.join(", ")}]` : "";
-    return `${hasLabel ? `${field.label} ` : ""}${typeOf(field)} ${field.name} = ${field.number}${bracket};`;
-  };
-  const isInOneof = ({ oneofIndex, proto3Optional }: FieldDescriptor): boolean =>
-    oneofIndex !== undefined && proto3Optional !== true;
-  // Keep the order of the fields: a oneof takes the position of its first field.
-  const members = type.field.flatMap((field) => {
-    if (!isInOneof(field)) return [textOf(field, false)];
-    const cases = type.field.filter((one) => isInOneof(one) && one.oneofIndex === field.oneofIndex);
-    if (cases[0] !== field) return [];
-    const { name } = type.oneofDecl[field.oneofIndex as number] as { readonly name: string };
-    return [`oneof ${name} {`, ...cases.map((one) => textOf(one, true)), "}"];
-  });
-  const nested = type.nestedType.filter((one) => !entries.includes(one));
-  return [
-    `message ${type.name} {`,
-    ...type.enumType.map(enumText),
-    ...nested.map((one) => messageText(one, syntax)),
-    ...members,
-    "}",
-  ].join("\n");
+  }
+
+  /** Prints a declaration with a body, such as a message. `head` is its keyword, or all the text before the brace. */
+  block(keyword: string, declared: Declaration, body: string[], head = `${keyword} ${declared.name}`): string[] {
+    const lines = [...optionStatements(declared), ...body].map((line) => `  ${line}`);
+    return this.#commented(declared, lines.length === 0 ? [`${head} {}`] : [`${head} {`, ...lines, "}"]);
+  }
+
+  method(method: MethodDescriptor): string[] {
+    const request = `${method.clientStreaming === true ? "stream " : ""}${method.inputType}`;
+    const reply = `${method.serverStreaming === true ? "stream " : ""}${method.outputType}`;
+    return this.block("rpc", method, [], `rpc ${method.name} (${request}) returns (${reply})`);
+  }
+
+  /** Prints the enums, messages, fields and extensions of a file or message, whose messages are `types`. */
+  declarations(scope: MessageDescriptor, types: readonly MessageDescriptor[] = []): string[] {
+    const { field: fields = [], extension = [], enumType = [], extensionRange = [], oneofDecl = [] } = scope;
+    // The messages of groups and of map entries are declared by their fields.
+    const groups = [...fields, ...extension].filter((field) => this.#isProto2 && wordOf(field.type) === "group");
+    const implied = types.filter((type) => type.options?.["mapEntry"] || groups.some((field) => hasType(field, type)));
+    const oneofs = groupBy(fields, (field) => (field.proto3Optional ? "" : `${field.oneofIndex ?? ""}`));
+    // Keep the order of the fields: a oneof takes the position of its first field.
+    const members = fields.flatMap((field) => {
+      const [oneof, cases] = [oneofDecl[field.oneofIndex ?? -1], oneofs.get(`${field.oneofIndex}`)];
+      if (oneof === undefined || cases === undefined) return this.#field(field, implied, false);
+      return cases[0] === field
+        ? this.block(
+            "oneof",
+            oneof,
+            cases.flatMap((one) => this.#field(one, implied, true)),
+          )
+        : [];
+    });
+    return [
+      ...enumType.flatMap((type) =>
+        this.block(
+          "enum",
+          type,
+          type.value.flatMap((one) => this.#numbered("", one, [])),
+        ),
+      ),
+      ...types.flatMap((type) => (implied.includes(type) ? [] : this.block("message", type, this.#body(type)))),
+      ...members,
+      ...extensionRange.map(({ start, end }) => `extensions ${start} to ${end - 1};`),
+      // Custom options are omitted, and so are their definitions.
+      ...extension
+        .filter(({ extendee = "" }) => !isOptions(extendee))
+        .flatMap((field) => this.block("extend", { name: field.extendee ?? "" }, this.#field(field, implied, false))),
+    ];
+  }
+
+  #body(type: MessageDescriptor): string[] {
+    return this.declarations(type, type.nestedType);
+  }
+
+  #field(field: FieldDescriptor, implied: readonly MessageDescriptor[], isInOneof: boolean): string[] {
+    const [own, label] = [implied.find((type) => hasType(field, type)), wordOf(field.label)];
+    const options = fieldOptionsOf(field);
+    if (own?.options?.["mapEntry"] && label === "repeated") {
+      return this.#numbered(`map<${own.field?.map(typeOf).join(", ")}> `, field, options);
+    }
+    const prefix = !isInOneof && (this.#isProto2 || label === "repeated" || field.proto3Optional) ? `${label} ` : "";
+    if (own === undefined || wordOf(field.type) !== "group")
+      return this.#numbered(`${prefix}${typeOf(field)} `, field, options);
+    return this.block("group", own, this.#body(own), `${prefix}group ${own.name} = ${field.number}`);
+  }
+
+  /** Prints a field or an enum value. */
+  #numbered(prefix: string, declared: Declaration & { readonly number?: number }, more: readonly string[]): string[] {
+    const options = [...more, ...optionsOf(declared)].join(", ");
+    return this.#commented(declared, [
+      `${prefix}${declared.name} = ${declared.number ?? 0}${options && ` [${options}]`};`,
+    ]);
+  }
+
+  #commented(declared: Declaration, lines: readonly string[]): string[] {
+    const comment =
+      this.#comments
+        .get(declared)
+        ?.trimEnd()
+        .split(/\r\n?|\n/) ?? [];
+    return [...comment.map((line) => `//${line}`), ...lines];
+  }
+}
+
+/** Whether a message is one that custom options extend, such as `google.protobuf.FieldOptions`. */
+export function isOptions(name: string): boolean {
+  return /^\.?google\.protobuf\.(?:\w+Options|FeatureSet)$/.test(name);
+}
+
+/** Normalizes an enum value of `descriptor.proto`: `group` for `TYPE_GROUP`. */
+function wordOf(value = ""): string {
+  return value.toLowerCase().replace(/^(?:type|label|edition)_/, "");
+}
+
+function hasType({ typeName = "" }: FieldDescriptor, type: MessageDescriptor): boolean {
+  return lastPart(typeName) === type.name;
 }
 
 function typeOf({ type, typeName }: FieldDescriptor): string {
-  return typeName ?? type;
+  return typeName || wordOf(type);
 }
 
-/** The `default` option of a field. Descriptors store `bytes` defaults escaped, but `string` defaults unescaped. */
-function defaultOf({ type, defaultValue }: FieldDescriptor): string[] {
-  if (defaultValue === undefined) return [];
-  if (type === "bytes") return [`default = "${defaultValue}"`];
-  const escaped = defaultValue.replaceAll(/["\\]/g, "\\$&").replaceAll("\n", "\\n");
-  return [`default = ${type === "string" ? `"${escaped}"` : defaultValue}`];
+function optionStatements(declared: Declaration): string[] {
+  return optionsOf(declared).map((option) => `option ${option};`);
 }
 
-function enumText(type: EnumDescriptor): string {
-  const { name, value, options } = type;
-  const alias = options?.allowAlias === true ? ["option allow_alias = true;"] : [];
-  const features = featuresOf(type).map((feature) => `option ${feature};`);
-  const values = value.map((one) => `${one.name} = ${one.number};`);
-  return [`enum ${name} {`, ...alias, ...features, ...values, "}"].join("\n");
-}
+/** The standard options that contracts or the wire format depend on, besides edition features. */
+const keptOptions = ["allowAlias", "deprecated", "idempotencyLevel", "jstype", "messageSetWireFormat", "packed"];
 
-function serviceText({ name, method }: ServiceDescriptor): string {
-  const methods = method.map((one) => {
-    const request = `${one.clientStreaming === true ? "stream " : ""}${one.inputType}`;
-    const reply = `${one.serverStreaming === true ? "stream " : ""}${one.outputType}`;
-    const level = one.options?.idempotencyLevel?.toUpperCase();
-    const option = level === undefined ? "" : ` option idempotency_level = ${level}; `;
-    return `rpc ${one.name} (${request}) returns (${reply}) {${option}}`;
+function optionsOf({ options = {} }: Declaration): string[] {
+  const features = Object.entries(options["features"] ?? {}).map(([name, value]) => ["features.", name, value]);
+  return [...keptOptions.map((name) => ["", name, options[name]]), ...features].flatMap(([prefix, name, value]) => {
+    const word = typeof value === "string" ? value.toUpperCase() : typeof value === "boolean" ? `${value}` : undefined;
+    return word === undefined ? [] : [`${prefix}${snakeCase(name as string)} = ${word}`];
   });
-  return [`service ${name} {`, ...methods, "}"].join("\n");
+}
+
+/** The options `default` and `json_name`. Descriptors store `bytes` defaults escaped, but `string` ones unescaped. */
+function fieldOptionsOf({ name, type, defaultValue: value, jsonName, extendee }: FieldDescriptor): string[] {
+  const literal = { bytes: `"${value}"`, string: quoted(value ?? "") }[wordOf(type)] ?? value;
+  const usual = name.replaceAll(/_+(.?)/g, (_, next: string) => next.toUpperCase());
+  return [
+    // Some servers send an empty default for every field.
+    ...(value ? [`default = ${literal}`] : []),
+    ...(jsonName && jsonName !== usual && !extendee ? [`json_name = ${quoted(jsonName)}`] : []),
+  ];
+}
+
+/** Returns a string literal of the `.proto` language. */
+function quoted(text: string): string {
+  return JSON.stringify(text);
 }

@@ -1,71 +1,120 @@
+/** Writes the contracts of `.proto` files, for `pipit import` and `pipit generate`. */
 import type { Schema } from "@pipit/codec";
-import { choicesOf, inferredNames, lastPart, propertyName } from "@pipit/idl/internal";
+import {
+  choicesOf,
+  inferredNames,
+  lastPart,
+  methodNames,
+  propertyName,
+  readableChoices,
+  readableNames,
+} from "@pipit/idl/internal";
 import type { Proto, ProtoField, ProtoFile, ProtoMessage, ProtoMethod, ProtoScalar, ProtoType } from "@pipit/protobuf";
-import { inferredLeaves, type InferredMember, inferredMembers, inferredTypes } from "@pipit/protobuf/internal";
-import { commented, type SourceText } from "../../text/source-text.ts";
+import {
+  inferredLeaves,
+  type InferredMember,
+  inferredMembers,
+  inferredTypes,
+  losslessLeaf,
+} from "@pipit/protobuf/internal";
+import { commented, type SourceText, surround } from "../../text/source-text.ts";
 import {
   choiceOf,
   ContractWriter,
   type ImportOptions,
+  keyOf,
   literalOf,
-  methodName,
   type TypeModel,
   zeroOf,
 } from "../contract-writer.ts";
-import { type DeclaredType, kindOf, partsOf } from "./proto-model.ts";
+import { declaredIn, type DeclaredType, kindOf, partsOf } from "./proto-model.ts";
 
 type Writer = ContractWriter<DeclaredType>;
+
+/** The files to write contracts for, and the text of each file to embed. */
+interface Embedding {
+  readonly inputs: readonly ProtoFile[];
+  readonly files: readonly (readonly [name: string, text: string])[];
+}
 
 /**
  * Returns the source of a TypeScript module with the services and types of a `.proto` file.
  *
  * @param fileName for the header comment
+ * @param embedding by default nothing is embedded, and the input is the main file
  * @throws Error if the file declares no services or types
  */
-export function importProto({ files }: Proto, fileName: string, options: ImportOptions): string {
-  const { services, types } = files[0] as ProtoFile;
+export function importProto(proto: Proto, fileName: string, options: ImportOptions, embedding?: Embedding): string {
+  const inputs = embedding?.inputs ?? proto.files.slice(0, 1);
+  const services = inputs.flatMap((file) => file.services);
+  const types = inputs.flatMap((file) => file.types);
   if (services.length + types.length === 0) throw new Error(`${fileName} declares no services or messages`);
-  const allTypes = files.flatMap((file) => file.types);
-  const writer = new ContractWriter(model, allTypes, options);
+  const allTypes = proto.files.flatMap((file) => file.types);
+  const namesOf = (type: DeclaredType) => constantNames(type.name, options.lossless ? depthOf(type.name, proto) : 0);
+  const writer = new ContractWriter({ ...model, constantNames: namesOf }, allTypes, options);
+  if (embedding !== undefined) writer.embed("protobuf", embedding.files);
   // Services are written last, but reserve their names first.
   const constants = services.map(({ name }) => {
-    const local = lastPart(name);
-    return writer.constant([types.some((type) => lastPart(type.name) === local) ? `${local}Service` : local]);
+    const names = embedding === undefined ? [lastPart(name)] : constantNames(name, 0);
+    const isTaken = types.some((type) => lastPart(type.name) === lastPart(name));
+    return writer.constant(names.map((local) => (isTaken ? `${local}Service` : local)));
   });
-  for (const type of types) codecOf(writer, type);
+  const nested = options.lossless ? types.flatMap((type) => (type.kind === "enum" ? [] : declaredIn(type))) : [];
+  if (options.lossless) writer.reserve([...types, ...nested]);
+  for (const type of [...types, ...nested]) codecOf(writer, type);
   const contracts = services.map((service, i) => {
-    const members = service.methods.map((method) => methodOf(writer, method));
+    const names = methodNames(service.methods, namerOf(writer));
+    const members = service.methods.map((method, k) => methodOf(writer, method, names[k] as string));
     return writer.service(constants[i] as string, service.name, commentOf(service), members);
   });
   return writer.module(fileName, contracts);
 }
 
-const model: TypeModel<DeclaredType> = {
-  constantNames,
+const model: Omit<TypeModel<DeclaredType>, "constantNames"> = {
   commentOf,
   partsOf,
   hasDefaults: (type) => type.kind === "message" && type.fields.some((field) => defaultOf(field) !== undefined),
   define(writer, type) {
     if (type.kind === "enum") return writer.enumeration(type, commentOf);
-    const members = inferredMembers(type).map((member) => memberOf(writer, type, member));
-    return writer.object("struct", members);
+    const { lossless } = writer.options;
+    const memberOf = lossless ? losslessMember : inferredMember;
+    const members = inferredMembers(type, namerOf(writer)).map((member) => memberOf(writer, type, member));
+    return lossless ? writer.message(members, type.name) : writer.object("struct", members);
   },
 };
 
-function methodOf(writer: Writer, method: ProtoMethod): SourceText {
+/** The function that converts the names of fields and methods. */
+function namerOf({ options }: Writer): typeof inferredNames {
+  return options.lossless ? readableNames : inferredNames;
+}
+
+function methodOf(writer: Writer, method: ProtoMethod, name: string): SourceText {
   const args = [codecOf(writer, method.request), codecOf(writer, method.response)];
   if (method.idempotency !== "none") args.push(`{ idempotency: "${method.idempotency}" }`);
   const call = writer.method(propertyName(kindOf(method)), args);
-  return writer.member(methodName(method.name), commentOf(method), () => call);
+  return writer.member(name, commentOf(method), () => call);
 }
 
 /** Returns the TypeScript source that refers to a Protobuf type's codec. Declares the codec on first use. */
-function codecOf(writer: Writer, type: ProtoType): string {
-  if (typeof type === "string") return writer.import(inferredLeaves[type]);
-  const wellKnown = inferredTypes.get(type.name);
+function codecOf(writer: Writer, type: ProtoType, field?: ProtoField): string {
+  if (typeof type === "string") return writer.import(leafOf(writer.options, type, field));
+  const { lossless } = writer.options;
+  if (lossless && type.name === "google.protobuf.Timestamp") return writer.import("timestamp");
+  const [, wrapped] = /^google\.protobuf\.(U?Int64)Value$/.exec(type.name) ?? [];
+  if (wrapped !== undefined) return codecOf(writer, wrapped.toLowerCase() as ProtoScalar);
+  const wellKnown = lossless && isDuration(type) ? undefined : inferredTypes.get(type.name);
   if (wellKnown !== undefined) return wellKnownCodec(writer, wellKnown);
-  if (type.name === "google.protobuf.Empty") return writer.call("struct", "{}");
+  if (!lossless && type.name === "google.protobuf.Empty") return writer.call("struct", "{}");
   return writer.reference(type, type.kind === "message");
+}
+
+/** The name of a scalar's codec. */
+function leafOf({ lossless, int64 }: Partial<ImportOptions>, type: ProtoScalar, field?: ProtoField): string {
+  return lossless || int64 !== undefined ? losslessLeaf(type, field, int64) : inferredLeaves[type];
+}
+
+function isDuration(type: ProtoType): boolean {
+  return typeof type === "object" && type.name === "google.protobuf.Duration";
 }
 
 function wellKnownCodec(writer: Writer, schema: Schema): string {
@@ -73,37 +122,70 @@ function wellKnownCodec(writer: Writer, schema: Schema): string {
   return writer.call(schema.type, wellKnownCodec(writer, (schema as { readonly of: Schema }).of));
 }
 
-function memberOf(writer: Writer, message: ProtoMessage, member: InferredMember): SourceText {
+function inferredMember(writer: Writer, message: ProtoMessage, member: InferredMember): SourceText {
   const { name, field, cases, isOptional } = member;
-  const isZero = writer.options.optional && !isOptional && field.presence === "implicit";
-  const absent = isZero ? zeroValueOf(field) : isOptional && cases === undefined ? defaultOf(field) : undefined;
-  const declared = cases === undefined ? field : message.oneofs.find((oneof) => oneof.name === field.oneof);
-  const isDuration = typeof field.type === "object" && field.type.name === "google.protobuf.Duration";
-  const unit = isDuration && cases === undefined ? "In milliseconds." : "";
-  return writer.member(name, commentOf({ doc: "", deprecated: false, ...declared }, unit), () =>
-    writer.optional(cases === undefined ? fieldCodec(writer, field) : oneofCodec(writer, cases), isOptional, absent),
+  const { options } = writer;
+  const isZero = options.optional && !isOptional && field.presence === "implicit";
+  const absent = isZero ? zeroValueOf(field, options) : isOptional && !cases ? defaultOf(field, options) : undefined;
+  const unit = isDuration(field.type) && cases === undefined ? "In milliseconds." : "";
+  return writer.member(name, commentOf(declarationOf(message, member), unit), () =>
+    writer.optional(memberCodec(writer, member), isOptional, absent),
   );
 }
 
-function fieldCodec(writer: Writer, { type, cardinality, mapKey }: ProtoField): string {
-  const of = codecOf(writer, type);
+/** A field that keeps its presence: a declared default is only documented, so that an absent field stays absent. */
+function losslessMember(writer: Writer, message: ProtoMessage, member: InferredMember): SourceText {
+  const { name, field, cases, isOptional } = member;
+  const { type, default: value, presence } = field;
+  const isEnum = typeof type === "object" && type.kind === "enum";
+  const named = isEnum ? readableChoices(type)[type.values.findIndex(({ number }) => number === value)] : value;
+  const note = named === undefined || cases ? "" : `If absent, its value is ${literalOf(named) ?? String(named)}.`;
+  return writer.member(name, commentOf(declarationOf(message, member), note), () => {
+    const codec = memberCodec(writer, member);
+    if (!isOptional && presence === "required") return codec;
+    return surround(`${writer.import(isOptional ? "optional" : "implicit")}(`, codec, ")");
+  });
+}
+
+function declarationOf({ oneofs }: ProtoMessage, { field }: InferredMember): Pick<ProtoField, "doc" | "deprecated"> {
+  return oneofs.find(({ name }) => name === field.oneof) ?? field;
+}
+
+function memberCodec(writer: Writer, { field, cases }: InferredMember): SourceText {
+  if (cases !== undefined) {
+    const tags = namerOf(writer)(cases);
+    const caseOf = (one: ProtoField, i: number) => `${keyOf(tags[i] as string)}: ${codecOf(writer, one.type, one)}`;
+    return writer.object(
+      "union",
+      cases.map((one, i) => commented(commentOf(one), caseOf(one, i))),
+    );
+  }
+  const { type, cardinality, mapKey } = field;
+  const of = codecOf(writer, type, field);
   if (cardinality !== "map") return cardinality === "one" ? of : writer.call("array", of);
   if (mapKey === "string") return writer.call("record", of);
   return writer.call("map", codecOf(writer, mapKey as ProtoScalar), of);
 }
 
-function oneofCodec(writer: Writer, cases: readonly ProtoField[]): SourceText {
-  const tags = inferredNames(cases);
-  const members = cases.map((field, i) => commented(commentOf(field), `${tags[i]}: ${codecOf(writer, field.type)}`));
-  return writer.object("union", members);
+/** The number of messages that a type is nested in. */
+function depthOf(name: string, proto: Proto): number {
+  const parent = name.slice(0, Math.max(0, name.lastIndexOf(".")));
+  return proto.types.has(parent) ? 1 + depthOf(parent, proto) : 0;
 }
 
-/** Returns candidate names for a type's TypeScript constant: `Line`, then `OrderLine`, for `Order.Line`. */
-function constantNames({ name }: DeclaredType): readonly string[] {
+/**
+ * Returns candidate names for a TypeScript constant: `Line`, `OrderLine`, then `ShopOrderLine`, for `shop.Order.Line`.
+ *
+ * @param depth the number of enclosing names that even the first candidate has
+ */
+function constantNames(name: string, depth: number): readonly string[] {
   const parts = name
     .split(".")
     .map((part) => part.replaceAll(/(?:^|_)+([a-z0-9])/g, (_, first: string) => first.toUpperCase()));
-  return parts.map((_, i) => parts.slice(-1 - i).join(""));
+  const names = parts.map((_, i) => parts.slice(-1 - i).join("")).slice(depth);
+  // `Event.EventType` does not need its parent's name twice.
+  const [parent = "", own = ""] = parts.slice(-2);
+  return depth === 1 && own.startsWith(parent) ? [own, ...names] : names;
 }
 
 function commentOf({ doc, deprecated }: { readonly doc: string; readonly deprecated: boolean }, more = ""): string {
@@ -111,17 +193,19 @@ function commentOf({ doc, deprecated }: { readonly doc: string; readonly depreca
 }
 
 /** Returns the TypeScript source of the zero value that an absent field with implicit presence decodes to. */
-function zeroValueOf({ cardinality, mapKey, type }: ProtoField): string {
+function zeroValueOf({ cardinality, mapKey, type }: ProtoField, options: ImportOptions): string {
   if (cardinality === "map") return zeroOf(mapKey === "string" ? "record" : "map");
   if (cardinality === "repeated") return zeroOf("array");
   if (typeof type === "object") return type.kind === "enum" ? JSON.stringify(choicesOf(type)[0]) : "undefined";
-  return zeroOf(inferredLeaves[type]);
+  return zeroOf(leafOf(options, type));
 }
 
 /** Returns the TypeScript source of a field's default. Undefined if it has none, or the codec cannot hold it. */
-function defaultOf({ type, default: value }: ProtoField): string | undefined {
+function defaultOf({ type, default: value }: ProtoField, options: Partial<ImportOptions> = {}): string | undefined {
   if (value === undefined) return undefined;
   if (value instanceof Uint8Array) return `() => ${literalOf(value)}`;
   if (typeof type === "object") return type.kind === "enum" ? choiceOf(type, value) : undefined;
-  return typeof value === "bigint" && /^[iu]64$/.test(inferredLeaves[type]) ? `${value}n` : literalOf(value);
+  const leaf = leafOf(options, type);
+  if (leaf === "int64String") return `"${value}"`;
+  return typeof value === "bigint" && leaf.endsWith("64") ? `${value}n` : literalOf(value);
 }

@@ -82,7 +82,7 @@ export class Symbols {
     const missing = file.imports.filter(({ path }) => !this.#files.has(path)).map(({ path }) => `"${path}"`);
     const hint =
       missing.length > 0
-        ? `. ${missing.join(" and ")} ${missing.length > 1 ? "were" : "was"} not found`
+        ? `. ${missing.join(" and ")} ${missing.length > 1 ? "were" : "was"} not found: add an include path (-I, or includePaths)`
         : elsewhere === undefined
           ? ""
           : elsewhere.file === file.path || elsewhere.file === ""
