@@ -147,6 +147,8 @@ export interface OutgoingCall {
    * instead of encoding `request`. They come from its own `encodeRequest` or `takeRequestBytes`.
    */
   requestBytes: Uint8Array | undefined;
+  /** @internal The {@link CallFailure.sentRequests} of an earlier attempt. Send them before `onAccepted`. */
+  readonly sentRequests?: readonly Uint8Array[] | undefined;
   /** Milliseconds until the deadline; Infinity if there is none. Read when the request is written. */
   readonly leftMs: number;
   readonly metadata: Metadata | undefined;
@@ -203,6 +205,8 @@ export interface CallFailure {
    * the retry budget and the attempt count (gRFC A6).
    */
   readonly streamRefused?: boolean | undefined;
+  /** @internal All encoded messages that a refused request stream had sent, so that it can still be retried. */
+  readonly sentRequests?: readonly Uint8Array[] | undefined;
   /** The unused part of the retry budget given to the server; the whole budget if the protocol does not report it. */
   readonly retriesReturned: number;
 }

@@ -1,12 +1,18 @@
 import type { ServerIdentity } from "@pipit/core";
 
-/* HTTP/2 extension frames that Pipit servers send. Third-party clients ignore them (RFC 9113, section 5.5). */
+/* HTTP/2 extension frames that Pipit servers send, only to Pipit clients (RFC 9113, section 5.5). */
 
-/** Frame type that notifies the client that the stream's handler is starting. It has no payload. */
+/** The HTTP/2 setting with which a client asks for the extension frames. Unlike a header, no proxy forwards it. */
+export const extensionsSetting = 0xf050;
+
+/**
+ * Frame type that notifies the client that the stream's handler is starting. It has no payload. On stream 0, it
+ * announces that the server sends it whatever the `user-agent`; earlier releases send it only for `pipit`.
+ */
 export const acceptedFrame = 0x51;
 
 /**
- * Frame type that carries the server's identity, right after its SETTINGS. The payload is the id and the generation in
+ * Frame type that carries the server's identity, before its SETTINGS ack. The payload is the id and the generation in
  * UTF-8, separated by NUL. Clients need the identity for calls that must run only once.
  */
 export const identityFrame = 0x50;

@@ -1,5 +1,6 @@
 import { shouldStayEncoded } from "@pipit/core/internal";
 import {
+  type CallFailure,
   type ClientConnection,
   type Code,
   type ErrorDetail,
@@ -29,13 +30,16 @@ import type { ConnectionContext } from "../calls/connection-context.ts";
 import { acceptedFrame } from "../calls/extension-frames.ts";
 import { CompressedMessages } from "../calls/compressed-messages.ts";
 import { effectOf, type HeadersEffect, tooLong } from "./response-headers.ts";
-import { encodeForLater, writeMessage, writeOnlyMessage } from "../calls/write-message.ts";
+import { ReplayBuffer } from "./replay-buffer.ts";
+import { encodeForLater, writeEncoded, writeMessage, writeOnlyMessage } from "../calls/write-message.ts";
 
 /** The part of a gRPC client connection that its calls use. */
 export interface CallOwner {
   readonly state: ClientConnection["state"];
   /** Number of calls on the connection whose callers still wait for the outcome. */
   openCalls: number;
+  /** Bytes of request messages that the connection's calls keep for replay. */
+  replayBytes: number;
   /** Why the connection has ended, if it has. */
   readonly lostBy: RpcError | undefined;
   /** Called when the server has announced that it accepts gzip. */
@@ -90,6 +94,8 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
   #isAccepted = false;
   /** Whether the headers have a `grpc-status` and nothing has followed them. Only then does that status count. */
   #isTrailersOnly = false;
+  /** The request messages that were sent without the server having accepted the stream. */
+  #replay: ReplayBuffer | undefined = undefined;
   /** The compressing sender that all request messages go through. Undefined if the call does not use compression. */
   readonly #compressed: CompressedMessages | undefined;
 
@@ -153,14 +159,28 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
   }
 
   #write(format: MessageFormat, message: unknown, isLast: boolean): void {
-    if (this.#compressed === undefined) writeMessage(this.context, this, format, message, isLast, "invalid_argument");
-    else this.#compressed.send(encodeForLater(this.context, format, message, "invalid_argument"), isLast);
+    const isDirect = this.#compressed === undefined && this.#replay?.messages === undefined;
+    if (isDirect) writeMessage(this.context, this, format, message, isLast, "invalid_argument");
+    else this.#writeEncoded(encodeForLater(this.context, format, message, "invalid_argument"), isLast);
+  }
+
+  #writeEncoded(message: Uint8Array, isLast: boolean): void {
+    this.#replay?.add(message);
+    if (this.#compressed === undefined) writeEncoded(this, message, false, isLast);
+    else this.#compressed.send(message, isLast);
+  }
+
+  /** Like {@link accept}, for a server that does not report acceptance and may still refuse the stream. */
+  assumeAccepted(): void {
+    if (!this.#isOver && !this.#isAccepted) this.#replay = new ReplayBuffer(this.#owner);
+    this.accept();
   }
 
   /** Marks the call as accepted by the server, and notifies the caller that it may start sending stream messages. */
   accept(): void {
     if (this.#isOver || this.#isAccepted) return;
     this.#isAccepted = true;
+    for (const message of this.#call.sentRequests ?? []) this.#writeEncoded(message, false);
     this.#call.onAccepted();
   }
 
@@ -207,6 +227,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
 
   onData(bytes: Uint8Array, start: number, end: number): void {
     if (this.#isTrailersOnly && end > start) this.#ignoreEarlyStatus();
+    this.#replay?.drop();
     receiveData(this, bytes, start, end);
   }
 
@@ -299,10 +320,9 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     // Servers reset a stream at its deadline, which can be noticed before the caller's own timer fires.
     const status = !refused && this.#call.leftMs <= 0 ? "deadline_exceeded" : (resetCodes[code] ?? "internal");
     const error = new RpcError(status, `${reason}: ${nameOfError(code)}`, { handled });
-    this.#end();
     // After GOAWAY the server may be restarting, which takes a backoff.
     const streamRefused = refused && this.#owner.state !== "draining";
-    this.#call.onFailure({ error, handled, refused, streamRefused, retriesReturned: this.#call.retriesLent });
+    this.#report({ error, handled, refused, streamRefused, retriesReturned: this.#call.retriesLent });
   }
 
   onWritable(): void {
@@ -383,14 +403,19 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
   }
 
   #fail(error: RpcError, handled: Handled, refused: boolean, retriesReturned = this.#call.retriesLent): void {
+    this.#report({ error: RpcError.with(error, error.message, { handled }), handled, refused, retriesReturned });
+  }
+
+  #report(failure: CallFailure): void {
+    const sentRequests = failure.handled === "no" ? this.#replay?.messages : undefined;
     this.#end();
-    const known = RpcError.with(error, error.message, { handled });
-    this.#call.onFailure({ error: known, handled, refused, retriesReturned });
+    this.#call.onFailure(sentRequests === undefined ? failure : { ...failure, sentRequests });
   }
 
   #end(): void {
     this.#isOver = true;
     this.#owner.openCalls--;
     this.intake?.drop();
+    this.#replay?.drop();
   }
 }

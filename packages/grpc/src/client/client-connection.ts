@@ -17,7 +17,7 @@ import { acceptedEncodings, sentEncoding } from "../rules/compression.ts";
 import { assertFieldValue, commonFields, noFields, requestFields, userAgent } from "../calls/call-fields.ts";
 import { type CallOwner, GrpcClientCall } from "./client-call.ts";
 import type { MethodFormat } from "../formats/formats.ts";
-import { decodeIdentity, identityFrame } from "../calls/extension-frames.ts";
+import { acceptedFrame, decodeIdentity, extensionsSetting, identityFrame } from "../calls/extension-frames.ts";
 import { http2Limits } from "../calls/http2-limits.ts";
 import type { ConnectionContext } from "../calls/connection-context.ts";
 import type { TransportContext } from "../calls/transport-context.ts";
@@ -42,20 +42,21 @@ interface MethodBlocks {
 export class GrpcClientConnection extends Http2ClientConnection implements ClientConnection, CallOwner {
   /** The server's identity. Only Pipit servers send it. */
   server: ServerIdentity | undefined = undefined;
+  replayBytes = 0;
   readonly #context: TransportContext;
   readonly #messages: ConnectionContext;
   readonly #blocks = new Map<Method, MethodBlocks>();
   #acceptsGzip = false;
   /** One-way calls started while still connecting. They are reported as successful once the connection is ready. */
   readonly #unwritten: GrpcClientCall[] = [];
-  /** Streaming calls whose callers may not send yet, because the server may still refuse the stream. */
-  readonly #unaccepted: GrpcClientCall[] = [];
-  /** Streaming calls that may not send yet: they wait for a SETTINGS ack that proves the server read their headers. */
-  #confirming: readonly GrpcClientCall[] = [];
+  /** Streaming calls started before the SETTINGS ack, which shows whether the server is Pipit. Undefined after it. */
+  #earlyStreams: GrpcClientCall[] | undefined = [];
+  /** Whether the server reports each accepted stream with an extension frame. */
+  #reportsAccepted = false;
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: TransportContext) {
     const limits = { ...http2Limits(options.limits), opensFullWindow: true };
-    super(streams, address, options, { limits, reader: context.reader });
+    super(streams, address, options, { limits, reader: context.reader, extensionSettings: [[extensionsSetting, 1]] });
     this.#context = context;
     this.#messages = context.messages(this.session, "client", options, this.traffic);
     this.session.assumeMaxStreams(context.lowMaxStreams.get(address) ?? Number.POSITIVE_INFINITY);
@@ -83,21 +84,20 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   override onReady(): void {
     const { lowMaxStreams } = this.session;
     if (lowMaxStreams !== undefined) this.#context.lowMaxStreams.set(this.address, lowMaxStreams);
-    this.#confirmSoon();
     if (this.isNarrow) this.onRoom();
   }
 
-  override onRead(): void {
-    this.options.clock.soon(() => {
-      const calls = this.#confirming;
-      this.#confirming = [];
-      for (const call of calls) call.accept();
-      this.#confirm();
-    });
+  override onSettingsAck(): void {
+    const calls = this.#earlyStreams ?? [];
+    this.#earlyStreams = undefined;
+    for (const call of calls) this.#accepted(call);
   }
 
   override onExtension(type: number, payload: Uint8Array): void {
     if (type === identityFrame) this.server = decodeIdentity(payload);
+    // Servers of earlier releases announce nothing, and report accepted streams only to the default `user-agent`.
+    const hasDefaultAgent = this.#context.options.userAgent === undefined;
+    if (type === acceptedFrame || (type === identityFrame && hasDefaultAgent)) this.#reportsAccepted = true;
   }
 
   start(call: OutgoingCall): OutgoingStream {
@@ -135,35 +135,14 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     this.#messages.stalled.stop();
   }
 
-  /** Whether the server reports that it accepted a call. Older Pipit servers do so only for the default user agent. */
-  get #isNotified(): boolean {
-    return this.server !== undefined && this.#context.options.userAgent === undefined;
-  }
-
   /**
-   * Delays a streaming call's sending until the server accepts it, since messages sent earlier could be lost. Pipit
-   * servers report acceptance; for others, it suffices that they read the headers without refusing the stream.
+   * Lets a streaming call send once the server has accepted it. Only Pipit servers report that. With other servers the
+   * call sends at once, and keeps its first messages in case the stream is refused.
    */
   #accepted(call: GrpcClientCall): GrpcClientCall {
-    if (this.#isNotified) return call;
-    this.#unaccepted.push(call);
-    if (this.session.isReady && this.#unaccepted.length === 1) this.#confirmSoon();
+    if (this.#earlyStreams !== undefined) this.#earlyStreams.push(call);
+    else if (!this.#reportsAccepted) this.options.clock.soon(() => call.assumeAccepted());
     return call;
-  }
-
-  /**
-   * Schedules a check that the server has received the headers of new streaming calls, so that they may start sending.
-   * The delay lets calls share one check, and gives a Pipit server, which needs no check, time to identify itself.
-   */
-  #confirmSoon(): void {
-    this.options.clock.soon(() => this.#confirm());
-  }
-
-  #confirm(): void {
-    if (this.#isNotified) this.#unaccepted.length = 0;
-    if (this.#confirming.length > 0 || this.#unaccepted.length === 0 || this.closed) return;
-    this.#confirming = this.#unaccepted.splice(0);
-    this.session.confirmRead();
   }
 
   #blocksOf(method: Method): MethodBlocks {

@@ -135,7 +135,7 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
 
   // Session events for the subclass.
   onReady(): void {}
-  onRead(): void {}
+  onSettingsAck(): void {}
   onExtension(_type: number, _payload: Uint8Array): void {}
 
   onPong(data: Uint8Array): void {

@@ -4,7 +4,7 @@ import { readResponseHeaders, readTrailers, type ResponseHeaders, type Trailers 
 import { Http2Session, type Http2SessionOptions, protocolError } from "./http2-session.ts";
 import type { Http2Stream, StreamHandler } from "./http2-stream.ts";
 import { LastBlockCache } from "./last-block-cache.ts";
-import { Setting, writeSettings } from "./settings.ts";
+import { Setting } from "./settings.ts";
 
 /** Max concurrent streams until the server's SETTINGS arrive. */
 const firstMaxStreams = 100;
@@ -24,8 +24,8 @@ export interface ClientEvents {
   /** Called on GOAWAY or when stream ids run out: no new streams. Unprocessed streams are reset as refused. */
   onGoAway(code: number, reason: string): void;
   onIdle(): void;
-  /** Called when the server acks the SETTINGS frame of a `confirmRead`, which proves it read all earlier frames. */
-  onRead(): void;
+  /** The server has acknowledged the client's SETTINGS. */
+  onSettingsAck(): void;
   onPong(data: Uint8Array): void;
   /** An extension frame on stream 0 has arrived. */
   onExtension(type: number, payload: Uint8Array): void;
@@ -40,8 +40,6 @@ export class Http2ClientSession extends Http2Session {
   #maxStreams: number;
   #hasMaxStreams = false;
   #isFull = false;
-  /** Whether the server has acknowledged the client's first SETTINGS. */
-  #isSettingsAcked = false;
   readonly #lastHeaders: LastBlockCache<ResponseHeaders>;
   readonly #lastTrailers: LastBlockCache<Trailers>;
 
@@ -59,6 +57,7 @@ export class Http2ClientSession extends Http2Session {
       [Setting.initialWindowSize, streamWindowBytes],
       [Setting.maxFrameSize, maxFrameBytes],
       [Setting.maxHeaderListSize, maxHeaderListBytes + maxStatusBytes],
+      ...(options.extensionSettings ?? []),
     ]);
   }
 
@@ -94,14 +93,6 @@ export class Http2ClientSession extends Http2Session {
     stream.handler = handler;
     if (this.#nextId > lastUsedId) this.#leave(ErrorCode.noError, "Stream ids exhausted");
     return stream;
-  }
-
-  /**
-   * Asks the server to confirm that it has read everything sent so far; `onRead` follows. An immediate refusal of a
-   * stream arrives first. Sends an empty SETTINGS frame, since gRPC servers close connections that ping often.
-   */
-  confirmRead(): void {
-    writeSettings(this.sender.reserve(0), []);
   }
 
   /**
@@ -194,8 +185,7 @@ export class Http2ClientSession extends Http2Session {
   }
 
   protected override onSettingsRead(): void {
-    if (this.#isSettingsAcked) this.#events.onRead();
-    this.#isSettingsAcked = true;
+    this.#events.onSettingsAck();
   }
 
   protected override onFirstSettings(): void {

@@ -53,6 +53,8 @@ export interface Http2SessionOptions {
   readonly limits: Http2Limits;
   /** The reusable byte reader, which is pointed at each received chunk in turn. Sessions may share one reader. */
   readonly reader: Reader;
+  /** Settings of HTTP/2 extensions, to add to the first SETTINGS frame. */
+  readonly extensionSettings?: readonly (readonly [name: number, value: number])[];
 }
 
 /** One side of an HTTP/2 connection. */

@@ -22,6 +22,8 @@ export interface RequestAcceptor {
   onIdle(): void;
   /** The client has acknowledged a ping. */
   onPong(data: Uint8Array): void;
+  /** Receives each setting of the client, before its SETTINGS frame is acknowledged. */
+  onSetting?(name: number, value: number): void;
 }
 
 /** The server side of an HTTP/2 connection, without I/O. */
@@ -204,8 +206,8 @@ export class Http2ServerSession extends Http2Session {
     // No extension frames are defined for clients.
   }
 
-  protected override onSettings(): void {
-    // The base class applies all settings that matter to a server.
+  protected override onSettings(name: number, value: number): void {
+    this.#acceptor.onSetting?.(name, value);
   }
 
   protected override onSettingsRead(): void {

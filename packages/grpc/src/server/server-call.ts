@@ -313,7 +313,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
 
   /** Notifies a Pipit client that the handler is starting. gRPC itself has no such signal. */
   accept(): void {
-    if (this.open && this.#route.isPipitClient) {
+    if (this.open && this.#connection.isPipitPeer) {
       this.context.session.sender.writeExtension(acceptedFrame, this.stream.id, noBytes);
     }
   }

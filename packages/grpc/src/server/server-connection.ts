@@ -8,6 +8,7 @@ import { HeaderBlock } from "../http2/hpack-encoder.ts";
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import { Http2ServerConnection } from "../http2/server-connection.ts";
 import { unsupportedFormat } from "../rules/message-format.ts";
+import { Setting } from "../http2/settings.ts";
 import { statusToFields } from "../rules/status.ts";
 import { parseTimeout } from "../rules/timeout.ts";
 import { acceptedEncodings, sentEncoding, acceptsGzip } from "../rules/compression.ts";
@@ -15,7 +16,7 @@ import { CallFields, failureFields, isPipitAgent, noFields, noMethodText } from 
 import type { Formats, Lookup } from "../formats/formats.ts";
 import type { TransportContext } from "../calls/transport-context.ts";
 import { findHealth, type HealthSource } from "../services/health.ts";
-import { encodeIdentity, identityFrame } from "../calls/extension-frames.ts";
+import { acceptedFrame, encodeIdentity, extensionsSetting, identityFrame } from "../calls/extension-frames.ts";
 import { http2Limits } from "../calls/http2-limits.ts";
 import type { ConnectionContext } from "../calls/connection-context.ts";
 import { DelayedCalls } from "./delayed-calls.ts";
@@ -48,6 +49,8 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
   readonly okHeaders: HeaderBlock = new HeaderBlock(okFields);
   readonly okTrailers: HeaderBlock = new HeaderBlock(okTrailerFields);
   readonly errorTrailers: HeaderBlock = new HeaderBlock(noFields);
+  /** Whether the other end of this connection is a Pipit client, and so gets extension frames. */
+  isPipitPeer = false;
   #compressedHeaders: HeaderBlock | undefined = undefined;
   #needsNotice = false;
   readonly #context: TransportContext;
@@ -67,7 +70,6 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     // With jitter, so that clients that connected together do not reconnect together (gRFC A9).
     const jitter = 0.9 + 0.2 * uniform(options.random);
     if (ageMs !== undefined) this.#stopAging = clock.after(ageMs * jitter, () => this.drain(), { background: true });
-    this.session.sender.writeExtension(identityFrame, 0, encodeIdentity(options.identity));
     this.messages = context.messages(this.session, "server", options, this.traffic);
     this.source = { running: 0, memory: this.messages.memory };
     this.delayed = new DelayedCalls(this.session, this.messages.memory, limits.maxUnsentBytes);
@@ -105,6 +107,21 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
   protected override onGone(): void {
     this.#stopAging?.();
     super.onGone();
+  }
+
+  onSetting(name: number, value: number): void {
+    // Clients of earlier releases send no setting of their own, but always these two limits. They need the identity
+    // before their first request, to retry a `once` call on a new connection.
+    const isEarlier =
+      name === Setting.maxHeaderListSize && value === 2 ** 14 && this.session.sender.queue.maxFrameBytes === 2 ** 20;
+    if (name === extensionsSetting || isEarlier) this.#startExtensions();
+  }
+
+  #startExtensions(): void {
+    if (this.isPipitPeer) return;
+    this.isPipitPeer = true;
+    this.session.sender.writeExtension(identityFrame, 0, encodeIdentity(this.options.identity));
+    this.session.sender.writeExtension(acceptedFrame, 0, new Uint8Array(0));
   }
 
   serviceNames(): readonly string[] {
@@ -160,6 +177,9 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
   }
 
   #resolve(headers: RequestHeaders): Resolution {
+    // A proxy forwards the `user-agent` of its client, but not the frames.
+    const isDirect = fieldOf(headers.fields, "x-forwarded-for") === undefined;
+    if (isDirect && isPipitAgent(headers.fields)) this.#startExtensions();
     try {
       const found = this.#route(headers);
       return found instanceof HeaderBlock || found instanceof RpcError ? { answer: found } : { route: found };

@@ -13,7 +13,7 @@ export interface PinningFacts {
 /** Input of {@link judgeRetry} about a failed attempt. */
 export interface RetrySituation extends PinningFacts {
   readonly failure: CallFailure;
-  /** Whether the call can be resent: no reply was delivered, and nothing was read from its request stream. */
+  /** Whether the call can be resent: no reply was delivered, and no message of its request stream is lost. */
   readonly replayable: boolean;
   /** Whether there is an endpoint that this call has not been sent to. */
   readonly untried: boolean;
@@ -83,9 +83,9 @@ export function isPinnedToInstance({ idempotency, mayHaveRun, sharedStore }: Pin
   return idempotency === "once" && !sharedStore && mayHaveRun;
 }
 
-/** Whether the call can be replayed: no reply was delivered, and nothing was read from its request stream. */
-export function isReplayable(stream: Pick<StreamState, "input" | "itemSeen"> | undefined): boolean {
-  return stream?.itemSeen !== true && stream?.input?.touched !== true;
+/** Whether the call can be replayed: no reply was delivered, and no message of its request stream is lost. */
+export function isReplayable(stream: StreamState | undefined): boolean {
+  return stream?.itemSeen !== true && (stream?.input?.touched !== true || stream.sentRequests !== undefined);
 }
 
 /** Whether a method of this idempotency may run more than once. */

@@ -123,6 +123,8 @@ export class StreamState {
   inputEnded = false;
   /** The attempt whose stream a server accepted. No request is read from the caller before, so retries stay safe. */
   accepted: Attempt | undefined = undefined;
+  /** The encoded requests of a refused attempt, until a server accepts another attempt. */
+  sentRequests: readonly Uint8Array[] | undefined = undefined;
   itemSeen = false;
   /** Whether this streaming call has no deadline, so its timeout applies only while it waits for the server. */
   hasStreamTimeout = false;

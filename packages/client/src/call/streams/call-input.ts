@@ -26,6 +26,7 @@ export class CallInput implements InputSink {
     const call = this.#call;
     const stream = call.useStream();
     stream.inputEnded = true;
+    if (stream.accepted !== call.latest) return; // `beginInput` ends the next attempt
     call.latest?.stream?.endInput();
     if (!call.plan.streamsOutput && stream.hasStreamTimeout) startStreamTimeout(call);
   }
@@ -45,8 +46,10 @@ export function beginInput(call: Call): void {
   const stream = call.useStream();
   if (stream.accepted === call.latest) return;
   stream.accepted = call.latest;
+  stream.sentRequests = undefined;
   stream.timer?.stop();
-  pullInput(call);
+  if (stream.inputEnded) new CallInput(call).onInputEnd();
+  else pullInput(call);
 }
 
 /** Sends requests from the caller's stream while flow control allows. */
