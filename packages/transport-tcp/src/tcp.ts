@@ -63,6 +63,8 @@ export function tcpStreams(options: TcpOptions = {}): ByteTransport {
   return {
     name: tls === undefined ? "tcp" : "tls",
     isSecured: tls !== undefined,
+    serverName: tls?.options.serverName,
+    withTls: (alpn) => tcpStreams({ ...options, tls: { alpn } }),
     connect: (address, connectOptions) => connect(address, connectOptions, sockets, tls),
     listen: (where, accept, listenOptions = {}) => listen(where, accept, listenOptions, sockets, tls),
   };

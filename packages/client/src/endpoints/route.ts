@@ -21,6 +21,8 @@ export interface ResolvedEndpoint {
   readonly state?: EndpointState | undefined;
   readonly generation?: number | undefined;
   readonly serverName?: string | undefined;
+  /** The endpoint's URL, for protocols that run on HTTP. */
+  readonly url?: string | undefined;
 }
 
 /** Options of {@link Route}. */

@@ -57,6 +57,6 @@ export class SharedChannels {
   }
 }
 
-function keyOf({ address, serverName }: Pick<ResolvedEndpoint, "address" | "serverName">): string {
-  return serverName === undefined ? address : `${address} ${serverName}`;
+function keyOf({ address, serverName = "", url = "" }: Omit<ResolvedEndpoint, "id" | "state">): string {
+  return `${address} ${serverName} ${url}`;
 }

@@ -1,4 +1,6 @@
-import type { Registry } from "@pipit/core";
+import type { InstanceView, Registry } from "@pipit/core";
+import { syncResult } from "@pipit/core/internal";
+import type { ResolvedEndpoint } from "./route.ts";
 
 /** The servers that a client calls: an address, a list of addresses, or a registry that resolves service names. */
 export type Target = string | readonly string[] | { readonly registry: Registry };
@@ -7,7 +9,7 @@ export type Target = string | readonly string[] | { readonly registry: Registry 
 export type ParsedTarget =
   | {
       readonly type: "addresses";
-      readonly addresses: readonly string[];
+      readonly endpoints: readonly ResolvedEndpoint[];
       readonly text: string;
       readonly registry?: undefined;
     }
@@ -16,13 +18,30 @@ export type ParsedTarget =
 /** Matches a server address: `host:port`, `[v6]:port` or `unix:/path`. */
 const addressPattern = /^(?:unix:.+|\[[0-9a-fA-F:.%]+\]:\d{1,5}|[^\s:[\]/]+:\d{1,5})$/;
 
-/** Validates and normalizes a client's `target` option. @throws TypeError for a malformed target */
-export function parseTarget(target: Target): ParsedTarget {
-  if (typeof target === "string") return { type: "addresses", addresses: [checked(target)], text: target };
-  if (Array.isArray(target)) {
-    const addresses = [...new Set((target as readonly string[]).map(checked))];
-    if (addresses.length === 0) throw new TypeError("Client target: expected at least one address, got an empty list");
-    return { type: "addresses", addresses, text: addresses.join(",") };
+const needsHttp = "only the transports of gRPC and Triple support this";
+
+/** The client options that say which servers to call. */
+interface TargetOptions {
+  readonly target: Target;
+  readonly serverName?: ((instance: InstanceView) => string | undefined) | undefined;
+  readonly authority?: string | undefined;
+}
+
+/**
+ * Validates and normalizes a client's `target` option.
+ *
+ * @param isHttp whether the client's protocol runs on HTTP
+ * @throws TypeError for a malformed target or authority
+ */
+export function parseTarget({ target, serverName, authority }: TargetOptions, isHttp: boolean): ParsedTarget {
+  if (authority !== undefined && !(isHttp && typeof authority === "string" && /^[^\s/@]+$/.test(authority))) {
+    throw new TypeError(`createClient({ authority }): ${isHttp ? 'expected "host" or "host:port"' : needsHttp}`);
+  }
+  if (typeof target === "string" || Array.isArray(target)) {
+    const texts = [...new Set([target as string | readonly string[]].flat())];
+    if (texts.length === 0) throw new TypeError("Client target: expected at least one address, got an empty list");
+    const endpoints = texts.map((text) => withName(parseEndpoint(text, isHttp), serverName));
+    return { type: "addresses", endpoints, text: texts.join(",") };
   }
   const registry = (target as { readonly registry?: Registry } | undefined)?.registry;
   if (typeof registry?.watch !== "function") {
@@ -39,13 +58,32 @@ export function addressOf(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-function checked(address: string): string {
-  const port = Number(/:(\d+)$/.exec(address)?.[1] ?? 0);
-  if (typeof address !== "string" || !addressPattern.test(address) || port > 65_535) {
-    throw new TypeError(
-      `Client target ${JSON.stringify(address)}: expected "host:port", "[v6]:port" or "unix:/path", ` +
-        `such as "127.0.0.1:50051"`,
-    );
+/** Parses an address, a URL, or a gRPC name such as `dns:///host:port`, whose port defaults to 443. */
+function parseEndpoint(id: string, isHttp: boolean): ResolvedEndpoint {
+  if (typeof id !== "string" || !/^https?:\/\//i.test(id)) {
+    const name = /^dns:(?:\/\/\/|(?!\d+$))(.+)/.exec(id)?.[1];
+    const address = name === undefined ? id : name.replace(/(?<!:\d+)$/, ":443");
+    const port = Number(/:(\d+)$/.exec(address)?.[1] ?? 0);
+    if (typeof address === "string" && addressPattern.test(address) && port <= 65_535) return { id, address };
+    throw malformed(id, 'expected "host:port", "[v6]:port" or "unix:/path", such as "127.0.0.1:50051"');
   }
-  return address;
+  if (!isHttp) throw malformed(id, `expected "host:port", not a URL: ${needsHttp}`);
+  if (/[@?#]/.test(id) || !URL.canParse(id)) throw malformed(id, 'expected a URL such as "https://host:port/prefix"');
+  const { protocol, hostname, port, href } = new URL(id);
+  return { id, address: `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`, url: href.replace(/\/+$/, "") };
+}
+
+/** Applies the option `serverName` to an address, which it sees as an instance with default values. */
+function withName(endpoint: ResolvedEndpoint, serverName: TargetOptions["serverName"]): ResolvedEndpoint {
+  if (serverName === undefined) return endpoint;
+  const { id, address } = endpoint;
+  const [, host = address, port = 0] = /^(?!unix:)\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+  const defaults = { generation: 0, service: "", weight: 1, zone: "", version: "", metadata: {}, state: "up" } as const;
+  const name = serverName({ ...defaults, id, host, port: Number(port) });
+  return { ...endpoint, serverName: syncResult("Option serverName", name) };
+}
+
+function malformed(target: string, problem: string): TypeError {
+  // A URL may contain a password.
+  return new TypeError(`Client target ${JSON.stringify(target)?.replace(/\/\/.*@/, "//…@")}: ${problem}`);
 }

@@ -13,7 +13,7 @@ const abortGraceMs = 1000;
 export async function openStream(
   streams: ByteTransport,
   address: string,
-  { clock, serverName, connectTimeoutMs }: Pick<ConnectOptions, "clock" | "serverName" | "connectTimeoutMs">,
+  { clock, serverName, proxy, connectTimeoutMs }: Omit<ConnectOptions, "handler" | "limits" | "random">,
   connecting: AbortController,
 ): Promise<ByteStream> {
   let stopTimer: (() => void) | undefined;
@@ -25,7 +25,7 @@ export async function openStream(
       connecting.abort(timeout);
     });
   });
-  const opening = (async () => streams.connect(address, { signal: connecting.signal, clock, serverName }))();
+  const opening = (async () => streams.connect(address, { signal: connecting.signal, clock, serverName, proxy }))();
   try {
     return await Promise.race([opening, abandoned]);
   } catch (error) {

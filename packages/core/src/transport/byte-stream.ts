@@ -91,6 +91,8 @@ export interface ByteConnectOptions {
   readonly clock: Clock;
   /** The name that a certificate must be for. Default: the host of the address. */
   readonly serverName?: string | undefined;
+  /** The HTTP CONNECT proxy: its URL, variables such as `https_proxy`, or `true` for those of the process. */
+  readonly proxy?: boolean | string | Readonly<Record<string, string | undefined>> | undefined;
 }
 
 /** Where to listen. */
@@ -129,6 +131,10 @@ export interface ByteTransport {
   readonly name: string;
   /** Whether this transport was given TLS options. Of several transports that share a port, at most one may be. */
   readonly isSecured?: boolean | undefined;
+  /** @internal The option `tls.serverName`, which is also the default `:authority` of HTTP/2 requests. */
+  readonly serverName?: string | undefined;
+  /** @internal Returns this transport with default TLS options and these ALPN protocols, for `https://` targets. */
+  withTls?(alpn: readonly string[]): ByteTransport;
   /** Opens a byte stream to `address`. Rejects with an `RpcError` `unavailable` that names the address and cause. */
   connect(address: string, options: ByteConnectOptions): Promise<ByteStream>;
   listen(

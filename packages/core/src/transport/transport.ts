@@ -1,4 +1,4 @@
-import type { ByteTransport, ListenAddress, StreamPeer } from "./byte-stream.ts";
+import type { ByteConnectOptions, ByteTransport, ListenAddress, StreamPeer } from "./byte-stream.ts";
 import type { Clock } from "../system/clock.ts";
 import type { AsyncScope } from "../support/async-scope.ts";
 import type { Context } from "../contract/context.ts";
@@ -22,6 +22,8 @@ export interface Transport {
   /** The byte transport under this protocol, such as TCP. Needed, along with `wire`, to share a port with others. */
   readonly streams?: ByteTransport | undefined;
   readonly wire?: Wire | undefined;
+  /** @internal Whether the protocol runs on HTTP, and so supports URL targets and the option `authority`. */
+  readonly isHttp?: boolean | undefined;
   /**
    * Opens a connection. If its `available` is true, calls can be started before `onReady`, and the transport queues
    * them. Network errors are not thrown but reported by `onClosed`.
@@ -57,6 +59,12 @@ export interface ConnectOptions extends EndOptions {
   readonly handler: ConnectionHandler;
   /** The name that the server's certificate must be for. Default: the host of the address. */
   readonly serverName?: string | undefined;
+  /** The client's option `proxy`. Pass it on to {@link ByteTransport.connect}. */
+  readonly proxy?: ByteConnectOptions["proxy"];
+  /** @internal The client's option `authority`. */
+  readonly authority?: string | undefined;
+  /** @internal The server's URL without a trailing slash, if the target is one; `//name:port` if DNS resolved it. */
+  readonly url?: string | undefined;
   /** Longest time until the connection is ready, in milliseconds. */
   readonly connectTimeoutMs: number;
 }

@@ -16,6 +16,7 @@ import { formatTimeout, roundTimeout } from "../rules/timeout.ts";
 import { acceptedEncodings, sentEncoding } from "../rules/compression.ts";
 import { assertFieldValue, commonFields, noFields, requestFields, userAgent } from "../calls/call-fields.ts";
 import { type CallOwner, GrpcClientCall } from "./client-call.ts";
+import { type RequestTarget, requestTarget } from "./request-target.ts";
 import type { MethodFormat } from "../formats/formats.ts";
 import { acceptedFrame, decodeIdentity, extensionsSetting, identityFrame } from "../calls/extension-frames.ts";
 import { http2Limits } from "../calls/http2-limits.ts";
@@ -44,6 +45,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   server: ServerIdentity | undefined = undefined;
   replayBytes = 0;
   readonly #context: TransportContext;
+  readonly #target: RequestTarget;
   readonly #messages: ConnectionContext;
   readonly #blocks = new Map<Method, MethodBlocks>();
   #acceptsGzip = false;
@@ -58,6 +60,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     const limits = { ...http2Limits(options.limits), opensFullWindow: true };
     super(streams, address, options, { limits, reader: context.reader, extensionSettings: [[extensionsSetting, 1]] });
     this.#context = context;
+    this.#target = requestTarget(streams, address, options, context.scheme);
     this.#messages = context.messages(this.session, "client", options, this.traffic);
     this.session.assumeMaxStreams(context.lowMaxStreams.get(address) ?? Number.POSITIVE_INFINITY);
   }
@@ -192,14 +195,12 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   }
 
   #fieldsOf({ path, fields: own }: MethodFormat): string[] {
-    const { serverName } = this.options;
-    const authority = serverName ?? (this.address.startsWith("unix:") ? "localhost" : this.address);
+    const { scheme, authority, pathPrefix } = this.#target;
     const fields = {
       ":method": "POST",
-      ":scheme": this.#context.scheme,
-      ":path": path,
-      // Non-ASCII characters of a host are percent-encoded (RFC 3986, section 3.2.2).
-      ":authority": authority.replace(/[^\x21-\x7e]+/g, (text) => encodeURIComponent(text)),
+      ":scheme": scheme,
+      ":path": pathPrefix + path,
+      ":authority": authority,
       te: "trailers",
       "content-type": "application/grpc",
       "user-agent": `${this.#context.options.userAgent ?? ""} ${userAgent}`.trim(),

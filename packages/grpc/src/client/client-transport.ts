@@ -9,12 +9,20 @@ import { GrpcClientConnection } from "./client-connection.ts";
 export function createClientTransport(streams: ByteTransport, context: TransportContext): Transport {
   const { formats } = context;
   const { protocol = "grpc" } = context.options;
+  let secured = context.scheme === "https" || streams.isSecured === true ? streams : undefined;
+  /** An `https://` target gets TLS with the default options, unless the transport has its own. */
+  const streamsFor = (url = ""): ByteTransport => {
+    const chosen = url.startsWith("https:") ? (secured ??= streams.withTls?.(["h2"])) : streams;
+    if (chosen === undefined) throw new Error(`Cannot connect to ${url}: transport ${streams.name} has no TLS`);
+    return chosen;
+  };
   return {
     name: protocol,
+    isHttp: true,
     // Clients select their endpoints in a registry by `wire.protocol`.
     wire: { protocol, recognises: cannotListen, prepare: cannotListen, serve: cannotListen },
     streams,
-    connect: (address, options) => new GrpcClientConnection(streams, address, options, context),
+    connect: (address, options) => new GrpcClientConnection(streamsFor(options.url), address, options, context),
     ...(protocol === "grpc" ? { wireName: (method) => protoName(formats, method) } : {}),
     encodeRequest: (method, request) => encodeWhole(formats.of(method).request, request),
     canSendMetadata: isSendable,

@@ -2,13 +2,14 @@ import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { ByteConnectOptions, ByteStream } from "@pipit/core";
 import { messageOf } from "@pipit/core/internal";
-import { isLoopback, parseAddress, type TcpAddress } from "../support/address.ts";
+import { formatAddress, isLoopback, parseAddress, type TcpAddress } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
 import { type Attempt, happyEyeballs } from "./happy-eyeballs.ts";
 import { certificateHost } from "../support/host-name.ts";
 import { lookUp } from "./look-up.ts";
 import { connectError } from "../support/node-error.ts";
 import { peerCertificate } from "../tls/peer-certificate.ts";
+import { type HttpProxy, openTunnel, proxyFor } from "./proxy.ts";
 import { canShareReads, SharedReads } from "./shared-reads.ts";
 import type { SocketOptions } from "./socket-options.ts";
 import { TcpStream } from "./tcp-stream.ts";
@@ -24,24 +25,30 @@ export interface ClientTls {
 /** Connects to an address, with TLS if `tls` is given. @throws RpcError, or the signal's reason */
 export async function connect(
   address: string,
-  { signal, clock, serverName }: ByteConnectOptions,
+  { signal, clock, serverName, proxy: proxyOption }: ByteConnectOptions,
   options: SocketOptions,
   tls: ClientTls | undefined,
 ): Promise<ByteStream> {
   signal.throwIfAborted();
   const parsed = parseAddress(address);
-  // A TLS socket cannot read into shared memory.
-  const sharesReads = tls === undefined && canShareReads();
   let socket: Socket | undefined;
+  let proxy: HttpProxy | undefined;
   try {
     const isUnix = parsed.type === "unix";
-    let targets: readonly string[] = [isUnix ? parsed.path : parsed.host];
-    if (!isUnix && !builtin("node:net").isIP(parsed.host)) targets = await abortable(lookUp(parsed.host), signal);
+    if (!isUnix) proxy = proxyFor(proxyOption, parsed.host, parsed.port);
+    const first: TcpAddress = proxy === undefined ? parsed : { type: "tcp", host: proxy.host, port: proxy.port };
+    // A TLS socket cannot read into shared memory, and a proxy's response is read through `data` events.
+    const sharesReads = tls === undefined && proxy === undefined && canShareReads();
+    let targets: readonly string[] = [first.type === "unix" ? first.path : first.host];
+    if (first.type === "tcp" && !builtin("node:net").isIP(first.host))
+      targets = await abortable(lookUp(first.host), signal);
     const open = (to: string): Attempt<OpenSocket> =>
-      openSocket(isUnix ? { path: to } : { host: to, port: parsed.port }, options, sharesReads);
+      openSocket(first.type === "unix" ? { path: to } : { host: to, port: first.port }, options, sharesReads);
     const opened = await happyEyeballs(targets, open, { signal, clock });
     socket = opened.socket;
-    const ip = socket.remoteAddress;
+    if (proxy !== undefined && !isUnix) await abortable(openTunnel(socket, proxy, parsed.host, parsed.port), signal);
+    // A proxy on this machine may forward to any other.
+    const ip = proxy === undefined ? socket.remoteAddress : undefined;
     const local = isUnix || (ip !== undefined && isLoopback(ip));
     if (tls === undefined) return new TcpStream(socket, { address, secure: isUnix, local }, opened.reads);
     const secured = await startTls(socket, parsed, serverName, tls, signal);
@@ -49,7 +56,8 @@ export async function connect(
   } catch (error) {
     socket?.destroy();
     signal.throwIfAborted();
-    throw connectError(address, error);
+    const via = proxy === undefined ? "" : ` through the proxy ${formatAddress(proxy.host, proxy.port)}`;
+    throw connectError(address + via, error);
   }
 }
 

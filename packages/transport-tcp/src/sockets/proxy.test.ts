@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import type { Socket } from "node:net";
+import { Duplex } from "node:stream";
+import { test } from "node:test";
+import { inspect } from "node:util";
+import { openTunnel, proxyFor } from "./proxy.ts";
+
+test("a proxy is opt-in, and grpc_proxy comes before https_proxy and http_proxy", () => {
+  const hostOf = (option: Parameters<typeof proxyFor>[0]): string | undefined => proxyFor(option, "shop", 1)?.host;
+  for (const option of [undefined, false, "", {}, { HTTP_PROXY: "a" }]) assert.equal(hostOf(option), undefined);
+  assert.equal(hostOf({ grpc_proxy: "a", https_proxy: "b", http_proxy: "c" }), "a");
+  assert.equal(hostOf({ grpc_proxy: "", HTTPS_PROXY: "b", http_proxy: "c" }), "b");
+  assert.deepEqual(proxyFor("http://[::1]", "shop", 1), { host: "::1", port: 80, authorization: "" });
+});
+
+test("no_proxy matches domains, ports, addresses and CIDR ranges", () => {
+  const isDirect = (host: string, list: string): boolean =>
+    proxyFor({ https_proxy: "proxy:3128", no_proxy: list }, host, 443) === undefined;
+  for (const [host, matching, others] of [
+    [
+      "A.shop.example",
+      ["*", "shop.example", ".SHOP.example", "*.example", "x, a.shop.example:443"],
+      ["", ",", "hop.example", "shop.example:80"],
+    ],
+    [
+      "10.1.2.3",
+      ["*", "10.1.2.3", "10.1.2.3:443", "10.0.0.0/8"],
+      ["2.3", "10.1.2.30", "10.0.0.0/16", "10.0.0.0/33", "::/0"],
+    ],
+    ["fd00::443", ["fd00::443", "[fd00:0::443]:443", "fd00::/8"], ["fd00::", "0.0.0.0/0"]],
+  ] as const) {
+    for (const list of matching) assert.ok(isDirect(host, list), `${host} in ${list}`);
+    for (const list of others) assert.ok(!isDirect(host, list), `${host} not in ${list}`);
+  }
+});
+
+test("a malformed proxy URL is an error that does not show it", () => {
+  for (const url of ["socks5://ann:secret@a", "https://ann:secret@a", "http://ann:secret@", "http://secret:1/2@a"]) {
+    assert.throws(
+      () => proxyFor({ https_proxy: url }, "shop", 1),
+      (error: Error) => error.message.startsWith("https_proxy must be a URL") && !inspect(error).includes("secret"),
+    );
+  }
+});
+
+test("a proxy's response may arrive in parts, and the server's bytes that follow it are kept", async () => {
+  const socket = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
+  const tunnel = openTunnel(socket as Socket, { host: "proxy", port: 1, authorization: "" }, "shop", 1);
+  for (const part of ["HTTP/1.0 200 OK\r", "\n\r", "\n\xff\x00"]) socket.push(Buffer.from(part, "latin1"));
+  await tunnel;
+  assert.deepEqual(await once(socket.resume(), "data"), [Buffer.of(255, 0)]);
+});
