@@ -16,9 +16,10 @@ const goals = { encodeNs: 3, decodeNs: 1.6 } as const;
 
 const { values } = parseArgs({ options: { quick: { type: "boolean", default: false }, only: { type: "string" } } });
 const only = values.only?.split(",");
-const wanted = messages.filter(({ name }) => only?.includes(name) !== false);
+const named = messages.map(({ id, name, title }) => ({ name: id ?? name, title }));
+const wanted = named.filter(({ name }) => only?.includes(name) !== false);
 if (wanted.length === 0) {
-  console.error(`No message is called "${values.only}": there are ${messages.map(({ name }) => name).join(", ")}`);
+  console.error(`No message is called "${values.only}": there are ${named.map(({ name }) => name).join(", ")}`);
   process.exit(2);
 }
 const pace = values.quick

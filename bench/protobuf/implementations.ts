@@ -16,7 +16,7 @@ export interface Implementation {
 export const pipitName = "Pipit";
 
 /** All implementations, the first being Pipit. */
-export function implementationsFor({ name, codec, value }: BenchMessage): Implementation[] {
+export function implementationsFor({ name, codec, value, ours: input = value }: BenchMessage): Implementation[] {
   const ours = protobuf(codec, parseProto(proto), `bench.${name}`);
   const theirs = protobufjs.parse(proto).root.lookupType(`bench.${name}`);
   const schema = bufbuildSchema(`bench.${name}`);
@@ -26,7 +26,7 @@ export function implementationsFor({ name, codec, value }: BenchMessage): Implem
   return [
     {
       name: pipitName,
-      input: value,
+      input,
       encode: ours.encode as Implementation["encode"],
       decode: (bytes) => ours.decode(bytes),
     },

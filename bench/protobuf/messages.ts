@@ -1,4 +1,6 @@
 import { type AnyCodec, array, bool, f64, int, string, struct, u32 } from "@pipit/codec";
+import { parseProto, type ProtoMessage } from "@pipit/protobuf";
+import { losslessCodecs } from "@pipit/protobuf/internal";
 import { sampleOrder } from "../rpc/system.ts";
 
 /** The file that all implementations read. */
@@ -24,6 +26,10 @@ export interface BenchMessage {
   readonly title: string;
   readonly codec: AnyCodec;
   readonly value: object;
+  /** The name for `--only`. Default: `name` */
+  readonly id?: string;
+  /** The value as the contract has it, if that differs from `value`. */
+  readonly ours?: object;
 }
 
 const Address = struct({ street: string, city: string, zip: string, country: string });
@@ -64,9 +70,20 @@ const order = {
   })),
 };
 
+/** The contract of `Order` that `pipit generate` writes. */
+const generatedOrder = losslessCodecs()(parseProto(proto).types.get("bench.Order") as ProtoMessage);
+
 export const messages: readonly BenchMessage[] = [
   { name: "Greet", title: "a greeting", codec: struct({ name: string }), value: { name: "world" } },
   { name: "Order", title: "an order of 20 fields", codec: Order, value: order },
+  {
+    id: "Generated",
+    name: "Order",
+    title: "the order, with a generated contract",
+    codec: generatedOrder,
+    value: order,
+    ours: { ...order, createdAt: BigInt(order.createdAt), updatedAt: BigInt(order.updatedAt) },
+  },
   {
     name: "Shape",
     title: "a list of 21 small messages",

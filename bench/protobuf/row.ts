@@ -23,14 +23,14 @@ const request = JSON.parse(process.argv[2] ?? "") as RowRequest;
 process.send?.(await measure(request), () => process.disconnect?.());
 
 async function measure({ name, pace: given }: RowRequest): Promise<RowResult[]> {
-  const message = messages.find((one) => one.name === name);
+  const message = messages.find((one) => (one.id ?? one.name) === name);
   if (message === undefined) throw new Error(`No message is called ${name}`);
   const pace = { ...given, settle };
   const all = implementationsFor(message);
   const written = all.map(({ encode, input }) => Buffer.from(encode(input as never)));
   const [bytes = Buffer.alloc(0)] = written;
   for (const other of written) assert.deepEqual(other, bytes);
-  assert.deepEqual(all[0]?.decode(bytes), message.value);
+  assert.deepEqual(all[0]?.decode(bytes), message.ours ?? message.value);
   const encode = await interleave(
     all.map((one) => ({ name: one.name, work: one.encode, input: one.input })),
     pace,

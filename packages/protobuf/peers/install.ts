@@ -11,16 +11,27 @@ const protoPackages = [
   ["@grpc/grpc-js", "1.14.7", ["proto", "proto/xds", "proto/protoc-gen-validate"]],
 ] as const;
 
-/** Another implementation in JavaScript. */
+/** Other implementations in JavaScript. */
 const protobufjs = ["protobufjs", "8.8.1"] as const;
+const protobufEs = ["@bufbuild/protobuf", "2.17.0"] as const;
 
-/** `PROTOBUFJS` is the folder of protobufjs; `PYTHON` has protoc as `grpc_tools.protoc`; `GRPC_PROTOS` are folders for protoc's `--proto_path`, with `:` between them. */
-export async function install(): Promise<{ PYTHON: string; PROTOBUFJS: string; GRPC_PROTOS: string }> {
+/** `PROTOBUFJS` and `PROTOBUF_ES` are their folders; `PYTHON` has protoc as `grpc_tools.protoc`; `GRPC_PROTOS` are folders for protoc's `--proto_path`, with `:` between them. */
+export async function install(): Promise<{
+  PYTHON: string;
+  PROTOBUFJS: string;
+  PROTOBUF_ES: string;
+  GRPC_PROTOS: string;
+}> {
   const python = await installedPython("protobuf", pythonPackages);
   const folders: string[] = [];
   for (const [name, version, inside] of protoPackages) {
     const folder = await installedTool(name, version);
     folders.push(...inside.map((part) => join(folder, part)));
   }
-  return { PYTHON: python, PROTOBUFJS: await installedTool(...protobufjs), GRPC_PROTOS: folders.join(":") };
+  return {
+    PYTHON: python,
+    PROTOBUFJS: await installedTool(...protobufjs),
+    PROTOBUF_ES: await installedTool(...protobufEs),
+    GRPC_PROTOS: folders.join(":"),
+  };
 }

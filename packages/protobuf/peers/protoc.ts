@@ -33,7 +33,7 @@ print(json.dumps({"files": [json_format.MessageToDict(file) for file in files], 
 `;
 
 /** The environment that `install.ts` made. @throws Error outside `npm run test:peers` */
-export function installed(name: "PYTHON" | "PROTOBUFJS" | "GRPC_PROTOS"): string {
+export function installed(name: "PYTHON" | "PROTOBUFJS" | "PROTOBUF_ES" | "GRPC_PROTOS"): string {
   const value = process.env[name];
   if (value === undefined) throw new Error(`Run this by "npm run test:peers -- protobuf", which sets ${name}`);
   return value;
