@@ -2,8 +2,8 @@
  * Formats contracts as TypeScript source, for `pipit describe`. Names come from an untrusted server, so they are
  * emitted only as identifiers or JSON strings.
  */
-import type { Schema } from "@pipit/codec";
-import { childrenOf } from "@pipit/codec/internal";
+import type { FieldSchema, Schema } from "@pipit/codec";
+import { childrenOf, unknownKey } from "@pipit/codec/internal";
 import type { Method, MethodKind, Service } from "@pipit/core";
 import { schemaOf } from "./schemas.ts";
 import { bracket, format, type SourceText, surround } from "./text/source-text.ts";
@@ -171,11 +171,14 @@ export const ${name}: CodecFor<${name}> = ${constant};`;
   }
 
   #composite(schema: Composite): SourceText {
-    const functionName = this.#import(schema.type);
+    const isMessage = schema.type === "struct" && schema.strict === true;
+    const numbers = schema.type === "enumeration" ? schema.numbers : undefined;
+    const functionName = this.#import(isMessage ? "message" : numbers ? "openEnumeration" : schema.type);
     switch (schema.type) {
       case "struct": {
-        const { name, doc, fields } = schema;
-        const members = fields.map((field) => this.#member(field.name, field.of, field.optional === true));
+        const { name, doc } = schema;
+        const fields = schema.fields.filter((field) => !isMessage || field.name !== unknownKey);
+        const members = fields.map((field) => this.#member(field));
         const aliases = fields.filter((field) => field.aliases !== undefined);
         const old = aliases.map((field) => `${keyOf(field.name)}: ${JSON.stringify(field.aliases)}`);
         const options = [
@@ -192,12 +195,14 @@ export const ${name}: CodecFor<${name}> = ${constant};`;
       case "union":
         return {
           open: `${functionName}({`,
-          members: schema.of.map(({ tag, of }) => this.#member(tag, of, false)),
+          members: schema.of.map(({ tag, of }) => this.#member({ name: tag, of })),
           close: "})",
         };
       case "tuple":
         return { open: `${functionName}([`, members: schema.of.map((of) => this.#type(of)), close: "])" };
       case "enumeration": {
+        const members = numbers && schema.of.map((one, i) => `${keyOf(one)}: ${Number(numbers[i])}`);
+        if (members !== undefined) return { open: `${functionName}({`, members, close: "})" };
         const fallback = schema.fallback === undefined ? "" : `, { fallback: ${JSON.stringify(schema.fallback)} }`;
         return {
           open: `${functionName}([`,
@@ -216,10 +221,13 @@ export const ${name}: CodecFor<${name}> = ${constant};`;
     }
   }
 
-  #member(name: string, of: Schema, isOptional: boolean): SourceText {
+  #member({ name, of, optional, implicit }: FieldSchema): SourceText {
     const member = { isGetter: false };
     this.#members.push(member);
-    const type = isOptional ? surround(`${this.#import("optional")}(`, this.#type(of), ")") : this.#type(of);
+    const type =
+      optional === true
+        ? surround(`${this.#import(implicit ? "implicit" : "optional")}(`, this.#type(of), ")")
+        : this.#type(of);
     this.#members.pop();
     return member.isGetter
       ? surround(`get ${keyOf(name)}() { return `, type, "; }")

@@ -1,4 +1,5 @@
 import type { Schema } from "@pipit/codec";
+import { fieldsOf } from "@pipit/idl/internal";
 import { schemasById } from "./schemas.ts";
 
 /** The number of values in a request template after which optional parts are omitted, to keep the template small. */
@@ -61,7 +62,7 @@ class Template {
         return undefined;
       case "struct": {
         const members: [string, unknown][] = [];
-        for (const { name, of, optional } of schema.fields) {
+        for (const { name, of, optional } of fieldsOf(schema)?.fields ?? []) {
           const value = optional === true ? this.#optional(of) : this.value(of);
           if (value !== undefined) members.push([name, value]);
           else if (optional !== true) return undefined;
@@ -84,6 +85,7 @@ const leafValues: Readonly<Record<string, unknown>> = {
   bytes: "",
   u64: "0",
   i64: "0",
+  int64String: "0",
   date: "1970-01-01T00:00:00.000Z",
   uuid: "00000000-0000-0000-0000-000000000000",
   any: {},

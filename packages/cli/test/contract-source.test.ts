@@ -89,6 +89,12 @@ test("the source written for a contract declares the same contract", () => {
   assert.deepEqual(evaluate(source).map(shapeOf), [Shop, Plain].map(shapeOf));
 });
 
+test("messages, implicit fields and open enums are written as such", () => {
+  const Order = pipit.message({ status: pipit.implicit(pipit.openEnumeration({ paid: 2 })), id: pipit.int64String });
+  const Orders = service("a.Orders", { put: unary(Order, pipit.timestamp) });
+  assert.deepEqual(evaluate(contractSource([Orders])).map(shapeOf), [shapeOf(Orders)]);
+});
+
 test("a type that several methods use is declared once, and short types are written where they are used", () => {
   const Greeter = service("a.Greeter", {
     hello: unary(struct({ name: string }), Address),

@@ -25,6 +25,7 @@ import {
   toJsonSchema,
   u64,
   uint64,
+  union,
 } from "../src/index.ts";
 
 const Status = openEnumeration({ unspecified: 0, paid: 1, settled: 1 });
@@ -110,6 +111,16 @@ describe("the schema of a message", () => {
     const encoded = writer.encode({ status: "sent", history: ["none", "sent"], text: 4 });
     const order: Infer<typeof Order> = readerOf(Order, writer.schema).decode(encoded);
     assert.deepEqual(order, { ...empty, status: 2, history: ["unspecified", 2], text: "4" });
+  });
+
+  it("lets readerOf read a newer writer's oneof case as absent", () => {
+    const writer = message({ kind: optional(union({ a: string, b: i32 })) });
+    const reader = readerOf(message({ kind: optional(union({ a: string })) }), writer.schema);
+    assert.deepEqual(reader.decode(writer.encode({ kind: { type: "b", value: 1 } })), {});
+    assert.deepEqual(reader.decode(writer.encode({ kind: { type: "a", value: "" } })), {
+      kind: { type: "a", value: "" },
+    });
+    assert.throws(() => readerOf(struct({ kind: optional(union({ a: string })) }), writer.schema), /no fallback/);
   });
 
   it("becomes a JSON Schema that allows enum numbers and no other properties", () => {

@@ -68,6 +68,13 @@ for (const compile of ["never", "always"] as const) {
       assert.deepEqual(codec.decode(bytesOf("3a04 5801 0801 3a03 d80002")), { ...empty, child });
     });
 
+    it("keeps the bytes of a proto2 string that is not UTF-8", () => {
+      assertRoundTrip("4a04 61ffc3a9", { choice: { type: "name", value: "a\udcff\udcc3\udca9" } });
+      assertRoundTrip("4a06 c3a9f09f9280", { choice: { type: "name", value: "é💀" } });
+      const edited = codec.encode({ choice: { type: "name", value: "é\udcff💀" } });
+      assert.deepEqual(Uint8Array.from(edited), bytesOf("4a07 c3a9fff09f9280"));
+    });
+
     it("accepts safe numbers and dates", () => {
       const encoded = codec.encode({ clusterId: 5, textId: -2, at: new Date(1001) });
       assert.deepEqual(Uint8Array.from(encoded), bytesOf("1005 1803 2a06 0801 10c0843d"));
@@ -114,7 +121,7 @@ it("matches open enums by number", () => {
   const mismatchesOf = (kind: Codec<string | number, never>): readonly string[] =>
     matchMessage(message({ kinds: implicit(array(kind)) }), type, "M").mismatches;
   assert.deepEqual(mismatchesOf(openEnumeration({ first: 1 })), []);
-  assert.deepEqual(mismatchesOf(openEnumeration({ a: 2 })), ['M.kinds[]: Kind has no value with the number 2 of "a"']);
+  assert.deepEqual(mismatchesOf(openEnumeration({ a: 2 })), ['M.kinds[]: Kind has no value "a" with the number 2']);
 });
 
 it("matches a struct's field $unknown by name, like any other", () => {

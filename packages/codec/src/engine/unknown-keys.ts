@@ -10,7 +10,10 @@ const maxCompared = 64;
 export function keyChecker(names: readonly string[]): (object: object) => void {
   const known = new Set([...names, unknownKey]);
   return (object) => {
+    let i = 0;
     for (const key in object) {
+      // Properties are usually in the order of declaration, and a comparison is faster than a lookup.
+      if (key === names[i++]) continue;
       if (known.has(key) || !Object.hasOwn(object, key) || object[key as never] === undefined) continue;
       const [nearest] = names
         .filter((name) => name !== unknownKey)

@@ -68,7 +68,8 @@ export function implicit<C extends AnyCodec>(codec: C): OptionalField<C, "input"
 }
 
 /** The first and last millisecond that `google.protobuf.Timestamp` allows: the years 1 to 9999. */
-const [firstMs, lastMs] = [-62_135_596_800_000, 253_402_300_799_999];
+const firstMs = -62_135_596_800_000;
+const lastMs = 253_402_300_799_999;
 
 /** Returns `ms`, a time since 1970. Throws if a `google.protobuf.Timestamp` cannot represent it. */
 export function checkTimestamp(ms: number): number {

@@ -105,6 +105,8 @@ export function structDef(
 export interface StructNode extends Node {
   readonly fields: readonly Field[];
   readonly aliases: ReadonlyMap<string, readonly string[]>;
+  /** Whether the struct is a `message`. */
+  readonly isStrict: boolean;
 }
 
 function structNode(
@@ -131,6 +133,7 @@ function structNode(
     kind: "struct",
     fields,
     aliases,
+    isStrict: checkKeys !== undefined,
     children,
     genEncode(g, v) {
       if (checkKeys) g.line(`${g.external(checkKeys)}(${v});`);

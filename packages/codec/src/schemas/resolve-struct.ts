@@ -4,6 +4,10 @@ import type { Node } from "../engine/node.ts";
 import { setOwn } from "../engine/own-properties.ts";
 import type { Resolution } from "./resolve.ts";
 import type { StructNode } from "../kinds/struct.ts";
+import type { UnionNode } from "../kinds/union.ts";
+
+/** The decoded value of a union case that the reader does not have. */
+const unknownCase = {};
 
 /** Builds the decoder from the writer's version of a struct to the reader's. Fields match by name, then by alias. */
 export function resolveStruct(writer: StructNode, reader: StructNode, resolution: Resolution, path: string): Node {
@@ -33,7 +37,10 @@ export function resolveStruct(writer: StructNode, reader: StructNode, resolution
     else {
       if (field.name !== name) resolution.note(fieldPath, `reader calls it ${field.name}`);
       if (optional && !field.optional) resolution.problem(fieldPath, "writer may omit the field, reader requires it");
-      resolved = resolution.resolve(child, field.node, fieldPath);
+      const isOneof = reader.isStrict && field.optional && field.node.kind === "union";
+      resolved = isOneof
+        ? resolveOneof(child, field.node as UnionNode, resolution, fieldPath)
+        : resolution.resolve(child, field.node, fieldPath);
     }
     written.push(fieldOf(String(index ?? fields.length), segment, resolved, optional));
   }
@@ -45,6 +52,17 @@ export function resolveStruct(writer: StructNode, reader: StructNode, resolution
     else resolution.note(base + name, what + (makeDefault === undefined ? "leaves it out" : "fills in its default"));
   });
   return node;
+}
+
+/** Resolves an optional union of a `message`. As in Protobuf, a case that only the writer has leaves it absent. */
+function resolveOneof(writer: Node, reader: UnionNode, resolution: Resolution, path: string): Node {
+  const absent = { type: "(absent)", value: unknownCase };
+  const node = resolution.resolve(writer, { ...reader, fallback: reader.fallback ?? absent } as UnionNode, path);
+  const decode: Node["decode"] = (from, head) => {
+    const chosen = node.decode(from, head) as { value: unknown };
+    return chosen.value === unknownCase ? unknownCase : chosen;
+  };
+  return { ...node, decode };
 }
 
 /** Builds a decoder for a struct written with another schema version (`written`) that yields this one's `fields`. */
@@ -60,7 +78,7 @@ function decodeForReader(written: readonly Field[], fields: readonly Field[]): N
     for (let index = 0; index < fields.length; index++) {
       const { name, makeDefault } = fields[index] as Field;
       let value = values[index];
-      if (value === undefined && !(index in values)) {
+      if (value === unknownCase || (value === undefined && !(index in values))) {
         if (makeDefault === undefined) continue;
         from.charge(1);
         chargeMemory(1);

@@ -80,9 +80,11 @@ export abstract class TypeMatcher<Type, Plan> {
     const report = (text: string): void => this.mismatches.add(path, text, type.name);
     if (schema.numbers !== undefined) {
       const choices = schema.numbers.map((number, i) => ({ name: schema.of[i] as string, number }));
-      const numbers = new Set(type.values.map(({ number }) => number));
       for (const { name, number } of choices) {
-        if (!numbers.has(number)) report(`${type.name} has no value with the number ${number} of "${name}"`);
+        // A value may have another name than in the IDL, but not the name of another number.
+        const named = findValues(type, name);
+        const isDeclared = (named.length > 0 ? named : type.values).some((value) => value.number === number);
+        if (!isDeclared) report(`${type.name} has no value "${name}" with the number ${number}`);
       }
       return { kind: "enum", choices, isOpen: true };
     }

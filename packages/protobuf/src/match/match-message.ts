@@ -117,7 +117,11 @@ class ProtoMatcher extends TypeMatcher<ProtoMessage, ValuePlan> {
       return type.kind === "enum" ? this.#enum(schema, type, path) : this.message(schema, type, path);
     }
     const plan = this.scalarPlan(schema, type, compatibleTypes[type] ?? integerTypes);
-    if (plan !== undefined) return type === "string" && !field.validatesUtf8 ? { ...plan, isLenient: true } : plan;
+    if (plan !== undefined) {
+      if (type !== "string" || field.validatesUtf8) return plan;
+      const isLossless = isKind(this.schema, "struct") && this.schema.strict === true && plan.type === "string";
+      return isLossless ? { ...plan, keepsBytes: true } : { ...plan, isLenient: true };
+    }
     const isRounded = type === "float" && schema === "f64";
     return this.mismatch(path, schema, type, isRounded ? "Values would be rounded: use f32" : "");
   }

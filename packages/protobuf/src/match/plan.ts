@@ -16,6 +16,8 @@ export type ValuePlan = ScalarPlan | EnumPlan | MessagePlan | WellKnownPlan;
 export interface ScalarPlan extends IdlScalarPlan<ProtoScalar, ScalarType> {
   /** Whether invalid UTF-8 in a string decodes to U+FFFD. Otherwise it is rejected. */
   readonly isLenient?: boolean | undefined;
+  /** Whether invalid UTF-8 decodes to escapes, which encode to the same bytes. Takes precedence over `isLenient`. */
+  readonly keepsBytes?: boolean | undefined;
 }
 
 /** Maps the strings of a contract's enumeration to the numbers of a Protobuf enum. */

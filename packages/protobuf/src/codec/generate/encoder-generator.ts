@@ -6,6 +6,7 @@
  */
 import {
   EncoderSource,
+  hasEscapes,
   isAbsent,
   isBigintType,
   isOutside,
@@ -125,7 +126,7 @@ export class EncoderGenerator {
     return `if(${n}>=0)p=U(p,${n});else p=${this.source.external(writeInteger)}(B,p,${n});`;
   }
 
-  #scalar({ wire, type }: ScalarPlan, v: string): void {
+  #scalar({ wire, type, keepsBytes }: ScalarPlan, v: string): void {
     const { source } = this;
     switch (wire) {
       case "bool":
@@ -135,6 +136,7 @@ export class EncoderGenerator {
       case "float":
         return source.line(`if(typeof ${v}!=="number")bad();V.setFloat32(p,${v},true);p+=4;`);
       case "string":
+        if (keepsBytes) source.line(`if(${source.external(hasEscapes)}(${v}))bad();`);
         return source.writeString(v, type === "uuid");
       case "bytes":
         return source.writeBytes(v);

@@ -1,12 +1,16 @@
 import {
+  boxedWords,
+  bytesOfEscaped,
   chargeMemory,
   expected,
   fail,
+  hasEscapes,
   heavyWords,
   highHalf,
   isBytes,
   maxVarintBytes,
   numberOf,
+  readEscaped,
   tablesOf,
   toUuid,
   writeVarint64,
@@ -31,6 +35,7 @@ export function scalarNode(plan: ScalarPlan): ValueNode {
       return bytesNode;
     default:
       if (plan.type === "uuid") return uuidNode;
+      if (plan.keepsBytes) return escapedNode;
       return plan.isLenient === true ? lenientNode : stringNode;
   }
 }
@@ -102,6 +107,18 @@ const lenientNode: ValueNode = {
       const start = from.take(size);
       return textOfBytes(from.bytes.subarray(start, start + size));
     }
+  },
+};
+
+/** Like {@link lenientNode}, but invalid bytes decode to escapes, and are written back unchanged. */
+const escapedNode: ValueNode = {
+  ...stringNode,
+  write: (out, value) =>
+    hasEscapes(value) ? bytesNode.write(out, bytesOfEscaped(value)) : stringNode.write(out, value),
+  read(from) {
+    chargeMemory(boxedWords("string"));
+    const start = from.take(from.length());
+    return readEscaped(from.bytes, start, from.pos);
   },
 };
 
