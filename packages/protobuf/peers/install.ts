@@ -15,7 +15,10 @@ const protoPackages = [
 const protobufjs = ["protobufjs", "8.8.1"] as const;
 const protobufEs = ["@bufbuild/protobuf", "2.17.0"] as const;
 
-/** `PROTOBUFJS` and `PROTOBUF_ES` are their folders; `PYTHON` has protoc as `grpc_tools.protoc`; `GRPC_PROTOS` are folders for protoc's `--proto_path`, with `:` between them. */
+/**
+ * `PROTOBUFJS` and `PROTOBUF_ES` are their folders; `PYTHON` has protoc as `grpc_tools.protoc`; `GRPC_PROTOS` are folders
+ * for protoc's `--proto_path`, with `:` between them.
+ */
 export async function install(): Promise<{
   PYTHON: string;
   PROTOBUFJS: string;

@@ -1,6 +1,17 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { any, array, type Codec, i32, implicit, message, openEnumeration, record, string, struct } from "@pipit/codec";
+import {
+  any,
+  type AnyCodec,
+  array,
+  i32,
+  implicit,
+  message,
+  openEnumeration,
+  record,
+  string,
+  struct,
+} from "@pipit/codec";
 import { decodedSize } from "@pipit/codec/internal";
 import { MessageCodec } from "../src/codec/message-codec.ts";
 import { matchMessage, parseProto, type ProtoMessage } from "../src/index.ts";
@@ -118,7 +129,7 @@ for (const compile of ["never", "always"] as const) {
 }
 
 it("matches open enums by number", () => {
-  const mismatchesOf = (kind: Codec<string | number, never>): readonly string[] =>
+  const mismatchesOf = (kind: AnyCodec): readonly string[] =>
     matchMessage(message({ kinds: implicit(array(kind)) }), type, "M").mismatches;
   assert.deepEqual(mismatchesOf(openEnumeration({ first: 1 })), []);
   assert.deepEqual(mismatchesOf(openEnumeration({ a: 2 })), ['M.kinds[]: Kind has no value "a" with the number 2']);

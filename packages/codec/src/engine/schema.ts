@@ -105,7 +105,7 @@ export interface TypeGraph {
   /** Maps each composite type's schema to the declaration (a codec's `~def`) that it was built from. */
   readonly declarations: ReadonlyMap<Schema, Declaration>;
   /** Whether the type contains `int64` or `uint64`, so that encoding a bigint must also accept a safe integer. */
-  readonly acceptsNumbers: boolean;
+  readonly acceptsNumbers?: boolean;
 }
 
 /** Returns a codec's type graph, for other wire formats. `undefined` for a non-codec, such as a Standard Schema. */

@@ -1,6 +1,6 @@
 /**
  * A Thrift or proto2 `string` may hold any bytes. If they are not UTF-8, each byte from 0x80 becomes a lone surrogate
- * from U+DC80, as with Python's `surrogateescape` (PEP 383). No valid text decodes to those, so they can be written back.
+ * from U+DC80, as with Python's `surrogateescape` (PEP 383). Valid text has none, so they can be written back.
  */
 import { readUtf8, writeUtf8 } from "../bytes/text-encodings.ts";
 
