@@ -13,6 +13,7 @@ export {
   objectWords,
   propertyWords,
 } from "./bytes/decoded-size.ts";
+export { assertOptions } from "./engine/assert-options.ts";
 export { chargedDefault } from "./engine/default-size.ts";
 export { mayCompile } from "./engine/compile.ts";
 export { newRecord } from "./engine/fast-objects.ts";

@@ -1,5 +1,7 @@
 // Messages.
 export { protobuf, type ProtobufCodec } from "./protobuf.ts";
+export { protoJson, type ProtoJsonCodec, type ProtoJsonOptions } from "./proto-json.ts";
+export { packAny, unpackAny } from "./any.ts";
 
 // Parsing .proto files.
 export { parseFiles, parseProto, type ReadImport } from "./proto/parse-proto.ts";

@@ -13,3 +13,4 @@ export { declaredNames } from "./proto/link/declared-names.ts";
 export { maxFieldNumber } from "./proto/parse/parse-message.ts";
 export { type Int64Form, losslessCodecs, losslessLeaf } from "./match/lossless-codec.ts";
 export { messageCodec } from "./protobuf.ts";
+export { jsonTranscoder } from "./json/transcoder.ts";

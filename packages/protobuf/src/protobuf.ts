@@ -14,6 +14,7 @@ import { lastPart } from "@pipit/idl/internal";
 import { MessageCodec } from "./codec/message-codec.ts";
 import { matchMessage } from "./match/match-message.ts";
 import type { ValuePlan } from "./match/plan.ts";
+import { type EmbeddedProto, embeddedProto } from "./proto/embedded-proto.ts";
 import type { Proto, ProtoMessage } from "./proto/model/proto.ts";
 
 /** Encodes and decodes one Protobuf message type. Values have the contract's TypeScript type. */
@@ -33,6 +34,14 @@ export interface ProtobufCodec<T, I = T> {
 }
 
 /**
+ * Returns the Protobuf codec of a message that `pipit generate` wrote.
+ *
+ * @example
+ * const bytes = protobuf(Order).encode({ id: 1n });
+ * @throws TypeError if the message was not generated from a `.proto` file
+ */
+export function protobuf<C extends AnyCodec>(message: C): ProtobufCodec<Infer<C>, InferInput<C>>;
+/**
  * Creates a codec for a message of a `.proto` file, matched to a contract type by field name. Use it outside of calls:
  * for Kafka, files or browsers.
  *
@@ -51,11 +60,44 @@ export function protobuf<C extends AnyCodec | StandardSchemaV1>(
   codec: C,
   proto: Proto,
   name: string,
-): ProtobufCodec<Infer<C>, InferInput<C>> {
-  const message = messageOf(proto, name);
-  const { plan, mismatches } = matchMessage(codec, message, lastPart(message.name));
-  if (mismatches.length > 0) throw new CodecError("incompatible", mismatches.join("; "));
-  return messageCodec(codec, plan) as ProtobufCodec<Infer<C>, InferInput<C>>;
+): ProtobufCodec<Infer<C>, InferInput<C>>;
+export function protobuf(codec: AnyCodec | StandardSchemaV1, proto?: Proto, name?: string): ProtobufCodec<unknown> {
+  return boundMessage(codec, proto, name).binary;
+}
+
+/** A contract type that is matched with its message in a `.proto` file. */
+interface BoundMessage {
+  readonly proto: Proto;
+  readonly message: ProtoMessage;
+  readonly binary: ProtobufCodec<unknown>;
+}
+
+/** The part of a generated message that refers to its embedded schema. */
+interface Generated {
+  readonly "~def"?: { readonly idl?: readonly [EmbeddedProto & { readonly format: string }, string] };
+}
+
+const generated = /* @__PURE__ */ new WeakMap<object, BoundMessage>();
+
+/** Matches a contract type with the message `name`. Without `proto`, a generated message uses its embedded schema. */
+export function boundMessage(codec: AnyCodec | StandardSchemaV1, proto?: Proto, name = ""): BoundMessage {
+  if (proto !== undefined) {
+    const message = messageOf(proto, name);
+    const { plan, mismatches } = matchMessage(codec, message, lastPart(message.name));
+    if (mismatches.length > 0) throw new CodecError("incompatible", mismatches.join("; "));
+    return { proto, message, binary: messageCodec(codec, plan) };
+  }
+  let bound = generated.get(codec);
+  if (bound === undefined) {
+    const [idl, fullName] = (codec as Generated | undefined)?.["~def"]?.idl ?? [];
+    if (idl?.format !== "protobuf") {
+      throw new TypeError(
+        "Expected a message that `pipit generate` wrote from a .proto. For other types, also pass the .proto",
+      );
+    }
+    generated.set(codec, (bound = boundMessage(codec, embeddedProto(idl), fullName)));
+  }
+  return bound;
 }
 
 /** Creates a Protobuf codec from a matched type. `source` is that type: a codec, a Standard Schema, or `undefined`. */

@@ -50,7 +50,8 @@ function parseSyntax(reader: ProtoReader): Pick<ProtoFile, "syntax" | "doc"> {
   const at = reader.token.start;
   const version = reader.text();
   reader.endStatement();
-  const syntax = versions[word].find((known) => known === version);
+  // The edition that is in development is read as the latest released one.
+  const syntax = versions[word].find((known) => known === (version === "UNSTABLE" ? "2024" : version));
   if (syntax === undefined) {
     failAt(reader.source, at, `${word} "${version}" is unknown: expected ${versions[word].join(" or ")}`);
   }

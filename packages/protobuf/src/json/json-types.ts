@@ -1,0 +1,132 @@
+import { fail, type ScalarType } from "@pipit/codec/internal";
+import type { ValueNode } from "../codec/nodes/node.ts";
+import { scalarNode } from "../codec/nodes/scalars.ts";
+import { googleFiles } from "../proto/google-files.ts";
+import type { Proto, ProtoField, ProtoMessage, ProtoScalar, ProtoType } from "../proto/model/proto.ts";
+import { joinNames } from "../proto/model/unlinked.ts";
+import { parseAll } from "../proto/parse-proto.ts";
+import { wellKnownFiles } from "../proto/well-known-files.ts";
+
+/** A field or extension, prepared for conversion between JSON and the wire format. */
+export interface JsonField extends Pick<ProtoField, "number" | "type" | "cardinality" | "packed" | "delimited"> {
+  readonly jsonName: string;
+  /** The JSON name in quotes, with the colon. */
+  readonly key: string;
+  readonly index: number;
+  readonly oneof: string | undefined;
+  /** Whether the zero value is omitted. */
+  readonly isImplicit: boolean;
+  /** Reads and writes a scalar or enum in the wire format. Undefined for messages and maps. */
+  readonly node: ValueNode | undefined;
+  /** The key and value fields of a map's entries. */
+  readonly entry: JsonMessage | undefined;
+}
+
+/** A message, prepared for conversion between JSON and the wire format. */
+export interface JsonMessage {
+  readonly name: string;
+  /** The special JSON form of a well-known type. `unwrapped` is the value of the message's only field. */
+  readonly form: "Any" | "Timestamp" | "Duration" | "FieldMask" | "Value" | "unwrapped" | undefined;
+  readonly fields: readonly JsonField[];
+  /** The fields by number, by JSON name, and by their name in the `.proto`. */
+  readonly lookup: ReadonlyMap<number | string, JsonField>;
+}
+
+const specialForms = /^google\.protobuf\.(Any|Timestamp|Duration|FieldMask|Value)$/;
+const unwrappedTypes = /^google\.protobuf\.(?:Struct|(?:List|Double|Float|U?Int\d\d|Bool|String|Bytes)Value)$/;
+
+let wellKnown: Proto | undefined;
+
+function wellKnownProto(): Proto {
+  return (wellKnown ??= parseAll(Object.keys({ ...wellKnownFiles, ...googleFiles }), () => undefined));
+}
+
+/** The messages and extensions of a set of `.proto` files. */
+export class JsonTypes {
+  readonly #protos: readonly Proto[];
+  readonly #messages = new Map<ProtoMessage, JsonMessage>();
+
+  constructor(protos: readonly Proto[]) {
+    this.#protos = protos;
+  }
+
+  of(message: ProtoMessage): JsonMessage {
+    let prepared = this.#messages.get(message);
+    if (prepared === undefined) {
+      const extensions = message.extensionRanges.length > 0 ? this.#extensionsOf(message.name) : [];
+      prepared = prepareMessage(message.name, [...message.fields, ...extensions]);
+      this.#messages.set(message, prepared);
+    }
+    return prepared;
+  }
+
+  /** Finds the message that the type URL of an `Any` names. The built-in files need no import. */
+  ofUrl(url: string): JsonMessage {
+    const name = typeNameOf(url);
+    const type = (this.#protos.find(({ types }) => types.has(name)) ?? wellKnownProto()).types.get(name);
+    if (type?.kind === "message") return this.of(type);
+    const fix = "Import its .proto file, or pass it in the `types` of protoJson";
+    fail("variant", `unknown type ${JSON.stringify(url.slice(0, 200))} in an Any. ${fix}`);
+  }
+
+  #extensionsOf(extendee: string): Iterable<ProtoField> {
+    const found = new Map<number, ProtoField>();
+    for (const { files, types } of this.#protos) {
+      for (const scope of [...files, ...types.values()]) {
+        for (const one of "extensions" in scope ? scope.extensions : []) {
+          if (one.extendee !== extendee || found.has(one.number)) continue;
+          const name = `[${joinNames("package" in scope ? scope.package : scope.name, one.name)}]`;
+          found.set(one.number, { ...one, name, jsonName: name });
+        }
+      }
+    }
+    return found.values();
+  }
+}
+
+/** The full message name in the type URL of an `Any`: what follows the last slash. Empty if there is no slash. */
+export function typeNameOf(url: string): string {
+  return url.slice(url.lastIndexOf("/") + 1 || url.length);
+}
+
+/** Whether JSON's `null` is a value of this type. For all other types, it means that the field is absent. */
+export function hasNull(type: ProtoType): boolean {
+  return (
+    typeof type === "object" && (type.name === "google.protobuf.Value" || type.name === "google.protobuf.NullValue")
+  );
+}
+
+function prepareMessage(name: string, declared: readonly ProtoField[]): JsonMessage {
+  const fields = declared.map(prepareField);
+  const lookup = new Map<number | string, JsonField>(declared.map((one, i) => [one.name, fields[i] as JsonField]));
+  for (const field of fields) lookup.set(field.number, field).set(field.jsonName, field);
+  const form = unwrappedTypes.test(name) ? "unwrapped" : (specialForms.exec(name)?.[1] as JsonMessage["form"]);
+  return { name, form, fields, lookup };
+}
+
+const valueTypes: Partial<Record<ProtoScalar, ScalarType>> = {
+  float: "f32",
+  double: "f64",
+  bool: "bool",
+  string: "string",
+  bytes: "bytes",
+};
+
+function prepareField(field: ProtoField, index: number): JsonField {
+  const { number, type, cardinality, packed, delimited, jsonName, oneof, mapKey } = field;
+  const part = { ...field, cardinality: "one", presence: "explicit", mapKey: undefined } as const;
+  const entry =
+    mapKey &&
+    prepareMessage("", [
+      { ...part, number: 1, type: mapKey },
+      { ...part, number: 2 },
+    ]);
+  const wire = typeof type === "string" ? type : type.kind === "enum" ? "int32" : undefined;
+  const node =
+    wire === undefined || entry !== undefined
+      ? undefined
+      : scalarNode({ kind: "scalar", wire, type: valueTypes[wire] ?? "integer", isLenient: !field.validatesUtf8 });
+  const isImplicit = cardinality === "one" && field.presence === "implicit";
+  const key = `${JSON.stringify(jsonName)}:`;
+  return { number, type, cardinality, packed, delimited, jsonName, key, index, oneof, isImplicit, node, entry };
+}
