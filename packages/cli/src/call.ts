@@ -1,6 +1,9 @@
 import type { PipitClient } from "@pipit/client";
-import type { CallEnd, Method } from "@pipit/core";
-import { type CommandOptions, UsageError } from "./command-line.ts";
+import { any, type CodecError, tuple } from "@pipit/codec";
+import { type CallEnd, isRpcError, type Method, service, unary } from "@pipit/core";
+import type { Api } from "./api.ts";
+import { type CommandOptions, UsageError, withUsageErrors } from "./command-line.ts";
+import { findMethod } from "./contracts.ts";
 import { fromJson, toJson } from "./json-values.ts";
 import { parseMessage } from "./message-json.ts";
 import { schemaOf } from "./schemas.ts";
@@ -9,14 +12,22 @@ import type { Terminal } from "./terminal.ts";
 /** The argument that makes the command read messages from standard input. */
 const standardInput = "-";
 
+/** Converts the JSON text of a message to a request. */
+type Parser = (text: string) => unknown;
+
 /** Calls a method of any kind, and prints each response message as it arrives. */
 export async function makeCall(
   client: PipitClient,
-  method: Method,
-  messages: readonly string[],
+  api: Api,
+  { method: name, messages: given }: { readonly method: string; readonly messages: readonly string[] },
   options: CommandOptions,
   terminal: Terminal,
 ): Promise<void> {
+  const contracts = api.contracts?.(true);
+  const messages = contracts === undefined && given[0] === standardInput ? [await terminal.inputText()] : given;
+  const method = contracts === undefined ? genericMethod(name, messages[0]) : findMethod(contracts, name);
+  const parse = await parserOf(method, api, options.protojson, terminal);
+  const print = (value: unknown): string => (options.protojson ? (value as string) : toJson(value, api.isInferred));
   const { metadata, timeoutMs, verbose } = options;
   const callOptions = {
     metadata,
@@ -25,20 +36,60 @@ export async function makeCall(
   };
   const hasRequestStream = method.kind === "client_stream" || method.kind === "bidi";
   const request = hasRequestStream
-    ? requestsOf(method, messages, terminal)
-    : await requestOf(method, messages, terminal.inputText);
-  const reply: unknown = client.call(method, request as never, callOptions);
-  if (method.kind === "server_stream" || method.kind === "bidi") {
-    for await (const item of reply as AsyncIterable<unknown>) await terminal.print(toJson(item));
-    return;
+    ? requestsOf(parse, messages, terminal)
+    : await requestOf(method, parse, messages, terminal.inputText);
+  try {
+    const reply: unknown = client.call(method, request as never, callOptions);
+    const isStream = method.kind === "server_stream" || method.kind === "bidi";
+    for await (const item of isStream ? (reply as AsyncIterable<unknown>) : [reply]) {
+      if (item !== undefined || isStream) await terminal.print(print(item));
+    }
+  } catch (error) {
+    // The data of a declared error is printed like a response.
+    if (isRpcError(error) && error.data !== undefined)
+      Object.assign(error, { data: JSON.parse(toJson(error.data, api.isInferred)) as unknown });
+    throw error;
   }
-  const value = await reply;
-  if (value !== undefined) await terminal.print(toJson(value));
+}
+
+/** The method for Dubbo's generic call, which needs no contract. The message is the array of the arguments. */
+function genericMethod(fullName: string, message = "{}"): Method {
+  const [javaInterface = "", name] = fullName.split("/");
+  const args = parseMessage(message);
+  if (name === undefined || !Array.isArray(args)) {
+    throw new UsageError(`Without --idl or --contract, a Dubbo call is INTERFACE/METHOD '[ARGUMENT, …]'`);
+  }
+  return service(javaInterface, { [name]: unary(tuple(args.map(() => any)), any) }).methods[name] as Method;
+}
+
+/** Requests are in the JSON form of the contract. Over gRPC, they may also be ProtoJSON. */
+async function parserOf(method: Method, api: Api, isProtoJson: boolean, terminal: Terminal): Promise<Parser> {
+  const parse: Parser = (text) => fromJson(schemaOf(method.request), parseMessage(text));
+  if (api.protocol !== "grpc") {
+    if (isProtoJson) throw new UsageError("--protojson needs gRPC. Pass --idl FILE.proto, or grpc://HOST:PORT");
+    return parse;
+  }
+  const { check, fromProtoJson } = (await import("./grpc-json.ts")).grpcRequests(method, api.protos ?? []);
+  return (original) => {
+    parseMessage(original); // explains mistakes in quoting
+    const text = original.replace(/^\uFEFF/, "");
+    if (isProtoJson) return withUsageErrors(() => fromProtoJson(text));
+    const [own, canonical] = [attempt(() => check(parse(text))), attempt(() => fromProtoJson(text))];
+    // The contract's form is preferred, unless it would cut a time to milliseconds.
+    if (!(canonical instanceof Error)) return own instanceof Error || /T[\d:]{8}\.\d{4}/.test(text) ? canonical : own;
+    if (!(own instanceof Error)) return own;
+    // Both forms failed. Report the second error only if it is about another field.
+    const key = /\w*(?=\W*$)/.exec((canonical as CodecError).path)?.[0] ?? "";
+    if (!own.message.replace(/Available fields.*/, "").includes(key))
+      terminal.printError(`As ProtoJSON: ${canonical.message}`);
+    return parse(text);
+  };
 }
 
 /** Parses the single request of a call from a JSON argument, or from standard input for `-`. Default: `{}`. */
 async function requestOf(
   method: Method,
+  parse: Parser,
   [message = "{}", ...more]: readonly string[],
   inputText: () => Promise<string>,
 ): Promise<unknown> {
@@ -47,19 +98,24 @@ async function requestOf(
     if (message !== standardInput) parseMessage(message);
     throw new UsageError(`${method.name} takes one message, got ${more.length + 1}`);
   }
-  return parse(method, message === standardInput ? await inputText() : message);
+  return parse(message === standardInput ? await inputText() : message);
 }
 
 /** The request messages of a client stream. Standard input provides one message per line. */
-async function* requestsOf(method: Method, messages: readonly string[], terminal: Terminal): AsyncIterable<unknown> {
+async function* requestsOf(parse: Parser, messages: readonly string[], terminal: Terminal): AsyncIterable<unknown> {
   for (const message of messages) {
-    if (message !== standardInput) yield parse(method, message);
-    else for await (const line of terminal.inputLines()) if (line.trim() !== "") yield parse(method, line);
+    if (message !== standardInput) yield parse(message);
+    else for await (const line of terminal.inputLines()) if (line.trim() !== "") yield parse(line);
   }
 }
 
-function parse({ request }: Method, text: string): unknown {
-  return fromJson(schemaOf(request), parseMessage(text));
+/** Returns the result of `work`, or the error that it throws. */
+function attempt(work: () => unknown): unknown {
+  try {
+    return work();
+  } catch (error) {
+    return error;
+  }
 }
 
 function describeEnd({ metadata, trailers, record }: CallEnd): string {

@@ -18,12 +18,14 @@ export const usage = `Usage: pipit COMMAND [options]
   export CONTRACT FILE           create or update a .proto or .thrift file; field numbers never change
   check CONTRACT FILE            fail if the contracts are incompatible with a .proto or .thrift file
 
-ADDRESS is HOST:PORT, unix:PATH, or gossip:SEED to discover the servers of the named service or method.
+ADDRESS is HOST:PORT, unix:PATH, or gossip:SEED to discover the servers of the named service or method. Put
+pipit://, grpc://, thrift://, dubbo:// or tri:// in front to choose the protocol; the last two take ?version=V&group=G.
 
 Options
   --contract FILE       contract module, for servers without \`reflection: true\`; replaces ADDRESS for
                         describe and template
-  --idl FILE            .proto file of a gRPC server, or .thrift file of a Thrift server; used like --contract
+  --idl FILE            a gRPC, Thrift or Dubbo server's .proto, .thrift or .jar file; used like --contract
+  --protojson           for call over gRPC: print canonical ProtoJSON, as grpcurl does; requests may always use it
   --thrift STYLE        comma-separated Thrift options: compact, buffered, multiplexed (default binary, framed)
   --metadata NAME=VALUE request metadata; may be repeated
   --timeout-ms N        call timeout (default 10000; none for streams)
@@ -70,6 +72,8 @@ export interface CommandOptions {
   readonly metadata: Readonly<Record<string, string>>;
   readonly timeoutMs: number | undefined;
   readonly verbose: boolean;
+  /** Whether `call` prints responses as ProtoJSON, and takes requests in no other form. */
+  readonly protojson: boolean;
   /** Whether `health` keeps polling. */
   readonly watch: boolean;
   /** The TLS settings; undefined for a plaintext connection. */
@@ -124,6 +128,7 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
     metadata: Object.fromEntries((values.metadata ?? []).map(readPair)),
     timeoutMs: values["timeout-ms"] === undefined ? undefined : readTimeout(values["timeout-ms"]),
     verbose: values.verbose === true,
+    protojson: values.protojson === true && positionals[0] === "call",
     watch: values.watch === true,
     tls: values.tls === true || Object.values(tls).some((file) => file !== undefined) ? tls : undefined,
     cluster: values.cluster,
@@ -145,7 +150,7 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
 
 /** Whether an argument is an address (`HOST:PORT` or `unix:PATH`) rather than a file. */
 export function isAddress(text: string): boolean {
-  return /:\d+$|^unix:/.test(text);
+  return /:\d+$|^unix:|^[a-z]+:\/\//.test(text);
 }
 
 type Parsed = ReturnType<typeof parse>;
@@ -166,6 +171,7 @@ function parse(args: readonly string[]) {
         metadata: { ...text, multiple: true },
         "timeout-ms": text,
         verbose: flag,
+        protojson: flag,
         watch: flag,
         tls: flag,
         ca: text,

@@ -37,6 +37,7 @@ export async function requireReflection<T>(reply: Promise<T>): Promise<T> {
     if (!isRpcError(error) || error.code !== "unimplemented") throw error;
     throw new UsageError(
       "Server reflection is disabled. Use createServer({ reflection: true }), or pass --contract FILE",
+      { cause: error },
     );
   }
 }

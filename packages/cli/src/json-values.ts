@@ -6,12 +6,13 @@ import type { FieldSchema, Schema } from "@pipit/codec";
 import { UsageError } from "./command-line.ts";
 import { schemasById } from "./schemas.ts";
 
-/** The value as one line of JSON. `NaN` and infinities become strings. */
-export function toJson(value: unknown): string {
+/** The value as one line of JSON. `NaN`, infinities and bigints become strings; with `narrows`, only unsafe bigints. */
+export function toJson(value: unknown, narrows = false): string {
   // `JSON.stringify` applies the `toJSON` of dates and Buffers before the replacer, so read the original from `this`.
   return JSON.stringify(value, function (this: Readonly<Record<string, unknown>>, key: string, converted: unknown) {
     const original = this[key];
-    if (typeof original === "bigint") return String(original);
+    if (typeof original === "bigint")
+      return (narrows && Number.isSafeInteger(Number(original)) ? Number : String)(original);
     if (typeof original === "number" && !Number.isFinite(original)) return String(original);
     if (ArrayBuffer.isView(original)) return base64Of(original);
     if (original instanceof Map || original instanceof Set) return [...original];
@@ -39,6 +40,8 @@ function convertLeaf(type: string, json: unknown): unknown {
       return /^-?\d+$/.test(String(json)) && (typeof json !== "number" || Number.isSafeInteger(json))
         ? BigInt(json as string)
         : json;
+    case "int64String":
+      return typeof json === "bigint" || Number.isSafeInteger(json) ? String(json) : json;
     case "any":
       return json;
     case "f32":

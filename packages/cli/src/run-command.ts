@@ -1,31 +1,19 @@
-import { promises } from "node:fs";
-import { createClient, type PipitClient } from "@pipit/client";
 import { isRpcError, type Service } from "@pipit/core";
-import { tcp } from "@pipit/transport-tcp";
+import { givenApi } from "./api.ts";
 import { makeCall } from "./call.ts";
-import {
-  type Command,
-  type CommandOptions,
-  withUsageErrors,
-  readCommandLine,
-  type TlsFiles,
-  usage,
-  UsageError,
-  isAddress,
-} from "./command-line.ts";
+import { type Command, type CommandOptions, readCommandLine, usage, UsageError, isAddress } from "./command-line.ts";
 import { contractSource } from "./contract-source.ts";
-import { contractsOfServer, findMethod, findServices, moduleOfFile } from "./contracts.ts";
-import { findServers, printInstances, printMembers } from "./cluster.ts";
+import { findMethod, findServices } from "./contracts.ts";
+import { printInstances, printMembers } from "./cluster.ts";
 import { generateModule, writeModule } from "./generate-command.ts";
 import { moduleOfProto } from "./idl/proto/generate-proto.ts";
 import { checkFile, exportFile, importFile } from "./idl-commands.ts";
-import { contractsOfIdl, grpcTransport, idlTransport } from "./idl-server.ts";
 import { toJson } from "./json-values.ts";
+import { protoOfRemote, type Remote, withApi, withClient } from "./remote.ts";
 import { templateOf } from "./request-template.ts";
 import { schemaOf } from "./schemas.ts";
 import { printHealth, printStats, watchHealth } from "./server-state.ts";
 import type { Terminal } from "./terminal.ts";
-import { encodingOf } from "./text-input.ts";
 
 const exitCodes = { ok: 0, failed: 1, usage: 2 } as const;
 
@@ -44,6 +32,7 @@ export async function runCommand(args: readonly string[], terminal: Terminal): P
 
 /** Runs a command. Returns false if it completed with a negative result, such as a failed check. */
 async function run(command: Command, options: CommandOptions, terminal: Terminal): Promise<boolean> {
+  const at = <A>(address: A, name?: string) => ({ address, name, options, terminal });
   switch (command.type) {
     case "help":
       await terminal.print(usage);
@@ -52,29 +41,31 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
       await terminal.print(terminal.version());
       return true;
     case "call":
-      await withClient(command.address, command.method, options, terminal, async (client) => {
-        const contracts = await contractsOf(client, options);
-        await makeCall(client, findMethod(contracts, command.method), command.messages, options, terminal);
-      });
+      await withApi(at(command.address, command.method), (api, client) =>
+        makeCall(client, api, command, options, terminal),
+      );
       return true;
     case "template": {
-      const contracts = await contractsAt(command.address, command.method, options, terminal);
-      const { request } = findMethod(contracts, command.method);
+      const { request } = findMethod(await contractsAt(at(command.address, command.method)), command.method);
       await terminal.print(JSON.stringify(templateOf(schemaOf(request)), undefined, 2));
       return true;
     }
     case "describe": {
-      const contracts = await contractsAt(command.address, command.service, options, terminal);
+      const contracts = await contractsAt(at(command.address, command.service));
       await terminal.print(contractSource(findServices(contracts, command.service)));
       return true;
     }
     case "health":
-      return withClient(command.address, command.service, options, terminal, (client) =>
-        (options.watch ? watchHealth : printHealth)(client, command.service, options, terminal),
+      return withClient(
+        at(command.address, command.service),
+        await givenApi({ ...options, contract: undefined }),
+        (client) => (options.watch ? watchHealth : printHealth)(client, command.service, options, terminal),
       );
     case "stats":
-      await withClient(command.address, command.service, options, terminal, (client) =>
-        printStats(client, options, terminal),
+      await withClient(
+        at(command.address, command.service),
+        await givenApi({ ...options, contract: undefined }),
+        (client) => printStats(client, options, terminal),
       );
       return true;
     case "members":
@@ -87,13 +78,13 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
       const [first, ...services] = command.inputs;
       const lossless = { ...options, optional: false, lossless: true };
       const text = isAddress(first)
-        ? await moduleOfServer(first, services, lossless)
+        ? moduleOfProto(await protoOfRemote(at(first), services), lossless)
         : generateModule(command.inputs, lossless);
       return writeModule(text, options, terminal);
     }
     case "import":
       await (isAddress(command.file)
-        ? terminal.print(await moduleOfServer(command.file, command.service ?? [], options))
+        ? terminal.print(moduleOfProto(await protoOfRemote(at(command.file, command.service)), options))
         : importFile(command.file, options, terminal));
       return true;
     case "export":
@@ -103,71 +94,16 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
   }
 }
 
-/** Returns the source of a module with a gRPC server's contracts and schema, using server reflection. */
-async function moduleOfServer(address: string, services: string | string[], options: CommandOptions): Promise<string> {
-  // Loaded on demand, because the module parses `reflection.proto` when it is imported.
-  const { protoOfServer, reflectionProtos } = await import("./grpc-reflection.ts");
-  const transport = await grpcTransport(reflectionProtos, options.tls && (await readTls(options.tls)));
-  const client = withUsageErrors(() => createClient({ target: address, transport }));
-  try {
-    return moduleOfProto(await protoOfServer(client, services, options.metadata), options);
-  } finally {
-    await client.close({ graceMs: 0 });
-  }
-}
-
-/** The contracts from `--contract` or `--idl`, or else from server reflection. */
-async function contractsOf(client: PipitClient, options: CommandOptions): Promise<readonly Service[]> {
-  return (await givenContracts(options)) ?? contractsOfServer(client, options);
-}
-
-async function givenContracts({ contract, idl }: CommandOptions): Promise<readonly Service[] | undefined> {
-  if (contract !== undefined) return (await moduleOfFile(contract)).contracts;
-  return idl === undefined ? undefined : contractsOfIdl(idl);
-}
-
 /** Loads the contracts through reflection at `address`. `--contract` or `--idl`, if given, is used instead. */
-async function contractsAt(
-  address: string | undefined,
-  name: string | undefined,
-  options: CommandOptions,
-  terminal: Terminal,
-): Promise<readonly Service[]> {
-  if (address === undefined) return (await givenContracts(options)) ?? [];
-  return withClient(address, name, options, terminal, (client) => contractsOf(client, options));
-}
-
-/** Runs `use` with a client for `address`. With `gossip:SEED`, `name` (SERVICE or SERVICE/METHOD) selects servers. */
-async function withClient<T>(
-  address: string,
-  name: string | undefined,
-  options: CommandOptions,
-  terminal: Terminal,
-  use: (client: PipitClient) => Promise<T>,
-): Promise<T> {
-  const { idl, thrift } = options;
-  const tls = options.tls && (await readTls(options.tls));
-  const seed = /^gossip:(.*)$/.exec(address)?.[1];
-  const service = name?.split("/")[0];
-  if (seed !== undefined && service === undefined)
-    throw new UsageError(`${address} must be followed by a service name`);
-  const target = seed === undefined ? address : await findServers(seed, service as string, options, terminal);
-  const transport = idl !== undefined ? await idlTransport(idl, thrift, tls) : tls && tcp({ tls });
-  const client = withUsageErrors(() => createClient({ target, transport }));
-  try {
-    return await use(client);
-  } finally {
-    await client.close({ graceMs: 0 });
-  }
-}
-
-async function readTls({ ca, cert, key, serverName }: TlsFiles) {
-  const read = async (path: string | undefined) => {
-    if (path === undefined) return undefined;
-    const bytes = await promises.readFile(path);
-    return bytes.toString(encodingOf(bytes));
-  };
-  return { ca: await read(ca), cert: await read(cert), key: await read(key), serverName };
+async function contractsAt({
+  address,
+  ...rest
+}: Omit<Remote, "address"> & { readonly address: string | undefined }): Promise<readonly Service[]> {
+  const api = await (address === undefined
+    ? givenApi(rest.options)
+    : withApi({ address, ...rest }, async (found) => found));
+  if (api?.contracts === undefined) throw new UsageError("Dubbo has no reflection. Pass --idl FILE.jar");
+  return api.contracts();
 }
 
 function describeError(error: unknown): string {

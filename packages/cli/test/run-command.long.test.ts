@@ -24,8 +24,8 @@ import {
   optional,
 } from "pipit";
 import { readFileSync } from "node:fs";
-import { runCommand } from "../src/run-command.ts";
 import { escapeControls } from "../src/terminal.ts";
+import { pipit } from "./pipit.ts";
 
 const Shop = service("example.Shop", {
   find: unary(struct({ id: u64 }), struct({ id: u64, by: string }), {
@@ -63,28 +63,6 @@ async function serve(options: ServerOptions = {}, tls?: Parameters<typeof tcp>[0
   });
   const { host, port } = await server.listen({ port: 0, ...(tls === undefined ? {} : { transport: tcp(tls) }) });
   return { server, address: `${host}:${port}`, logged, [Symbol.asyncDispose]: () => server.close() };
-}
-
-/** Runs a command line. Returns what it prints, and its exit code. */
-async function pipit(
-  args: readonly string[],
-  input = "",
-  environment: Readonly<Record<string, string>> = {},
-  pause = async (): Promise<void> => undefined,
-) {
-  const [out, errors]: [string[], string[]] = [[], []];
-  const code = await runCommand(args, {
-    print: async (line) => void out.push(line),
-    printError: (line) => void errors.push(line),
-    inputText: async () => input,
-    async *inputLines() {
-      yield* input.split("\n");
-    },
-    pause,
-    version: () => "1.2.3",
-    environment,
-  });
-  return { code, out: out.join("\n"), errors: errors.join("\n") };
 }
 
 test("call can make each kind of call, with the schemas that the server describes", async () => {

@@ -107,7 +107,8 @@ function agentOf({ userAgent }: Pick<GrpcOptions, "userAgent">): string | undefi
   throw new TypeError(`Option userAgent: expected printable ASCII text, got ${describeValue(userAgent)}`);
 }
 
-function streamsOf(tls: GrpcOptions["tls"]): ByteTransport {
+/** The sockets of a gRPC transport. With TLS, they negotiate HTTP/2. */
+export function streamsOf(tls: GrpcOptions["tls"]): ByteTransport {
   return tcpStreams(tls === undefined ? {} : { tls: { ...(tls === true ? {} : tls), alpn: ["h2"] } });
 }
 

@@ -2,4 +2,4 @@
 export { createGrpcTransport } from "./create-grpc-transport.ts";
 export type { Formats, FoundMethod, Lookup, MethodFormat, ServeCall } from "./formats/formats.ts";
 export { ProtoFormats } from "./proto-formats.ts";
-export { loadProtos, type ProtoSource } from "./grpc.ts";
+export { loadProtos, type ProtoSource, streamsOf } from "./grpc.ts";

@@ -1,0 +1,55 @@
+/** The gRPC transport of the command line, which also carries messages that are given and printed as ProtoJSON. */
+import { type Reader, Writer } from "@pipit/codec";
+import { appendBytes } from "@pipit/codec/internal";
+import type { Method, Transport } from "@pipit/core";
+import type { GrpcOptions } from "@pipit/grpc";
+import { createGrpcTransport, type MethodFormat, ProtoFormats, streamsOf } from "@pipit/grpc/wire";
+import type { Proto, ProtoMethod } from "@pipit/protobuf";
+import { jsonTranscoder } from "@pipit/protobuf/internal";
+
+/** The key of a request's bytes, if it is already in the wire format. */
+const encoded = Symbol("encoded");
+
+/** @param printsJson whether responses are decoded to ProtoJSON text, instead of the contract's values */
+export function grpcTransport(protos: readonly Proto[], tls: GrpcOptions["tls"], printsJson: boolean): Transport {
+  const formats = new ProtoFormats(protos);
+  const of = (method: Method): MethodFormat => {
+    const format = formats.of(method);
+    const encodeTo = (writer: Writer, value: unknown): void => {
+      const bytes = (value as { readonly [encoded]?: Uint8Array } | undefined)?.[encoded];
+      return bytes === undefined ? format.request.encodeTo(writer, value) : appendBytes(writer, bytes);
+    };
+    const request = { ...format.request, encodeTo };
+    if (!printsJson) return { ...format, request };
+    const { toJson } = jsonTranscoder(rpcOf(format, protos).response, protos);
+    const decodeFrom = (reader: Reader): string => toJson(reader.bytes.subarray(reader.pos, (reader.pos = reader.end)));
+    return { ...format, request, response: { ...format.response, decodeFrom } };
+  };
+  return createGrpcTransport(streamsOf(tls), { of, find: () => undefined }, { isSecure: tls !== undefined });
+}
+
+/** Parses the requests of a gRPC method. Both functions throw `CodecError`. */
+interface GrpcRequests {
+  /** Returns `value` if it is a valid request. */
+  check(value: unknown): unknown;
+  /** Converts ProtoJSON to a request for {@link grpcTransport}. */
+  fromProtoJson(text: string): unknown;
+}
+
+export function grpcRequests(method: Method, protos: readonly Proto[]): GrpcRequests {
+  const format = new ProtoFormats(protos).of(method);
+  const { toWire } = jsonTranscoder(rpcOf(format, protos).request, protos, "grpcurl");
+  return {
+    check(value) {
+      format.request.encodeTo(new Writer(), value);
+      return value;
+    },
+    fromProtoJson: (text) => ({ [encoded]: toWire(text) }),
+  };
+}
+
+function rpcOf({ path }: MethodFormat, protos: readonly Proto[]): ProtoMethod {
+  const [, service = "", name] = path.split("/");
+  const methods = protos.flatMap(({ services }) => services.get(service)?.methods ?? []);
+  return methods.find((rpc) => rpc.name === name) as ProtoMethod;
+}

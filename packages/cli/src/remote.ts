@@ -1,0 +1,134 @@
+/** Connects to the server that a command names, in its protocol, and finds its contracts. */
+import { promises } from "node:fs";
+import { createClient, type PipitClient } from "@pipit/client";
+import { isRpcError, type Transport } from "@pipit/core";
+import type { Proto } from "@pipit/protobuf";
+import { thrift } from "@pipit/thrift";
+import { tcp } from "@pipit/transport-tcp";
+import { findServers } from "./cluster.ts";
+import { type CommandOptions, type TlsFiles, UsageError, withUsageErrors } from "./command-line.ts";
+import { type Api, apiOfProto, givenApi } from "./api.ts";
+import { contractsOfServer } from "./contracts.ts";
+import type { Terminal } from "./terminal.ts";
+import { encodingOf } from "./text-input.ts";
+
+/** The server that a command names. */
+export interface Remote {
+  readonly address: string;
+  /** SERVICE or SERVICE/METHOD. With `gossip:SEED`, it selects the servers. */
+  readonly name: string | undefined;
+  readonly options: CommandOptions;
+  readonly terminal: Terminal;
+}
+
+/** Matches an address that names its protocol. Dubbo's take `version` and `group` in the query, as in Java. */
+const url = /^(pipit|grpc|thrift|dubbo|tri):\/\/([^?]*?)\/?(?:\?(.*))?$/;
+
+/**
+ * Runs `use` with a client and the server's contracts. They come from `--contract` or `--idl`, or else from Pipit's
+ * reflection, or else from gRPC's.
+ */
+export async function withApi<T>(remote: Remote, use: (api: Api, client: PipitClient) => Promise<T>): Promise<T> {
+  const protocol = url.exec(remote.address)?.[1];
+  const connect = (api: Api): Promise<T> =>
+    withClient(remote, api, (client) => use({ ...api, protocol: protocol ?? api.protocol }, client));
+  const given = await givenApi(remote.options);
+  if (given !== undefined) return connect(given);
+  if (protocol === "grpc") return connect(apiOfProto(await protoOfRemote(remote)));
+  if (protocol === "thrift") throw new UsageError("Thrift has no reflection. Pass --idl FILE");
+  if (isDubbo(protocol)) return connect({ contracts: undefined });
+  let isReflected = false;
+  try {
+    return await withClient(remote, undefined, async (client) => {
+      const contracts = await contractsOfServer(client, remote.options);
+      isReflected = true;
+      return use({ contracts: () => contracts }, client);
+    });
+  } catch (first) {
+    const isDisabled = first instanceof UsageError && isRpcError(first.cause);
+    if (isReflected || protocol !== undefined || !(isDisabled || isUnavailable(first))) throw first;
+    const proto = await protoOfRemote(remote).catch((second: unknown) => {
+      // Report the error of the protocol in which the server answered.
+      throw isDisabled || isUnavailable(second) ? first : second;
+    });
+    return connect(apiOfProto(proto));
+  }
+}
+
+function isDubbo(protocol: string | undefined): protocol is "dubbo" | "tri" {
+  return protocol === "dubbo" || protocol === "tri";
+}
+
+function isUnavailable(error: unknown): boolean {
+  return isRpcError(error) && error.code === "unavailable";
+}
+
+/** Downloads the `.proto` files of services by gRPC reflection. Default: those of the service that `remote` names. */
+export async function protoOfRemote(remote: Remote, services?: readonly string[]): Promise<Proto> {
+  // Loaded on demand, because the module parses `reflection.proto` when it is imported.
+  const { protoOfServer, reflectionProtos } = await import("./grpc-reflection.ts");
+  const wanted = services ?? remote.name?.split("/", 1);
+  const options = { ...remote.options, protojson: false };
+  return withClient({ ...remote, options }, { protocol: "grpc", protos: reflectionProtos }, (client) =>
+    protoOfServer(client, wanted, options.metadata),
+  );
+}
+
+/** Runs `use` with a client. Its protocol is that of the address, or else that of `api`, or else Pipit's own. */
+export async function withClient<T>(
+  { address, name, options, terminal }: Remote,
+  api: Omit<Api, "contracts"> | undefined,
+  use: (client: PipitClient) => Promise<T>,
+): Promise<T> {
+  const [, protocol = api?.protocol, rest = address, query] = url.exec(address) ?? [];
+  const seed = /^gossip:(.*)$/.exec(rest)?.[1];
+  const service = name?.split("/")[0];
+  if (seed !== undefined && service === undefined)
+    throw new UsageError(`${address} must be followed by a service name`);
+  const target = seed === undefined ? rest : await findServers(seed, service as string, options, terminal);
+  const transport = await transportOf(protocol, api?.protos ?? [], new URLSearchParams(query), options);
+  const client = withUsageErrors(() => createClient({ target, transport }));
+  try {
+    return await use(client);
+  } finally {
+    await client.close({ graceMs: 0 });
+  }
+}
+
+const thriftStyles: readonly string[] = ["compact", "buffered", "multiplexed"];
+
+/** Creates a protocol's transport. gRPC and Dubbo are loaded on demand, because most commands do not need them. */
+async function transportOf(
+  protocol: string | undefined,
+  protos: readonly Proto[],
+  query: URLSearchParams,
+  options: CommandOptions,
+): Promise<Transport | undefined> {
+  const tls = options.tls && (await readTls(options.tls));
+  if (protocol === "grpc") return (await import("./grpc-json.ts")).grpcTransport(protos, tls, options.protojson);
+  if (isDubbo(protocol)) {
+    const { version, group } = Object.fromEntries(query);
+    const specific = protocol === "dubbo" ? { protocol } : { proto: protos.length > 0 ? protos : undefined };
+    return (await import("@pipit/dubbo")).dubbo({ ...specific, version, group, tls });
+  }
+  if (protocol !== "thrift") return tls && tcp({ tls });
+  const words = options.thrift?.split(",").map((word) => word.trim()) ?? [];
+  const wrong = words.find((word) => !thriftStyles.includes(word));
+  if (wrong !== undefined) throw new UsageError(`--thrift takes ${thriftStyles.join(", ")}, got "${wrong}"`);
+  return thrift({
+    idl: options.idl ?? [],
+    protocol: words.includes("compact") ? "compact" : "binary",
+    framed: !words.includes("buffered"),
+    multiplexed: words.includes("multiplexed"),
+    tls,
+  });
+}
+
+async function readTls({ ca, cert, key, serverName }: TlsFiles) {
+  const read = async (path: string | undefined) => {
+    if (path === undefined) return undefined;
+    const bytes = await promises.readFile(path);
+    return bytes.toString(encodingOf(bytes));
+  };
+  return { ca: await read(ca), cert: await read(cert), key: await read(key), serverName };
+}
