@@ -4,6 +4,8 @@ import { dirname, extname } from "node:path";
 import { decodeText, type ReadFile } from "@pipit/idl/internal";
 import type { CommandOptions } from "./command-line.ts";
 import type { ImportOptions } from "./idl/contract-writer.ts";
+import { generateJava } from "./idl/java/generate-java.ts";
+import { isClassPath } from "./idl/java/java-services.ts";
 import { generateProto } from "./idl/proto/generate-proto.ts";
 import { readIfThere } from "./node-files.ts";
 import type { Terminal } from "./terminal.ts";
@@ -18,6 +20,7 @@ const generators: Readonly<Record<string, Generator>> = {
 
 /** Returns the source of the module for the given files. */
 export function generateModule(inputs: readonly string[], options: ImportOptions): string {
+  if (inputs.some(isClassPath)) return generateJava(inputs, options);
   const generate = generators[extname(inputs[0] as string).toLowerCase()] ?? generateProto;
   return generate(inputs, readIfThere, options);
 }

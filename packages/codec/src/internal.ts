@@ -32,6 +32,7 @@ export {
   isBytes,
   mapPairs,
   maxDateMs,
+  parseInt64,
   recordPairs,
   setElements,
   toDate,

@@ -17,8 +17,8 @@ export async function install(): Promise<Record<"DUBBO_3_CLASS_PATH" | "DUBBO_2_
     "/usr/share/java/zookeeper.jar": "zookeeper",
   });
   return {
-    DUBBO_3_CLASS_PATH: await classPath("3.3.5", ["", "triple", "example"]),
-    DUBBO_2_CLASS_PATH: await classPath("2.7.23", [""]),
+    DUBBO_3_CLASS_PATH: await classPath("3.3.5", ["", "shop", "triple", "example"]),
+    DUBBO_2_CLASS_PATH: await classPath("2.7.23", ["", "shop"]),
   };
 }
 
@@ -34,7 +34,7 @@ async function classPath(version: string, folders: readonly string[]): Promise<s
     const names = readdirSync(join(sources, folder)).filter((name) => name.endsWith(".java"));
     return names.map((name) => join(sources, folder, name));
   });
-  const { ok, output } = await run("javac", ["-d", classes, "-cp", join(jars, "*"), ...files]);
+  const { ok, output } = await run("javac", ["-parameters", "-d", classes, "-cp", join(jars, "*"), ...files]);
   if (!ok) throw new Error(`Cannot compile the program for Dubbo ${version}: ${output}`);
   return `${classes}:${join(jars, "*")}`;
 }

@@ -5,6 +5,7 @@ import { dubbo } from "@pipit/dubbo";
 import { grpc } from "@pipit/grpc";
 import { parseProto } from "@pipit/protobuf";
 import { createClient, createServer, RpcError, service, struct, tcp, unary } from "pipit";
+import { generatedSuite } from "./generated-suite.ts";
 import { type DubboVersion, JavaPeer } from "./java-peer.ts";
 import { attachments, handlers, overloads, user, Users } from "./user-service.ts";
 
@@ -97,4 +98,6 @@ export function protocolSuite(protocol: "dubbo" | "triple", port: number, versio
     assert.equal((await failure(users.sleep(2_000, { timeoutMs: 300 }))).code, "deadline_exceeded");
     await client.close();
   });
+
+  generatedSuite(java, protocol, port, version);
 }

@@ -46,7 +46,13 @@ export interface CaseSchema {
  */
 export type Schema =
   | LeafType
-  | { readonly type: "nullable" | "array" | "set" | "record"; readonly of: Schema; readonly id?: number }
+  | {
+      readonly type: "nullable" | "array" | "set" | "record";
+      readonly of: Schema;
+      readonly id?: number;
+      /** The Java type of an array. */
+      readonly name?: string;
+    }
   | { readonly type: "tuple"; readonly of: readonly Schema[]; readonly id?: number }
   | { readonly type: "map"; readonly key: Schema; readonly of: Schema; readonly id?: number }
   | {

@@ -34,14 +34,18 @@ export interface SetTypes<C> {
 /** A codec for `Set`s. */
 export interface SetCodec<C> extends CodecOf<SetTypes<C>> {}
 
-/** An array of any length. Arrays of numbers use compact encodings (docs/codec-format.md, section 6). */
-export function array<C extends AnyCodec>(codec: C): ArrayCodec<C> {
+/**
+ * An array of any length. Arrays of numbers use compact encodings (docs/codec-format.md, section 6).
+ *
+ * @param options `name` is the Java array type that Dubbo sends instead of an `ArrayList`, such as `[int` or `[string`
+ */
+export function array<C extends AnyCodec>(codec: C, options?: { readonly name?: string | undefined }): ArrayCodec<C> {
   return makeCodec<ArrayCodec<C>>(
     containerDef(
       "array",
       [childDef(codec, "array")],
       (children) => arrayNode(children, false),
-      ([of]) => ({ of }),
+      ([of]) => (options?.name === undefined ? { of } : { of, name: options.name }),
     ),
   );
 }

@@ -12,6 +12,7 @@ import {
 } from "@pipit/connection/unstable";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";
 import { JavaMap } from "../hessian/java-values.ts";
+import { WholeDouble } from "../hessian/lossless.ts";
 import type { AttachmentNames } from "./attachment-names.ts";
 
 /* Attachments are Dubbo's key-value pairs on requests and responses. They carry metadata and Pipit's call fields. */
@@ -216,6 +217,7 @@ export function toAttachments(sent: unknown): Attachments {
     if (typeof value === "string" || value instanceof Uint8Array) attachments.set(name, value);
     else if (typeof value === "number" || typeof value === "bigint" || typeof value === "boolean")
       attachments.set(name, String(value));
+    else if (value instanceof WholeDouble) attachments.set(name, String(value.value));
   });
   return attachments;
 }

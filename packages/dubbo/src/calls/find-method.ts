@@ -37,10 +37,8 @@ export function findMethod(
 ): Method {
   assertVersionAndGroup(context, service, asked);
   if (name === echoName) return echoMethod(acceptor, service);
-  for (const one of context.signatures.find(service, name, types?.map(typeOfName))) {
-    const method = acceptor.lookup(service, one);
-    if (method !== undefined) return method;
-  }
+  const [method] = context.signatures.find(acceptor.lookup.bind(acceptor), service, name, types?.map(typeOfName));
+  if (method !== undefined) return method;
   throw new RpcError("unimplemented", `No method ${service}.${name} here`, { handled: "no" });
 }
 

@@ -6,6 +6,7 @@ import type { HessianWriter } from "../hessian/hessian-writer.ts";
 import { classOf } from "../hessian/java-classes.ts";
 import { JavaList } from "../hessian/java-values.ts";
 import { MessageType } from "../hessian/message-type.ts";
+import { isGenerated } from "./signatures.ts";
 
 /** The data type and Java exception class of an error that a contract declares. */
 export interface ErrorType {
@@ -19,13 +20,17 @@ export class MethodTypes {
   readonly #request: MessageType;
   readonly #response: MessageType;
   readonly errors: ReadonlyMap<string, ErrorType>;
+  /** Whether the method was generated from Java classes, so that its values keep all that Java sends. */
+  readonly isLossless: boolean;
 
-  constructor({ request, response, errors }: Pick<Method, "request" | "response" | "errors">) {
-    this.#request = new MessageType(request);
-    this.#response = new MessageType(response);
+  constructor(method: Pick<Method, "request" | "response" | "errors" | "idl">) {
+    const { request, response, errors } = method;
+    this.isLossless = isGenerated(method);
+    this.#request = new MessageType(request, this.isLossless);
+    this.#response = new MessageType(response, this.isLossless);
     this.errors = new Map(
       Object.entries(errors).map(([name, source]): [string, ErrorType] => {
-        const type = new MessageType(source);
+        const type = new MessageType(source, this.isLossless);
         const { schema } = type;
         const isStruct = typeof schema === "object" && schema.type === "struct";
         return [name, { type, className: isStruct ? classOf(schema.name) : undefined }];

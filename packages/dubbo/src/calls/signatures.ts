@@ -23,20 +23,51 @@ export class Signatures {
     this.#overloads = new Map(Object.entries(overloads).map(([key, overload]) => [key, parse(key, overload)]));
   }
 
-  of({ service, name }: Method): Signature {
-    return this.#overloads.get(`${service}/${name}`) ?? this.#overloads.get(name) ?? { name, types: undefined };
+  of(method: Method): Signature {
+    const { service, name } = method;
+    const given = this.#overloads.get(`${service}/${name}`) ?? this.#overloads.get(name);
+    return given ?? embeddedIn(method)?.get(name) ?? { name, types: undefined };
   }
 
-  /** Lists the contract method names that may match a Java method, best first. `types` is undefined if not known. */
-  find(service: string, name: string, types: readonly string[] | undefined): readonly string[] {
+  /** Lists a server's methods that may match a Java method, best first. `types` is undefined if not known. */
+  find(lookup: Lookup, service: string, name: string, types: readonly string[] | undefined): readonly Method[] {
     const found: string[] = [];
-    for (const [key, signature] of this.#overloads) {
+    const embedded = embeddedIn(lookUpJavaName(lookup, service, name));
+    for (const [key, signature] of embedded === undefined ? this.#overloads : [...this.#overloads, ...embedded]) {
       const isHere = !key.includes("/") || key.startsWith(`${service}/`);
       if (!isHere || signature.name !== name) continue;
       if (types === undefined || signature.types?.join() === types.join()) found.push(key.slice(key.indexOf("/") + 1));
     }
-    return [...found, name];
+    return [...found, name].flatMap((one) => lookup(service, one) ?? []);
   }
+}
+
+/** Finds a server's method by its name in the contract. */
+export type Lookup = (service: string, name: string) => Method | undefined;
+
+/** Finds the method that has a Java name. `pipit generate` appends `_` to the names that contracts reserve. */
+export function lookUpJavaName(lookup: Lookup, service: string, name: string): Method | undefined {
+  return lookup(service, name) ?? lookup(service, `${name}_`);
+}
+
+/** Whether a method was generated from Java classes. */
+export function isGenerated(method: Pick<Method, "idl"> | undefined): boolean {
+  return method?.idl?.format === "java";
+}
+
+const embeddedSignatures = new WeakMap<Method, ReadonlyMap<string, Signature>>();
+
+/** Returns the generated signatures of a method and its overloads, by their names in the contract. */
+function embeddedIn(method: Method | undefined): ReadonlyMap<string, Signature> | undefined {
+  if (method === undefined || !isGenerated(method)) return undefined;
+  let known = embeddedSignatures.get(method);
+  if (known === undefined) {
+    const texts = Object.entries(JSON.parse(method.idl?.files[method.service] ?? "{}") as Record<string, string>);
+    const all = new Map(texts.map(([key, text]) => [key, split(key, text)]));
+    known = new Map([...all].filter(([, { name }]) => name === all.get(method.name)?.name));
+    embeddedSignatures.set(method, known);
+  }
+  return known;
 }
 
 function parse(key: string, overload: Overload): Signature {
@@ -58,7 +89,7 @@ function wrongType(key: string, type: unknown): TypeError {
 
 function split(key: string, overload: Overload): Signature {
   if (Array.isArray(overload)) return { name: key.slice(key.indexOf("/") + 1), types: overload as readonly string[] };
-  const [, name, types] = /^\s*([\w$]+)\s*\(([^()]*)\)\s*$/.exec(String(overload)) ?? [];
+  const [, name, types] = /^\s*([^\s()]+)\s*\(([^()]*)\)\s*$/.exec(String(overload)) ?? [];
   if (name === undefined || types === undefined) {
     const wanted = 'the types of the parameters, or a method such as "findUser(int)"';
     throw new TypeError(`dubbo({ overloads }): expected ${wanted} for ${key}, got ${describeValue(overload)}`);

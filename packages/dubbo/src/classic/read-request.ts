@@ -1,10 +1,11 @@
 import { toCodecError } from "@pipit/codec/internal";
-import { RpcError } from "@pipit/core";
+import { type CallAcceptor, RpcError } from "@pipit/core";
 import { beginDecoding, endDecoding, tooLargeError } from "@pipit/core/internal";
 import { type Attachments, toAttachments } from "../calls/attachments.ts";
 import { genericNames, type Invocation, unwrapGeneric } from "../calls/find-method.ts";
-import { typesOfDescriptor } from "../calls/signatures.ts";
+import { isGenerated, lookUpJavaName, typesOfDescriptor } from "../calls/signatures.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
+import { createReader } from "../hessian/lossless.ts";
 import type { Frame } from "./frames.ts";
 
 /** A parsed request, whose arguments are not yet converted to the contract's types. */
@@ -27,8 +28,8 @@ export interface ReadRequest {
 const withReplyAttachments = /^2\.0\.(?:[2-9]|\d\d)$/;
 
 /** Parses a request frame. @throws RpcError `invalid_argument` if the frame is malformed */
-export function readRequest({ bytes, start, end }: Frame): ReadRequest {
-  const from = new HessianReader(bytes, start, end);
+export function readRequest({ bytes, start, end }: Frame, acceptor: Pick<CallAcceptor, "lookup">): ReadRequest {
+  let from = new HessianReader(bytes, start, end);
   const outer = beginDecoding();
   try {
     const protocol = from.readText() ?? "";
@@ -37,6 +38,9 @@ export function readRequest({ bytes, start, end }: Frame): ReadRequest {
     const name = from.readText() ?? "";
     const types = typesOfDescriptor(from.readText() ?? "");
     const before = from.pos;
+    // Only strings precede the arguments, so a new reader needs nothing from the first.
+    if (isGenerated(lookUpJavaName(acceptor.lookup.bind(acceptor), service, name)))
+      from = createReader(true, bytes, before, end);
     const given = types.map(() => from.read());
     const argumentBytes = bytes.subarray(before, from.pos);
     const attachments = toAttachments(from.isAtEnd ? undefined : from.read());

@@ -1,5 +1,5 @@
 import { UnaryServerCall } from "@pipit/connection/unstable";
-import type { Metadata, Method, RpcError } from "@pipit/core";
+import type { CallAcceptor, Metadata, Method, RpcError } from "@pipit/core";
 import type { BuiltInMethod } from "@pipit/core/internal";
 import {
   type Attachments,
@@ -73,8 +73,8 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
   }
 
   /** Frees a queued call's parsed arguments, which can be 100 times larger than its frame. They are reparsed later. */
-  keepEncoded({ ...frame }: Frame): void {
-    if (this.#given !== undefined) this.#given = () => readRequest(frame).invocation.given;
+  keepEncoded({ ...frame }: Frame, acceptor: CallAcceptor): void {
+    if (this.#given !== undefined) this.#given = () => readRequest(frame, acceptor).invocation.given;
   }
 
   roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {

@@ -130,8 +130,8 @@ export class ClassicServerConnection
     if (serialization !== hessian2) {
       throw new RpcError("invalid_argument", `Unsupported serialization ${serialization}: only hessian2 is supported`);
     }
-    const request = readRequest(frame);
     const { acceptor, clock } = this.options;
+    const request = readRequest(frame, acceptor);
     const { attachments, version } = request;
     const group = attachments.get("group");
     const asked = { version, group: typeof group === "string" ? group : undefined };
@@ -150,6 +150,6 @@ export class ClassicServerConnection
     const call = new ClassicServerCall(this, frame.id, route, request, nowMs);
     call.requestSize = frame.end - frame.start;
     this.dispatch(call, isInGrace);
-    if (shouldStayEncoded(call.requestSize)) call.keepEncoded(frame);
+    if (shouldStayEncoded(call.requestSize)) call.keepEncoded(frame, acceptor);
   }
 }

@@ -13,15 +13,26 @@ import {
   setOwn,
   toContainer,
   toUuid,
+  unknownKey,
   withSegment,
 } from "@pipit/codec/internal";
 import { integers } from "./integers.ts";
-import { arrayTypes, classOf, elementsOf, isSet, isValueClass, plainMapValue, plainValue } from "./java-classes.ts";
+import {
+  arrayTypes,
+  classOf,
+  elementsOf,
+  isSet,
+  isValueClass,
+  plainMapValue,
+  plainValue,
+  textClassOf,
+} from "./java-classes.ts";
 import { parseInstantDate } from "./java-time.ts";
 import { JavaContainer, JavaList, JavaMap, JavaObject } from "./java-values.ts";
+import { encodeUnknown, nullKey, recordOrigin, WholeDouble } from "./lossless.ts";
 import { ObjectMaker } from "./object-maker.ts";
 import type { SchemaOf } from "./schema-of.ts";
-import { findFields } from "./struct-fields.ts";
+import { declaredFields, findFields } from "./struct-fields.ts";
 
 /**
  * Number of values that any Hessian message may decode to; 16 more are allowed per message byte. Back-references can
@@ -45,10 +56,12 @@ const makers = new WeakMap<readonly FieldSchema[], ObjectMaker>();
 export class ValueDecoder {
   readonly #defaults: Defaults;
   readonly #maxValues: number;
+  readonly #isLossless: boolean;
   #count = 0;
 
   /** Creates a decoder for one message. `messageBytes`, its size, limits how far back-references may expand. */
-  constructor(defaults: Defaults, messageBytes: number) {
+  constructor(defaults: Defaults, messageBytes: number, isLossless: boolean) {
+    this.#isLossless = isLossless;
     this.#defaults = defaults;
     this.#maxValues = minValues + valuesPerByte * messageBytes;
   }
@@ -73,7 +86,33 @@ export class ValueDecoder {
   }
 
   #convertContainer(schema: Schema, given: JavaContainer): unknown {
-    return this.#convert(schema, typeof schema === "string" ? plain(schema, given) : given);
+    if (given instanceof WholeDouble) return this.#convert(schema, given.value);
+    if (!this.#isLossless || (typeof schema === "string" ? schema !== "any" : schema.type === "nullable")) {
+      return this.#convert(schema, typeof schema === "string" ? plain(schema, given) : given);
+    }
+    const isObject = given instanceof JavaObject && elementsOf(given) === undefined;
+    const value = isObject && schema === "any" ? this.#anyObject(given) : this.#convert(schema, given);
+    if (typeof value === "object") recordOrigin(value as object, given as JavaList | JavaMap | JavaObject);
+    if (isObject && typeof schema === "object" && schema.type === "struct" && schema.strict === true) {
+      const { unknown } = findFields(declaredFields(schema), given.type);
+      if (unknown.length > 0 || given.type.name !== schema.name)
+        this.#keep(value as object, given.type.name, given, unknown);
+    }
+    return value;
+  }
+
+  /** Converts an object that the contract does not describe to a plain object, which keeps its class in `$unknown`. */
+  #anyObject(sent: JavaObject): object {
+    const textClass = textClassOf(sent);
+    const value = textClass === undefined ? this.#record("any", sent) : { value: this.read("string", sent) };
+    return this.#keep(value, textClass ?? sent.type.name, sent, []);
+  }
+
+  /** Stores a class name and the fields of `sent` at `indexes` in `value.$unknown`. */
+  #keep(value: object, name: string, sent: JavaObject, indexes: readonly number[]): object {
+    const bytes = encodeUnknown(name, sent, indexes);
+    this.#add(bytes.length >> 4);
+    return Object.assign(value, { [unknownKey]: bytes });
   }
 
   #add(count: number): void {
@@ -92,7 +131,7 @@ export class ValueDecoder {
       case "nullable":
         return sent === null ? null : this.read(schema.of, sent);
       case "enumeration":
-        return choiceOf(schema, sent);
+        return choiceOf(schema, sent, this.#isLossless);
       case "typedArray":
         return this.#typedArray(schema.of, sent);
       case "struct":
@@ -135,6 +174,8 @@ export class ValueDecoder {
         return typeof sent === "number" ? Math.fround(sent) : reject("f32", sent);
       case "f64":
         return typeof sent === "number" ? sent : reject("f64", sent);
+      case "int64String":
+        return String(integerOf("i64", sent));
       case "any":
         return this.#any(sent);
       default:
@@ -170,7 +211,7 @@ export class ValueDecoder {
   }
 
   #struct(schema: SchemaOf<"struct">, sent: unknown): unknown {
-    const { fields } = schema;
+    const fields = this.#isLossless ? declaredFields(schema) : schema.fields;
     chargeMemory(objectWords);
     if (isValueClass(schema)) return { value: this.#inside(".value", (fields[0] as FieldSchema).of, sent) };
     const values = sent instanceof JavaObject ? this.#objectValues(fields, sent) : this.#mapValues(fields, sent);
@@ -190,9 +231,7 @@ export class ValueDecoder {
   }
 
   #objectValues(fields: readonly FieldSchema[], { type, values }: JavaObject): unknown[] {
-    let found = type.lastRead;
-    if (found?.fields !== fields) type.lastRead = found = findFields(fields, type.fields);
-    const { positions } = found;
+    const { positions } = findFields(fields, type);
     const read: unknown[] = [];
     try {
       for (let i = 0; i < positions.length; i++) {
@@ -234,16 +273,18 @@ export class ValueDecoder {
     chargeMemory(objectWords);
     const found = cases.find(({ of }) => typeof of === "object" && of.type === "struct" && classOf(of.name) === name);
     if (found !== undefined) return { type: found.tag, value: this.#inside(".value", found.of, sent) };
+    const open = this.#isLossless ? cases.find(({ tag }) => tag === unknownKey) : undefined;
+    if (open !== undefined) return { type: open.tag, value: this.#inside(".value", open.of, sent) };
     if (fallback !== undefined) return { type: fallback, value: undefined };
     return fail("variant", `the union has no case for the class ${quoted(name)}`);
   }
 
-  #record(schema: Schema, sent: unknown): unknown {
+  #record(schema: Schema, sent: unknown): object {
     const [keys, values] = pairsOf(sent, "record");
     chargeMemory(objectWords + keys.length * propertyWords);
     const object = {};
     keys.forEach((one, i) => {
-      const key = textOf(one) ?? expected("a string as record key", one);
+      const key = (one === null && this.#isLossless ? nullKey : textOf(one)) ?? expected("a string as record key", one);
       // Skip an inner class's reference to its enclosing instance, which only Java needs and which may form a cycle.
       if (sent instanceof JavaObject && key.startsWith("this$")) return;
       setOwn(object, key, this.#inside(fieldSegment(key), schema, values[i]));
@@ -330,9 +371,9 @@ function textOf(sent: unknown): string | undefined {
   return typeof only === "string" ? only : undefined;
 }
 
-function choiceOf({ of, fallback }: SchemaOf<"enumeration">, sent: unknown): string {
+function choiceOf({ of, fallback }: SchemaOf<"enumeration">, sent: unknown, isOpen: boolean): string {
   const text = textOf(sent) ?? reject("an enumeration value", sent);
-  if (of.includes(text)) return text;
+  if (of.includes(text) || (isOpen && fallback === undefined)) return text;
   return fallback ?? expected(`one of ${of.slice(0, 8).join(", ")}`, text, "variant");
 }
 
@@ -341,6 +382,6 @@ function integerOf(type: LeafType, sent: unknown): number | bigint {
   const isInteger = typeof sent === "bigint" || Number.isInteger(sent);
   if (!isInteger) reject(type, sent);
   const value = sent as number | bigint;
-  if (value < min || value > max || (big === true && value === max)) expected(type, value, "range");
+  if (value < min || value > max || (big === true && value >= max)) expected(type, value, "range");
   return big === true ? BigInt(value) : Number(value);
 }

@@ -8,17 +8,24 @@ import {
   fieldSegment,
   getOwn,
   isBytes,
+  keyChecker,
   mapPairs,
+  parseInt64,
   recordPairs,
   setElements,
   toMs,
   toUuid,
+  type TypeGraph,
+  unknownKey,
   withSegment,
 } from "@pipit/codec/internal";
 import { ClassDefinition, type HessianWriter } from "./hessian-writer.ts";
 import { integers } from "./integers.ts";
-import { arrayTypes, classOf, isTextClass, writeTextClass } from "./java-classes.ts";
+import { arrayTypes, beginEnumSet, classOf, isTextClass, writeTextClass } from "./java-classes.ts";
+import type { JavaObject } from "./java-values.ts";
+import { decodeUnknown, nullKey, origins, ParsedWriter } from "./lossless.ts";
 import type { SchemaOf } from "./schema-of.ts";
+import { declaredFields } from "./struct-fields.ts";
 import { throwableFields, writeThrowable } from "./throwable.ts";
 
 const uuidClass = /* @__PURE__ */ new ClassDefinition("java.util.UUID", ["value"]);
@@ -33,7 +40,12 @@ export class ValueEncoder {
   readonly #to: HessianWriter;
   readonly #ancestors: unknown[] = [];
 
-  constructor(to: HessianWriter) {
+  readonly #graph: TypeGraph;
+  readonly #isLossless: boolean;
+
+  constructor(to: HessianWriter, graph: TypeGraph, isLossless: boolean) {
+    this.#graph = graph;
+    this.#isLossless = isLossless;
     this.#to = to;
   }
 
@@ -65,6 +77,8 @@ export class ValueEncoder {
       case "uuid":
         to.object(uuidClass);
         return to.text(toUuid(value));
+      case "int64String":
+        return this.#integer("i64", parseInt64(value) ?? expected(type, value));
       case "any":
         return this.#any(value);
       default:
@@ -75,6 +89,8 @@ export class ValueEncoder {
   #integer(type: LeafType, value: unknown): void {
     const { min, max, big } = integers[type] as { min: number; max: number; big?: true };
     if (big === true) {
+      if (this.#graph.acceptsNumbers && Number.isSafeInteger(value))
+        return this.#integer(type, BigInt(value as number));
       const isValid =
         typeof value === "bigint" && (type === "u64" ? BigInt.asUintN : BigInt.asIntN)(64, value) === value;
       if (!isValid) expectedNumber(type, value);
@@ -89,8 +105,9 @@ export class ValueEncoder {
 
   #choice(schema: SchemaOf<"enumeration">, value: unknown): void {
     if (typeof value !== "string") expected("an enumeration value", value);
-    if (!schema.of.includes(value)) expected(`one of ${schema.of.slice(0, 8).join(", ")}`, value, "variant");
-    const type = classFor(schema, enumFields);
+    if (!this.#isLossless && !schema.of.includes(value))
+      expected(`one of ${schema.of.slice(0, 8).join(", ")}`, value, "variant");
+    const type = classFor(schema, schema.name, enumFields);
     if (type !== undefined) this.#to.object(type);
     this.#to.text(value);
   }
@@ -112,17 +129,16 @@ export class ValueEncoder {
         this.#to.list(schema.of.length);
         return this.writeElements(schema, value, (write) => write());
       case "array":
-        return Array.isArray(value) ? this.#items(value, schema.of) : expected("array", value);
+        if (!Array.isArray(value)) expected("array", value);
+        if (schema.name !== "java.util.EnumSet") return this.#items(value, schema.of, schema.name);
+        beginEnumSet(this.#to, (schema.of as SchemaOf<"enumeration">).name ?? "");
+        return this.#items(value, schema.of, "[object");
       case "set":
-        return this.#items(setElements(value) ?? expected("set", value), schema.of, setClass);
-      case "record": {
-        const [keys, values] = recordPairs(value);
-        return this.#pairs(keys, values, "string", schema.of);
-      }
-      case "map": {
-        const [keys, values] = mapPairs(value);
-        return this.#pairs(keys, values, schema.key, schema.of);
-      }
+        return this.#items(setElements(value) ?? expected("set", value), schema.of, setClass, value);
+      case "record":
+        return this.#pairs(value, undefined, schema.of);
+      case "map":
+        return this.#pairs(value, schema.key, schema.of);
       default:
         return fail("schema", `cannot encode the schema type ${schema.type} as Hessian`);
     }
@@ -135,23 +151,32 @@ export class ValueEncoder {
     of.forEach((schema, i) => around(() => this.#inside(`[${i}]`, schema, value[i])));
   }
 
-  /** Writes a list, with the Java class or array type `type` if given. */
-  #items(items: readonly unknown[], schema: Schema, type?: string): void {
-    this.#to.list(items.length, type);
+  /** Writes a list, with the Java class or array type `type` if given. `owner` is the array or `Set`. */
+  #items(items: readonly unknown[], schema: Schema, type?: string, owner: unknown = items): void {
+    this.#to.list(items.length, (this.#isLossless ? origins.get(owner as object)?.type : undefined) ?? type);
     let i = 0;
     try {
-      for (; i < items.length; i++) this.write(schema, items[i]);
+      for (; i < items.length; i++) this.write(this.#typeAt(owner, i, schema, items[i]), items[i]);
     } catch (error) {
       throw withSegment(error, `[${i}]`);
     }
   }
 
-  #pairs(keys: readonly unknown[], values: readonly unknown[], key: Schema, of: Schema): void {
-    this.#to.beginMap();
+  /** Returns `f64` for an untyped number that Java sent as a whole `double`, and otherwise `schema`. */
+  #typeAt(owner: unknown, key: unknown, schema: Schema, value: unknown): Schema {
+    if (!this.#isLossless || typeof value !== "number") return schema;
+    return origins.get(owner as object)?.doubles?.has(key) === true ? "f64" : schema;
+  }
+
+  /** Writes a `Map` whose keys have the type `key`, or a record if `key` is undefined. */
+  #pairs(owner: unknown, key: Schema | undefined, of: Schema): void {
+    const [keys, values] = key === undefined ? recordPairs(owner) : mapPairs(owner);
+    this.#to.beginMap(this.#isLossless ? origins.get(owner as object)?.type : undefined);
     for (let i = 0; i < keys.length; i++) {
       const segment = typeof keys[i] === "string" ? fieldSegment(keys[i] as string) : `[${String(keys[i])}]`;
-      this.#inside(`${segment} (key)`, key, keys[i]);
-      this.#inside(segment, of, values[i]);
+      if (this.#isLossless && key === undefined && keys[i] === nullKey) this.#to.null();
+      else this.#inside(`${segment} (key)`, key ?? "string", keys[i]);
+      this.#inside(segment, this.#typeAt(owner, keys[i], of, values[i]), values[i]);
     }
     this.#to.endMap();
   }
@@ -168,11 +193,36 @@ export class ValueEncoder {
     if (typeof value !== "object" || value === null) expected("object", value);
     const { fields, name } = schema;
     if (isTextClass(schema)) return this.#textClass(name as string, value);
-    const type = classFor(schema, fields);
+    if (schema.strict === true) checkKeys(schema, value);
+    if (schema.strict === true && this.#isLossless)
+      return this.#object(name as string, declaredFields(schema), value, decodeUnknown(value));
+    const type = classFor(schema, name, fields);
     if (type === undefined) this.#to.beginMap();
     else this.#to.object(type);
     this.#fields(fields, type === undefined, value as Record<string, unknown>);
     if (type === undefined) this.#to.endMap();
+  }
+
+  /**
+   * Writes an object with the class and the further fields in `unknown`, if given. Omitted fields are not sent, so Java
+   * keeps their initial values, except those with an explicit default.
+   */
+  #object(name: string, fields: readonly FieldSchema[], value: object, unknown: JavaObject | undefined): void {
+    const object = value as Record<string, unknown>;
+    const sent = fields.filter((field) => field.implicit !== true || getOwn(object, field.name) !== undefined);
+    const isWhole = unknown === undefined && sent.length === fields.length;
+    const type = isWhole
+      ? classFor(fields, name, sent)
+      : this.#to.define(unknown?.type.name ?? name, [
+          ...(unknown?.type.fields ?? []),
+          ...sent.map((field) => field.name),
+        ]);
+    this.#to.object(type as ClassDefinition);
+    if (unknown !== undefined) {
+      const parsed = new ParsedWriter(this.#to);
+      for (const one of unknown.values) parsed.write(one);
+    }
+    this.#fields(sent, false, object);
   }
 
   #textClass(name: string, { value }: { readonly value?: unknown }): void {
@@ -199,13 +249,15 @@ export class ValueEncoder {
     let i = 0;
     try {
       for (; i < fields.length; i++) {
-        const { name, of, optional } = fields[i] as FieldSchema;
-        const member = getOwn(object, name);
+        const field = fields[i] as FieldSchema;
+        const { name, of, optional } = field;
+        let member = getOwn(object, name);
+        if (member === undefined && this.#isLossless) member = this.#graph.defaults.get(field)?.();
         const isAbsent = member === undefined && optional === true;
         if (isMap && isAbsent) continue;
         if (isMap) this.#to.text(name);
         if (isAbsent) this.#to.null();
-        else this.write(of, member);
+        else this.write(this.#typeAt(object, name, of, member), member);
       }
     } catch (error) {
       throw withSegment(error, fieldSegment((fields[i] as FieldSchema).name));
@@ -249,11 +301,32 @@ export class ValueEncoder {
     if (Object.hasOwn(arrayTypes, name)) return this.#typedArray(name, value);
     enterValue(this.#ancestors, value);
     if (Array.isArray(value)) this.#items(value, "any");
-    else if (name === "Set") this.#items(setElements(value) as unknown[], "any", setClass);
-    else if (name === "Map") this.#pairs(...mapPairs(value), "any", "any");
-    else this.#pairs(...recordPairs(value), "any", "any");
+    else if (name === "Set") this.#items(setElements(value) as unknown[], "any", setClass, value);
+    else if (name === "Map") this.#pairs(value, "any", "any");
+    else this.#anyRecord(value);
     this.#ancestors.pop();
   }
+
+  /** Writes a plain object as a map, or as an object of the Java class that it was decoded from. */
+  #anyRecord(value: object): void {
+    const unknown = this.#isLossless ? decodeUnknown(value) : undefined;
+    if (unknown === undefined) return this.#pairs(value, undefined, "any");
+    const { name } = unknown.type;
+    const fields = Object.keys(value).flatMap((key): FieldSchema[] =>
+      key === unknownKey ? [] : [{ name: key, of: "any" }],
+    );
+    if (isTextClass({ name, fields })) this.#textClass(name, value);
+    else this.#object(name, fields, value, unknown);
+  }
+}
+
+const keyCheckers = new WeakMap<object, (object: object) => void>();
+
+/** Rejects keys that a `message` does not declare. */
+function checkKeys(schema: SchemaOf<"struct">, value: object): void {
+  let check = keyCheckers.get(schema);
+  if (check === undefined) keyCheckers.set(schema, (check = keyChecker(schema.fields.map(({ name }) => name))));
+  check(value);
 }
 
 const enumFields = [{ name: "name" }];
@@ -262,12 +335,13 @@ const enumFields = [{ name: "name" }];
 const classes = new WeakMap<object, ClassDefinition | null>();
 
 function classFor(
-  schema: SchemaOf<"struct"> | SchemaOf<"enumeration">,
-  fields: readonly { readonly name: string }[],
+  schema: object,
+  typeName: string | undefined,
+  fields: readonly { name: string }[],
 ): ClassDefinition | undefined {
   let known = classes.get(schema);
   if (known === undefined) {
-    const name = classOf(schema.name);
+    const name = classOf(typeName);
     const names = fields.map((field) => field.name);
     classes.set(schema, (known = name === undefined ? null : new ClassDefinition(name, names)));
   }

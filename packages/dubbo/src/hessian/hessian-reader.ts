@@ -60,6 +60,11 @@ export class HessianReader {
     return this.pos >= this.#end;
   }
 
+  /** The first byte of the next value. */
+  protected get nextTag(): number {
+    return this.#bytes[this.pos] as number;
+  }
+
   /** Reads the next Hessian2 value, of any type, and advances the read position. */
   read(): unknown {
     let tag = this.#byte();
@@ -92,7 +97,7 @@ export class HessianReader {
    * since nested objects, lists or maps there would permit endless recursion.
    */
   #plain(): unknown {
-    const tag = this.#bytes[this.pos] as number;
+    const tag = this.nextTag;
     const isPlain = tag < 0x20 || (tag >= 0x30 && tag < 0x34) || (tag >= 0x80 && tag < 0xd8) || plainTags.has(tag);
     return isPlain ? this.read() : fail("malformed", "expected a Hessian string or integer");
   }

@@ -9,7 +9,8 @@ export class HessianWriter {
   readonly out: Writer;
   readonly #classes: ClassDefinition[] = [];
   readonly #types: string[] = [];
-  /** The number of objects, lists and maps written. */
+  #defined: Map<string, ClassDefinition> | undefined;
+  /** The number of objects, lists and maps written, which is also the back-reference index of the next. */
   containers = 0;
 
   constructor(out: Writer = new Writer(256)) {
@@ -20,6 +21,15 @@ export class HessianWriter {
   startAnew(): void {
     this.#classes.length = 0;
     this.#types.length = 0;
+    this.containers = 0;
+  }
+
+  /** Returns the definition of a class that is only known while writing. Equal classes share one definition. */
+  define(name: string, fields: readonly string[]): ClassDefinition {
+    const key = JSON.stringify([name, fields]);
+    let type = this.#defined?.get(key);
+    if (type === undefined) (this.#defined ??= new Map()).set(key, (type = new ClassDefinition(name, fields)));
+    return type;
   }
 
   #byte(value: number): void {
@@ -179,10 +189,11 @@ export class HessianWriter {
     this.text(name);
   }
 
-  /** Starts a `HashMap`. Write alternating keys and values next, then call {@link endMap}. */
-  beginMap(): void {
+  /** Starts a map. Write alternating keys and values next, then call {@link endMap}. Default `type`: `HashMap`. */
+  beginMap(type?: string): void {
     this.containers++;
-    this.#byte(0x48);
+    this.#byte(type === undefined ? 0x48 : 0x4d);
+    if (type !== undefined) this.#type(type);
   }
 
   endMap(): void {

@@ -6,9 +6,11 @@ import {
   type StandardSchemaV1,
   type Writer,
 } from "@pipit/codec";
-import { Slabs } from "@pipit/codec/internal";
-import { HessianReader, maxContainers, readWhole } from "./hessian-reader.ts";
+import { Slabs, typeGraphOf } from "@pipit/codec/internal";
+import { maxContainers, readWhole } from "./hessian-reader.ts";
 import { HessianWriter } from "./hessian-writer.ts";
+import { classOf } from "./java-classes.ts";
+import { createReader } from "./lossless.ts";
 import { MessageType } from "./message-type.ts";
 
 /** Encodes and decodes values in Hessian2. */
@@ -26,11 +28,13 @@ export interface HessianCodec<T, I = T> {
  * @param codec a codec, or a synchronous Standard Schema that validates decoded values
  */
 export function hessian<C extends AnyCodec | StandardSchemaV1>(codec: C): HessianCodec<Infer<C>, InferInput<C>> {
-  const type = new MessageType(codec);
+  let known: MessageType | undefined;
+  // Recursive types are fully defined only on first use.
+  const type = (): MessageType => (known ??= new MessageType(codec, hasJavaMessage(codec)));
   const format = {
     encodeTo(out: Writer, value: unknown): void {
       const to = new HessianWriter(out);
-      type.write(to, value);
+      type().write(to, value);
       // Stored bytes must be readable later. Calls leave this check to the receiver, since Java has no such limit.
       if (to.containers > maxContainers) {
         throw new CodecError("limit", `more than ${maxContainers} objects, lists and maps in one message`);
@@ -41,7 +45,13 @@ export function hessian<C extends AnyCodec | StandardSchemaV1>(codec: C): Hessia
   return {
     encode: (value) => slabs.encode(format, value, false),
     decode(bytes) {
-      return type.convert(readWhole(new HessianReader(bytes)), bytes.length) as Infer<C>;
+      return type().convert(readWhole(createReader(type().isLossless, bytes)), bytes.length) as Infer<C>;
     },
   };
+}
+
+/** Whether a codec contains a `message` with a Java class name, as `pipit generate` writes them. */
+function hasJavaMessage(codec: unknown): boolean {
+  const schemas = [...(typeGraphOf(codec)?.declarations.keys() ?? [])];
+  return schemas.some((one) => typeof one === "object" && one.type === "struct" && one.strict && classOf(one.name));
 }

@@ -1,7 +1,7 @@
 import type { LeafType } from "@pipit/codec";
 import { expected } from "@pipit/codec/internal";
 import { ClassDefinition, type HessianWriter } from "./hessian-writer.ts";
-import { isTimeClass, timeText, timeTextOfMap, writeTime } from "./java-time.ts";
+import { isTimeClass, timeClassOf, timeText, timeTextOfMap, writeTime } from "./java-time.ts";
 import { JavaContainer, JavaList, type JavaMap, JavaObject } from "./java-values.ts";
 import type { SchemaOf } from "./schema-of.ts";
 
@@ -25,6 +25,13 @@ const onlyField: ReadonlyMap<string, string> = new Map([
 
 /** The class that Java sends for an `EnumSet`: an object with a list of the elements. */
 const enumSet = `${lite}EnumSetHandler`;
+
+/** Starts an `EnumSet` of the enum `name`; write the list of its elements next. */
+export function beginEnumSet(to: HessianWriter, name: string): void {
+  to.object(to.define(enumSet, ["type", "objects"]));
+  to.object(to.define("java.lang.Class", ["name"]));
+  to.text(name);
+}
 
 /** Unwraps an instance of a built-in Java class. Returns `object` itself for other classes. */
 export function plainValue(object: JavaObject): unknown {
@@ -61,12 +68,17 @@ function isEnumSet(sent: unknown): sent is JavaObject {
  * Whether a struct represents a Java class with a string form, such as `java.math.BigDecimal` or `java.time.LocalDate`.
  * Such a struct has the single field `value`.
  */
-export function isTextClass({ name = "", fields }: SchemaOf<"struct">): boolean {
+export function isTextClass({ name = "", fields }: { name?: string; fields: readonly { name: string }[] }): boolean {
   return (
     fields.length === 1 &&
     fields[0]?.name === "value" &&
     (valueClasses.has(name) || name === bigIntegerName || isTimeClass(name))
   );
+}
+
+/** Returns the class of an object whose string form is not one of its fields, such as a `LocalDate`. */
+export function textClassOf(object: JavaObject): string | undefined {
+  return object.type.name === bigIntegerName ? bigIntegerName : timeClassOf(object);
 }
 
 /** Whether a struct represents a single-value Java class, such as `BigDecimal`. Java may send the bare value. */

@@ -181,7 +181,15 @@ export function timeText(object: JavaObject): string | undefined {
   return name === undefined ? undefined : format(name, (field) => valueOf(object.get(field)));
 }
 
-const valueOf = (part: unknown): unknown => (part instanceof JavaObject ? timeText(part) : part);
+function valueOf(part: unknown): unknown {
+  return part instanceof JavaObject ? timeText(part) : typeof part === "bigint" ? Number(part) : part;
+}
+
+/** Returns the `java.time` class that an object stands for, or undefined for other classes. */
+export function timeClassOf(object: JavaObject): string | undefined {
+  const name = namesByHandle.get(object.type.name);
+  return name === undefined ? undefined : `java.time.${name}`;
+}
 
 function format(name: string, partOf: (field: string, type: PartType) => unknown): string {
   const { fields, format: formatParts } = classes[name] as TimeClass;

@@ -1,9 +1,10 @@
-import type { Decoder, Reader, Schema, Writer } from "@pipit/codec";
+import { any, type Decoder, type Reader, type Schema, type Writer } from "@pipit/codec";
 import { type MaybeChecked, toCodecError, type TypeGraph, typeGraphOf, validatingDecoder } from "@pipit/codec/internal";
 import { ValueDecoder } from "./decode-value.ts";
 import { ValueEncoder } from "./encode-value.ts";
-import { HessianReader, readWhole } from "./hessian-reader.ts";
+import { readWhole } from "./hessian-reader.ts";
 import { HessianWriter } from "./hessian-writer.ts";
+import { createReader } from "./lossless.ts";
 import type { SchemaOf } from "./schema-of.ts";
 
 /** A parsed Hessian value, with the size of the message that contained it, which limits the decoded size. */
@@ -15,17 +16,20 @@ interface Sent {
 /** Converts values of one contract type to and from Hessian2. */
 export class MessageType {
   readonly #source: MaybeChecked | undefined;
+  /** Whether values keep what Java sent beyond the contract, as the types from `pipit generate` do. */
+  readonly isLossless: boolean;
   #known: TypeGraph | undefined;
   #decoder: Decoder<unknown> | undefined;
 
   /** Creates the converter for `source`: a codec, a Standard Schema, or undefined to allow any value. */
-  constructor(source: unknown) {
+  constructor(source: unknown, isLossless = false) {
+    this.isLossless = isLossless;
     this.#source = source as MaybeChecked | undefined;
   }
 
   /** The contract type's schema and field defaults. Computed on first use, when recursive types are fully defined. */
   get #graph(): TypeGraph {
-    this.#known ??= typeGraphOf(this.#source) ?? { schema: "any", defaults: new Map(), declarations: new Map() };
+    this.#known ??= (typeGraphOf(this.#source) ?? typeGraphOf(any)) as TypeGraph;
     return this.#known;
   }
 
@@ -40,15 +44,19 @@ export class MessageType {
       decodeFrom: (reader) => {
         const { bytes, pos, end } = reader;
         reader.pos = end;
-        return this.convert(readWhole(new HessianReader(bytes, pos, end)), end - pos);
+        return this.convert(readWhole(createReader(this.isLossless, bytes, pos, end)), end - pos);
       },
     };
+  }
+
+  #encoder(to: HessianWriter): ValueEncoder {
+    return new ValueEncoder(to, this.#graph, this.isLossless);
   }
 
   /** Writes a value of this type in Hessian2. @throws CodecError with the path of the invalid part */
   write(to: HessianWriter, value: unknown): void {
     try {
-      new ValueEncoder(to).write(this.schema, value);
+      this.#encoder(to).write(this.schema, value);
     } catch (error) {
       throw toCodecError(error);
     }
@@ -57,7 +65,7 @@ export class MessageType {
   /** Writes each tuple element as a separate Hessian value, each inside a call of `around`. @throws CodecError */
   writeElements(to: HessianWriter, value: unknown, around: (write: () => void) => void): void {
     try {
-      new ValueEncoder(to).writeElements(this.schema as SchemaOf<"tuple">, value, around);
+      this.#encoder(to).writeElements(this.schema as SchemaOf<"tuple">, value, around);
     } catch (error) {
       throw toCodecError(error);
     }
@@ -66,7 +74,7 @@ export class MessageType {
   /** Writes error data as an exception of the Java class that its struct type names. @throws CodecError */
   writeException(to: HessianWriter, value: unknown, message: string): void {
     try {
-      new ValueEncoder(to).writeException(this.schema as SchemaOf<"struct">, value, message);
+      this.#encoder(to).writeException(this.schema as SchemaOf<"struct">, value, message);
     } catch (error) {
       throw toCodecError(error);
     }
@@ -86,7 +94,7 @@ export class MessageType {
     const decode = (sent: unknown): unknown => {
       const { value, messageBytes } = sent as Sent;
       try {
-        return new ValueDecoder(this.#graph.defaults, messageBytes).read(this.schema, value);
+        return new ValueDecoder(this.#graph.defaults, messageBytes, this.isLossless).read(this.schema, value);
       } catch (error) {
         throw toCodecError(error);
       }

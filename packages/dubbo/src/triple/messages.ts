@@ -6,8 +6,8 @@ import { readReplyAttachments } from "../calls/attachments.ts";
 import { isException, toRpcError, writeException } from "../calls/exceptions.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
 import { descriptorOf, genericTypes, type Signature } from "../calls/signatures.ts";
-import { HessianReader } from "../hessian/hessian-reader.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
+import { createReader } from "../hessian/lossless.ts";
 import { encodeText, readWrapper, type Span, writeField, writeSerialization, writeText } from "./wrappers.ts";
 
 /** A parsed request, before its contract method is known. */
@@ -46,11 +46,11 @@ export class TypedReply {
 }
 
 /** Decodes the Java values in Triple's Protobuf wrapper message. Each is separate Hessian2. @throws CodecError */
-function readValues(reader: Reader): JavaRequest {
+function readValues(reader: Reader, isLossless: boolean): JavaRequest {
   const { bytes, pos, end } = reader;
   try {
     const { values, types } = readWrapper(bytes, pos, end);
-    const given = values.map((span: Span) => new HessianReader(bytes, span.start, span.end).read());
+    const given = values.map((span: Span) => createReader(isLossless, bytes, span.start, span.end).read());
     return { given, types, messageBytes: end - pos };
   } catch (error) {
     throw toCodecError(error);
@@ -64,7 +64,9 @@ function onlyDecodes(): never {
 }
 
 /** Decode-only format for Triple requests whose path does not identify the method, such as `$invoke` calls. */
-export const javaRequests: MessageFormat = { encodeTo: onlyDecodes, decodeFrom: readValues };
+export function javaRequests(isLossless: boolean): MessageFormat {
+  return { encodeTo: onlyDecodes, decodeFrom: (reader) => readValues(reader, isLossless) };
+}
 
 /** The request format of a method. With `isGeneric`, requests are calls of Java's `$invoke`. */
 export function requestFormat(types: MethodTypes, signature: Signature, isGeneric: boolean): MessageFormat {
@@ -88,7 +90,7 @@ export function requestFormat(types: MethodTypes, signature: Signature, isGeneri
       for (const name of typeNames) writeText(out, 3, name);
     },
     decodeFrom(reader) {
-      const { given, messageBytes } = readValues(reader);
+      const { given, messageBytes } = readValues(reader, types.isLossless);
       return types.toRequest(given, messageBytes);
     },
   };
@@ -115,9 +117,9 @@ export function responseFormat(types: MethodTypes | undefined, isStream = false)
       });
     },
     decodeFrom(reader) {
-      const { given, messageBytes } = readValues(reader);
-      const [sent = null] = given;
       const own = types as MethodTypes;
+      const { given, messageBytes } = readValues(reader, own.isLossless);
+      const [sent = null] = given;
       if (!isStream && isException(sent)) return toRpcError(sent, readReplyAttachments(new Map()), own, messageBytes);
       return own.toReply(sent, messageBytes);
     },

@@ -6,6 +6,7 @@ import type { ServeCall } from "@pipit/grpc/wire";
 import { type IncomingCall, type Method, RpcError, streamsInput, streamsOutput } from "@pipit/core";
 import type { DubboContext } from "../calls/dubbo-context.ts";
 import { type VersionAndGroup, assertVersionAndGroup, findMethod, unwrapGeneric } from "../calls/find-method.ts";
+import { isGenerated } from "../calls/signatures.ts";
 import { JavaCall } from "./java-call.ts";
 import { type JavaRequest, javaRequests } from "./messages.ts";
 
@@ -33,14 +34,25 @@ export function serveDispatched(context: DubboContext): ServeCall {
     const request = call.decodeRequest() as JavaRequest;
     const invocation = unwrapGeneric({ service: method.service, name: method.name, ...request });
     const found = findMethod(context, acceptor, invocation, requestedBy(call));
-    const own = { ...request, given: staysEncoded ? argumentParser(method, bytes) : invocation.given, bytes };
+    const own = {
+      ...request,
+      given: staysEncoded ? argumentParser(method, bytes, isGenerated(found)) : invocation.given,
+      bytes,
+    };
     acceptor.onCall(new JavaCall(call, found, { context, request: own, isFromJava: isFromJava(call) }));
   });
 }
 
-function argumentParser({ service, name }: Method, bytes: Uint8Array): () => readonly unknown[] {
+function argumentParser({ service, name }: Method, bytes: Uint8Array, isLossless: boolean): () => readonly unknown[] {
   return () => {
-    const request = decodeWhole(new Reader(), javaRequests, bytes, 0, bytes.length, "invalid_argument") as JavaRequest;
+    const request = decodeWhole(
+      new Reader(),
+      javaRequests(isLossless),
+      bytes,
+      0,
+      bytes.length,
+      "invalid_argument",
+    ) as JavaRequest;
     return unwrapGeneric({ service, name, ...request }).given;
   };
 }

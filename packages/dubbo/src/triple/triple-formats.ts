@@ -4,7 +4,7 @@ import { spellingsField } from "../calls/attachment-names.ts";
 import type { DubboContext } from "../calls/dubbo-context.ts";
 import { echoName } from "../calls/echo.ts";
 import { genericNames } from "../calls/find-method.ts";
-import { genericMethod } from "../calls/signatures.ts";
+import { genericMethod, isGenerated } from "../calls/signatures.ts";
 import { javaRequests, requestFormat, responseFormat } from "./messages.ts";
 import { serveDispatched, serveNamed } from "./serve-java.ts";
 
@@ -47,11 +47,11 @@ export class TripleFormats implements Formats {
     // There may be a context path before the service.
     const [name = "", service = ""] = path.split("/").reverse();
     if (this.#plain?.has(service) === true) return this.#plain.find(`/${service}/${name}`, lookup);
-    if (genericNames.has(name) || name === echoName) return this.#dispatch(service, name);
-    const found = this.#context.signatures.find(service, name, undefined).flatMap((one) => lookup(service, one) ?? []);
+    if (genericNames.has(name) || name === echoName) return this.#dispatch(service, name, false);
+    const found = this.#context.signatures.find(lookup, service, name, undefined);
     const [method] = found;
     if (method === undefined) return undefined;
-    if (new Set(found).size > 1) return this.#dispatch(service, name);
+    if (new Set(found).size > 1) return this.#dispatch(service, name, isGenerated(method));
     return { method, format: this.of(method), protocol: "tri", needsNotice: true, serve: this.#serveNamed };
   }
 
@@ -79,7 +79,7 @@ export class TripleFormats implements Formats {
   }
 
   /** Returns a placeholder method for a path such as `$invoke`, where only the request body names the real method. */
-  #dispatch(service: string, name: string): FoundMethod {
+  #dispatch(service: string, name: string, isLossless: boolean): FoundMethod {
     const method: Method = {
       kind: "unary",
       service,
@@ -91,7 +91,12 @@ export class TripleFormats implements Formats {
       timeoutMs: undefined,
       compress: false,
     };
-    const format = { path: "", request: javaRequests, response: responseFormat(undefined), errors: new Map() };
+    const format = {
+      path: "",
+      request: javaRequests(isLossless),
+      response: responseFormat(undefined),
+      errors: new Map(),
+    };
     return { method, format, protocol: "tri", needsNotice: true, serve: this.#serveDispatched };
   }
 }

@@ -7,6 +7,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.acme.shop.Shop;
+import org.acme.shop.ShopImpl;
 import org.apache.dubbo.config.ApplicationConfig;
 import org.apache.dubbo.config.MethodConfig;
 import org.apache.dubbo.config.ProtocolConfig;
@@ -24,6 +26,7 @@ import org.apache.dubbo.rpc.service.EchoService;
  * <ul>
  *   <li>{@code provide PROTOCOL PORT [REGISTRY [VERSION GROUP]]} serves {@link UserService}
  *   <li>{@code call URL} calls all of its methods, and prints what comes back
+ *   <li>{@code provide-shop PROTOCOL PORT} and {@code call-shop URL} do the same for {@link Shop}
  *   <li>{@code find REGISTRY [VERSION GROUP]} calls one method, as soon as there is a provider
  *   <li>{@code load REGISTRY} calls without pause and without retries, until {@code stop} prints how these calls have ended
  * </ul>
@@ -45,8 +48,10 @@ public class Peer {
     for (String line; (line = input.readLine()) != null; ) {
       String[] words = line.split(" ");
       try {
-        if (words[0].equals("provide")) provide(bootstrap, words);
+        if (words[0].equals("provide")) provide(bootstrap, words, UserService.class, new UserServiceImpl());
         else if (words[0].equals("call")) callAll(refer(bootstrap, words[1], words));
+        else if (words[0].equals("provide-shop")) provide(bootstrap, words, Shop.class, new ShopImpl());
+        else if (words[0].equals("call-shop")) ShopImpl.callAll(referShop(bootstrap, words[1]));
         else if (words[0].equals("find")) callOne(bootstrap, words);
         else if (words[0].equals("load")) load(refer(bootstrap, null, words));
         else if (words[0].equals("stop")) stop();
@@ -60,11 +65,11 @@ public class Peer {
     Runtime.getRuntime().halt(0); // Dubbo would wait for its threads
   }
 
-  private static void provide(DubboBootstrap bootstrap, String[] words) {
+  private static <T> void provide(DubboBootstrap bootstrap, String[] words, Class<T> type, T implementation) {
     ProtocolConfig protocol = new ProtocolConfig(words[1], Integer.parseInt(words[2]));
-    ServiceConfig<UserService> service = new ServiceConfig<>();
-    service.setInterface(UserService.class);
-    service.setRef(new UserServiceImpl());
+    ServiceConfig<T> service = new ServiceConfig<>();
+    service.setInterface(type);
+    service.setRef(implementation);
     service.setProtocol(protocol);
     service.setRegistry(registry(bootstrap, words.length > 3 ? words[3] : RegistryConfig.NO_AVAILABLE));
     if (words.length > 5) {
@@ -104,6 +109,17 @@ public class Peer {
     sleep.setTimeout(300);
     sleep.setRetries(0);
     reference.setMethods(List.of(log, sleep));
+    bootstrap.reference(reference);
+    return reference.get();
+  }
+
+  private static Shop referShop(DubboBootstrap bootstrap, String url) {
+    if (url.equals("local")) return new ShopImpl();
+    ReferenceConfig<Shop> reference = new ReferenceConfig<>();
+    reference.setInterface(Shop.class);
+    reference.setUrl(url);
+    reference.setTimeout(30_000);
+    reference.setCheck(false);
     bootstrap.reference(reference);
     return reference.get();
   }

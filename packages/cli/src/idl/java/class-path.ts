@@ -1,0 +1,84 @@
+/** Finds Java classes in jars and class folders, as the JVM's class path does. */
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { type ClassFile, parseClassFile } from "./class-file.ts";
+import { type JavaType, resolver } from "./signature.ts";
+import { readZip, type ZipEntries } from "./zip.ts";
+
+/** The largest class file, and the total size of one jar's nested jars, in bytes. They stop zip bombs. */
+const maxClassBytes = 16 * 2 ** 20;
+const maxNestedBytes = 1024 * 2 ** 20;
+
+/** The classes of some jars and folders. If several have the same class, the first wins. */
+export class ClassPath {
+  readonly #readers = new Map<string, () => ClassFile>();
+
+  /** Lists the classes of jars and folders, without parsing them yet. @throws Error if one cannot be read */
+  constructor(paths: readonly string[]) {
+    for (const path of paths)
+      this.#add(
+        path,
+        reading(path, () => entriesOf(path)),
+        true,
+      );
+  }
+
+  #add(archive: string, entries: ZipEntries, isOuter: boolean): void {
+    for (const [path, extract] of entries) {
+      // Spring Boot jars and wars keep their own classes in a folder.
+      const name = /^(?!META-INF)(?:(?:BOOT|WEB)-INF\/classes\/)?(.+)\.class$/s.exec(path)?.[1]?.replaceAll("/", ".");
+      if (name === undefined || this.#readers.has(name)) continue;
+      let file: ClassFile | undefined;
+      const parse = (): ClassFile => ({ ...parseClassFile(extract(maxClassBytes)), name });
+      this.#readers.set(name, () => (file ??= reading(`${path} in ${archive}`, parse)));
+    }
+    let bytesLeft = maxNestedBytes;
+    for (const [path, extract] of entries) {
+      if (!isOuter || !/^(?:BOOT|WEB)-INF\/lib\/.+\.jar$/.test(path)) continue;
+      const name = `${path} in ${archive}`;
+      const jar = reading(name, () => extract(bytesLeft));
+      bytesLeft -= jar.length;
+      this.#add(
+        name,
+        reading(name, () => readZip(jar)),
+        false,
+      );
+    }
+  }
+
+  /** Returns a class by its binary name, or undefined if it is missing. @throws Error if its file is malformed */
+  get(name: string): ClassFile | undefined {
+    return this.#readers.get(name)?.();
+  }
+
+  /** Parses all classes, and returns them sorted by name. */
+  all(): ClassFile[] {
+    return [...this.#readers.keys()].sort().flatMap((name) => this.get(name) ?? []);
+  }
+
+  /** Returns a type and its supertypes by name, with their type arguments. The superclass chain comes first. */
+  supertypes(type: JavaType, found: Map<string, JavaType> = new Map()): ReadonlyMap<string, JavaType> {
+    if (found.has(type.name)) return found;
+    found.set(type.name, type);
+    const signature = this.get(type.name)?.signature;
+    if (signature === undefined) return found;
+    for (const parent of signature.types.map(resolver(signature, type.args))) this.supertypes(parent, found);
+    return found;
+  }
+}
+
+function entriesOf(path: string): ZipEntries {
+  if (!statSync(path).isDirectory()) return readZip(readFileSync(path));
+  const names = readdirSync(path, { recursive: true, encoding: "utf8" });
+  return new Map(names.map((name) => [name.replaceAll("\\", "/"), () => readFileSync(join(path, name))]));
+}
+
+/** Runs `read`, and adds the file's name to its errors. */
+function reading<T>(file: string, read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    const reason = cause instanceof RangeError ? "it is truncated or corrupt" : (cause as Error).message;
+    throw new Error(`Cannot read ${file}: ${reason}`, { cause });
+  }
+}

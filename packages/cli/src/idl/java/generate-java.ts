@@ -1,0 +1,84 @@
+/** Writes the module of `pipit generate` for Java interfaces. */
+import { basename } from "node:path";
+import { bracket, commented, type SourceText } from "../../text/source-text.ts";
+import { ContractWriter, type ImportOptions, type TypeModel } from "../contract-writer.ts";
+import { embeddedFiles, type JavaMethod, readServices, typeName } from "./java-services.ts";
+import type { Declared, Shape } from "./java-types.ts";
+import { typeText } from "./signature.ts";
+
+type Writer = ContractWriter<Declared>;
+
+/** The type of enum constants that are newer than the jar. Its brand keeps misspelt constants from compiling. */
+const unknownConstant = "UnknownConstant";
+
+const model: TypeModel<Declared> = {
+  constantNames({ type, kind }) {
+    const prefix = kind === "unknownSubclass" ? "Other" : "";
+    return [prefix + typeName(type), prefix + typeName(type, type.name.split(/[.$]/).slice(-2).join("."))];
+  },
+  define(writer, { kind, type, members, constants }) {
+    const options = `{ name: ${JSON.stringify(type.name)} }`;
+    if (kind === "enumeration") {
+      const texts = constants.map((constant) => JSON.stringify(constant));
+      return bracket("javaEnum([", texts, `], ${options})`);
+    }
+    const texts = Array.from(members, ([name, shape]) => writer.member(name, "", () => source(writer, shape)));
+    const open = `${writer.import(kind === "unknownSubclass" ? "message" : kind)}({`;
+    return bracket(open, texts, kind === "union" ? "})" : `}, ${options})`);
+  },
+  commentOf: ({ type, kind }) => `${kind === "unknownSubclass" ? "Any other subclass of " : ""}\`${typeText(type)}\``,
+  partsOf: ({ members }) => [...members.values()].flatMap(declaredIn),
+  hasDefaults: () => true,
+};
+
+/** Returns the source of a module with the contracts of the interfaces among `inputs`. */
+export function generateJava(inputs: readonly string[], options: ImportOptions): string {
+  const java = readServices(inputs, options);
+  const writer = new ContractWriter(model, java.declared, options);
+  writer.embed("java", embeddedFiles(java));
+  writer.constant([unknownConstant]);
+  if (java.declared.some(({ kind }) => kind === "enumeration")) declareEnumHelper(writer);
+  const constants = Array.from(java.services.keys(), (name) => writer.constant([typeName({ name, args: [] })]));
+  writer.reserve(java.declared);
+  const contracts = Array.from(java.services, ([name, methods], i) => {
+    const members = Array.from(methods, ([key, method]) =>
+      writer.member(key, method.comment, () => methodSource(writer, method)),
+    );
+    return writer.service(constants[i] as string, name, `\`${name}\``, members);
+  });
+  return writer.module(inputs.map((input) => basename(input)).join(" "), contracts);
+}
+
+function declareEnumHelper(writer: Writer): void {
+  const declaration = `export type ${unknownConstant} = string & { readonly isUnknownConstant: true };`;
+  writer.declare(commented("The name of an enum constant that is newer than this module.", declaration));
+  writer.import("type CodecFor");
+  writer.declare(`function javaEnum<const T extends string>(
+  constants: readonly T[],
+  options: { name: string },
+): CodecFor<T | ${unknownConstant}> {
+  return ${writer.import("enumeration")}(constants as [T], options) as never;
+}`);
+}
+
+function methodSource(writer: Writer, { kind, request, response, errors }: JavaMethod): SourceText {
+  const types = [request, response].map((shape) => (shape ? source(writer, shape) : writer.call("struct", "{}")));
+  const declared = Array.from(errors, ([name, error]) => writer.member(name, "", () => source(writer, error)));
+  return writer.method(kind, errors.size === 0 ? types : [...types, bracket("{ errors: {", declared, "} }")]);
+}
+
+function source(writer: Writer, shape: Shape): string {
+  if ("kind" in shape) return writer.reference(shape, shape.kind !== "union" && shape.kind !== "enumeration");
+  const { codec, of, options } = shape;
+  if (of === undefined) return writer.import(codec);
+  const args = of.map((one) => source(writer, one));
+  if (codec === "tuple") return writer.call(codec, `[${args.join(", ")}]`);
+  const texts = Object.entries(options ?? {}).map(([name, value]) => {
+    return `{ ${name}: ${typeof value === "bigint" ? `${value}n` : JSON.stringify(value)} }`;
+  });
+  return writer.call(codec, ...args, ...texts);
+}
+
+function declaredIn(shape: Shape): Declared[] {
+  return "kind" in shape ? [shape] : (shape.of ?? []).flatMap(declaredIn);
+}

@@ -1,0 +1,167 @@
+/** Reads Java interfaces from jars and class folders, and maps their methods to contract methods. */
+import { existsSync } from "node:fs";
+import { extname } from "node:path";
+import { UsageError } from "../../command-line.ts";
+import type { ImportOptions } from "../contract-writer.ts";
+import { Access, type Member } from "./class-file.ts";
+import { ClassPath } from "./class-path.ts";
+import { type Declared, JavaTypes, type Shape } from "./java-types.ts";
+import { erase, type JavaType, objectType, resolver, simpleName, typeText } from "./signature.ts";
+
+/** A contract method for a Java method. An undefined request or response has no value. */
+export interface JavaMethod {
+  readonly kind: "unary" | "serverStream" | "bidi";
+  readonly request: Shape | undefined;
+  readonly response: Shape | undefined;
+  readonly errors: ReadonlyMap<string, Declared>;
+  /** The name and erased parameter types that identify the method in a call, such as `find(java.util.List)`. */
+  readonly signature: string;
+  readonly comment: string;
+}
+
+/** The methods of each interface by their names in the contract, and the classes that they use. */
+export interface JavaServices {
+  readonly services: ReadonlyMap<string, ReadonlyMap<string, JavaMethod>>;
+  readonly declared: readonly Declared[];
+}
+
+/** A method of an interface, with the type variables of its superinterfaces resolved. */
+interface Resolved {
+  readonly member: Member;
+  readonly parameters: readonly JavaType[];
+  readonly result: JavaType;
+  readonly exceptions: readonly JavaType[];
+}
+
+const future = /^java\.util\.concurrent\.(?:CompletableFuture|CompletionStage|Future)$/;
+const streamObserver = "org.apache.dubbo.common.stream.StreamObserver";
+
+/** Whether a command's argument is a jar, a war or a class folder. */
+export function isClassPath(input: string): boolean {
+  return /^\.[jw]ar$/i.test(extname(input)) || existsSync(`${input}/`);
+}
+
+/**
+ * Reads the interfaces among `inputs` from the jars and class folders among them.
+ *
+ * @throws Error that names the interfaces or classes that are missing
+ */
+export function readServices(
+  inputs: readonly string[],
+  { int64 = "bigint" }: Pick<ImportOptions, "int64">,
+): JavaServices {
+  const isPath = (input: string): boolean => isClassPath(input) || /[\\/]/.test(input);
+  const classes = new ClassPath(inputs.filter(isPath));
+  const types = new JavaTypes(classes, { bigint: "int64", number: "int", string: "int64String" }[int64]);
+  const names = inputs.filter((input) => !isPath(input));
+  const services = new Map(
+    (names.length === 0 ? [""] : names).map((given) => {
+      const name = findInterface(classes, given);
+      return [name, contractMethods(types, name, methodsOf(classes, types, name))];
+    }),
+  );
+  types.complete();
+  if (types.missing.size === 0) return { services, declared: [...types.declared.values()] };
+  const lines = Array.from(types.missing, ([name, usedBy]) => `  ${name} (${usedBy})\n`);
+  const fix = "Add the jars that contain them to the command. `mvn dependency:copy-dependencies` collects them";
+  throw new Error(`These classes are missing:\n${lines.join("")}${fix}`);
+}
+
+/** Returns the binary name of an interface. A nested interface may be given with a dot instead of `$`. */
+function findInterface(classes: ClassPath, given: string): string {
+  const file = classes.get(given) ?? classes.get(given.replace(/\.(?=[^.]*$)/, "$$"));
+  if (file !== undefined && file.flags & Access.interface) return file.name;
+  const all = classes.all().filter(({ flags, methods }) => flags & Access.interface && methods.length > 0);
+  const similar = all.filter(({ name }) => name.toLowerCase().includes(simpleName(given).toLowerCase()));
+  const lines = (similar.length > 0 ? similar : all).slice(0, 30).map(({ name }) => `\n  ${name}`);
+  const problem =
+    given === "" ? "No interface is given" : `${given} is ${file ? "not an interface" : "not in the jars"}`;
+  throw new UsageError(
+    `${problem}. Give the full name of an interface and its jar. Found:${lines.join("") || " none"}`,
+  );
+}
+
+/** Lists the methods of an interface, including inherited ones that it does not override. */
+function methodsOf(classes: ClassPath, types: JavaTypes, service: string): Resolved[] {
+  const methods = new Map<string, Resolved>();
+  for (const { name, args } of classes.supertypes({ name: service, args: [] }).values()) {
+    const file = types.find(name, `a superinterface of ${service}`);
+    if (file === undefined) continue;
+    for (const member of file.methods) {
+      if ((member.flags & (Access.public | Access.static | Access.synthetic)) !== Access.public) continue;
+      const resolve = resolver(member.signature, [], resolver(file.signature, args));
+      const [result, ...thrown] = member.signature.types.map(resolve) as [JavaType, ...JavaType[]];
+      const parameters = member.signature.parameters.map(resolve);
+      const key = signatureOf(member.name, parameters);
+      const exceptions = thrown.length > 0 ? thrown : member.exceptions;
+      if (!methods.has(key)) methods.set(key, { member, parameters, result, exceptions });
+    }
+  }
+  return [...methods.values()];
+}
+
+/**
+ * Names the methods. Of several overloads, the one with the fewest parameters keeps the Java name, by which servers
+ * find the others. The others are named after their parameter types: `findWithStringAndInt`.
+ */
+function contractMethods(types: JavaTypes, service: string, all: readonly Resolved[]): Map<string, JavaMethod> {
+  const plain = new Map<string, Resolved>();
+  for (const method of all.toSorted((a, b) => a.parameters.length - b.parameters.length)) {
+    if (!plain.has(method.member.name)) plain.set(method.member.name, method);
+  }
+  const methods = new Map<string, JavaMethod>();
+  for (const method of all) {
+    const { name } = method.member;
+    const isPlain = plain.get(name) === method;
+    let key = isPlain ? name : `${name}With${method.parameters.map((type) => typeName(erase(type))).join("And")}`;
+    if (/^(?:then|catch|finally|constructor|prototype|toJSON)$/.test(key)) key += "_";
+    while (methods.has(key) || (plain.get(key) ?? method) !== method) key += "_";
+    methods.set(key, contractMethod(types, `${service}.${name}`, method));
+  }
+  return methods;
+}
+
+function contractMethod(types: JavaTypes, usedBy: string, method: Resolved): JavaMethod {
+  const { member, parameters, result, exceptions } = method;
+  const observer = parameters.at(-1)?.name === streamObserver ? parameters.at(-1) : undefined;
+  const isBidi = observer !== undefined && result.name === streamObserver;
+  const given = isBidi ? [result.args[0] ?? objectType] : parameters.filter((type) => type !== observer);
+  const reply =
+    observer !== undefined || future.test(result.name) ? ((observer ?? result).args[0] ?? objectType) : result;
+  const shapes = given.map((type) => types.shapeOf(type, usedBy));
+  const errors = new Map<string, Declared>();
+  for (const error of new Set(exceptions.flatMap((type) => types.exceptionsOf(type, usedBy)))) {
+    const name = simpleName(error.type.name).replace(/(?<=.)Exception$/, "");
+    const key = name.replace(/^[A-Z]+(?![a-z])|^./, (start) => start.toLowerCase());
+    errors.set(errors.has(key) ? error.type.name : key, error);
+  }
+  const text = (type: JavaType): string => typeText(type, simpleName);
+  const list = parameters.map((type, i) => `${text(type)} ${member.parameterNames[i] ?? ""}`.trimEnd());
+  return {
+    kind: isBidi ? "bidi" : observer === undefined ? "unary" : "serverStream",
+    request: shapes.length > 1 ? { codec: "tuple", of: shapes } : shapes[0],
+    response: /^(?:void|java\.lang\.Void)$/.test(reply.name) ? undefined : types.shapeOf(reply, usedBy),
+    errors,
+    signature: signatureOf(member.name, isBidi ? given : member.descriptor.parameters.slice(0, given.length)),
+    comment: `\`${text(result)} ${member.name}(${list.join(", ")})\`${member.isDeprecated ? "\n@deprecated" : ""}`,
+  };
+}
+
+function signatureOf(name: string, parameters: readonly JavaType[]): string {
+  return `${name}(${parameters.map((type) => typeText(erase(type))).join(", ")})`;
+}
+
+/** Returns a TypeScript name for a type, such as `UserPageResult` for `Result<Page<User>>`. */
+export function typeName({ name, args }: JavaType, base: string = simpleName(name)): string {
+  const words = (name === "[]" ? "Array" : base).split(/\P{ID_Continue}+/u);
+  const own = words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join("");
+  return args.map((arg) => typeName(arg)).join("") + (/^\p{ID_Start}/u.test(own) ? own : `_${own}`);
+}
+
+/** Returns the files of the embedded IDL: for each interface, the Java signature of each contract method as JSON. */
+export function embeddedFiles({ services }: JavaServices): [name: string, text: string][] {
+  return Array.from(services, ([name, methods]) => {
+    const signatures = [...methods.keys()].sort().map((key) => [key, methods.get(key)?.signature]);
+    return [name, JSON.stringify(Object.fromEntries(signatures), undefined, 2)];
+  });
+}

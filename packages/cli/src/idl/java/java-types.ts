@@ -1,0 +1,208 @@
+/** Maps Java types to the codecs for what Dubbo's Hessian2 serialization sends. */
+import { Access, type ClassFile } from "./class-file.ts";
+import type { ClassPath } from "./class-path.ts";
+import { type JavaType, objectType, resolver, simpleName, typeText } from "./signature.ts";
+
+/** A codec, as the name of its export in `pipit` with its arguments, or as a type that the module declares. */
+export type Shape = Declared | { readonly codec: string; readonly of?: readonly Shape[]; readonly options?: object };
+
+/** A Java class, with type arguments, that gets a constant in the generated module. */
+export interface Declared {
+  /** The function that makes the codec. `unknownSubclass` is a message with the fields of an abstract class. */
+  readonly kind: "message" | "struct" | "union" | "enumeration" | "unknownSubclass";
+  readonly type: JavaType;
+  /** The fields of a message or struct, or the cases of a union. */
+  readonly members: Map<string, Shape>;
+  /** The constants of an enum. */
+  readonly constants: string[];
+}
+
+/** Builds a table from groups of space-separated names. */
+function table(groups: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
+  return new Map(Object.entries(groups).flatMap(([value, names]) => names.split(" ").map((name) => [name, value])));
+}
+
+const scalars = table({
+  bool: "boolean java.lang.Boolean",
+  i8: "byte java.lang.Byte",
+  i16: "short java.lang.Short",
+  i32: "int java.lang.Integer",
+  int64: "long java.lang.Long",
+  f32: "float java.lang.Float",
+  f64: "double java.lang.Double",
+  string: "char char[] java.lang.Character java.lang.String java.lang.CharSequence",
+  bytes: "byte[]",
+  date: "java.util.Date",
+  uuid: "java.util.UUID",
+});
+
+const zeros: Readonly<Record<string, unknown>> = { bool: false, string: "\0", int64: 0n, int64String: "0" };
+
+/** The element names that Hessian2 abbreviates in array types. */
+const arrayElements = table({ string: "java.lang.String", object: "java.lang.Object", date: "java.util.Date" });
+
+/** JDK classes that are a struct with the single field `value`: a `Date` for `java.sql`, and otherwise a string. */
+const valueClass =
+  /^java\.(?:math\.Big\w+|util\.Locale|sql\.(?:Date|Time|Timestamp)|time\.(?:(?:Local|Offset|Zone)\w+|Instant|Duration|Period|Year|YearMonth|MonthDay))$/;
+const jdkEnums = new Map([
+  ["java.time.DayOfWeek", "MONDAY TUESDAY WEDNESDAY THURSDAY FRIDAY SATURDAY SUNDAY"],
+  ["java.time.Month", "JANUARY FEBRUARY MARCH APRIL MAY JUNE JULY AUGUST SEPTEMBER OCTOBER NOVEMBER DECEMBER"],
+  ["java.util.concurrent.TimeUnit", "NANOSECONDS MICROSECONDS MILLISECONDS SECONDS MINUTES HOURS DAYS"],
+]);
+const jdkCollection =
+  /^java\.(?:util|lang)\.[\w.]*(?:(Set)|(Map|table|Properties)|List|Collection|Iterable|Queue|Deque|Vector|Stack)$/;
+const jdkException = /^javax?\..*(?:Exception|Error|Throwable)$/;
+
+/** The most classes, counted once per list of type arguments, that a module may declare. */
+const maxDeclared = 20_000;
+
+/** Maps the types of one module, and collects the classes that it declares. */
+export class JavaTypes {
+  readonly declared: Map<string, Declared> = new Map();
+  /** The classes that are not on the class path, each with the first place that uses it. */
+  readonly missing: Map<string, string> = new Map();
+  readonly #classes: ClassPath;
+  readonly #int64: string;
+  readonly #unfilled: (() => void)[] = [];
+  #concrete: (readonly [file: ClassFile, supertypes: ReadonlyMap<string, JavaType>])[] | undefined;
+
+  /** Creates a mapper. @param int64 the codec of `long` */
+  constructor(classes: ClassPath, int64: string) {
+    this.#classes = classes;
+    this.#int64 = int64;
+  }
+
+  /** Returns a class, and records it as missing unless it is on the class path or in the JDK. */
+  find(name: string, usedBy: string): ClassFile | undefined {
+    const file = this.#classes.get(name);
+    if (file === undefined && !/^javax?\./.test(name) && !this.missing.has(name)) this.missing.set(name, usedBy);
+    return file;
+  }
+
+  /** Maps the type of a parameter, result or element. Every reference may be null. */
+  shapeOf(type: JavaType, usedBy: string): Shape {
+    const shape = this.#nonNull(type, usedBy);
+    const isAny = "codec" in shape && shape.codec === "any";
+    return isAny || isPrimitive(type) ? shape : { codec: "nullable", of: [shape] };
+  }
+
+  /** Maps the exceptions that `throws` permits: a class and its subclasses. */
+  exceptionsOf({ name }: JavaType, usedBy: string): Declared[] {
+    // Dubbo's own exceptions become status codes.
+    if (/^(?:org\.apache|com\.alibaba)\.dubbo\.rpc\./.test(name)) return [];
+    const subclasses = this.find(name, usedBy) === undefined ? [] : this.#subclassesOf(name);
+    return [{ name, args: [] }, ...subclasses].map((type) =>
+      this.#declare("struct", type, (to) => this.#addFields(to)),
+    );
+  }
+
+  /** Maps the members of all declared classes. A queue instead of recursion permits recursive types. */
+  complete(): void {
+    for (const fill of this.#unfilled) fill();
+  }
+
+  #nonNull(type: JavaType, usedBy: string): Shape {
+    const scalar = scalars.get(typeText(type));
+    if (scalar !== undefined) return { codec: scalar === "int64" ? this.#int64 : scalar };
+    const inner = (arg: JavaType | undefined): Shape => this.shapeOf(arg ?? objectType, usedBy);
+    if (type.name === "[]") return { codec: "array", of: [inner(type.args[0])], options: { name: arrayName(type) } };
+    if (type.name === "java.util.EnumSet") {
+      const element = this.#nonNull(type.args[0] ?? objectType, usedBy);
+      if ("kind" in element) return { codec: "array", of: [element], options: { name: type.name } };
+    }
+    if (valueClass.test(type.name)) {
+      const value = { codec: type.name.startsWith("java.sql.") ? "date" : "string" };
+      return this.#declare("struct", type, ({ members }) => members.set("value", value));
+    }
+    const file = this.find(type.name, usedBy);
+    const names =
+      file?.fields.flatMap(({ name, flags }) => (flags & Access.enum ? name : [])) ??
+      jdkEnums.get(type.name)?.split(" ") ??
+      [];
+    if (names.length > 0)
+      return this.#declare("enumeration", type, ({ constants }) => constants.push(...new Set(names)));
+    for (const { name, args } of this.#classes.supertypes(type).values()) {
+      // A Hessian2 collection has only its elements, also if a subclass adds fields.
+      const [isCollection, isSet, isMap] = jdkCollection.exec(name) ?? [];
+      if (jdkException.test(name)) return { codec: "any" };
+      if (isCollection === undefined || (name === "java.lang.Iterable" && file !== undefined)) continue;
+      if (isMap === undefined) return { codec: isSet === undefined ? "array" : "set", of: [inner(args[0])] };
+      const isRecord = args[0]?.name === "java.lang.String";
+      return isRecord
+        ? { codec: "record", of: [inner(args[1])] }
+        : { codec: "map", of: [inner(args[0]), inner(args[1])] };
+    }
+    if (file === undefined) return { codec: "any" };
+    const message = (of: JavaType): Declared => this.#declare("message", of, (to) => this.#addFields(to));
+    const subclasses = file.flags & Access.abstract ? this.#subclassesOf(type.name) : [];
+    if (subclasses.length === 0) return file.flags & Access.interface ? { codec: "any" } : message(type);
+    return this.#declare("union", type, ({ members }) => {
+      // The first case, for the abstract type itself, receives subclasses that are not on the class path.
+      members.set(
+        "$unknown",
+        this.#declare("unknownSubclass", type, (to) => this.#addFields(to)),
+      );
+      for (const one of subclasses) {
+        members.set(members.has(simpleName(one.name)) ? one.name : simpleName(one.name), message(one));
+      }
+    });
+  }
+
+  #declare(kind: Declared["kind"], type: JavaType, fill: (declared: Declared) => void): Declared {
+    const key = `${kind} ${typeText(type)}`;
+    const known = this.declared.get(key);
+    if (known !== undefined) return known;
+    if (this.declared.size === maxDeclared) throw new Error(`The interfaces use more than ${maxDeclared} types`);
+    const declared: Declared = { kind, type, members: new Map(), constants: [] };
+    this.declared.set(key, declared);
+    this.#unfilled.push(() => fill(declared));
+    return declared;
+  }
+
+  /** Adds the serialized fields of a class, starting with those of its superclasses. */
+  #addFields({ type, members }: Declared): void {
+    const chain: [ClassFile, JavaType][] = [];
+    for (const one of this.#classes.supertypes(type).values()) {
+      const file = this.find(one.name, `the superclass of ${chain[0]?.[0].name}`);
+      if (file === undefined) break;
+      chain.unshift([file, one]);
+    }
+    for (const [file, { args }] of chain) {
+      const resolve = resolver(file.signature, args);
+      const isRecord = file.signature.types[0].name === "java.lang.Record";
+      for (const { name, flags, signature } of file.fields) {
+        if (flags & (Access.static | Access.transient | Access.synthetic) || name === "$unknown") continue;
+        const fieldType = resolve(signature.types[0]);
+        const shape = this.#nonNull(fieldType, `${file.name}.${name}`);
+        const isZero = isRecord && isPrimitive(fieldType) && "codec" in shape;
+        // Java cannot construct a record without its primitive components. An explicit default is always sent.
+        if (isZero)
+          members.set(name, { codec: "optional", of: [shape], options: { default: zeros[shape.codec] ?? 0 } });
+        else
+          members.set(name, {
+            codec: "implicit",
+            of: [isPrimitive(fieldType) ? shape : { codec: "nullable", of: [shape] }],
+          });
+      }
+    }
+  }
+
+  /** Lists the named, concrete classes that extend or implement a class. */
+  #subclassesOf(name: string): JavaType[] {
+    this.#concrete ??= this.#classes
+      .all()
+      .filter(({ flags, isLocal }) => !isLocal && !(flags & (Access.abstract | Access.synthetic | Access.enum)))
+      .map((file) => [file, this.#classes.supertypes({ name: file.name, args: [] })]);
+    const found = this.#concrete.filter(([file, supertypes]) => file.name !== name && supertypes.has(name));
+    return found.map(([file]) => ({ name: file.name, args: [] }));
+  }
+}
+
+function isPrimitive({ name }: JavaType): boolean {
+  return !name.includes(".") && scalars.has(name);
+}
+
+/** Returns the Hessian2 name of an array type, such as `[int` or `[[org.acme.User`. */
+function arrayName({ name, args: [element] }: JavaType): string {
+  return name === "[]" ? `[${arrayName(element as JavaType)}` : (arrayElements.get(name) ?? name);
+}

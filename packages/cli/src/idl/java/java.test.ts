@@ -1,0 +1,147 @@
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { deflateRawSync } from "node:zlib";
+import type { Codec } from "@pipit/codec";
+import { generateModule } from "../../generate-command.ts";
+import { Access } from "./class-file.ts";
+import { loadJava } from "./load-java.ts";
+import { readZip } from "./zip.ts";
+
+// packages/dubbo/peers tests the output of javac against Dubbo. These tests need no JDK.
+
+const folder = mkdtempSync(join(tmpdir(), "pipit-java-"));
+after(() => rmSync(folder, { recursive: true }));
+
+type MemberSpec = readonly [name: string, signature: string, flags?: number];
+
+/** Builds a class file. Signatures also serve as descriptors, which the parser permits. */
+function classFile(
+  flags: number,
+  signature: string,
+  fields: readonly MemberSpec[],
+  methods: readonly MemberSpec[] = [],
+): Buffer {
+  const u16 = (value: number): number[] => [value >> 8, value & 0xff];
+  const pool = [[1, 0, 1, 65], [7, 0, 1], [5, 0, 0, 0, 0, 0, 0, 0, 0], []];
+  const text = (value: string): number[] =>
+    u16(pool.push([1, ...u16(Buffer.byteLength(value)), ...Buffer.from(value)]));
+  const members = (all: readonly MemberSpec[]): number[] => [
+    ...u16(all.length),
+    ...all.flatMap(([name, type, own = Access.public]) => [...u16(own), ...text(name), ...text(type), 0, 0]),
+  ];
+  const attributes = [0, 1, ...text("Signature"), 0, 0, 0, 2, ...text(signature)];
+  const body = [...u16(flags), 0, 2, 0, 2, 0, 0, ...members(fields), ...members(methods), ...attributes];
+  return Buffer.from([0xca, 0xfe, 0xba, 0xbe, 0, 0, 0, 61, ...u16(pool.length + 1), ...pool.flat(), ...body]);
+}
+
+const object = "Ljava/lang/Object;";
+const api = (...methods: MemberSpec[]): Buffer => classFile(Access.interface, object, [], methods);
+
+/** Builds a zip archive whose local headers have no sizes, as with data descriptors. */
+function zip(files: Readonly<Record<string, Buffer>>, { isZip64 = false, claimedBytes = 0 } = {}): Buffer {
+  const record = (size: number, values: Readonly<Record<number, number>>): Buffer => {
+    const bytes = Buffer.alloc(size + 4);
+    for (const [at, value] of Object.entries(values)) bytes.writeUInt32LE(value, Number(at));
+    return bytes.subarray(0, size);
+  };
+  let [data, directory] = [Buffer.alloc(0), Buffer.alloc(0)];
+  for (const [path, file] of Object.entries(files)) {
+    const [name, deflated, bytes] = [Buffer.from(path), deflateRawSync(file), claimedBytes || file.length];
+    const extra = isZip64 ? record(20, { 0: 0x100001, 4: bytes, 12: data.length }) : Buffer.alloc(0);
+    const sizes = { 20: deflated.length, 24: isZip64 ? 2 ** 32 - 1 : bytes, 42: isZip64 ? 2 ** 32 - 1 : data.length };
+    const header = record(46, { 0: 0x02014b50, 10: 8, 28: name.length, 30: extra.length, ...sizes });
+    directory = Buffer.concat([directory, header, name, extra]);
+    data = Buffer.concat([data, record(30, { 0: 0x04034b50, 26: name.length }), name, deflated]);
+  }
+  const end64 = [record(56, { 0: 0x06064b50, 40: directory.length, 48: data.length }), record(20, { 0: 0x07064b50 })];
+  const end = record(22, { 0: 0x06054b50, ...(isZip64 ? {} : { 12: directory.length, 16: data.length }) });
+  return Buffer.concat([data, directory, ...(isZip64 ? end64 : []), end]);
+}
+
+function jar(name: string, bytes: Buffer): string {
+  writeFileSync(join(folder, name), bytes);
+  return join(folder, name);
+}
+
+const generate = (...inputs: string[]): string => generateModule(inputs, { optional: false, lossless: true });
+
+test("reads zip and zip64 archives, also after a launch script", () => {
+  for (const isZip64 of [false, true]) {
+    const archive = zip({ a: Buffer.from("one"), b: Buffer.from("two") }, { isZip64 });
+    const entries = readZip(Buffer.concat([Buffer.from("#!/bin/sh\n"), archive]));
+    assert.equal(entries.get("b")?.(3).toString(), "two");
+  }
+});
+
+test("does not inflate more than the limit or the declared size", () => {
+  const files = { bomb: Buffer.alloc(100_000) };
+  assert.throws(() => readZip(zip(files)).get("bomb")?.(1000), /more than 1000 bytes/);
+  assert.throws(() => readZip(zip(files, { claimedBytes: 10 })).get("bomb")?.(1000), RangeError);
+});
+
+test("names a corrupt jar or class file", () => {
+  assert.throws(() => generate(jar("text.jar", Buffer.alloc(99)), "a.Api"), /text\.jar: it is not a zip archive/);
+  const cut = jar("cut.jar", zip({ "a/Api.class": api().subarray(0, 30) }));
+  assert.throws(() => generate(cut, "a.Api"), /a\/Api\.class in .*cut\.jar: it is truncated or corrupt/);
+});
+
+test("names missing classes, and finds them in further jars, Spring Boot jars and folders", () => {
+  const user = classFile(0, "La/Base;", [["role", "La/Role;"]]);
+  const first = jar("api.jar", zip({ "a/Api.class": api(["find", "()La/User;"]), "a/User.class": user }));
+  assert.throws(
+    () => generate(first, "a.Api"),
+    /a\.Base \(the superclass of a\.User\)\n {2}a\.Role \(a\.User\.role\)\nAdd/,
+  );
+  assert.throws(() => generate(first, "Api"), /Api is not in the jars.*\n {2}a\.Api$/);
+  const library = zip({ "a/Base.class": classFile(0, object, [["id", "J"]]) });
+  mkdirSync(join(folder, "classes/a"), { recursive: true });
+  jar("classes/a/Role.class", classFile(Access.enum, object, [["ADMIN", "La/Role;", Access.enum]]));
+  const text = generate(
+    first,
+    jar("boot.jar", zip({ "BOOT-INF/lib/x.jar": library })),
+    join(folder, "classes"),
+    "a.Api",
+  );
+  assert.match(text, /id: implicit\(int64\),\s+role: implicit\(nullable\(Role\)\)/);
+});
+
+test("ends types that grow or inherit without end", () => {
+  const nested = classFile(0, `<T:TT;>La/Nested<TT;>;`, [["next", "La/Nested<Ljava/util/List<TT;>;>;"]]);
+  const files = { "a/Api.class": api(["get", "()La/Nested<Ljava/lang/String;>;"]), "a/Nested.class": nested };
+  assert.match(generate(jar("nested.jar", zip(files)), "a.Api"), /const StringListListNested = /);
+});
+
+test("turns no name into code", () => {
+  const name = '*/evil()"`${evil()}\n\\';
+  const files = {
+    "a/Api.class": api([name, `(La/${name};)La/struct;`], ["__proto__", "()V"]),
+    [`a/${name}.class`]: classFile(0, object, [
+      [name, "I"],
+      ["__proto__", "I"],
+    ]),
+    "a/struct.class": classFile(Access.enum, object, [[name, "I", Access.enum]]),
+  };
+  const text = generate(jar("evil.jar", zip(files)), "a.Api");
+  const code = text.replaceAll(/\/\*\*.*?\*\/|\/\/[^\n]*|"(?:[^"\\\n]|\\.)*"|`(?:[^`\\$]|\\.|\$(?!\{))*`/gs, "");
+  assert.doesNotMatch(code, /evil|__proto__|const struct/);
+});
+
+test("builds contracts at run time, with zero defaults for the primitives of a record", () => {
+  const point = classFile(0, "Ljava/lang/Record;", [
+    ["x", "J"],
+    ["next", "La/Point;"],
+    ["cache", "I", Access.transient],
+  ]);
+  const observer = "Lorg/apache/dubbo/common/stream/StreamObserver<La/Point;>;";
+  const methods = api(["move", "(La/Point;)V"], ["watch", `(I${observer})V`], ["chat", `(${observer})${observer}`]);
+  const [contract] = loadJava([jar("point.jar", zip({ "a/Api.class": methods, "a/Point.class": point })), "a.Api"]);
+  assert.deepEqual(
+    Object.values(contract?.methods ?? {}).map(({ kind }) => kind),
+    ["unary", "server_stream", "bidi"],
+  );
+  const codec = contract?.methods["move"]?.request as Codec<unknown>;
+  assert.deepEqual(codec.decode(codec.encode({ next: { x: 1 } })), { x: 0n, next: { x: 1n, next: null } });
+});

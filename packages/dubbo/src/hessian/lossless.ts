@@ -1,0 +1,122 @@
+import { chargeMemory, enterValue, fail, heavyWords, unknownKey } from "@pipit/codec/internal";
+import { HessianReader, readWhole } from "./hessian-reader.ts";
+import { HessianWriter } from "./hessian-writer.ts";
+import { JavaClass, JavaContainer, JavaList, JavaMap, JavaObject } from "./java-values.ts";
+
+// What contracts from `pipit generate` keep of a Java value, so that it can be written back unchanged.
+
+/** A Java `double` without a fraction, which a plain number would not distinguish from an `int`. */
+export class WholeDouble extends JavaContainer {
+  readonly value: number;
+
+  constructor(value: number) {
+    super();
+    this.value = value;
+  }
+}
+
+/** A reader that keeps Java's number types apart: a `long` is always a bigint, and a whole `double` is wrapped. */
+class LosslessReader extends HessianReader {
+  override read(): unknown {
+    const tag = this.nextTag;
+    const value = super.read();
+    if (typeof value !== "number" || tag === 0x49 || (tag >= 0x80 && tag < 0xd8)) return value;
+    chargeMemory(4);
+    if (tag !== 0x44 && (tag < 0x5b || tag > 0x5f)) return BigInt(value);
+    return Number.isInteger(value) ? new WholeDouble(value) : value;
+  }
+}
+
+/** Creates a reader for a message. `isLossless` is true if its contract was generated from Java classes. */
+export function createReader(isLossless: boolean, bytes: Uint8Array, start?: number, end?: number): HessianReader {
+  return new (isLossless ? LosslessReader : HessianReader)(bytes, start, end);
+}
+
+/** The property of a decoded record that holds the value of a Java map's null key. */
+export const nullKey = "$null";
+
+/** The facts about a decoded list, set or map that its JavaScript value cannot hold. */
+export interface Origin {
+  /** The Java class or array type, such as `java.util.TreeMap`. */
+  readonly type: string | undefined;
+  /** The indexes or keys whose value was a whole `double`. */
+  readonly doubles: ReadonlySet<unknown> | undefined;
+}
+
+/** The origins of decoded values. A copy of a collection has none, and is sent with the default class. */
+export const origins: WeakMap<object, Origin> = new WeakMap();
+
+/** Records the origin of `value`, which was decoded from `sent`, unless the default encoding restores it. */
+export function recordOrigin(value: object, sent: JavaList | JavaMap | JavaObject): void {
+  const keys = sent instanceof JavaList ? undefined : sent instanceof JavaMap ? sent.keys : sent.type.fields;
+  let doubles: Set<unknown> | undefined;
+  (sent instanceof JavaList ? sent.items : sent.values).forEach((item, i) => {
+    if (item instanceof WholeDouble) (doubles ??= new Set()).add(keys === undefined ? i : keys[i]);
+  });
+  const type = sent instanceof JavaObject ? undefined : sent.type;
+  if (type === undefined && doubles === undefined) return;
+  chargeMemory(heavyWords + 3 * (doubles?.size ?? 0));
+  origins.set(value, { type, doubles });
+}
+
+/** Encodes the content of `$unknown`: an object of the class `name` with the fields of `sent` at `indexes`. */
+export function encodeUnknown(name: string, sent: JavaObject, indexes: readonly number[]): Uint8Array {
+  const names = indexes.map((i) => sent.type.fields[i] as string);
+  const to = new HessianWriter();
+  const values = indexes.map((i) => sent.values[i]);
+  new ParsedWriter(to).write(new JavaObject(new JavaClass(name, names), values));
+  chargeMemory(heavyWords + (to.out.pos >> 3));
+  return new Uint8Array(to.out.bytes.subarray(0, to.out.pos));
+}
+
+/** Parses the `$unknown` property of an object. Returns undefined if it has none. @throws Fault if it is malformed */
+export function decodeUnknown(object: object): JavaObject | undefined {
+  const bytes = (object as Record<string, unknown>)[unknownKey];
+  if (!(bytes instanceof Uint8Array)) return undefined;
+  const sent = readWhole(new LosslessReader(bytes));
+  return sent instanceof JavaObject ? sent : fail("type", `expected a Hessian object in ${unknownKey}`);
+}
+
+/** Writes values as a {@link LosslessReader} parsed them, with their classes and back-references. */
+export class ParsedWriter {
+  readonly #to: HessianWriter;
+  readonly #written = new Map<JavaContainer, number>();
+  readonly #ancestors: unknown[] = [];
+
+  constructor(to: HessianWriter) {
+    this.#to = to;
+  }
+
+  write(sent: unknown): void {
+    const to = this.#to;
+    if (sent instanceof WholeDouble) to.double(sent.value);
+    else if (sent instanceof JavaContainer) this.#container(sent);
+    else if (typeof sent === "string") to.text(sent);
+    else if (typeof sent === "boolean") to.bool(sent);
+    else if (typeof sent === "bigint") to.long(sent);
+    else if (typeof sent === "number") to[(sent | 0) === sent ? "int" : "double"](sent);
+    else if (sent instanceof Date) to.date(sent.getTime());
+    else if (sent instanceof Uint8Array) to.binary(sent);
+    else to.null();
+  }
+
+  #container(sent: JavaContainer): void {
+    const to = this.#to;
+    const index = this.#written.get(sent);
+    if (index !== undefined) return to.reference(index);
+    this.#written.set(sent, to.containers);
+    enterValue(this.#ancestors, sent);
+    if (sent instanceof JavaObject) {
+      to.object(to.define(sent.type.name, sent.type.fields));
+      for (const value of sent.values) this.write(value);
+    } else if (sent instanceof JavaList) {
+      to.list(sent.items.length, sent.type);
+      for (const item of sent.items) this.write(item);
+    } else if (sent instanceof JavaMap) {
+      to.beginMap(sent.type);
+      for (const [i, key] of sent.keys.entries()) for (const part of [key, sent.values[i]]) this.write(part);
+      to.endMap();
+    }
+    this.#ancestors.pop();
+  }
+}
