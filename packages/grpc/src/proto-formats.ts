@@ -73,7 +73,8 @@ export class ProtoFormats implements Formats {
 
   find(path: string, lookup: Lookup): FoundMethod | undefined {
     const [, service = "", name = "", ...rest] = path.split("/");
-    const method = toContract(lookup)(service, name);
+    // No contract has a longer name, and converting a name takes more than linear time.
+    const method = name.length > 255 ? undefined : toContract(lookup)(service, name);
     // The service may have been added after the server began to listen.
     if (method !== undefined) this.#register(method);
     const found = rest.length > 0 ? undefined : this.#protoOf(service, method)?.services.get(service);

@@ -46,7 +46,8 @@ export class TripleFormats implements Formats {
   find(path: string, lookup: Lookup): FoundMethod | undefined {
     // There may be a context path before the service.
     const [name = "", service = ""] = path.split("/").reverse();
-    if (this.#plain?.has(service) === true) return this.#plain.find(`/${service}/${name}`, lookup);
+    const plain = this.#plain?.find(`/${service}/${name}`, lookup);
+    if (this.#plain?.has(service) === true) return plain;
     if (genericNames.has(name) || name === echoName) return this.#dispatch(service, name, false);
     const found = this.#context.signatures.find(lookup, service, name, undefined);
     const [method] = found;

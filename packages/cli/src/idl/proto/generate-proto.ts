@@ -61,8 +61,12 @@ export function moduleOfProto(
     [...new Set(paths)].flatMap((path) => byPath.get(path) ?? []);
   const inputs = filesOf(proto.files[0]?.imports.map(({ path }) => path) ?? []);
   // Imports that only define options are dropped: they may be missing, which would break reflection clients.
-  const importsOf = (file: ProtoFile): ProtoFile[] =>
-    filesOf(usedFiles(file, proto).filter((path) => path !== file.path));
+  const importsOf = (file: ProtoFile): ProtoFile[] => {
+    // An input may import a type only to name it as the content of an `Any`.
+    const direct = filesOf(inputs.includes(file) ? file.imports.map(({ path }) => path) : []);
+    const kept = direct.filter(({ extensions }) => !extensions.some(({ extendee }) => isOptions(extendee)));
+    return [...new Set([...filesOf(usedFiles(file, proto)), ...kept])].filter((one) => one !== file);
+  };
   const names = new Map<ProtoFile, string>();
   for (const file of reachable(inputs, importsOf)) {
     let name = preferredName(file);

@@ -1,0 +1,46 @@
+// What `pipit generate` writes for googleapis compiles and embeds the same schema, also from protoc's descriptor sets.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { parseAll, readProtos } from "@pipit/protobuf/internal";
+import { readIfThere } from "../../src/node-files.ts";
+import { assertEmbeds, generated } from "../../test/idl/generated.ts";
+import { assertCompiles, modulesFolder } from "../modules-folder.ts";
+
+const folder = modulesFolder();
+const python = (...args: string[]): string =>
+  execFileSync(process.env["PYTHON"] as string, args, { encoding: "utf8", stdio: "pipe" });
+const root = python("-c", "import google.api; print(list(google.api.__path__)[0] + '/../..')").trim();
+const protosIn = (name: string): string[] =>
+  readdirSync(join(root, name)).flatMap((file) => (file.endsWith(".proto") ? [join(root, name, file)] : []));
+
+test("one module for many files compiles, and embeds their schema", async () => {
+  const files = ["google/api", "google/rpc", "google/type"].flatMap(protosIn);
+  assertEmbeds((await generated(join(folder, "google.ts"), ...files)).idl, readProtos(files, readIfThere, []));
+  assertCompiles(folder);
+});
+
+test("the built-in files of googleapis agree with the real ones", () => {
+  const names = ["api/httpbody", "rpc/status", "rpc/code", "rpc/error_details"].map((name) => `google/${name}.proto`);
+  const files = Object.fromEntries(names.map((name) => [name, readFileSync(join(root, name), "utf8")]));
+  assertEmbeds(
+    { format: "protobuf", files },
+    parseAll(names, () => undefined),
+  );
+});
+
+test("a descriptor set gives the same schema and comments as its sources", async () => {
+  const tests = fileURLToPath(new URL("../../test/", import.meta.url));
+  for (const name of ["kinds", "kinds-proto2", "kinds-2023"]) {
+    const [file, set] = [join(tests, `${name}.proto`), join(folder, `${name}.binpb`)];
+    python("-m", "grpc_tools.protoc", `-I${tests}`, `-o${set}`, "--include_imports", "--include_source_info", file);
+    assertEmbeds((await generated(join(folder, `${name}.mts`), set)).idl, readProtos([file], readIfThere, []));
+  }
+  const set = join(folder, "date.binpb");
+  python("-m", "grpc_tools.protoc", `-I${root}`, `-o${set}`, "--include_source_info", "google/type/date.proto");
+  await generated(join(folder, "date.mts"), set);
+  assert.match(readFileSync(join(folder, "date.mts"), "utf8"), /Year of the date\.[^/]+\/\n {2}year: implicit\(i32\)/);
+});

@@ -1,0 +1,210 @@
+import assert from "node:assert/strict";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { buildSync } from "esbuild";
+import { createClient, createServer, service, struct, tcp, type Transport, unary, type UntypedService } from "pipit";
+import { dubbo } from "pipit/dubbo";
+import { grpc, grpcClient, loadProto } from "pipit/grpc";
+import { readProto } from "pipit/protobuf";
+import { modulesFolder } from "../../peers/modules-folder.ts";
+import { importModule } from "../../src/import-module.ts";
+import { readIfThere } from "../../src/node-files.ts";
+import { assertEmbeds, type Generated, generated, pipit } from "./generated.ts";
+
+const folder = modulesFolder();
+const at = (name: string): string => join(folder, name);
+
+function write(name: string, text: string): string {
+  mkdirSync(dirname(at(name)), { recursive: true });
+  writeFileSync(at(name), text);
+  return at(name);
+}
+
+const money = 'syntax = "proto3"; package lib; message Money { int64 cents = 1; }';
+write("vendor/lib/money.proto", money);
+const leasesText = `syntax = "proto3";
+package shop.v1;
+import "google/api/annotations.proto";
+import "google/protobuf/timestamp.proto";
+import "google/rpc/error_details.proto";
+import "google/rpc/status.proto";
+import "lib/money.proto";
+// Grants leases.
+// Second line.
+service Leases {
+  rpc TTLOf (Lease) returns (Lease) { option (google.api.http) = { get: "/v1/ttl" }; }
+  rpc Then (Lease) returns (Lease);
+}
+message Lease {
+  enum State { Active = 0; PermissionDenied = 1; }
+  uint64 ID = 1;
+  int64 TTL = 2 [jstype = JS_STRING];
+  State state = 3;
+  google.protobuf.Timestamp at = 4;
+  google.rpc.Status status = 5;
+  lib.Money price = 6;
+  repeated Lease children = 7;
+}`;
+const leases = [write("api/leases.proto", leasesText), "-I", at("vendor")] as const;
+const { Leases } = await generated<"Leases">(at("leases.ts"), ...leases);
+
+const lease = { id: 2n ** 64n - 1n, ttl: "5", state: 7, at: { seconds: 1n, nanos: 1 }, children: [] };
+
+const echo = (request: unknown): unknown => request;
+
+/** Serves a contract whose methods return their request, and passes its address to `use`. */
+async function withServer(contract: UntypedService, transport: Transport, use: (target: string) => Promise<void>) {
+  const server = createServer().handle(contract, { ttlOf: echo, then_: echo });
+  try {
+    await use(`127.0.0.1:${(await server.listen({ host: "127.0.0.1", transport })).port}`);
+  } finally {
+    await server.close();
+  }
+}
+
+async function assertEchoes(contract: UntypedService, target: string, transport: Transport): Promise<void> {
+  const client = createClient({ target, transport });
+  const { ttlOf, then_ } = client.service(contract);
+  try {
+    assert.deepEqual(await ttlOf?.(lease), lease);
+    const reply = { id: 3n, ttl: "0", state: "permission_denied", children: [] };
+    assert.deepEqual(await then_?.({ id: 3, state: 1 }), reply);
+    await assert.rejects(async () => ttlOf?.({ ID: 1 }), /ID/);
+  } finally {
+    await client.close();
+  }
+}
+
+test("generated contracts need no file over gRPC, Triple and the native protocol", async () => {
+  for (const [server, client] of [
+    [grpc, grpcClient],
+    [dubbo, grpc],
+    [grpc, dubbo],
+    [tcp, tcp],
+  ] as const) {
+    await withServer(Leases, server(), (target) => assertEchoes(Leases, target, client()));
+  }
+});
+
+test("the schema has the imported types that only an Any can hold, and no import that is missing", () => {
+  const files = Leases.methods["ttlOf"]?.idl?.files ?? {};
+  assert.match(files["google/rpc/error_details.proto"] ?? "", /message RetryInfo/);
+  assert.doesNotMatch(Object.values(files).join(), /annotations/);
+});
+
+test("a service may be added after the server listens", async () => {
+  for (const transport of [grpc, dubbo]) {
+    const server = createServer();
+    const { port } = await server.listen({ host: "127.0.0.1", transport: transport() });
+    server.handle(Leases, { ttlOf: echo, then_: echo });
+    await assertEchoes(Leases, `127.0.0.1:${port}`, grpc()).finally(() => server.close());
+  }
+});
+
+test("loadProto makes the same contracts at run time", async () => {
+  const loaded = loadProto(leases[0], { includePaths: [at("vendor")] })["shop.v1.Leases"] as UntypedService;
+  await withServer(Leases, grpc(), (target) => assertEchoes(loaded, target, grpc()));
+  await withServer(loaded, grpc(), (target) => assertEchoes(Leases, target, grpc()));
+});
+
+test("a bundle by esbuild has the schema", async () => {
+  const outfile = at("bundle.mjs");
+  buildSync({
+    entryPoints: [at("leases.ts")],
+    bundle: true,
+    minify: true,
+    format: "esm",
+    external: ["pipit"],
+    outfile,
+  });
+  const bundled = (await importModule(outfile)) as Generated<"Leases">;
+  await withServer(Leases, grpc(), (target) => assertEchoes(bundled.Leases, target, grpc()));
+});
+
+test("reflection serves the embedded schema, from which generate and import write working modules", async () => {
+  await withServer(Leases, grpc({ reflection: true }), async (target) => {
+    const reflected = await generated<"Leases">(at("reflected.ts"), target);
+    assert.deepEqual(reflected.idl, Leases.methods["ttlOf"]?.idl);
+    await assertEchoes(reflected.Leases, target, grpc());
+    const path = write("imported.ts", (await pipit("import", target, "--int64", "bigint")).out);
+    const client = createClient({ target, transport: grpc() });
+    const request = { iD: 2n ** 63n, tTL: 1n, state: "active", children: [] };
+    const imported = (await importModule(path)) as Generated<"Leases">;
+    assert.deepEqual(await client.service(imported.Leases)["tTLOf"]?.(request), request);
+    await client.close();
+  });
+});
+
+test("grpc() names the fix for a contract without a schema", async () => {
+  const Plain = service("shop.Plain", { get: unary(struct({}), struct({})) });
+  const server = createServer().handle(Plain, { get: () => ({}) });
+  await assert.rejects(server.listen({ transport: grpc() }), /shop\.Plain.*grpc\(\{ proto \}\).*pipit generate/);
+  await server.close();
+});
+
+test("the output depends on neither the order and spelling of paths, nor line endings", async () => {
+  const other = write("api/other.proto", 'syntax = "proto3"; import "leases.proto"; message Other {}');
+  const { out } = await pipit("generate", other, ...leases);
+  assert.match(out, /Grants leases\.\n \* Second line\./);
+  assert.ok(!out.includes(folder));
+  const copies = [
+    write("crlf/leases.proto", leasesText.replaceAll("\n", "\r\n")),
+    write("crlf/other.proto", readFileSync(other, "utf8")),
+  ];
+  const paths = copies.map((path) => relative(process.cwd(), path));
+  assert.equal((await pipit("generate", ...paths, `-I${relative(process.cwd(), at("vendor"))}`)).out, out);
+});
+
+test("--check fails for a missing or stale module, and accepts CRLF", async () => {
+  const check = () => pipit("generate", ...leases, "--out", at("checked.ts"), "--check");
+  assert.match((await check()).errors, /does not exist. Run the same command without --check/);
+  const text = readFileSync(at("leases.ts"), "utf8");
+  write("checked.ts", text.replaceAll("\n", "\r\n"));
+  assert.equal((await check()).code, 0);
+  write("checked.ts", `${text}\n`);
+  assert.equal((await check()).code, 1);
+  assert.equal(readFileSync(at("checked.ts"), "utf8"), `${text}\n`);
+});
+
+test("errors name the fix", async () => {
+  assert.match((await pipit("generate", leases[0])).errors, /"lib\/money.proto" .*not found: add an include path \(-I/);
+  assert.match((await pipit("generate", ...leases, "--int64", "long")).errors, /takes bigint, number, string/);
+  assert.match((await pipit("generate", ...leases, "--check")).errors, /--check needs --out/);
+  assert.match((await pipit("generate", write("a.json", "{}"))).errors, /Expected .*\.proto.*descriptor sets/);
+});
+
+test("import takes -I and --int64, and knows google/rpc", async () => {
+  assert.match((await pipit("import", ...leases)).out, /cents: int /);
+  assert.match((await pipit("import", ...leases, "--int64", "string")).out, /cents: int64String /);
+  assert.match((await pipit("generate", ...leases, "--int64", "number")).out, /id: implicit\(uint\)/);
+});
+
+test("the embedded schema describes the same data as the file", async () => {
+  for (const name of ["kinds", "kinds-proto2", "kinds-2023", "tree"]) {
+    const path = fileURLToPath(new URL(`../${name}.proto`, import.meta.url));
+    assertEmbeds((await generated(at(`${name}.ts`), path)).idl, readProto(path, readIfThere));
+  }
+});
+
+test("no name, comment or string of a file becomes code or collides", async () => {
+  const path = write(
+    "odd.proto",
+    `syntax = "proto2";
+    // */ throw 1; /* @ts-expect-error
+    message Odd {
+      optional string a = 1 [default = "\`\${process.exit(1)}\\\\\` */ throw 2; /* \\r\\0", json_name = "\`\\"\\n"];
+      optional int32 __proto__ = 2; optional int32 _1st = 3; optional int32 constructor = 4;
+      optional Codec codec = 5; optional OddInput input = 6;
+      enum Kind { option allow_alias = true; CHECKBOX = 0; CHECK_BOX = 1; minimal = 2; MINIMAL = 2; }
+      optional Kind kind = 7;
+    }
+    message OddInput {} message OddKind {} message Codec {} message Error {} message _1 {} message idl {}
+    service message { rpc Get_X (Odd) returns (Odd); rpc GetX (Odd) returns (Odd); }`,
+  );
+  const { idl, Message } = await generated<"Message">(at("odd.ts"), path);
+  assertEmbeds(idl, readProto(path, readIfThere));
+  assert.deepEqual(Object.keys(Message.methods), ["Get_X", "GetX"]);
+  assert.doesNotMatch(readFileSync(at("odd.ts"), "utf8"), /@ts-/);
+});
