@@ -136,7 +136,12 @@ class ServerFiles {
     const response = await this.#query(request);
     const encoded = response.type === "fileDescriptorResponse" ? response.value.fileDescriptorProto : [];
     const files = encoded.map(this.#decode);
-    for (const file of files) this.#files.set(file.name, file);
+    // The descriptors of grpc-js list no imports. The files that they need arrive in the same response.
+    const hasImports = files.some(({ dependency = [] }) => dependency.length > 0);
+    for (const file of files) {
+      const dependency = files.flatMap(({ name }) => (name === file.name ? [] : [name]));
+      this.#files.set(file.name, hasImports ? file : { ...file, dependency });
+    }
     return files;
   }
 }

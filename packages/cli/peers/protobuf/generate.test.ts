@@ -2,15 +2,19 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { parseAll, readProtos } from "@pipit/protobuf/internal";
+import { promisify } from "node:util";
+import { mismatches } from "@pipit/protobuf";
+import { embeddedProto, parseAll, readProtos } from "@pipit/protobuf/internal";
 import { readIfThere } from "../../src/node-files.ts";
 import { assertEmbeds, generated } from "../../test/idl/generated.ts";
 import { assertCompiles, modulesFolder } from "../modules-folder.ts";
 
 const folder = modulesFolder();
+const tests = fileURLToPath(new URL("../../test/", import.meta.url));
 const python = (...args: string[]): string =>
   execFileSync(process.env["PYTHON"] as string, args, { encoding: "utf8", stdio: "pipe" });
 const root = python("-c", "import google.api; print(list(google.api.__path__)[0] + '/../..')").trim();
@@ -32,8 +36,20 @@ test("the built-in files of googleapis agree with the real ones", () => {
   );
 });
 
+test("the reflection of grpc-js suffices, although its descriptors list no imports", async (t) => {
+  const require = createRequire(`${process.env["GRPC_PROTOS"]?.split(":").find((path) => path.includes("reflection"))}/`);
+  const { Server, ServerCredentials } = require("@grpc/grpc-js");
+  const { ReflectionService } = require("@grpc/reflection");
+  const server = new Server();
+  t.after(() => server.forceShutdown());
+  new ReflectionService(require("@grpc/proto-loader").loadSync(join(tests, "kinds.proto"))).addToServer(server);
+  const port = await promisify(server.bindAsync.bind(server))("127.0.0.1:0", ServerCredentials.createInsecure());
+  const { idl, Kinds } = await generated<"Kinds">(join(folder, "reflected.mts"), `127.0.0.1:${port}`);
+  assert.deepEqual(Object.keys(Kinds.methods), ["ask", "fill"]);
+  assert.deepEqual(mismatches(Kinds, embeddedProto(idl)), []);
+});
+
 test("a descriptor set gives the same schema and comments as its sources", async () => {
-  const tests = fileURLToPath(new URL("../../test/", import.meta.url));
   for (const name of ["kinds", "kinds-proto2", "kinds-2023"]) {
     const [file, set] = [join(tests, `${name}.proto`), join(folder, `${name}.binpb`)];
     python("-m", "grpc_tools.protoc", `-I${tests}`, `-o${set}`, "--include_imports", "--include_source_info", file);
