@@ -37,7 +37,9 @@ test("the built-in files of googleapis agree with the real ones", () => {
 });
 
 test("the reflection of grpc-js suffices, although its descriptors list no imports", async (t) => {
-  const require = createRequire(`${process.env["GRPC_PROTOS"]?.split(":").find((path) => path.includes("reflection"))}/`);
+  const require = createRequire(
+    `${process.env["GRPC_PROTOS"]?.split(":").find((path) => path.includes("reflection"))}/`,
+  );
   const { Server, ServerCredentials } = require("@grpc/grpc-js");
   const { ReflectionService } = require("@grpc/reflection");
   const server = new Server();

@@ -17,14 +17,14 @@ after(async () => {
   await etcd.process.close();
 });
 
-const { put, range, txn } = client.service(KV);
+const call = (contract: typeof KV, method: string, request: unknown) => client.service(contract)[method]?.(request);
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 test("put and range need only the fields that matter, and 64-bit ids are exact", async () => {
-  const { header } = await put?.({ key: bytes("a"), value: bytes("1") });
+  const { header } = await call(KV, "put", { key: bytes("a"), value: bytes("1") });
   const gateway = await etcd.call<{ header: { cluster_id: string } }>("/v3/kv/range", { key: "AA==" });
   assert.equal(header.clusterId, BigInt(gateway.header.cluster_id));
-  const { kvs, count } = await range?.({ key: bytes("a"), limit: 1 });
+  const { kvs, count } = await call(KV, "range", { key: bytes("a"), limit: 1 });
   assert.deepEqual([count, kvs[0].value, kvs[0].modRevision], [1n, bytes("1"), header.revision]);
 });
 
@@ -35,22 +35,21 @@ test("a transaction compares and puts", async () => {
     success: [{ request: { type: "requestPut", value: { key, value: bytes("mine") } } }],
     failure: [{ request: { type: "requestRange", value: { key } } }],
   };
-  assert.equal((await txn?.(request)).succeeded, true);
-  const { succeeded, responses } = await txn?.(request);
+  assert.equal((await call(KV, "txn", request)).succeeded, true);
+  const { succeeded, responses } = await call(KV, "txn", request);
   assert.deepEqual([succeeded, responses[0].response.value.kvs[0].value], [false, bytes("mine")]);
 });
 
 test("a lease is kept alive, and a watch sees its key come and go", async () => {
-  const { leaseGrant, leaseKeepAlive, leaseRevoke } = client.service(Lease);
   const [key, id] = [bytes("leased"), 2n ** 63n - 1n];
-  const { header } = await leaseGrant?.({ id, ttl: 600 });
-  await put?.({ key, lease: id });
-  const renewed = await leaseKeepAlive?.([{ id }]).next();
+  const { header } = await call(Lease, "leaseGrant", { id, ttl: 600 });
+  await call(KV, "put", { key, lease: id });
+  const renewed = await call(Lease, "leaseKeepAlive", [{ id }]).next();
   assert.deepEqual([renewed.value.id, renewed.value.ttl], [id, 600n]);
-  await leaseRevoke?.({ id });
+  await call(Lease, "leaseRevoke", { id });
   const requestUnion = { type: "createRequest", value: { key, startRevision: header.revision } };
   const seen: unknown[] = [];
-  for await (const { events } of client.service(Watch)["watch"]?.([{ requestUnion }])) {
+  for await (const { events } of call(Watch, "watch", [{ requestUnion }])) {
     for (const { type, kv } of events) seen.push([type, kv.lease]);
     if (seen.length >= 2) break;
   }

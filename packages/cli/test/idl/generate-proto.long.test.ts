@@ -94,12 +94,13 @@ test("the schema has the imported types that only an Any can hold, and no import
   assert.doesNotMatch(Object.values(files).join(), /annotations/);
 });
 
-test("a service may be added after the server listens", async () => {
+test("a service may be added after the server listens", async (t) => {
   for (const transport of [grpc, dubbo]) {
     const server = createServer();
     const { port } = await server.listen({ host: "127.0.0.1", transport: transport() });
+    t.after(() => server.close());
     server.handle(Leases, { ttlOf: echo, then_: echo });
-    await assertEchoes(Leases, `127.0.0.1:${port}`, grpc()).finally(() => server.close());
+    await assertEchoes(Leases, `127.0.0.1:${port}`, grpc());
   }
 });
 
