@@ -111,7 +111,7 @@ test("names missing classes, and finds them in further jars, Spring Boot jars an
 test("ends types that grow or inherit without end", () => {
   const nested = classFile(0, `<T:TT;>La/Nested<TT;>;`, [["next", "La/Nested<Ljava/util/List<TT;>;>;"]]);
   const files = { "a/Api.class": api(["get", "()La/Nested<Ljava/lang/String;>;"]), "a/Nested.class": nested };
-  assert.match(generate(jar("nested.jar", zip(files)), "a.Api"), /const StringListListNested = /);
+  assert.match(generate(jar("nested.jar", zip(files)), "a.Api"), /export const StringListListNested\b/);
 });
 
 test("turns no name into code", () => {
