@@ -1,4 +1,5 @@
 import { parseArgs } from "node:util";
+import { UsageError } from "./support/usage-error.ts";
 
 /** The output of `pipit help`. */
 export const usage = `Usage: pipit COMMAND [options]
@@ -48,8 +49,7 @@ Options
 
 Exit code: 0 on success, 1 if a call or check fails, 2 for an invalid command line.`;
 
-/** An invalid command line, or a request for something that the server does not offer. The exit code is 2. */
-export class UsageError extends Error {}
+export { UsageError };
 
 /** Runs `create`, and rethrows its errors as `UsageError`: for example, an address without a port. */
 export function withUsageErrors<T>(create: () => T): T {

@@ -19,6 +19,7 @@ import { findByName } from "@pipit/idl/internal";
 import { type CommandOptions, UsageError } from "./command-line.ts";
 import type { ContractModule } from "./idl/export.ts";
 import { importModule } from "./import-module.ts";
+import { unchecked } from "./support/unchecked.ts";
 
 /** Loads a server's contracts through reflection. @throws UsageError if reflection is disabled */
 export async function contractsOfServer(
@@ -97,11 +98,6 @@ function isContract(value: unknown): value is Service {
   const { name, methods } = Object(value) as Partial<Service>;
   return typeof name === "string" && typeof methods === "object";
 }
-
-/** A Standard Schema that accepts any value, for messages whose schema is unknown. */
-export const unchecked = {
-  "~standard": { version: 1, vendor: "pipit", validate: (value: unknown): { value: unknown } => ({ value }) },
-} as const;
 
 type MethodFactory = (request: unknown, response: unknown, options: object) => Method;
 

@@ -1,7 +1,7 @@
 /** Reads Java interfaces from jars and class folders, and maps their methods to contract methods. */
 import { existsSync } from "node:fs";
 import { extname } from "node:path";
-import { UsageError } from "../../command-line.ts";
+import { UsageError } from "../../support/usage-error.ts";
 import type { ImportOptions } from "../contract-writer.ts";
 import { Access, type Member } from "./class-file.ts";
 import { ClassPath } from "./class-path.ts";

@@ -1,7 +1,7 @@
 /** Reads file descriptors, from a descriptor set or from gRPC reflection. */
 import { parseProto, type Proto, protobuf, type ProtobufCodec } from "@pipit/protobuf";
 import { parseAll } from "@pipit/protobuf/internal";
-import { unchecked } from "../../contracts.ts";
+import { unchecked } from "../../support/unchecked.ts";
 import { type FileDescriptor, textOfDescriptor } from "./descriptor-text.ts";
 
 /** Returns a function that decodes a message of `descriptor.proto`, such as `FileDescriptorSet`. */

@@ -3,7 +3,7 @@ import { basename, posix, relative, resolve, sep } from "node:path";
 import type { ReadFile } from "@pipit/idl/internal";
 import { descriptorOf, type Proto, type ProtoExtension, type ProtoFile } from "@pipit/protobuf";
 import { builtInFile, readProtos } from "@pipit/protobuf/internal";
-import { UsageError } from "../../command-line.ts";
+import { UsageError } from "../../support/usage-error.ts";
 import type { ImportOptions } from "../contract-writer.ts";
 import { reachable } from "../reachable.ts";
 import { type FileDescriptor, isOptions, textOfDescriptor } from "./descriptor-text.ts";
