@@ -7,6 +7,7 @@ import type { ImportOptions } from "./idl/contract-writer.ts";
 import { generateJava } from "./idl/java/generate-java.ts";
 import { isClassPath } from "./idl/java/java-services.ts";
 import { generateProto } from "./idl/proto/generate-proto.ts";
+import { generateThrift } from "./idl/thrift/generate-thrift.ts";
 import { readIfThere } from "./node-files.ts";
 import type { Terminal } from "./terminal.ts";
 
@@ -16,6 +17,7 @@ type Generator = (inputs: readonly string[], read: ReadFile, options: ImportOpti
 /** The generators by file extension. Any other file is taken for a Protobuf descriptor set, which has no fixed one. */
 const generators: Readonly<Record<string, Generator>> = {
   ".proto": generateProto,
+  ".thrift": generateThrift,
 };
 
 /** Returns the source of the module for the given files. */

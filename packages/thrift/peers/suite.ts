@@ -3,6 +3,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { after, before, test } from "node:test";
 import { createClient, type PipitClient } from "@pipit/client";
+import type { UntypedService } from "@pipit/core";
+import { createServer } from "@pipit/server";
 import { thrift, type ThriftOptions } from "@pipit/thrift";
 import { description, type Everything, idl, Peer, peerServer, sample, WithUuids } from "./everything.ts";
 
@@ -47,6 +49,28 @@ export function testPeer({ name, command, args, hasUuids, without = {} }: PeerPr
       await callPeer(client, value, hasUuids);
     });
   }
+
+  test(`a gateway with an older generated contract passes all data to ${name} and back`, async (context) => {
+    const older = (await import(process.env["OLDER_MODULE"] as string)) as Record<string, unknown>;
+    const Older = older[hasUuids ? "WithUuids" : "Peer"] as UntypedService;
+    for (const [style, options] of Object.entries(styles) as [Style, ThriftOptions][]) {
+      const backend = createClient({ target: `127.0.0.1:${ports[style]}`, transport: thrift(options) });
+      context.after(() => backend.close({ graceMs: 0 }));
+      const peer = backend.service(Older);
+      const forward = (method: string) => (request: unknown) => peer[method]?.(request);
+      const gateway = createServer().handle(Older, { echo: forward("echo"), describe: forward("describe") });
+      context.after(() => gateway.close({ graceMs: 0 }));
+      const { port } = await gateway.listen({ transport: thrift() });
+      const client = createClient({ target: `127.0.0.1:${port}`, transport: thrift({ idl }) });
+      context.after(() => client.close({ graceMs: 0 }));
+      const { echo, describe } = client.service(Peer);
+      const value = { ...sample, ...without[style] };
+      assert.deepEqual(await echo({ value }), value);
+      const described = value.flags.size === 0 ? description.replace("|2|", "|0|") : description;
+      assert.equal(await describe({ value, loud: true }), described.toUpperCase());
+      await peer["ping"]?.();
+    }
+  });
 
   test(`${name} calls Pipit over each style`, async (context) => {
     const { server, echoed, noted } = peerServer({ ...sample, ...without.compact }, hasUuids);

@@ -1,6 +1,9 @@
 // The transport.
 export { thrift, type ThriftOptions, type ThriftSource } from "./transport/thrift.ts";
 
+// Contracts from a .thrift file at run time.
+export { loadThrift, type LoadThriftOptions } from "./load-thrift.ts";
+
 // Structs outside of calls.
 export { thriftCodec, type ThriftCodec, type ThriftCodecOptions } from "./thrift-codec.ts";
 

@@ -1,5 +1,7 @@
 /** Used by Pipit's command line to write contracts and `.thrift` files. Not a public API: any release may change it. */
-export { describeType } from "./idl/describe-type.ts";
+export { contractName, packageOfFile } from "./idl/contract-name.ts";
+export { describeType, qualifiedName } from "./idl/describe-type.ts";
+export { readThriftFiles } from "./idl/read-thrift.ts";
 export { functionsOf } from "./idl/functions-of.ts";
 export {
   findThrown,

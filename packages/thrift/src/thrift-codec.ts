@@ -9,13 +9,15 @@ import {
   type StandardSchemaV1,
   type Writer,
 } from "@pipit/codec";
-import { type MaybeChecked, toCodecError, withValidation } from "@pipit/codec/internal";
+import { toCodecError, withValidation } from "@pipit/codec/internal";
+import type { EmbeddedIdl } from "@pipit/core";
 import { checkOptions } from "@pipit/core/internal";
 import { nameKey } from "@pipit/idl/internal";
 import { StructCodec } from "./codec/struct-codec.ts";
 import { qualifiedName } from "./idl/describe-type.ts";
 import type { Thrift, ThriftStruct } from "./idl/model.ts";
-import { matchType } from "./match/match-value.ts";
+import { embeddedThrift } from "./idl/parse-thrift.ts";
+import { matchValue } from "./match/match-value.ts";
 import type { StructPlan } from "./match/plan.ts";
 import { type Protocol, protocolNamed } from "./protocol/protocol.ts";
 import { WireType } from "./protocol/wire-type.ts";
@@ -43,40 +45,58 @@ export interface ThriftCodecOptions {
 }
 
 /**
- * Creates a codec for a struct of a `.thrift` file, matched to a contract type by field name. Use it outside of calls:
- * for Parquet metadata, Kafka or files.
+ * Creates a codec for a struct or exception from `pipit generate`. Use it outside of calls: for Parquet metadata, Kafka
+ * or files.
  *
- * @example
- * const footers = thriftCodec(FileMetaData, idl, "FileMetaData", { protocol: "compact" });
- * const { numRows } = footers.decode(bytes);
+ * @example const { numRows } = thriftCodec(FileMetaData, { protocol: "compact" }).decode(footer);
+ */
+export function thriftCodec<C extends AnyCodec>(
+  generated: C,
+  options?: ThriftCodecOptions,
+): ThriftCodec<Infer<C>, InferInput<C>>;
+/**
+ * Creates a codec for a struct, union or exception of a `.thrift` file, matched to a contract type by field name.
+ *
+ * @example const orders = thriftCodec(struct({ id: int }), parseThrift(text), "Order");
  * @param codec a codec, or a synchronous Standard Schema, which validates the values inferred from the `.thrift`
+ * @param idl a parsed file, or the constant `idl` of a generated module
  * @param name the struct's name, optionally after that of its file: `Span` or `jaeger.Span`
  * @throws CodecError `incompatible`, listing every mismatch
  * @throws TypeError when `idl` has no struct of this name
  */
 export function thriftCodec<C extends AnyCodec | StandardSchemaV1>(
   codec: C,
-  idl: Thrift,
+  idl: Thrift | EmbeddedIdl,
   name: string,
-  options: ThriftCodecOptions = {},
-): ThriftCodec<Infer<C>, InferInput<C>> {
+  options?: ThriftCodecOptions,
+): ThriftCodec<Infer<C>, InferInput<C>>;
+export function thriftCodec(codec: object, ...rest: readonly unknown[]): ThriftCodec<unknown> {
+  const own = (codec as { readonly "~def"?: { readonly idl?: readonly unknown[] } })["~def"]?.idl ?? [];
+  const [idl, name, options = {}] = (rest.length > 1 ? rest : [own[0], own[1], rest[0]]) as Arguments;
+  const embedded = embeddedThrift(idl as EmbeddedIdl | undefined);
+  const file = embedded ?? (idl as Thrift | undefined);
+  if (!Array.isArray(file?.files)) {
+    throw new TypeError("thriftCodec: expected a struct from pipit generate, or a codec, a parsed .thrift and a name");
+  }
   checkOptions("thriftCodec", options, { protocol: 1 });
   const protocol = protocolNamed(options.protocol, "thriftCodec");
-  const { plan, mismatches } = matchType(codec, structOf(idl, name), name);
+  const { plan, mismatches } = matchValue(codec, structOf(file, name), name, embedded !== undefined);
   if (mismatches.length > 0) throw new CodecError("incompatible", mismatches.join("; "));
-  const structs = withValidation(codec as MaybeChecked, new StructCodec(protocol, plan as StructPlan));
+  const structs = withValidation(codec, new StructCodec(protocol, plan as StructPlan));
   return {
     encode: (value, given) => structs.encode(value, given),
-    decode: (bytes, given) => structs.decode(bytes, given) as Infer<C>,
+    decode: (bytes, given) => structs.decode(bytes, given),
     encodeTo: (writer, value) => structs.encodeTo(writer, value),
     decodeFrom(reader, given) {
       const end = endOfStruct(protocol, reader);
-      const value = structs.decodeFrom(new Reader(reader.bytes, reader.pos, end), given) as Infer<C>;
+      const value = structs.decodeFrom(new Reader(reader.bytes, reader.pos, end), given);
       reader.pos = end;
       return value;
     },
   };
 }
+
+type Arguments = [idl: Thrift | EmbeddedIdl | undefined, name: string, options?: ThriftCodecOptions];
 
 /** Finds the end of the struct at `reader.pos`. Thrift structs have no length prefix. */
 function endOfStruct(protocol: Protocol, { bytes, pos, end }: Reader): number {

@@ -120,7 +120,7 @@ export type Items<T> = Iterable<T> | AsyncIterable<T>;
 
 /** The input type of a message type `C`. A struct without fields may also be left out. */
 type MessageInput<C> = InferInput<C> | ({} extends InferInput<C> ? VoidIfEmpty<keyof InferInput<C>> : never);
-type VoidIfEmpty<Keys> = [Keys] extends [never] ? void : never;
+type VoidIfEmpty<Keys> = [Keys] extends ["$unknown"] ? void : never;
 
 interface HandlerOf<Q, S, E, X> {
   unary(request: Infer<Q>, context: Context<E> & X): Awaitable<MessageInput<S>>;

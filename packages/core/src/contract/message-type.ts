@@ -7,7 +7,7 @@ import {
   type Schema,
   type StandardSchemaV1,
 } from "@pipit/codec";
-import { AsyncSchemaError, requireSync, runSchema } from "@pipit/codec/internal";
+import { AsyncSchemaError, requireSync, runSchema, unknownKey } from "@pipit/codec/internal";
 import type { MessageSource, Method } from "./contract.ts";
 import { beginDecoding, endDecoding, tooLargeError } from "./decoded-size.ts";
 import { RpcError } from "../errors/rpc-error.ts";
@@ -76,7 +76,8 @@ class CodecType implements MessageType {
 export function orEmptyStruct(message: unknown, source: unknown): unknown {
   if (message !== undefined) return message;
   const { schema } = (source ?? {}) as { readonly schema?: Schema };
-  return typeof schema === "object" && schema.type === "struct" && schema.fields.length === 0 ? {} : undefined;
+  const isStruct = typeof schema === "object" && schema.type === "struct";
+  return isStruct && schema.fields.every(({ name }) => name === unknownKey) ? {} : undefined;
 }
 
 /** Whether user-supplied schemas validate the method's replies or the data of its declared errors. */

@@ -19,7 +19,7 @@ export interface FieldOwner<Field> {
 export abstract class TypeMatcher<Type, Plan> {
   /** The schema of the contract type that is being matched against the IDL type. */
   readonly schema: Schema;
-  protected readonly mismatches: Mismatches;
+  readonly mismatches: Mismatches;
   /** Whether the schema was inferred from the IDL file, because the contract has no codec. */
   protected readonly isInferred: boolean;
   /** Stand-in result for a type that does not match, so that matching continues and finds all mismatches. */

@@ -159,7 +159,7 @@ test("a mistake is named with its place", () => {
     ["struct A { 1: Foo a }", "line 1, column 15: unknown type Foo"],
     [
       'include "b.thrift" struct A { 1: b.Foo a }',
-      "line 1, column 34: cannot resolve b.Foo: the included file b.thrift was not found",
+      "line 1, column 34: cannot resolve b.Foo: the included file b.thrift was not found. Add its folder with -I",
     ],
     ["struct A {} namespace js a", 'line 1, column 13: "namespace" must come before all declarations'],
     [

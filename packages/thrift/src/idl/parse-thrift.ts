@@ -1,3 +1,4 @@
+import type { EmbeddedIdl } from "@pipit/core";
 import { assertSize, failAt, folderOf, joinPath } from "@pipit/idl/internal";
 import { link } from "./link.ts";
 import type { Thrift } from "./model.ts";
@@ -7,11 +8,14 @@ import { Scope } from "./scope.ts";
 /** The nesting limit for includes. */
 const maxDepth = 100;
 
-/** Finds the file that `importer` includes as `path`, if any. The returned path identifies the file. */
-export type FindInclude = (
-  path: string,
-  importer: string,
-) => { readonly path: string; readonly text: string } | undefined;
+/** The text of a file. `path` identifies the file, and error messages start with it. */
+interface FileText {
+  readonly path: string;
+  readonly text: string;
+}
+
+/** Finds the file that `importer` includes as `path`, if any. */
+type FindInclude = (path: string, importer: string) => FileText | undefined;
 
 /**
  * Parses a `.thrift` file.
@@ -27,19 +31,33 @@ export type FindInclude = (
  */
 export function parseThrift(text: string, includes: Readonly<Record<string, string>> = {}): Thrift {
   if (typeof text !== "string") throw new TypeError(`parseThrift takes the text of a .thrift file, got ${typeof text}`);
-  return parseFiles("", text, (path, importer) => {
+  return parseFiles([{ path: "", text }], (path, importer) => {
     const found = [joinPath(folderOf(importer), path), path].find((one) => Object.hasOwn(includes, one));
     return found === undefined ? undefined : { path: found, text: includes[found] as string };
   });
 }
 
-/** Like {@link parseThrift}, with a path for the file, which error messages start with. */
-export function parseFiles(path: string, text: string, find: FindInclude): Thrift {
+/** The parsed files of each embedded IDL. */
+export const parsedIdls: WeakMap<EmbeddedIdl, Thrift> = /* @__PURE__ */ new WeakMap();
+
+/** Parses the files that `pipit generate` embedded in a module, once. Undefined for any other IDL. */
+export function embeddedThrift(idl: EmbeddedIdl | undefined): Thrift | undefined {
+  if (idl?.format !== "thrift") return undefined;
+  if (!parsedIdls.has(idl)) {
+    const files = Object.entries(idl.files).map(([path, text]) => ({ path, text }));
+    const find: FindInclude = (name) => files.find(({ path }) => path === name);
+    parsedIdls.set(idl, parseFiles(files, find));
+  }
+  return parsedIdls.get(idl);
+}
+
+/** Parses several files and their includes as one whole. */
+export function parseFiles(roots: readonly FileText[], find: FindInclude): Thrift {
   const scopes = new Map<string, Scope>();
   let chars = 0;
   const visit = (name: string, content: string, open: readonly string[]): Scope => {
     chars += content.length;
-    assertSize(chars, path || "The .thrift");
+    assertSize(chars, roots[0]?.path || "The .thrift");
     const scope = new Scope(parseFile({ path: name, text: content }));
     scopes.set(name, scope);
     const { source, includes } = scope.parsed;
@@ -62,6 +80,6 @@ export function parseFiles(path: string, text: string, find: FindInclude): Thrif
     }
     return scope;
   };
-  visit(path, text, []);
+  for (const { path, text } of roots) if (!scopes.has(path)) visit(path, text, []);
   return link([...scopes.values()]);
 }

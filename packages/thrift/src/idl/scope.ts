@@ -44,7 +44,7 @@ export class Scope {
     const text =
       missing === undefined
         ? `unknown ${what} ${name}`
-        : `cannot resolve ${name}: the included file ${missing.include.path} was not found`;
+        : `cannot resolve ${name}: the included file ${missing.include.path} was not found. Add its folder with -I`;
     failAt(this.parsed.source, at, text);
   }
 }

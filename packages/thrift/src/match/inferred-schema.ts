@@ -67,8 +67,11 @@ export function requestOf([only, ...more]: readonly ThriftField[]): ThriftStruct
 }
 
 /** The contract names of the declared errors: `notFound` for `throws (1: NotFoundException e)`. */
-export function inferredErrors(throws: readonly ThriftField[]): readonly string[] {
-  const names = throws.map(({ type }) => propertyName(errorName((type as ThriftStruct).name)));
+export function inferredErrors(
+  throws: readonly ThriftField[],
+  nameOf: (name: string) => string = propertyName,
+): readonly string[] {
+  const names = throws.map(({ type }) => nameOf(errorName((type as ThriftStruct).name)));
   const isUnambiguous = names.every((name, i) => findThrown(throws, name) === throws[i]);
   return isUnambiguous ? names : inferredNames(throws);
 }

@@ -1,6 +1,9 @@
+import type { Schema } from "@pipit/codec";
+import type { Method } from "@pipit/core";
 import {
   type Contract,
   type ContractMethod,
+  fieldsOf,
   findByName,
   groupBy,
   isKind,
@@ -13,7 +16,7 @@ import {
 import { functionsOf } from "../idl/functions-of.ts";
 import type { Thrift, ThriftFunction, ThriftService } from "../idl/model.ts";
 import { findThrown, inferredRequest, inferredSchema } from "./inferred-schema.ts";
-import { type Field, language, ThriftMatcher } from "./match-value.ts";
+import { type Field, language, ThriftMatcher, unknownFieldsOf } from "./match-value.ts";
 import type { MemberPlan, StructPlan } from "./plan.ts";
 
 /** How the methods of a contract map to a service of the `.thrift`. */
@@ -81,43 +84,50 @@ export function mismatches(contract: Contract, thrift: Thrift): readonly string[
   return matchService(contract, thrift).mismatches;
 }
 
+/** Creates the matcher for one type of a method. `infer` derives a schema from the `.thrift` if it has no codec. */
+type MatcherOf = (source: unknown, infer: () => Schema) => ThriftMatcher;
+
 function matchMethod(method: ContractMethod, found: ThriftFunction, path: string, mismatches: Mismatches): MethodPlan {
   const { kind, idempotency } = method;
   if (kind !== "unary" && kind !== "oneway") mismatches.add(path, "Thrift has no streams");
   else if ((kind === "oneway") !== found.oneway)
     mismatches.addConflict(path, kind, found.oneway ? "oneway" : "a reply");
   if (idempotency === "once") mismatches.add(path, "Thrift cannot carry the idempotency key that a once method needs");
+  const isGenerated = (method as Pick<Method, "idl">).idl !== undefined;
+  const matcherOf: MatcherOf = (source, infer) => new ThriftMatcher(source, mismatches, infer, isGenerated);
   const errors = Object.entries(method.errors).flatMap(([name, source]): MemberPlan[] => {
     const where = `${path} error ${name}`;
     const field = findThrown(found.throws, name);
-    if (field !== undefined) return [matchResult(source, field, name, where, mismatches)];
+    if (field !== undefined) return [matchResult(source, field, name, where, matcherOf)];
     mismatches.add(where, `${found.name} throws no exception of this name`);
     return [];
   });
   return {
     function: found,
-    request: matchRequest(method.request, found, `${path} request`, mismatches),
-    response: matchResponse(method, found, `${path} reply`, mismatches),
+    request: matchRequest(method.request, found, `${path} request`, matcherOf),
+    response: matchResponse(method, found, `${path} reply`, matcherOf),
     errors,
   };
 }
 
 /** Matches a type against a field of the result struct: the return value or an exception. */
-function matchResult(source: unknown, field: Field, name: string, path: string, mismatches: Mismatches): MemberPlan {
-  const matcher = new ThriftMatcher(source, mismatches, () => inferredSchema(field.type));
+function matchResult(source: unknown, field: Field, name: string, path: string, matcherOf: MatcherOf): MemberPlan {
+  const matcher = matcherOf(source, () => inferredSchema(field.type));
   return matcher.field({ name, of: matcher.schema }, field, path);
 }
 
 /** Maps a method's request type to a Thrift function's arguments: one field per argument, or the only argument. */
-function matchRequest(source: unknown, found: ThriftFunction, path: string, mismatches: Mismatches): StructPlan {
+function matchRequest(source: unknown, found: ThriftFunction, path: string, matcherOf: MatcherOf): StructPlan {
   const { name, arguments: fields } = found;
-  const matcher = new ThriftMatcher(source, mismatches, () => inferredRequest(fields));
-  const { schema } = matcher;
+  const matcher = matcherOf(source, () => inferredRequest(fields));
+  const { schema, mismatches } = matcher;
   const only = fields.length === 1 ? fields[0] : undefined;
-  if (isKind(schema, "struct")) {
+  const shape = fieldsOf(schema);
+  if (shape?.form === "object") {
     const takesStruct = typeof only?.type === "object" && only.type.kind === "struct";
-    if (!takesStruct || schema.fields.some((field) => findByName(fields, field.name, field.aliases).length > 0)) {
-      return { kind: "struct", name, form: "object", members: matcher.members(schema.fields, name, fields, path) };
+    if (!takesStruct || shape.fields.some((field) => findByName(fields, field.name, field.aliases).length > 0)) {
+      const members = matcher.members(shape.fields, name, fields, path);
+      return { kind: "struct", name, form: "object", members, ...unknownFieldsOf(shape) };
     }
   }
   if (!only) mismatches.add(path, `${name} has ${fields.length} arguments, so the request must be a struct of them`);
@@ -129,16 +139,16 @@ function matchResponse(
   { kind, response }: ContractMethod,
   { returns }: ThriftFunction,
   path: string,
-  mismatches: Mismatches,
+  matcherOf: MatcherOf,
 ): MemberPlan | undefined {
   if (kind === "oneway") return undefined;
   if (returns !== "void") {
     // The return value is field 0 of the result struct.
     const success: Field = { id: 0, type: returns, requiredness: "default", default: undefined };
-    return matchResult(response, success, "success", path, mismatches);
+    return matchResult(response, success, "success", path, matcherOf);
   }
-  const { schema } = new ThriftMatcher(response, mismatches, () => ({ type: "struct", fields: [] }));
-  const isEmpty = isKind(schema, "struct") && schema.fields.length === 0;
+  const { schema, mismatches } = matcherOf(response, () => ({ type: "struct", fields: [] }));
+  const isEmpty = isKind(schema, "struct") && fieldsOf(schema)?.fields.length === 0;
   if (!isEmpty) mismatches.add(path, "the function returns void in the .thrift: use struct({}) in the contract");
   return undefined;
 }

@@ -1,4 +1,5 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
+import { unknownKey } from "@pipit/codec/internal";
 import {
   fieldsOf,
   integerTypes,
@@ -28,8 +29,13 @@ export const language: Language = { name: "Thrift", extension: ".thrift", method
  * @param path the name of the value in mismatches, such as `Order`
  */
 export function matchType(source: unknown, type: ThriftType, path: string): Match {
+  return matchValue(source, type, path, false);
+}
+
+/** Like {@link matchType}. `isGenerated` says whether `pipit generate` or `loadThrift` made the contract type. */
+export function matchValue(source: unknown, type: ThriftType, path: string, isGenerated: boolean): Match {
   const mismatches = new Mismatches(language);
-  const matcher = new ThriftMatcher(source, mismatches, () => inferredSchema(type));
+  const matcher = new ThriftMatcher(source, mismatches, () => inferredSchema(type), isGenerated);
   return mismatches.result(matcher.value(matcher.schema, type, path));
 }
 
@@ -52,17 +58,22 @@ export type Field = Pick<ThriftField, "id" | "type" | "requiredness" | "default"
 /** Matches one contract type against the types of a `.thrift` file. */
 export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
   protected readonly placeholder: ValuePlan = { kind: "scalar", wire: "binary", type: "bytes" };
+  /** Whether strings keep bytes that are not UTF-8: in generated contracts, and in any other `message`. */
+  readonly #keepsBytes: boolean;
+
+  constructor(source: unknown, mismatches: Mismatches, infer: () => Schema, isGenerated: boolean) {
+    super(source, mismatches, infer);
+    this.#keepsBytes = isGenerated || fieldsOf(this.schema)?.isStrict === true;
+  }
 
   value(schema: Schema, type: ThriftType, path: string): ValuePlan {
     if (typeof type === "string") {
       const plan = this.scalarPlan(schema, type, compatibleTypes[type]);
       if (plan === undefined) return this.mismatch(path, schema, type);
       // `string` and `binary` have the same encoding, so the contract decides which one a value is.
-      return plan.type === "bytes"
-        ? { ...plan, wire: "binary" }
-        : type === "binary"
-          ? { ...plan, wire: "string" }
-          : plan;
+      if (plan.type === "bytes") return { ...plan, wire: "binary" };
+      if (plan.type !== "string") return plan;
+      return { ...plan, wire: "string", ...(this.#keepsBytes && { keepsBytes: true }) };
     }
     if (type.kind === "enum") return this.enumPlan(schema, type, path) ?? this.mismatch(path, schema, type.name);
     if (type.kind === "map") return this.#map(schema, type, path);
@@ -101,7 +112,7 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
     const shape = shapeOf(schema, type);
     if (shape === undefined) return this.mismatch(path, schema, type.name, type.kind === "union" ? "Use a union" : "");
     const members: MemberPlan[] = [];
-    const plan: StructPlan = { kind: "struct", name: type.name, form: shape.form, members };
+    const plan: StructPlan = { kind: "struct", name: type.name, form: shape.form, members, ...unknownFieldsOf(shape) };
     this.plansOf(schema).set(type, plan);
     members.push(...this.members(shape.fields, type.name, type.fields, path));
     return plan;
@@ -111,13 +122,22 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
 interface Shape {
   readonly form: StructPlan["form"];
   readonly fields: readonly FieldSchema[];
+  /** Whether the contract type has `$unknown` besides `fields`. */
+  readonly isStrict?: boolean | undefined;
+}
+
+/** Returns the part of a struct's plan that says whether it keeps unknown fields. */
+export function unknownFieldsOf({ isStrict }: Shape): Pick<StructPlan, "keepsUnknown"> {
+  return isStrict === true ? { keepsUnknown: true } : {};
 }
 
 /** Decides how a type maps to a Thrift struct: as object, tuple, union or only field. Undefined if incompatible. */
 function shapeOf(schema: Schema, type: ThriftStruct): Shape | undefined {
   if (type.kind === "union") {
     if (!isKind(schema, "union")) return undefined;
-    return { form: "union", fields: schema.of.map(({ tag, of }) => ({ name: tag, of, optional: true })) };
+    const known = schema.of.filter(({ tag, of }) => tag !== unknownKey || of !== "bytes");
+    const fields = known.map(({ tag, of }): FieldSchema => ({ name: tag, of, optional: true }));
+    return { form: "union", fields, isStrict: known.length < schema.of.length };
   }
   const struct = fieldsOf(schema);
   if (struct !== undefined || type.fields.length !== 1 || wrapsItself<ThriftType>(type, onlyFieldType)) return struct;

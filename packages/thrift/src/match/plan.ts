@@ -14,7 +14,11 @@ export type ValuePlan = ScalarPlan | EnumPlan | ListPlan | MapPlan | StructPlan;
 /** The contract types of scalars. `date` is an `i64` of milliseconds since 1970. */
 export type ScalarType = CommonScalarType | "date";
 
-export type ScalarPlan = IdlScalarPlan<ThriftScalar, ScalarType>;
+export interface ScalarPlan extends IdlScalarPlan<ThriftScalar, ScalarType> {
+  /** For strings: whether bytes that are not UTF-8 are kept as escapes. Otherwise decoding fails on them. */
+  readonly keepsBytes?: true | undefined;
+}
+
 export type { EnumPlan };
 
 /** Describes how a contract's collection maps to a Thrift `list` or `set`. */
@@ -50,9 +54,14 @@ export interface StructPlan {
    */
   readonly form: "object" | "tuple" | "value" | "union";
   readonly members: readonly MemberPlan[];
+  /**
+   * Whether other fields are kept and written back: in the property `$unknown` of an object, which then rejects
+   * undeclared properties, or in the case `$unknown` of a union.
+   */
+  readonly keepsUnknown?: true | undefined;
 }
 
-/** A struct field that the contract declares. Other fields are skipped when decoding, and never sent. */
+/** A struct field that the contract declares. Other fields are skipped, unless the struct `keepsUnknown`. */
 export interface MemberPlan {
   /** The field's property name or union case in the contract. Unused if the struct maps to a tuple or bare value. */
   readonly name: string;

@@ -24,6 +24,11 @@ export class BinaryInput extends Input {
     return true;
   }
 
+  resumeField(key: number): void {
+    this.fieldType = (key >> 16) as WireType;
+    this.fieldId = (key << 16) >> 16;
+  }
+
   boolField(): boolean {
     return this.bool();
   }

@@ -31,6 +31,12 @@ export class CompactInput extends Input {
     return true;
   }
 
+  resumeField(key: number): void {
+    this.fieldType = typeOf(key & 15);
+    this.#isTrue = (key & 15) === compactTrue;
+    this.fieldId = key >> 4;
+  }
+
   boolField(): boolean {
     return this.#isTrue;
   }

@@ -18,6 +18,8 @@ export abstract class Input extends MessageInput {
   abstract endStruct(outer: number): void;
   /** Reads the next field header. Returns false at the end of the struct. */
   abstract nextField(): boolean;
+  /** Continues after a field header that a generated decoder has read. `key` holds the field's id and type. */
+  abstract resumeField(key: number): void;
   /** Reads the value of the current field, which must be a boolean. */
   abstract boolField(): boolean;
   abstract bool(): boolean;

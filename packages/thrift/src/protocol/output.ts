@@ -20,6 +20,12 @@ export abstract class Output extends MessageOutput {
   abstract list(type: WireType, count: number): void;
   abstract map(key: WireType, value: WireType, count: number): void;
 
+  /** Writes a `binary` or `string` value from its bytes. */
+  binary(value: Uint8Array): void {
+    this.length(value.length);
+    this.bytes(value);
+  }
+
   i8(value: number): void {
     this.writer.reserve(1);
     this.writer.bytes[this.writer.pos++] = value;

@@ -4,6 +4,7 @@ import { lastPart } from "@pipit/idl/internal";
 import type { MessageFormat } from "@pipit/connection/unstable";
 import { StructCodec } from "../codec/struct-codec.ts";
 import type { Thrift } from "../idl/model.ts";
+import { embeddedThrift } from "../idl/parse-thrift.ts";
 import { findService, matchService, type MethodPlan } from "../match/match-service.ts";
 import type { MemberPlan, StructPlan } from "../match/plan.ts";
 import type { Protocol } from "../protocol/protocol.ts";
@@ -50,12 +51,17 @@ export class IdlFormats implements Formats {
 
   check(acceptor: CallAcceptor): void {
     const services = acceptor.services?.() ?? [];
-    refuse(services.flatMap((service) => this.#match(service)?.mismatches ?? []));
+    const matches = services.flatMap((service) => this.#match(service) ?? []);
+    if (services.length > 0 && this.#files.length + matches.length === 0)
+      refuseWithoutFile(services[0]?.name as string);
+    refuse(matches.flatMap(({ mismatches }) => mismatches));
   }
 
   /** Matches a service against the `.thrift` files. Undefined if none declares it: another protocol may serve it. */
   #match(service: Pick<Service, "name" | "methods">): ReturnType<typeof matchService> | undefined {
-    const file = this.#files.find((one) => findService(service.name, one) !== undefined);
+    const file =
+      this.#files.find((one) => findService(service.name, one) !== undefined) ??
+      embeddedThrift(Object.values(service.methods).find(({ idl }) => idl !== undefined)?.idl);
     return file === undefined ? undefined : matchService(service, file);
   }
 
@@ -73,7 +79,8 @@ export class IdlFormats implements Formats {
   #formatOf(method: Method, protocol: Protocol): MethodFormat {
     const { service, name, request, response, errors } = method;
     const contract = { name: service, methods: { [name]: method } };
-    const { plan, mismatches } = this.#match(contract) ?? matchService(contract, this.#files[0] as Thrift);
+    const { plan, mismatches } =
+      this.#match(contract) ?? matchService(contract, this.#files[0] ?? refuseWithoutFile(service));
     refuse(mismatches);
     const found = plan?.methods.get(name) as MethodPlan;
     const formatOf = (source: unknown, struct: StructPlan): MessageFormat => {
@@ -116,5 +123,10 @@ function acceptingUndefined(codec: StructCodec): MessageFormat {
 function refuse(mismatches: readonly string[]): void {
   if (mismatches.length === 0) return;
   const text = `The contract is incompatible with the .thrift file: ${mismatches.join("; ")}`;
+  throw new RpcError("failed_precondition", text, { handled: "no" });
+}
+
+function refuseWithoutFile(service: string): never {
+  const text = `${service} has no .thrift file. Pass it as thrift({ idl }), or create the contract with pipit generate`;
   throw new RpcError("failed_precondition", text, { handled: "no" });
 }

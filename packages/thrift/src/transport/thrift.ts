@@ -13,8 +13,11 @@ export type ThriftSource = string | URL | Thrift;
 
 /** Options of {@link thrift}. */
 export interface ThriftOptions {
-  /** The `.thrift` files of the services. Includes are searched in the same folder and its parents. */
-  readonly idl: ThriftSource | readonly ThriftSource[];
+  /**
+   * The `.thrift` files of the services. Includes are searched in the same folder and its parents. Contracts from
+   * `pipit generate` and `loadThrift` need none.
+   */
+  readonly idl?: ThriftSource | readonly ThriftSource[] | undefined;
   /** Client: the Thrift protocol. Servers accept both. Default `binary`. */
   readonly protocol?: "binary" | "compact" | undefined;
   /** Client: prefixes each message with its length, like `TFramedTransport`. Servers accept both. Default true. */
@@ -34,7 +37,7 @@ const optionNames: OptionNames<ThriftOptions> = { idl: 1, protocol: 1, framed: 1
  * @example const client = createClient({ target: "127.0.0.1:9090", transport: thrift({ idl: "shop.thrift" }) });
  * @throws Error if a file does not exist; SyntaxError with line and column if a file cannot be parsed
  */
-export function thrift(options: ThriftOptions): Transport {
+export function thrift(options: ThriftOptions = {}): Transport {
   checkOptions("thrift", options, optionNames);
   const { idl, framed = true, multiplexed = false, tls } = options;
   const protocol = protocolNamed(options.protocol, "thrift").name;
@@ -43,15 +46,16 @@ export function thrift(options: ThriftOptions): Transport {
       throw new TypeError(`thrift({ ${name} }): expected true or false, got ${describeValue(value)}`);
     }
   }
-  const sources = Array.isArray(idl) ? (idl as readonly ThriftSource[]) : [idl as ThriftSource];
-  if (sources.length === 0) throw new TypeError("thrift({ idl }): expected at least one .thrift");
+  const files = (idl === undefined ? [] : [idl].flat()).map((source) => load(source, "thrift({ idl })"));
+  if (idl !== undefined && files.length === 0) throw new TypeError("thrift({ idl }): expected at least one .thrift");
   const streams = tcpStreams(tls === undefined ? {} : { tls: tls === true ? {} : tls });
-  return createThriftTransport(streams, new IdlFormats(sources.map(load), multiplexed), { protocol, framed });
+  return createThriftTransport(streams, new IdlFormats(files, multiplexed), { protocol, framed });
 }
 
-function load(source: ThriftSource): Thrift {
-  if (typeof source === "string") return readThrift(source, readIfThere);
-  if (source instanceof URL) return readThrift(fileURLToPath(source), readIfThere);
-  if (typeof source === "object" && source !== null && "files" in source) return source;
-  throw new TypeError(`thrift({ idl }): expected a path, a URL or a parsed .thrift, got ${describeValue(source)}`);
+/** Reads a `.thrift` file, unless `source` is already parsed. `where` starts the error message for any other value. */
+export function load(source: ThriftSource, where: string, includePaths?: readonly string[]): Thrift {
+  const path = source instanceof URL ? fileURLToPath(source) : source;
+  if (typeof path === "string") return readThrift(path, readIfThere, includePaths);
+  if (typeof path === "object" && path !== null && Array.isArray(path.files)) return path;
+  throw new TypeError(`${where}: expected a path, a URL or a parsed .thrift, got ${describeValue(source)}`);
 }

@@ -2,9 +2,8 @@ import type { Schema } from "@pipit/codec";
 import { methodNames } from "@pipit/idl/internal";
 import type { MethodDescription, ServiceDescription } from "@pipit/server";
 import type { Thrift, ThriftFile, ThriftFunction } from "@pipit/thrift";
-import { functionsOf, inferredErrors, inferredRequest, inferredSchema } from "@pipit/thrift/internal";
+import { contractName, functionsOf, inferredErrors, inferredRequest, inferredSchema } from "@pipit/thrift/internal";
 import { withRefs } from "../with-refs.ts";
-import { contractName } from "./thrift-model.ts";
 
 const nothing: Schema = { type: "struct", fields: [] };
 

@@ -1,5 +1,6 @@
 import { lastPart } from "@pipit/idl/internal";
 import { matchService, type Thrift, type ThriftFile } from "@pipit/thrift";
+import { packageOfFile } from "@pipit/thrift/internal";
 import { type Draft, type Exporter, extraMethods, finish } from "../export.ts";
 import { selectContracts } from "../packages.ts";
 import { reachable } from "../reachable.ts";
@@ -7,7 +8,7 @@ import { exportService } from "./export-service.ts";
 import type { ExportTarget } from "./export-target.ts";
 import { exportType } from "./export-type.ts";
 import { ExportedTypes } from "./exported-types.ts";
-import { declaredIn, packageOfFile, partsOf } from "./thrift-model.ts";
+import { declaredIn, partsOf } from "./thrift-model.ts";
 
 /** Exports contracts to a `.thrift` file: adds missing declarations, comments out removed fields, keeps the rest. */
 export const thriftExporter: Exporter<Thrift> = {

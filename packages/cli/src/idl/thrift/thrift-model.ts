@@ -1,4 +1,4 @@
-import type { ThriftEnum, ThriftField, ThriftFile, ThriftStruct, ThriftType } from "@pipit/thrift";
+import type { ThriftEnum, ThriftField, ThriftStruct, ThriftType } from "@pipit/thrift";
 import { describeType } from "@pipit/thrift/internal";
 
 /** A type that has a declaration in a `.thrift` file. */
@@ -14,18 +14,6 @@ export function declaredIn(type: ThriftType | "void"): readonly DeclaredType[] {
   if (typeof type === "string") return [];
   if ("name" in type) return [type];
   return [...(type.kind === "map" ? declaredIn(type.key) : []), ...declaredIn(type.of)];
-}
-
-/** The package of a file's contracts: its `*` namespace, or else its `js` namespace, or "". */
-export function packageOfFile({ namespaces }: ThriftFile): string {
-  const [found] = ["*", "js"].flatMap((language) => namespaces.filter((entry) => entry.language === language));
-  return found?.name ?? "";
-}
-
-/** The name of the contract for a service of the file: `shop.v1.Orders`. */
-export function contractName(file: ThriftFile, service: string): string {
-  const prefix = packageOfFile(file);
-  return prefix === "" ? service : `${prefix}.${service}`;
 }
 
 /** Formats a field in Thrift syntax: `4: string note`. */

@@ -4,7 +4,7 @@ import type { Protocol } from "../../protocol/protocol.ts";
 import { fromCompact, type WireType } from "../../protocol/wire-type.ts";
 import { binaryDialect } from "./binary-dialect.ts";
 import { compactDialect } from "./compact-dialect.ts";
-import { DecoderGenerator } from "./decoder-generator.ts";
+import { DecoderGenerator, type KeepField } from "./decoder-generator.ts";
 import { EncoderGenerator } from "./encoder-generator.ts";
 
 const dialects = { binary: binaryDialect, compact: compactDialect } as const;
@@ -25,8 +25,14 @@ export function compileDecoder(protocol: Protocol, plan: StructPlan): CompiledDe
     from.skip((isCompact ? fromCompact(type) : type) as WireType);
     return from.pos;
   };
+  const keep: KeepField = (bytes, start, end, key, fields) => {
+    const from = protocol.input(bytes, start, end);
+    from.resumeField(key);
+    fields.add(from);
+    return from.pos;
+  };
   const dialect = dialects[protocol.name];
-  const generator = new DecoderGenerator(dialect, skip);
+  const generator = new DecoderGenerator(dialect, skip, keep);
   const readStruct = generator.functionOf(plan);
   return generator.source.compile(dialect.decoderFunctions, `const v=${readStruct}(p,1);\nif(P!==end)bad();`);
 }

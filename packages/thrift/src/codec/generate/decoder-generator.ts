@@ -13,7 +13,14 @@ import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } f
 import { minBytes, type WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isPlain } from "../values/integers.ts";
 import { costOf, inOrder, scalarWords, tableCost } from "../values/members.ts";
+import { unknownCase, UnknownFields } from "../values/unknown-fields.ts";
 import { type Dialect, isShort } from "./dialect.ts";
+
+/** Skips the value of type `type` at `start`. Returns its end. */
+type SkipValue = (bytes: Uint8Array, start: number, end: number, type: number) => number;
+
+/** Adds the field whose value is at `start` to `fields`. `key` holds its id and type. Returns the value's end. */
+export type KeepField = (bytes: Uint8Array, start: number, end: number, key: number, fields: UnknownFields) => number;
 
 /** Generates the JavaScript source of a Thrift decoder, with one function per struct type. */
 export class DecoderGenerator {
@@ -21,11 +28,14 @@ export class DecoderGenerator {
   readonly #dialect: Dialect;
   /** The name, in the generated decoder, of the function that skips the value of an unknown field. */
   readonly #skip: string;
+  /** The name of the function that adds an unknown field to the variable `x` of a struct that keeps such fields. */
+  readonly #keep: string;
   readonly #names = new Map<StructPlan, string>();
 
-  constructor(dialect: Dialect, skip: (bytes: Uint8Array, start: number, end: number, type: number) => number) {
+  constructor(dialect: Dialect, skip: SkipValue, keep: KeepField) {
     this.#dialect = dialect;
     this.#skip = this.source.external(skip);
+    this.#keep = this.source.external(keep);
   }
 
   /** Generates a struct's decoder function once, and returns its name. The function stores its end offset in `P`. */
@@ -54,7 +64,7 @@ export class DecoderGenerator {
     const isUnion = plan.form === "union";
     const variables = isUnion ? ["f0", "u"] : plan.members.map((_, i) => `f${i}`);
     if (variables.length > 0) source.line(`let ${variables.join()};`);
-    source.line(`let t=0,h;fields:{${nextField}for(;;){switch(t){`);
+    source.line(`let t=0,h,x;fields:{${nextField}for(;;){switch(t){`);
     const members = inOrder(plan).map(({ member, index }) => {
       return { member, index, keys: keysOf(member.id, wireTypeOf(member.value)) };
     });
@@ -66,7 +76,10 @@ export class DecoderGenerator {
       const isOther = following?.map((key) => `t!==${key}`).join("&&");
       source.line(`${nextField}${isOther === undefined || isUnion ? "continue;" : `if(${isOther})continue;`}}`);
     });
-    source.line(`default:${this.#dialect.skipField(this.#skip)}${nextField}}}}`);
+    const other = plan.keepsUnknown
+      ? `p=${this.#keep}(B,p,E,t,x??=new ${source.external(UnknownFields)}());`
+      : this.#dialect.skipField(this.#skip);
+    source.line(`default:${other}${nextField}}}}`);
   }
 
   #fieldValue(plan: ValuePlan): string {
@@ -99,7 +112,7 @@ export class DecoderGenerator {
     source.line(this.#dialect.readInteger("i32", n));
     const x = source.bindEnumName(plan, n);
     const fallback = plan.fallback === undefined ? "bad()" : `${x}=${source.external(plan.fallback)}`;
-    source.line(`if(${x}===undefined)${fallback};`);
+    source.line(`if(${x}===undefined)${plan.isOpen ? `${x}=${n}` : fallback};`);
     return x;
   }
 
@@ -181,16 +194,17 @@ export class DecoderGenerator {
   }
 
   /** Emits the code that handles a struct's absent fields, and returns the expression for the decoded struct. */
-  #assemble({ form, members }: StructPlan): string {
+  #assemble({ form, members, keepsUnknown }: StructPlan): string {
     const { source } = this;
     if (form === "union") {
-      source.line(`if(u===undefined)bad();${source.charge(objectWords)}`);
-      return "{type:u,value:f0}";
+      source.line(source.charge(objectWords));
+      return `u===undefined?${keepsUnknown ? `${source.external(unknownCase)}(x)` : "bad()"}:{type:u,value:f0}`;
     }
     members.forEach((member, i) => {
       if (!mayBeLeftOut(member)) source.line(`if(f${i}===undefined)${source.setAbsent(member, `f${i}`)}`);
     });
-    return source.assemble(form, members);
+    const value = source.assemble(form, members);
+    return keepsUnknown ? `x===undefined?${value}:x.addTo(${value})` : value;
   }
 }
 

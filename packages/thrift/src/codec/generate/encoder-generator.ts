@@ -40,7 +40,9 @@ export class EncoderGenerator {
 
   #members(plan: StructPlan): void {
     const { source } = this;
-    const values = source.bindMembers(plan.form, plan.members);
+    const values = source.bindMembers(plan.form, plan.members, plan.keepsUnknown);
+    // Only the interpreter writes unknown fields, unknown union cases and strings with escaped bytes.
+    if (plan.keepsUnknown) source.line("if(v.$unknown!==undefined)bad();");
     // The previous field id, if that field is always written.
     let last: number | undefined = 0;
     const isAlwaysPresent = plan.members.every((member) => !isAbsent(member, undefined) && !isAbsent(member, null));
@@ -95,6 +97,7 @@ export class EncoderGenerator {
         source.line(`if(typeof ${v}!=="number")bad();`);
         return source.line(this.#dialect.writeDouble(type === "f32" ? `Math.fround(${v})` : v));
       case "string":
+        if (plan.keepsBytes) source.line(`if(!${v}.isWellFormed())bad();`);
         return source.writeString(v, type === "uuid");
       case "binary":
         return source.writeBytes(v);

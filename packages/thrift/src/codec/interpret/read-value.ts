@@ -1,5 +1,6 @@
 import {
   absentValue,
+  boxedWords,
   chargeMemory,
   describeValue,
   entryWords,
@@ -9,6 +10,7 @@ import {
   newRecord,
   objectWords,
   propertyWords,
+  readEscaped,
   readUuid,
   setOwn,
   toContainer,
@@ -20,8 +22,9 @@ import type { Input } from "../../protocol/input.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isInteger } from "../values/integers.ts";
 import { byId, costOf, enumTables, layoutOf, scalarWords, tableCost } from "../values/members.ts";
+import { unknownCase, UnknownFields } from "../values/unknown-fields.ts";
 
-/** The result of looking up a field id that the contract does not declare. The decoder skips such a field. */
+/** The result of looking up a field id that the contract does not declare. */
 const unknown = { member: undefined, index: -1 } as const;
 
 /** Decodes a Thrift struct or union into its contract value, with the interpreter instead of generated code. */
@@ -33,12 +36,15 @@ export function readStruct(from: Input, plan: StructPlan): unknown {
   const known = byId(plan);
   const parts: unknown[] = members.map(() => undefined);
   let last = -1;
+  let others: UnknownFields | undefined;
   while (from.nextField()) {
     const { fieldId, fieldType } = from;
     const { member, index } = known.get(fieldId) ?? unknown;
     // As in other Thrift implementations, a field with an unexpected type is treated as unknown.
-    if (member === undefined || wireTypeOf(member.value) !== fieldType) from.skipField();
-    else {
+    if (member === undefined || wireTypeOf(member.value) !== fieldType) {
+      if (plan.keepsUnknown) (others ??= new UnknownFields()).add(from);
+      else from.skipField();
+    } else {
       try {
         parts[index] = fieldType === WireType.bool ? from.boolField() : readValue(from, member.value);
         if (form === "union" && last >= 0)
@@ -50,15 +56,18 @@ export function readStruct(from: Input, plan: StructPlan): unknown {
     }
   }
   from.endStruct(outer);
-  const value = form === "union" ? unionOf(plan, last, parts) : assemble(plan, parts);
+  const value = form === "union" ? unionOf(plan, last, parts, others) : assemble(plan, parts);
+  if (form === "object") others?.addTo(value as object);
   from.leave();
   return value;
 }
 
-function unionOf({ name, members }: StructPlan, index: number, parts: readonly unknown[]): unknown {
+function unionOf(plan: StructPlan, index: number, parts: readonly unknown[], others?: UnknownFields): unknown {
+  const { name, members, keepsUnknown } = plan;
   const member = members[index];
   chargeMemory(objectWords);
   if (member !== undefined) return { type: member.name, value: parts[index] };
+  if (keepsUnknown) return unknownCase(others);
   const names = members.map((one) => one.name).join(", ");
   return fail("variant", `union ${name} has no known field set: expected one of ${names}`);
 }
@@ -114,16 +123,20 @@ function readScalar(from: Input, plan: ScalarPlan): unknown {
     case "binary":
       return from.byteString();
     default:
+      if (plan.keepsBytes) {
+        chargeMemory(boxedWords(type));
+        return readEscaped(from.bytes, from.take(from.length()), from.pos);
+      }
       return type === "uuid" ? toUuid(from.string()) : from.string();
   }
 }
 
-function readEnum(from: Input, plan: EnumPlan): string {
+function readEnum(from: Input, plan: EnumPlan): string | number {
   const number = from.integer(WireType.i32);
   const { names } = enumTables(plan);
   return (
     names.get(number) ??
-    plan.fallback ??
+    (plan.isOpen ? number : plan.fallback) ??
     fail("variant", `enum number ${number} is not one of ${[...names.keys()].join(", ")}`)
   );
 }

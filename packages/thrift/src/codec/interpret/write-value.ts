@@ -1,8 +1,10 @@
 import {
+  bytesOfEscaped,
   caseOf,
   describeValue,
   expected,
   fail,
+  hasEscapes,
   highHalf,
   isAbsent,
   isBytes,
@@ -12,6 +14,7 @@ import {
   numberOf,
   recordPairs,
   toUuid,
+  unknownKey,
   withSegment,
   writeUuid,
 } from "@pipit/codec/internal";
@@ -20,6 +23,7 @@ import type { Output } from "../../protocol/output.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { isInteger, toWireInteger } from "../values/integers.ts";
 import { byName, enumTables, inOrder, layoutOf } from "../values/members.ts";
+import { unknownWriter } from "../values/unknown-fields.ts";
 
 /** Encodes a contract value as a Thrift struct or union, with the interpreter instead of generated code. */
 export function writeStruct(out: Output, plan: StructPlan, value: unknown): void {
@@ -28,22 +32,27 @@ export function writeStruct(out: Output, plan: StructPlan, value: unknown): void
   if (plan.form === "union") writeCase(out, plan, value);
   else {
     const parts = layoutOf(plan).split(value);
+    const others = plan.keepsUnknown && unknownWriter(out, (value as Record<string, unknown>)[unknownKey], ".$unknown");
     for (const { member, index } of inOrder(plan)) {
+      others?.(member.id);
       try {
         writeMember(out, member, parts[index]);
       } catch (error) {
         throw withSegment(error, layoutOf(plan).segmentOf(index));
       }
     }
+    others?.(Infinity);
   }
   out.endStruct(outer);
   out.leave();
 }
 
 function writeCase(out: Output, plan: StructPlan, value: unknown): void {
+  const { type, value: content } = (value ?? {}) as { readonly type?: unknown; readonly value?: unknown };
+  if (plan.keepsUnknown && type === unknownKey) return unknownWriter(out, content ?? null, ".value")?.(Infinity);
   const member = caseOf(byName(plan), value);
   try {
-    writeField(out, member, (value as { readonly value: unknown }).value);
+    writeField(out, member, content);
   } catch (error) {
     throw withSegment(error, ".value");
   }
@@ -71,7 +80,7 @@ function writeValue(out: Output, plan: ValuePlan, value: unknown): void {
     case "scalar":
       return writeScalar(out, plan, value);
     case "enum":
-      return out.i32(numberOf(enumTables(plan).numbers, value));
+      return out.i32(numberOf(enumTables(plan).numbers, value, plan.isOpen));
     case "struct":
       return writeStruct(out, plan, value);
     case "list":
@@ -93,14 +102,14 @@ function writeScalar(out: Output, plan: ScalarPlan, value: unknown): void {
     out.double(type === "f32" ? Math.fround(value) : value);
   } else if (wire === "string") {
     if (typeof value !== "string") expected(type, value);
-    out.text(type === "uuid" ? toUuid(value) : value);
+    if (plan.keepsBytes && hasEscapes(value)) out.binary(bytesOfEscaped(value));
+    else out.text(type === "uuid" ? toUuid(value) : value);
   } else if (wire === "uuid") {
     out.writer.reserve(16);
     out.writer.pos = writeUuid(out.writer.bytes, out.writer.pos, value);
   } else {
     if (!isBytes(value)) expected("bytes", value);
-    out.length(value.length);
-    out.bytes(value);
+    out.binary(value);
   }
 }
 

@@ -28,7 +28,9 @@ export const byName: (plan: StructPlan) => ReadonlyMap<string, MemberPlan> = /* 
 export const enumTables: (plan: EnumPlan) => ReturnType<typeof tablesOf> = /* @__PURE__ */ memoize(tablesOf);
 
 /** Returns the cached helper that splits a struct's contract value into field values, and assembles it from them. */
-export const layoutOf: (plan: StructPlan) => MemberLayout = /* @__PURE__ */ memoize((plan) => new MemberLayout(plan));
+export const layoutOf: (plan: StructPlan) => MemberLayout = /* @__PURE__ */ memoize(
+  (plan) => new MemberLayout({ ...plan, isStrict: plan.keepsUnknown }),
+);
 
 /** Estimates the size in machine words of a decoded struct's default values, for the decoder's memory limit. */
 export const costOf: (plan: StructPlan) => number = /* @__PURE__ */ memoize(({ members }) =>

@@ -1,0 +1,134 @@
+/** The Thrift side of `pipit generate`: the types and services of `import`, plus typedefs, constants and the IDL. */
+import { basename, resolve } from "node:path";
+import { decodeText, joinPath, type ReadFile } from "@pipit/idl/internal";
+import type { ThriftConstant, ThriftFile, ThriftType } from "@pipit/thrift";
+import { qualifiedName, readThriftFiles } from "@pipit/thrift/internal";
+import { commented } from "../../text/source-text.ts";
+import type { ImportOptions } from "../contract-writer.ts";
+import { expression } from "./defaults.ts";
+import { codecOf, commentOf, constantNames, createWriter, reserveServices, type Writer } from "./import-thrift.ts";
+
+/** Names that a Thrift constant may have, but that the module imports or JavaScript reserves. */
+const takenNames = `array bool bytes f64 i8 i16 i32 int int64 int64String map message oneway openEnumeration optional
+  record service set string struct unary union uuid arguments eval implements interface package private protected public
+  undefined Infinity`.split(/\s+/);
+
+/** Returns the source of the module for `.thrift` files. Included files add their types and constants. */
+export function generateThrift(paths: readonly string[], read: ReadFile, given: ImportOptions): string {
+  const options = { ...given, int64: given.int64 ?? "bigint" };
+  // With absolute paths, the search for includes does not depend on the working directory.
+  const sorted = paths.map((path) => joinPath("", resolve(path))).sort();
+  const thrift = readThriftFiles(
+    sorted,
+    read,
+    options.includePaths?.map((folder) => resolve(folder)),
+  );
+  const roots = thrift.files.filter(({ path }) => sorted.includes(path));
+  assertDistinctServices(roots);
+  // The declarations of the given files get their names first.
+  const files = [...new Set([...roots, ...thrift.files])];
+  const names = embeddedNames(files);
+  const writer = createWriter(thrift, options, (type) =>
+    qualifiedName({ ...type, file: names.get(type.file) as string }),
+  );
+  writer.embed(
+    "thrift",
+    files.map((file) => [names.get(file.path) as string, embeddedText(file, names, read)]),
+  );
+  for (const name of takenNames) writer.constant([name]);
+  const services = roots.map((file) => reserveServices(writer, file));
+  const types = files.flatMap((file) => file.types);
+  writer.reserve(types);
+  const statements = files.flatMap((file) => reserveStatements(writer, file));
+  for (const type of types) codecOf(writer, type);
+  for (const write of statements) write();
+  return writer.module(
+    roots.map(({ path }) => basename(path)).join(", "),
+    services.flatMap((write) => write()),
+  );
+}
+
+/** Contracts find their service by its name alone, as `TMultiplexedProtocol` does. */
+function assertDistinctServices(files: readonly ThriftFile[]): void {
+  const services = files.flatMap((file) => file.services);
+  for (const service of services) {
+    const { file, name } = services.find((one) => one.name === service.name) ?? service;
+    if (file !== service.file)
+      throw new Error(`${file} and ${service.file} both declare the service ${name}. Generate a module for each`);
+  }
+}
+
+/** Names each file, by its path, without its folder. A second `shared.thrift` becomes `2/shared.thrift`. */
+function embeddedNames(files: readonly ThriftFile[]): ReadonlyMap<string, string> {
+  const counts = new Map<string, number>();
+  return new Map(
+    files.map(({ path }) => {
+      const name = basename(path);
+      const count = (counts.get(name) ?? 0) + 1;
+      counts.set(name, count);
+      return [path, count === 1 ? name : `${count}/${name}`];
+    }),
+  );
+}
+
+/** Returns a file's text with includes by their embedded names, and without comments, which the types already have. */
+function embeddedText({ path, includes }: ThriftFile, names: ReadonlyMap<string, string>, read: ReadFile): string {
+  let text = decodeText(read(path) as Uint8Array);
+  for (const { file, span } of [...includes].reverse()) {
+    const statement = file === undefined ? "" : `include ${JSON.stringify(names.get(file.path))}`;
+    text = text.slice(0, span.start) + statement + text.slice(span.end);
+  }
+  const literalOrComment = /("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|\/\*[^]*?\*\/|(?:\/\/|#)[^\r\n]*/g;
+  const lines = text.replaceAll(literalOrComment, (_, literal?: string) => literal ?? " ").split(/[\r\n]/);
+  return lines
+    .map((line) => line.trimEnd())
+    .filter((line) => line !== "")
+    .join("\n")
+    .trimStart();
+}
+
+/** Reserves the names of a file's typedefs and constants. Returns the functions that write them, after the types. */
+function reserveStatements(writer: Writer, { path, typedefs, constants }: ThriftFile): readonly (() => void)[] {
+  const aliases = typedefs.map((typedef) => {
+    const name = writer.constant(constantNames(typedef.name, path));
+    return () => {
+      const type = `export type ${name} = ${valueTypeOf(writer, typedef.type)};`;
+      writer.declare(
+        commented(commentOf(typedef), `export const ${name} = ${codecOf(writer, typedef.type)};\n${type}`),
+      );
+    };
+  });
+  const values = constants.map((constant) => {
+    const candidates = [constant.name, `${basename(path, ".thrift")}_${constant.name}`];
+    const name = writer.constant(candidates.map((one) => one.replaceAll(/\W/g, "_")));
+    return () =>
+      writer.declare(commented(commentOf(constant), `export const ${name}${initializerOf(writer, constant)};`));
+  });
+  return [...aliases, ...values];
+}
+
+/** Returns what follows a constant's name: its type, if TypeScript cannot infer it, and its value. */
+function initializerOf(writer: Writer, { type, value }: ThriftConstant): string {
+  const text = expression(value, type, writer.options);
+  // A value that its type cannot hold is still exported: an integer above 2^53, a struct without a required field.
+  if (text === undefined) return ` = ${expression(value, type, { lossless: true, int64: "bigint", isPartial: true })}`;
+  return typeof type === "string" ? ` = ${text}` : `: ${valueTypeOf(writer, type)} = ${text}`;
+}
+
+/** Returns the TypeScript type of the decoded values of a Thrift type. */
+function valueTypeOf(writer: Writer, type: ThriftType): string {
+  if (typeof type === "string") {
+    const others = {
+      bool: "boolean",
+      i64: writer.options.int64,
+      string: "string",
+      uuid: "string",
+      binary: "Uint8Array",
+    };
+    return others[type as keyof typeof others] ?? "number";
+  }
+  if ("name" in type) return codecOf(writer, type);
+  const of = valueTypeOf(writer, type.of);
+  if (type.kind !== "map") return type.kind === "list" ? `${of}[]` : `Set<${of}>`;
+  return type.key === "string" ? `Record<string, ${of}>` : `Map<${valueTypeOf(writer, type.key)}, ${of}>`;
+}

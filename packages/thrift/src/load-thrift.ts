@@ -1,0 +1,130 @@
+import {
+  type AnyCodec,
+  array,
+  bool,
+  bytes,
+  f64,
+  i8,
+  i16,
+  i32,
+  int,
+  int64,
+  int64String,
+  map,
+  message,
+  openEnumeration,
+  optional,
+  record,
+  set,
+  string,
+  struct,
+  union,
+  uuid,
+} from "@pipit/codec";
+import { type Errors, type MessageSource, type Method, oneway, service, unary, type UntypedService } from "@pipit/core";
+import { checkOptions, describeValue } from "@pipit/core/internal";
+import { methodNames, readableChoices, readableName, readableNames } from "@pipit/idl/internal";
+import { memoize } from "./codec/values/memoize.ts";
+import { contractName } from "./idl/contract-name.ts";
+import { functionsOf } from "./idl/functions-of.ts";
+import type { ThriftEnum, ThriftField, ThriftFile, ThriftFunction, ThriftStruct, ThriftType } from "./idl/model.ts";
+import { parsedIdls } from "./idl/parse-thrift.ts";
+import { inferredErrors, requestOf } from "./match/inferred-schema.ts";
+import { load, type ThriftSource } from "./transport/thrift.ts";
+
+/** Options of {@link loadThrift}. */
+export interface LoadThriftOptions {
+  /** More folders in which included files are searched, like `-I` of Thrift's compiler. */
+  readonly includePaths?: readonly string[] | undefined;
+  /** The type of decoded `i64` values. With `number`, a value above 2^53 is an error. Default `bigint`. */
+  readonly int64?: "bigint" | "number" | "string" | undefined;
+}
+
+/**
+ * Creates the contracts that `pipit generate` would write for a `.thrift` file, at run time and without types. For
+ * scripts. `thrift()` needs no file for them.
+ *
+ * @example const { Orders } = loadThrift("shop.thrift");
+ * @returns the file's services by name, after the `*` or `js` namespace if there is one: `shop.v1.Orders`
+ * @throws Error if a file does not exist; SyntaxError with line and column if a file cannot be parsed
+ */
+export function loadThrift(source: ThriftSource, options: LoadThriftOptions = {}): Record<string, UntypedService> {
+  checkOptions("loadThrift", options, { includePaths: 1, int64: 1 });
+  const i64 = new Map<unknown, AnyCodec>([
+    ["bigint", int64],
+    ["number", int],
+    ["string", int64String],
+  ]).get(options.int64 ?? "bigint");
+  if (i64 === undefined) {
+    throw new TypeError(
+      `loadThrift({ int64 }): expected bigint, number or string, got ${describeValue(options.int64)}`,
+    );
+  }
+  const thrift = load(source, "loadThrift", options.includePaths);
+  const idl = { format: "thrift", files: {} };
+  parsedIdls.set(idl, thrift);
+  const main = thrift.files[0] as ThriftFile;
+  const methodOf = methodMaker(i64);
+  const contracts = main.services.map((declared) => {
+    const functions = functionsOf(declared);
+    const methods = zip(methodNames(functions, readableNames), functions.map(methodOf));
+    return service(contractName(main, declared.name), methods, { idl });
+  });
+  return Object.fromEntries(contracts.map((contract) => [contract.name, contract])) as Record<string, UntypedService>;
+}
+
+/** Returns the function that makes the method for a Thrift function. Its methods share the codecs of declared types. */
+function methodMaker(i64: AnyCodec): (declared: ThriftFunction) => Method {
+  const leaves = { bool, i8, i16, i32, i64, double: f64, string, binary: bytes, uuid };
+  const codecOf = (type: ThriftType): AnyCodec => {
+    if (typeof type === "string") return leaves[type];
+    if ("name" in type) return declaredCodec(type);
+    if (type.kind !== "map") return type.kind === "list" ? array(codecOf(type.of)) : set(codecOf(type.of));
+    return type.key === "string" ? record(codecOf(type.of)) : map(codecOf(type.key), codecOf(type.of));
+  };
+  const declaredCodec = memoize((type: ThriftStruct | ThriftEnum): AnyCodec => {
+    if (type.kind === "enum")
+      return openEnumeration(
+        zip(
+          readableChoices(type),
+          type.values.map(({ number }) => number),
+        ),
+      );
+    if (type.kind !== "union") return messageOf(type.fields);
+    return union(
+      Object.assign(
+        lazyMembers(type.fields, (field) => codecOf(field.type)),
+        { $unknown: bytes },
+      ),
+    );
+  });
+  const messageOf = (fields: readonly ThriftField[]): AnyCodec =>
+    message(
+      lazyMembers(fields, ({ type, requiredness }) =>
+        requiredness === "required" ? codecOf(type) : optional(codecOf(type)),
+      ),
+    );
+  return ({ arguments: fields, returns, throws, oneway: isOneway }) => {
+    const whole = requestOf(fields);
+    const request = (whole === undefined ? messageOf(fields) : codecOf(whole)) as MessageSource;
+    if (isOneway) return oneway(request);
+    const errors: Errors = zip(
+      inferredErrors(throws, readableName),
+      throws.map(({ type }) => codecOf(type)),
+    );
+    return unary(request, returns === "void" ? struct({}) : codecOf(returns), { errors });
+  };
+}
+
+/** Returns an object with a getter for each field, so that types may be recursive. */
+function lazyMembers(
+  fields: readonly ThriftField[],
+  memberOf: (field: ThriftField) => unknown,
+): Record<string, unknown> {
+  const getters = fields.map((field) => ({ enumerable: true, get: () => memberOf(field) }));
+  return Object.defineProperties({}, zip(readableNames(fields), getters));
+}
+
+function zip<T>(keys: readonly string[], values: readonly T[]): Record<string, T> {
+  return Object.fromEntries(keys.map((key, i) => [key, values[i] as T]));
+}
