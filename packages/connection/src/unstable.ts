@@ -17,6 +17,7 @@ export { maxCopiedBytes, type MessageEncoder, WriteBuffer } from "./output/write
 export { FrameAssembler, FrameDecoder, type FrameLayout } from "./framing/frame-decoder.ts";
 export { LengthPrefixedSplitter, type MessageSink } from "./framing/length-prefixed.ts";
 export { ReassemblyBuffer } from "./framing/reassembly-buffer.ts";
+export { decodeDetails, detailsOf, encodeDetails } from "./messages/error-details.ts";
 export {
   decodeReply,
   decodeWhole,

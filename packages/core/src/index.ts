@@ -60,7 +60,7 @@ export type {
   UnaryInterceptorReply,
   UnaryInterceptorRequest,
 } from "./interceptors/interceptor.ts";
-export type { ClientCallWatch, ObservedCall, Observer, ServerCallWatch } from "./interceptors/observer.ts";
+export type { ClientCallWatch, ObservedCall, Observer, ServerCallWatch, UnknownCall } from "./interceptors/observer.ts";
 export { observeProcess } from "./interceptors/process-wide.ts";
 export type {
   Evidence,

@@ -23,7 +23,7 @@ export {
 } from "./contract/message-type.ts";
 export { methodPath } from "./contract/method-kind.ts";
 export { describeIssues, type Validator, validatorOf } from "./contract/validator.ts";
-export { eachValue, isSealed, lowerCaseName, seal } from "./errors/metadata.ts";
+export { eachValue, isSealed, lowerCaseName, seal, severalValues } from "./errors/metadata.ts";
 export { rejectCall } from "./errors/reject-call.ts";
 export { messageOf, isFromCall } from "./errors/rpc-error.ts";
 export { DeferredItem, shouldStayEncoded } from "./interceptors/deferred-item.ts";

@@ -6,6 +6,14 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { throttlingProxy } from "../test/support/throttling-proxy.ts";
 import { type Client, grpcJs, type Handler, type Implementation, pipit } from "./differential/implementations.ts";
+import {
+  grpcJsPeer,
+  pipitPeer,
+  type Script,
+  scriptsOf,
+  serveGateway,
+  type StatusPeer,
+} from "./differential/statuses.ts";
 import { type Message, type PlannedCall, stalled, type Workload, workloadOf } from "./differential/workload.ts";
 
 const seeds = Number(process.env["GRPC_JS_SEEDS"] ?? 4);
@@ -38,6 +46,38 @@ for (let seed = 0; seed < seeds; seed++) {
     }
     assert.equal(differences.length, 0, `${differences.length} differences:\n${differences.slice(0, 10).join("\n")}`);
   });
+}
+
+for (let seed = 0; seed < seeds; seed++) {
+  test(`seed ${seed}: metadata, statuses and error details arrive as between grpc-js ends`, async () => {
+    // Pipit's handlers send at most 2 KiB of a message.
+    const scripts = scriptsOf(seed, 150);
+    const expected = await observe(scripts, grpcJsPeer, grpcJsPeer);
+    assert.deepEqual(await observe(scripts, pipitPeer, grpcJsPeer), expected);
+    assert.deepEqual(await observe(scripts, grpcJsPeer, pipitPeer), expected);
+    assert.deepEqual(await observe(scripts, pipitPeer, pipitPeer), expected);
+  });
+
+  test(`seed ${seed}: grpc-js ends see no difference with a Pipit gateway between them`, async () => {
+    const scripts = scriptsOf(seed, 2500);
+    const expected = await observe(scripts, grpcJsPeer, grpcJsPeer);
+    assert.deepEqual(await observe(scripts, grpcJsPeer, grpcJsPeer, true), expected);
+  });
+}
+
+/** Runs scripted calls. Returns the metadata that the server has received, and what the client has seen. */
+async function observe(scripts: readonly Script[], caller: StatusPeer, callee: StatusPeer, hasGateway = false) {
+  const received: object[] = [];
+  const server = await callee.serve(scripts, received);
+  const gateway = hasGateway ? await serveGateway(server.port) : undefined;
+  const outcomes = await caller.callAll((gateway ?? server).port, scripts);
+  await gateway?.close();
+  await server.close();
+  assert.deepEqual(
+    outcomes.map(({ code }) => code),
+    scripts.map(({ code }) => code),
+  );
+  return { received, outcomes };
 }
 
 /** Runs a workload on one connection. Returns the reason for each call that failed, by the call's id. */

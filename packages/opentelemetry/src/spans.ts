@@ -61,14 +61,20 @@ function addAttemptEvents(span: Span, { record }: ObservedCall, spanMs: number):
 }
 
 /** Ends a server span, which covers one attempt. */
-export function endServerSpan(span: Span, call: Context, code: Code | undefined): void {
+export function endServerSpan(
+  span: Span,
+  call: { readonly peer: Pick<Context["peer"], "address">; readonly attempt: number },
+  code: Code | undefined,
+  message?: string,
+): void {
   if (span.isRecording()) {
     span.setAttributes({
       ...outcomeAttributes("server", code),
       ...addressAttributes("network.peer", call.peer.address),
     });
     if (call.attempt > 1) span.setAttribute("pipit.attempt", call.attempt);
-    if (isError("server", code)) span.setStatus({ code: SpanStatusCode.ERROR });
+    if (isError("server", code))
+      span.setStatus({ code: SpanStatusCode.ERROR, ...(message === undefined ? {} : { message }) });
   }
   span.end();
 }

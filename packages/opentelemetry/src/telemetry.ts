@@ -3,6 +3,7 @@ import {
   type ClientCallWatch,
   type Code,
   type Context,
+  type Method,
   type ObservedCall,
   observeProcess,
   type Observer,
@@ -12,6 +13,7 @@ import {
 } from "@pipit/core";
 import { processWide } from "@pipit/core/internal";
 import { type CallDurations, Durations } from "./call-durations.ts";
+import { CallScope } from "./call-scope.ts";
 import { type CallNames, namesOf } from "./conventions.ts";
 import { LazyInstruments } from "./instruments.ts";
 import { endClientSpan, endServerSpan, startSpan } from "./spans.ts";
@@ -93,6 +95,9 @@ function start({ durations, parentDecides = false }: TelemetryOptions): Running 
   return running;
 }
 
+/** Stands for all unknown methods. Callers choose their names, which must not become span names or metric labels. */
+const otherMethod = {} as Method;
+
 function observerOf(tracer: Tracer, instruments: LazyInstruments, parentDecides: boolean): Observer {
   return {
     clientCall(call) {
@@ -112,6 +117,14 @@ function observerOf(tracer: Tracer, instruments: LazyInstruments, parentDecides:
       const caller = extract(call);
       const span = parentDecides && isUnsampled(caller) ? undefined : startSpan(tracer, names, caller);
       return new ServerRecorder(instruments, names, span, caller);
+    },
+    unknownMethod({ protocol, address, message, traceparent }) {
+      const names = namesOf("server", { method: otherMethod, wireName: "_OTHER", protocol });
+      const caller = new CallScope(traceparent, undefined);
+      instruments.recordCall("server", names, "unimplemented", 0, caller);
+      if (parentDecides && isUnsampled(caller)) return;
+      const span = startSpan(tracer, names, caller);
+      endServerSpan(span, { peer: { address }, attempt: 1 }, "unimplemented", message.slice(0, 256));
     },
   };
 }

@@ -53,7 +53,10 @@ const suppressTracingKey: symbol = createContextKey("OpenTelemetry SDK Context K
 function unsampled(scope: Scope): OutgoingTrace {
   const caller = trace.getSpanContext(scope);
   if (caller === undefined) return nothing;
-  return { traceparent: traceparentOf({ ...caller, traceFlags: TraceFlags.NONE }), metadata: undefined };
+  return {
+    traceparent: traceparentOf({ ...caller, traceFlags: caller.traceFlags & ~TraceFlags.SAMPLED }),
+    metadata: undefined,
+  };
 }
 
 /** Returns the trace context to forward if the current trace is not sampled, and otherwise undefined. */

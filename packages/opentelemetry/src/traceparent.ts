@@ -1,9 +1,12 @@
-import { type SpanContext, TraceFlags } from "@opentelemetry/api";
+import type { SpanContext } from "@opentelemetry/api";
 
 /* Formats and parses the W3C `traceparent` header. Input is already validated, and may be of a version after 00. */
 
+/** The flags "sampled" and "random" (W3C Trace Context, level 2). Unknown flags must not be passed on. */
+const knownFlags = 0b11;
+
 export function traceparentOf({ traceId, spanId, traceFlags }: SpanContext): string {
-  return `00-${traceId}-${spanId}-${(traceFlags & TraceFlags.SAMPLED) === 0 ? "00" : "01"}`;
+  return `00-${traceId}-${spanId}-0${traceFlags & knownFlags}`;
 }
 
 /** Parses a `traceparent` into the remote span's context. */

@@ -140,6 +140,7 @@ export {
   RpcError,
   type RpcErrorOptions,
   type ServerCallWatch,
+  type UnknownCall,
 } from "@pipit/core";
 
 // Servers.

@@ -95,6 +95,7 @@ export {
   type RpcErrorOptions,
   type ServeOptions,
   type ServerCallWatch,
+  type UnknownCall,
   type ServerIdentity,
   type ServerStream,
   serverStream,

@@ -12,6 +12,7 @@ import {
   type Service,
   type StreamPeer,
   streamsInput,
+  type UnknownCall,
 } from "@pipit/core";
 import {
   callListener,
@@ -168,6 +169,11 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 
   onTurnedAway(peer: StreamPeer, error: unknown): void {
     if (connectionRefused.hasSubscribers) this.home.runInAsyncScope(() => connectionRefused.publish({ peer, error }));
+  }
+
+  onUnknownMethod(call: UnknownCall): void {
+    const observer = this.#observers.current;
+    if (observer !== undefined) this.home.runInAsyncScope(() => callListener(() => observer.unknownMethod?.(call)));
   }
 
   load(): LoadReport {

@@ -30,6 +30,11 @@ const expectations: readonly (readonly [ClientCommand["scenario"], readonly Prot
   ],
   ["metadata", withMetadata, { trace: [0, 128, 255], hasDeadline: true, trailer: "t1" }],
   [
+    "repeatedMetadata",
+    withMetadata,
+    { code: "aborted", message: "asked,asked-bin: a,b 1", trailers: "told,told-bin: a,b 1" },
+  ],
+  [
     "streams",
     ["native", "grpc", "triple"],
     {
@@ -79,6 +84,25 @@ for (const [client, server] of pairsWithToday(earlier)) {
 }
 
 for (const release of earlier) {
+  test(`native: a client and a server of ${release} get at most 8 KiB of metadata`, async () => {
+    const raised = { maxMetadataBytes: 32 * 1024 };
+    const command = { protocol: "native", scenario: "largeMetadata" } as const;
+    const expected = ["invalid_argument", "internal", "8000"];
+    const old = await shops.serve(release, { protocol: "native" });
+    assert.deepEqual(await shops.call("today", { ...command, ...raised, target: [old] }), expected);
+    const target = [await shops.serve("today", { protocol: "native", ...raised })];
+    assert.deepEqual(await shops.call(release, { ...command, target }), expected);
+    assert.deepEqual(await shops.call("today", { ...command, ...raised, target }), ["9000", "1", "8000"]);
+  });
+
+  test(`grpc: a client with its own user agent streams requests to a server of ${release}`, async () => {
+    const target = [await shops.serve(release, { protocol: "grpc" })];
+    assert.deepEqual(await shops.call("today", { protocol: "grpc", target, scenario: "userAgent" }), [
+      { count: 1 },
+      { count: 2 },
+    ]);
+  });
+
   const combinations = [
     ["today", release, "today"],
     [release, release, "today"],

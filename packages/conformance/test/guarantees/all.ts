@@ -2,6 +2,7 @@ import type { Guarantee } from "../support/suite.ts";
 import { authentication } from "./authentication.ts";
 import { bufferOwnership } from "./buffer-ownership.ts";
 import { messageSize } from "./message-size.ts";
+import { metadataGuarantee } from "./metadata.ts";
 import { settlementGuarantee } from "./1-settlement.ts";
 import { deadlineGuarantee } from "./2-deadlines.ts";
 import { cancellationGuarantee } from "./3-cancellation.ts";
@@ -26,4 +27,5 @@ export const guarantees: readonly Guarantee[] = [
   authentication,
   bufferOwnership,
   messageSize,
+  metadataGuarantee,
 ];

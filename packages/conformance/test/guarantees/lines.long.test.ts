@@ -10,6 +10,7 @@ holdsOver(
       "streams",
       "one-way",
       "metadata",
+      "error details",
       "deadlines",
       "declared errors",
       "keys",

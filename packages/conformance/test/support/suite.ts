@@ -7,6 +7,7 @@ import { type MakeTransport, type MakeWorld, type World, worlds, worldsOf } from
  * - `streams`: calls with more than one request or reply, and one-way calls that reach a closing server
  * - `one-way`: calls without a reply
  * - `metadata`: metadata and trailers
+ * - `error details`: encoded error details that the contract does not declare, and the server's own message
  * - `deadlines`: the server learns how much time a call has
  * - `cancels`: the server learns that the caller has given a call up
  * - `declared errors`: errors with a name and data
@@ -24,6 +25,7 @@ export type Promised =
   | "streams"
   | "one-way"
   | "metadata"
+  | "error details"
   | "deadlines"
   | "cancels"
   | "declared errors"

@@ -173,6 +173,12 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     this.output.attach(this.stream);
   }
 
+  /** Reports a rejected call to the server's observers, if `error` says that its method is unknown. */
+  protected reportIfUnknown({ code, message }: RpcError, protocol: string, traceparent?: string): void {
+    if (code !== "unimplemented") return;
+    this.options.acceptor.onUnknownMethod?.({ protocol, address: this.peer.address, message, traceparent });
+  }
+
   get openCalls(): number {
     return this.calls.count;
   }

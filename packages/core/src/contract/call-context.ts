@@ -11,6 +11,8 @@ export interface CallContext {
   readonly signal: AbortSignal;
   /** W3C trace context (`traceparent`), when the caller sent a well-formed one. */
   readonly traceparent: string | undefined;
+  /** The W3C `tracestate` that came with {@link traceparent}, if any. */
+  readonly tracestate?: string | undefined;
   readonly criticality: 0 | 1 | 2;
   /** The remaining retry budget. Each nested call takes a part, and returns what it does not use. */
   readonly retries: RetryPurse;

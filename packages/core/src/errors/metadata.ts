@@ -189,6 +189,11 @@ export function eachValue(metadata: Metadata): Iterable<[string, Value]> {
   );
 }
 
+/** The values of `name` if it has several; otherwise undefined. Unlike `getAll`, allocates nothing. */
+export function severalValues(metadata: Metadata, name: string): readonly Value[] | undefined {
+  return listsOf(metadata)?.get(name);
+}
+
 /** Returns a metadata name in lower case; undefined if it is not 1 to 128 characters that all protocols accept. */
 export function lowerCaseName(name: string): string | undefined {
   if (typeof name !== "string" || name.length === 0 || name.length > 128) return undefined;

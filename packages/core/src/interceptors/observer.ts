@@ -24,6 +24,19 @@ export interface Observer {
   clientCall?(call: ObservedCall): ClientCallWatch | undefined;
   /** Called when an attempt of a call arrives at a server. Return `undefined` to ignore it. */
   serverCall?(call: Context): ServerCallWatch | undefined;
+  /** Called when a server rejects a call because it does not have the method. */
+  unknownMethod?(call: UnknownCall): void;
+}
+
+/** A call of a method that the server does not have. */
+export interface UnknownCall {
+  /** The call's protocol, as in {@link Context.protocol}. */
+  readonly protocol: string;
+  /** The caller's network address. */
+  readonly address: string;
+  /** The error message for the caller. It quotes the method name, which is untrusted input. */
+  readonly message: string;
+  readonly traceparent?: string | undefined;
 }
 
 /** A live view of a client call. Valid until {@link ClientCallWatch.onEnd} returns. */

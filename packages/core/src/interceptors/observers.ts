@@ -127,6 +127,7 @@ function together(observers: readonly Observer[]): Observer | undefined {
         onEnd: (ended, error) => notifyAll(watches, (watch) => watch.onEnd?.(ended, error)),
       };
     },
+    unknownMethod: (call) => notifyAll(observers, (observer) => observer.unknownMethod?.(call)),
     serverCall(call) {
       const watches = observers.flatMap((observer) => watchServerCall(observer, call) ?? []);
       if (watches.length < 2) return watches[0];

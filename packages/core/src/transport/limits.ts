@@ -11,7 +11,7 @@ export interface ConnectionLimits {
   readonly maxSendMessageBytes?: number | undefined;
   /**
    * Largest metadata that is sent or accepted, in bytes. Raise it at both ends. Default 8 KiB; over gRPC and Triple
-   * 16 KiB, where the receiver counts all headers and 32 bytes for each. From 8 KiB to 1 MiB.
+   * 16 KiB, where the receiver counts all headers and 32 bytes for each. From 8 to 128 KiB.
    */
   readonly maxMetadataBytes?: number | undefined;
   /** Most concurrent calls per connection; more fail with `resource_exhausted`. Default 4,096; at most 1,048,576. */
@@ -116,9 +116,9 @@ export function resolveLimits(where: string, given: Partial<SessionLimits> | und
     limits[name] = value;
   }
   const { maxMetadataBytes: metadataBytes = maxMetadataBytes } = given;
-  if (!Number.isInteger(metadataBytes) || metadataBytes < maxMetadataBytes || metadataBytes > 2 ** 20) {
+  if (!Number.isInteger(metadataBytes) || metadataBytes < maxMetadataBytes || metadataBytes > 128 * 1024) {
     throw new RangeError(
-      `Option limits.maxMetadataBytes: expected an integer from 8192 to 1048576, got ${metadataBytes}`,
+      `Option limits.maxMetadataBytes: expected an integer from 8192 to 131072, got ${metadataBytes}`,
     );
   }
   if (given.keepaliveMs !== undefined) withExplicitKeepalive.add(limits);

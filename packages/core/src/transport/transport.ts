@@ -4,6 +4,7 @@ import type { AsyncScope } from "../support/async-scope.ts";
 import type { Context } from "../contract/context.ts";
 import type { Method, Service } from "../contract/contract.ts";
 import type { Metadata } from "../errors/metadata.ts";
+import type { UnknownCall } from "../interceptors/observer.ts";
 import type { Random } from "../system/random.ts";
 import type { Handled, RpcError } from "../errors/rpc-error.ts";
 import type { SessionLimits } from "./limits.ts";
@@ -267,6 +268,8 @@ export interface CallAcceptor {
   onTurnedAway?(peer: StreamPeer, error: unknown): void;
   /** A call arrived. Its message is not decoded yet. End it exactly once, by `reply`, `end`, `fail` or `refuse`. */
   onCall(call: IncomingCall): void;
+  /** Reports a call that the protocol has rejected because the server does not have its method. */
+  onUnknownMethod?(call: UnknownCall): void;
   /** Whether `GET /readyz` answers 200. */
   ready(): boolean;
   /** The load to report to a client now; undefined to send none. */

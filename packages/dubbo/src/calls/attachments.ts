@@ -1,7 +1,11 @@
-import { type Handled, maxMetadataBytes, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
+import { type ErrorDetail, type Handled, maxMetadataBytes, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
+import { lowerCaseName, severalValues } from "@pipit/core/internal";
 import {
   assertMetadataSize,
   type CallHeaders,
+  decodeDetails,
+  detailsOf,
+  encodeDetails,
   formatHandled,
   parseCount,
   parseCriticality,
@@ -44,6 +48,9 @@ const Attachment = {
   code: "pipit-code",
   error: "pipit-error",
   retryAfterMs: "pipit-retry-after",
+  details: "pipit-details",
+  /** The prefix of `pipit-value.<index>.<name>`, which has each value of a name that has several. */
+  value: "pipit-value.",
   /** The reply attachment that lists, comma-separated, which attachments are response headers and not trailers. */
   early: "pipit-early",
 } as const;
@@ -56,7 +63,6 @@ export function isReservedName(name: string): boolean {
 /** Copies metadata into Dubbo attachments. @throws RpcError `invalid_argument` for metadata that cannot be sent */
 function addMetadata(to: Attachments, metadata: Metadata | undefined): void {
   if (metadata === undefined) return;
-  assertMetadataSize(metadata);
   for (const [name, value] of metadata) {
     if (isReservedName(name)) {
       throw new RpcError("invalid_argument", `Metadata "${name}" cannot be sent: the name is reserved`, {
@@ -64,13 +70,15 @@ function addMetadata(to: Attachments, metadata: Metadata | undefined): void {
       });
     }
     to.set(name, value);
+    severalValues(metadata, name)?.forEach((one, index) => to.set(`${Attachment.value}${index}.${name}`, one));
   }
 }
 
 /** The attachments of a request. @throws RpcError `invalid_argument` for metadata that cannot be sent */
-export function requestAttachments(call: OutgoingCall): Attachments {
+export function requestAttachments(call: OutgoingCall, maxBytes?: number): Attachments {
   const { metadata, leftMs, attempt, idempotencyKey, retriesLent, criticality, traceparent } = call;
   const to: Attachments = new Map([[Attachment.isPipitClient, "1"]]);
+  if (metadata !== undefined) assertMetadataSize(metadata, maxBytes);
   addMetadata(to, metadata);
   if (leftMs !== Number.POSITIVE_INFINITY) to.set("timeout", String(Math.max(1, Math.ceil(leftMs))));
   if (attempt > 1) to.set(Attachment.attempt, String(attempt));
@@ -89,12 +97,12 @@ export interface RequestAttachments extends CallHeaders {
   readonly isPipitClient: boolean;
 }
 
-export function readRequestAttachments(from: Attachments): RequestAttachments {
+export function readRequestAttachments(from: Attachments, maxBytes?: number): RequestAttachments {
   const timeoutMs = parseCount(textOf(from, "timeout"), 0);
   const traceparent = textOf(from, "traceparent");
   from.delete("traceparent");
   return {
-    metadata: toMetadata(from),
+    metadata: toMetadata(from, maxBytes),
     timeoutMs: timeoutMs === 0 ? Number.POSITIVE_INFINITY : timeoutMs,
     attempt: Math.max(1, parseCount(textOf(from, Attachment.attempt), 1)),
     traceparent: parseTraceparent(traceparent),
@@ -114,7 +122,7 @@ export function replyAttachments(
   const to: Attachments = new Map();
   if (metadata !== undefined) {
     addMetadata(to, metadata);
-    to.set(Attachment.early, [...to.keys()].join());
+    to.set(Attachment.early, metadata.toJSON().names.join());
   }
   addMetadata(to, trailers);
   if (retriesUsed > 0) to.set(PipitHeader.retriesUsed, String(retriesUsed));
@@ -142,6 +150,8 @@ export function failureAttachments(
   to.set(Attachment.code, code);
   if (handled !== undefined) to.set(PipitHeader.handled, handled);
   if (error !== undefined) to.set(Attachment.error, error);
+  const details = isPipitClient ? encodeDetails(detailsOf(failure)) : undefined;
+  if (details !== undefined) to.set(Attachment.details, details);
   if (retryAfterMs !== undefined) to.set(Attachment.retryAfterMs, String(Math.ceil(retryAfterMs)));
   return to;
 }
@@ -154,22 +164,23 @@ export interface ReplyAttachments {
   readonly retriesUsed: number;
   readonly code: string | undefined;
   readonly error: string | undefined;
+  readonly details: readonly ErrorDetail[] | undefined;
   readonly handled: Handled | undefined;
   readonly isRefused: boolean;
   readonly retryAfterMs: number | undefined;
 }
 
-export function readReplyAttachments(from: Attachments): ReplyAttachments {
+export function readReplyAttachments(from: Attachments, maxBytes?: number): ReplyAttachments {
   const handled = textOf(from, PipitHeader.handled);
   const retryAfterMs = parseCount(textOf(from, Attachment.retryAfterMs), -1);
   const early = new Set(textOf(from, Attachment.early)?.split(","));
-  const both = Array.from(from);
   return {
-    metadata: early.size === 0 ? undefined : toMetadata(both.filter(([name]) => early.has(name.toLowerCase()))),
-    trailers: toMetadata(early.size === 0 ? both : both.filter(([name]) => !early.has(name.toLowerCase()))),
+    metadata: early.size === 0 ? undefined : toMetadata(from, maxBytes, (name) => early.has(name)),
+    trailers: toMetadata(from, maxBytes, (name) => !early.has(name)),
     retriesUsed: parseCount(textOf(from, PipitHeader.retriesUsed), 0),
     code: textOf(from, Attachment.code),
     error: textOf(from, Attachment.error),
+    details: decodeDetails(from.get(Attachment.details)),
     handled: parseHandled(handled),
     isRefused: handled === "refused",
     retryAfterMs: retryAfterMs < 0 ? undefined : retryAfterMs,
@@ -177,18 +188,33 @@ export function readReplyAttachments(from: Attachments): ReplyAttachments {
 }
 
 /** Converts attachments to metadata with lowercase names. Drops invalid names, and entries beyond the size limit. */
-function toMetadata(from: Iterable<[string, string | Uint8Array]>): Metadata | undefined {
+function toMetadata(
+  from: Attachments,
+  maxBytes = maxMetadataBytes,
+  isWanted?: (name: string) => boolean,
+): Metadata | undefined {
   let metadata: Metadata | undefined;
   let size = 0;
-  for (const [name, value] of from) {
-    const lower = name.toLowerCase();
-    if (isReservedName(name) || !/^[a-z0-9_.-]{1,128}$/.test(lower)) continue;
-    size += lower.length + value.length + 4;
-    if (size > maxMetadataBytes) break;
-    metadata ??= new Metadata();
-    metadata.set(lower, value);
+  for (const [given, value] of from) {
+    const name = isReservedName(given) ? undefined : lowerCaseName(given);
+    if (name === undefined || isWanted?.(name) === false) continue;
+    const values = from.has(`${Attachment.value}0.${name}`) ? valuesOf(from, name, value) : [value];
+    for (const one of values) size += name.length + one.length + 3;
+    if (size > maxBytes) break;
+    (metadata ??= new Metadata()).delete(name);
+    for (const one of values) metadata.append(name, one);
   }
   return metadata;
+}
+
+/** The several values of a name. Just `value` if they do not match it, since a Java service on the way changed it. */
+function valuesOf(from: Attachments, name: string, value: string | Uint8Array): (string | Uint8Array)[] {
+  const all = new Metadata();
+  for (let index = 0, one; (one = from.get(`${Attachment.value}${index}.${name}`)) !== undefined; index++)
+    all.append(name, one);
+  // Java may spell a name in many ways, and the values are read only once.
+  from.delete(`${Attachment.value}0.${name}`);
+  return String(all.get(name)) === String(value) ? all.getAll(name) : [value];
 }
 
 function textOf(from: Attachments, name: string): string | undefined {

@@ -87,10 +87,17 @@ export function isException(sent: unknown): boolean {
 
 /** Converts the Java exception that a call returned to an `RpcError`. */
 export function toRpcError(sent: unknown, facts: ReplyAttachments, types: MethodTypes, messageBytes: number): RpcError {
-  const { trailers: metadata, retryAfterMs, code, handled = "yes" } = facts;
+  const { trailers: metadata, details, retryAfterMs, code, handled = "yes" } = facts;
   const exception = describe(sent);
   const cause = causeOf(sent);
-  const options = { metadata, retryAfterMs, handled: facts.isRefused ? ("no" as Handled) : handled, cause };
+  const options = {
+    metadata,
+    details,
+    serverMessage: exception.message,
+    retryAfterMs,
+    handled: facts.isRefused ? ("no" as Handled) : handled,
+    cause,
+  };
   const found = findDeclared(types, facts.error ?? exception.error, exception.className);
   if (found !== undefined) {
     const [name, { type, className }] = found;

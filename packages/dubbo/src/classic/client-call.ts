@@ -13,13 +13,13 @@ export class ClassicClientCall extends UnaryClientCall {
     this.#types = types;
   }
 
-  onResponse(frame: Frame): void {
+  onResponse(frame: Frame, maxMetadataBytes: number | undefined): void {
     const { validatorScope, retriesLent } = this.call;
     // Validators run in the caller's async context.
     const read =
       validatorScope === undefined
-        ? readReply(frame, this.#types)
-        : validatorScope.runInAsyncScope(readReply, undefined, frame, this.#types);
+        ? readReply(frame, this.#types, maxMetadataBytes)
+        : validatorScope.runInAsyncScope(readReply, undefined, frame, this.#types, maxMetadataBytes);
     const returned = Math.max(0, retriesLent - read.retriesUsed);
     if (read.metadata !== undefined) this.call.onMetadata(read.metadata);
     if (read.error === undefined) this.succeed(read.reply, read.trailers, returned);

@@ -70,7 +70,9 @@ export class ClassicClientConnection
     const id = ++this.#lastId;
     const isOneway = method.kind === "oneway";
     const flags = Flag.request | (isOneway ? 0 : Flag.twoWay) | hessian2;
-    sendFrame(this, flags, 0, BigInt(id), (out) => writeRequest(out, this.#context, call));
+    sendFrame(this, flags, 0, BigInt(id), (out) =>
+      writeRequest(out, this.#context, call, this.options.limits.maxMetadataBytes),
+    );
     if (!isOneway) this.keepalive.start();
     return this.track(new ClassicClientCall(this, id, call, this.#context.typesOf(method)), isOneway);
   }
@@ -98,7 +100,7 @@ export class ClassicClientConnection
     if ((frame.flags & Flag.event) !== 0) return this.#onEvent(receiveEvent(this, frame));
     if ((frame.flags & Flag.request) !== 0) return this.onFault("the server sent a request instead of a response");
     // The call may have been cancelled while its reply was in flight.
-    this.calls.take(Number(frame.id))?.onResponse(frame);
+    this.calls.take(Number(frame.id))?.onResponse(frame, this.options.limits.maxMetadataBytes);
   }
 
   onTooLong({ id }: Frame, size: number): void {

@@ -19,13 +19,13 @@ export type ReadReply = Pick<ReplyAttachments, "metadata" | "trailers" | "retrie
 const noFacts = { metadata: undefined, trailers: undefined, retriesUsed: 0, isRefused: false };
 
 /** Decodes a response. A malformed response is returned as an error. */
-export function readReply(frame: Frame, types: MethodTypes): ReadReply {
+export function readReply(frame: Frame, types: MethodTypes, maxMetadataBytes?: number): ReadReply {
   const { bytes, start, end, status } = frame;
   const from = createReader(types.isLossless, bytes, start, end);
   const outer = beginDecoding();
   try {
     if (status !== Status.ok) return failure(status, from.readText() ?? "no message");
-    return readResult(from, types, end - start);
+    return readResult(from, types, end - start, maxMetadataBytes);
   } catch (thrown) {
     const tooLarge =
       thrown instanceof RpcError && thrown.code === "resource_exhausted" ? thrown : tooLargeError("Reply");
@@ -38,11 +38,19 @@ export function readReply(frame: Frame, types: MethodTypes): ReadReply {
   }
 }
 
-function readResult(from: HessianReader, types: MethodTypes, messageBytes: number): ReadReply {
+function readResult(
+  from: HessianReader,
+  types: MethodTypes,
+  messageBytes: number,
+  maxMetadataBytes?: number,
+): ReadReply {
   const kind = from.read() as number;
   const result = kind % withAttachments;
   const value = result === Result.null ? null : from.read();
-  const facts = readReplyAttachments(toAttachments(kind >= withAttachments && !from.isAtEnd ? from.read() : undefined));
+  const facts = readReplyAttachments(
+    toAttachments(kind >= withAttachments && !from.isAtEnd ? from.read() : undefined),
+    maxMetadataBytes,
+  );
   if (result === Result.exception) return { ...facts, error: toRpcError(value, facts, types, messageBytes) };
   return { ...facts, error: undefined, reply: types.toReply(value, messageBytes) };
 }
@@ -73,6 +81,6 @@ function failure(status: number, text: string): ReadReply {
   // For each of these causes, Java reports only that it cannot decode the request.
   const advice = "; check that the provider has this interface and version, and a method with these parameters";
   const message = status === Status.badRequest ? first + advice : first;
-  const error = new RpcError(code, message, { handled });
+  const error = new RpcError(code, message, { handled, serverMessage: text });
   return { ...noFacts, error, isRefused: handled === "no" };
 }

@@ -56,6 +56,10 @@ export class ClassicServerCall extends UnaryServerCall<ClassicServerConnection, 
     return this.#deadlineMs;
   }
 
+  get maxMetadataBytes(): number | undefined {
+    return this.connection.maxMetadataBytes;
+  }
+
   get builtIn(): BuiltInMethod | undefined {
     return builtInOf(this.method);
   }

@@ -1,7 +1,7 @@
 import { shouldStayEncoded } from "@pipit/core/internal";
 import type { Writer } from "@pipit/codec";
 import { Keepalive, type KeepaliveTarget, UnaryServerConnection } from "@pipit/connection/unstable";
-import { type ByteStream, type Code, RpcError, type ServeOptions } from "@pipit/core";
+import { type ByteStream, type CallAcceptor, type Code, RpcError, type ServeOptions } from "@pipit/core";
 import { readRequestAttachments } from "../calls/attachments.ts";
 import type { DubboContext } from "../calls/dubbo-context.ts";
 import { echoName } from "../calls/echo.ts";
@@ -12,7 +12,7 @@ import { cancelEvent, drainedEvent, readOnlyEvent, receiveEvent, sendEvent, send
 import { type Frame, Flag, hessian2, serializationMask, Status } from "./frames.ts";
 import { type FrameSink, FrameSplitter } from "./frame-splitter.ts";
 import { sendFrame } from "./send-frame.ts";
-import { readRequest } from "./read-request.ts";
+import { type ReadRequest, readRequest } from "./read-request.ts";
 import { ClassicServerCall } from "./server-call.ts";
 
 /** A flag in the id of the heartbeat sent after a shutdown notice. The response proves the client read the notice. */
@@ -77,11 +77,19 @@ export class ClassicServerConnection
     }
     if ((flags & Flag.request) === 0) return this.onFault("expected a request frame, got a response");
     const hasReply = (flags & Flag.twoWay) !== 0;
+    let request: ReadRequest | undefined;
     try {
-      this.#onRequest(frame, hasReply);
-    } catch (error) {
-      if (hasReply) this.refuse(id, RpcError.from(error));
+      request = parseRequest(frame, this.options.acceptor);
+      this.#onRequest(frame, request, hasReply);
+    } catch (thrown) {
+      const error = RpcError.from(thrown);
+      if (hasReply) this.refuse(id, error);
+      this.reportIfUnknown(error, "dubbo", request && readRequestAttachments(request.attachments).traceparent);
     }
+  }
+
+  get maxMetadataBytes(): number | undefined {
+    return this.options.limits.maxMetadataBytes;
   }
 
   onTooLong({ id, flags }: Frame, size: number): void {
@@ -124,14 +132,9 @@ export class ClassicServerConnection
     super.endCalls(reason, awaited);
   }
 
-  /** Parses a request frame and dispatches its call. @throws RpcError if it is malformed or the method is unknown */
-  #onRequest(frame: Frame, hasReply: boolean): void {
-    const serialization = frame.flags & serializationMask;
-    if (serialization !== hessian2) {
-      throw new RpcError("invalid_argument", `Unsupported serialization ${serialization}: only hessian2 is supported`);
-    }
+  /** Dispatches the call of a request. @throws RpcError if the method is unknown */
+  #onRequest(frame: Frame, request: ReadRequest, hasReply: boolean): void {
     const { acceptor, clock } = this.options;
-    const request = readRequest(frame, acceptor);
     const { attachments, version } = request;
     const group = attachments.get("group");
     const asked = { version, group: typeof group === "string" ? group : undefined };
@@ -139,7 +142,7 @@ export class ClassicServerConnection
     const route = {
       method,
       types: method.name === echoName && !request.isGeneric ? new EchoTypes(request) : this.context.typesOf(method),
-      facts: readRequestAttachments(attachments),
+      facts: readRequestAttachments(attachments, this.maxMetadataBytes),
       hasReply,
     };
     const nowMs = clock.now();
@@ -152,4 +155,11 @@ export class ClassicServerConnection
     this.dispatch(call, isInGrace);
     if (shouldStayEncoded(call.requestSize)) call.keepEncoded(frame, acceptor);
   }
+}
+
+/** Parses a request frame. @throws RpcError if it is malformed */
+function parseRequest(frame: Frame, acceptor: CallAcceptor): ReadRequest {
+  const serialization = frame.flags & serializationMask;
+  if (serialization === hessian2) return readRequest(frame, acceptor);
+  throw new RpcError("invalid_argument", `Unsupported serialization ${serialization}: only hessian2 is supported`);
 }

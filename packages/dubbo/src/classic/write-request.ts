@@ -31,11 +31,11 @@ export function writeArguments(out: Writer, context: DubboContext, method: Metho
  *
  * @throws RpcError `invalid_argument` if the message or the metadata cannot be sent
  */
-export function writeRequest(out: Writer, context: DubboContext, call: OutgoingCall): void {
+export function writeRequest(out: Writer, context: DubboContext, call: OutgoingCall, maxMetadataBytes?: number): void {
   const { method, request, requestBytes } = call;
   const { version, group } = context;
   const { name, types } = context.signatures.of(method);
-  const attachments = requestAttachments(call);
+  const attachments = requestAttachments(call, maxMetadataBytes);
   attachments.set("interface", method.service);
   if (types === undefined) attachments.set("generic", "true");
   if (version !== undefined) attachments.set("version", version);

@@ -61,8 +61,12 @@ function orRefuse(serve: ServeCall): ServeCall {
   return (call, acceptor) => {
     try {
       serve(call, acceptor);
-    } catch (error) {
-      call.refuse(RpcError.from(error));
+    } catch (thrown) {
+      const error = RpcError.from(thrown);
+      call.refuse(error);
+      if (error.code !== "unimplemented") return;
+      const { peer, traceparent } = call;
+      acceptor.onUnknownMethod?.({ protocol: "tri", address: peer.address, message: error.message, traceparent });
     }
   };
 }

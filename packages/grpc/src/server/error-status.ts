@@ -1,5 +1,6 @@
 import { CodecError, Writer } from "@pipit/codec";
-import { type ErrorDetail, type Metadata, RpcError } from "@pipit/core";
+import { type Metadata, RpcError } from "@pipit/core";
+import { detailsOf } from "@pipit/connection/unstable";
 import { errorNameField } from "../calls/call-fields.ts";
 import type { MethodFormat } from "../formats/formats.ts";
 import { fieldOverheadBytes } from "../http2/hpack-decoder.ts";
@@ -43,12 +44,10 @@ export function errorTrailers(
 }
 
 /** Encodes the declared error and the other details as a `google.rpc.Status`; undefined if there are none. */
-function encodeDetails(
-  { code, message, error, data, details = [] }: RpcError,
-  format: MethodFormat,
-): Uint8Array | undefined {
+function encodeDetails(failure: RpcError, format: MethodFormat): Uint8Array | undefined {
+  const { code, message, error, data } = failure;
   const declared = error === undefined ? undefined : format.errors.get(error);
-  const all: ErrorDetail[] = [...details];
+  const all = detailsOf(failure);
   if (declared !== undefined) {
     const writer = new Writer(256);
     try {

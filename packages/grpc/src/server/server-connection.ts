@@ -174,6 +174,14 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     const isPipitClient = isPipitAgent(headers.fields);
     if (answer?.code === "unimplemented") status.push(...failureFields(answer, undefined, 0, true, isPipitClient));
     session.sender.sendHeaders(stream, this.okHeaders, status, true);
+    if (answer?.message !== noMethodText(headers.path)) return;
+    const { traceparent } = new CallFields(headers.fields);
+    this.acceptor.onUnknownMethod?.({
+      protocol: "grpc",
+      address: this.peer.address,
+      message: answer.message,
+      traceparent,
+    });
   }
 
   #resolve(headers: RequestHeaders): Resolution {

@@ -3,7 +3,8 @@ import { type LoadReport, type OutgoingCall, type OutgoingStream, RpcError, stre
 import { decodeMessage, DeferredItem, shouldStayEncoded } from "@pipit/core/internal";
 import { ProtocolFault } from "@pipit/connection/unstable";
 import { BulkSend } from "./output/bulk-send.ts";
-import { readMetadata, readVarint } from "./frames/bytes.ts";
+import { readVarint } from "./frames/bytes.ts";
+import { readMetadata } from "./frames/metadata-pairs.ts";
 import { misplaced } from "./bindings/call-shape.ts";
 import { type ClientBinding, ClientBindings } from "./bindings/client-bindings.ts";
 import type { ConfirmedMethods } from "./bindings/confirmed-methods.ts";
@@ -58,7 +59,9 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     this.#events = events;
     this.#requests = new RequestWriter(this.output, this.outgoing);
     this.#bindings = new ClientBindings(this.output, options, confirmed);
-    this.#maxStreams = Math.min(this.limits.maxStreams, initialLimits.maxStreams);
+    // With a raised metadata limit, calls wait for the server's preface, which says whether it has raised its own.
+    const waits = this.limits.maxMetadataBytes !== undefined;
+    this.#maxStreams = waits ? 0 : Math.min(this.limits.maxStreams, initialLimits.maxStreams);
   }
 
   /** The number of calls that have not ended. */
@@ -168,6 +171,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
 
   protected override onPreface(preface: Preface): void {
     this.#maxStreams = Math.min(this.limits.maxStreams, preface.maxStreams);
+    this.#requests.maxMetadataBytes = this.maxMetadataBytes;
     this.#bindings.onIdentity(preface.identity);
     this.#events.onPreface(preface);
     if (this.available) this.#events.onRoom();
@@ -193,7 +197,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
       case FrameType.accepted:
         return this.#onAccepted(this.streams.find(streamId));
       case FrameType.metadata:
-        return this.streams.find(streamId)?.call?.onMetadata(readMetadata(reader));
+        return this.streams.find(streamId)?.call?.onMetadata(readMetadata(reader, this.limits.maxMetadataBytes));
       case FrameType.bound:
         return this.#bindings.onBound(reader);
       case FrameType.goAway:
@@ -261,7 +265,8 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
   }
 
   #readReply(stream: StreamAtClient, flags: number, reader: Reader): void {
-    if ((flags & Flag.fields) !== 0) this.stateOf(stream).replyHeader = readReplyFields(reader);
+    if ((flags & Flag.fields) !== 0)
+      this.stateOf(stream).replyHeader = readReplyFields(reader, this.limits.maxMetadataBytes);
     const { hasOneReply, method } = stream.binding;
     if ((flags & Flag.message) === 0) {
       if (hasOneReply) throw misplaced("Missing response message", method);
@@ -345,7 +350,7 @@ export class ClientSession extends Session<StreamAtClient> implements StreamAtCl
     const arriving = stream.state?.arriving;
     if (arriving !== undefined) return this.readLater(arriving, (later) => this.#onFailure(stream, later, refused));
     this.flood.countWork(1);
-    const failure = readFailure(reader);
+    const failure = readFailure(reader, this.limits.maxMetadataBytes);
     const handled = refused ? "no" : failure.handled;
     const { binding } = stream;
     const scope = stream.call?.validatorScope;

@@ -20,6 +20,8 @@ export class RequestWriter {
   /** The write buffer offset of the flags byte in the most recently started request frame. */
   #flagsAt = 0;
   #closed = false;
+  /** The largest metadata that may be sent, once the server's preface has said so. */
+  maxMetadataBytes: number | undefined = undefined;
 
   constructor(output: Output, outgoing: OutgoingMessages<StreamAtClient>) {
     this.#output = output;
@@ -122,7 +124,7 @@ export class RequestWriter {
 
   #writeFields(start: number, call: OutgoingCall): void {
     try {
-      writeRequestFields(this.#output.writer, call);
+      writeRequestFields(this.#output.writer, call, this.maxMetadataBytes);
     } catch (error) {
       this.#output.undo(start);
       throw error;

@@ -2,7 +2,8 @@ import type { Reader } from "@pipit/codec";
 import { type CallAcceptor, type CallSource, isTemporary, type Metadata, RpcError, type StreamPeer } from "@pipit/core";
 import { decodeMessage, DeferredItem, shouldStayEncoded } from "@pipit/core/internal";
 import { ProtocolFault } from "@pipit/connection/unstable";
-import { metadataBytes, readVarint, writeVarint } from "./frames/bytes.ts";
+import { readVarint, writeVarint } from "./frames/bytes.ts";
+import { metadataBytes } from "./frames/metadata-pairs.ts";
 import { misplaced } from "./bindings/call-shape.ts";
 import { encodeErrorData } from "./bindings/declared-error.ts";
 import { writeFailure } from "./frames/failure-frame.ts";
@@ -224,8 +225,8 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   }
 
   sendMetadata(stream: StreamAtServer, metadata: Metadata): void {
-    if (metadata.size === 0) return;
-    const block = metadataBytes(metadata);
+    const block = this.#blockOf(metadata);
+    if (block === undefined) return;
     this.outgoing.inOrder(stream, () => {
       const start = this.output.begin(FrameType.metadata, stream.id, block.length);
       const { writer } = this.output;
@@ -239,7 +240,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   reply(stream: StreamAtServer, message: unknown, trailers: Metadata | undefined, retriesReturned: number): void {
     this.output.flushCallsEarly();
     const { method, types } = stream.binding;
-    const start = this.#beginReply(stream, Flag.message, blockOf(trailers), retriesReturned);
+    const start = this.#beginReply(stream, Flag.message, this.#blockOf(trailers), retriesReturned);
     const again =
       method.compress || this.outgoing.isBusy ? this.#replyLater(stream, trailers, retriesReturned) : undefined;
     try {
@@ -256,7 +257,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   /** Ends a response stream or a one-way call with status OK and optional trailers. */
   endOk(stream: StreamAtServer, trailers: Metadata | undefined, retriesReturned: number): void {
     // Encoded now, so that oversized trailers fail the handler; sent after any long item that is in progress.
-    const block = blockOf(trailers);
+    const block = this.#blockOf(trailers);
     this.outgoing.inOrder(stream, () => {
       this.output.end(this.#beginReply(stream, 0, block, retriesReturned));
       this.#finish(stream);
@@ -286,7 +287,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     const flags = readFlags(reader, "request");
     const leftMs = (flags & Flag.deadline) === 0 ? Number.POSITIVE_INFINITY : readVarint(reader);
     const refusal = bound.refusal ?? this.#bindings.refusalOf(bound.method);
-    if (refusal !== undefined) return this.#writeEnd(FrameType.refused, streamId, refusal, undefined, undefined, 0);
+    if (refusal !== undefined) return this.#refuseRequest(streamId, refusal, flags, reader);
     const stream = new StreamAtServer(this, streamId, bound as ServerBinding, this.receivedAtMs + leftMs);
     this.streams.add(stream);
     // Fast path: most requests are a message with a deadline and no other fields.
@@ -295,8 +296,16 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     else this.#open(stream, flags, reader);
   }
 
+  #refuseRequest(streamId: number, refusal: RpcError, flags: number, reader: Reader): void {
+    this.#writeEnd(FrameType.refused, streamId, refusal, undefined, undefined, 0);
+    if (refusal.code !== "unimplemented") return;
+    const head = (flags & Flag.fields) === 0 ? undefined : readRequestFields(reader, this.limits.maxMetadataBytes);
+    const call = { protocol: "pipit", address: this.peer.address, message: refusal.message };
+    this.#acceptor.onUnknownMethod?.({ ...call, traceparent: head?.traceparent });
+  }
+
   #open(stream: StreamAtServer, flags: number, reader: Reader): void {
-    if ((flags & Flag.fields) !== 0) stream.head = readRequestFields(reader);
+    if ((flags & Flag.fields) !== 0) stream.head = readRequestFields(reader, this.limits.maxMetadataBytes);
     if (stream.streamsInput) {
       if ((flags & Flag.message) !== 0) throw new ProtocolFault("Message in the head of a stream of requests");
       return this.#start(stream);
@@ -397,7 +406,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   /** Returns a function that writes a reply's frame header later, after compression or after other long messages. */
   #replyLater(stream: StreamAtServer, trailers: Metadata | undefined, retriesReturned: number): () => FrameStart {
     return () => {
-      const start = this.#beginReply(stream, Flag.message, blockOf(trailers), retriesReturned);
+      const start = this.#beginReply(stream, Flag.message, this.#blockOf(trailers), retriesReturned);
       return { start, flagsAt: start + frameHeadBytes };
     };
   }
@@ -418,6 +427,10 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     return frame;
   }
 
+  #blockOf(metadata: Metadata | undefined): Uint8Array | undefined {
+    return metadata === undefined || metadata.size === 0 ? undefined : metadataBytes(metadata, this.maxMetadataBytes);
+  }
+
   #writeEnd(
     type: number,
     streamId: number,
@@ -427,7 +440,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     retriesUsed: number,
   ): void {
     // This may throw, so it comes first: a frame that has begun must be completed.
-    const block = blockOf(trailers);
+    const block = this.#blockOf(trailers);
     const denied = type === FrameType.error && error.handled === "no" && !isTemporary(error.code);
     const start = this.output.begin(type, streamId);
     writeFailure(this.output.writer, { error, data, trailers: block, retriesUsed, denied });
@@ -464,10 +477,6 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
     writeVarint(writer, load.inFlight);
     this.output.end(start);
   }
-}
-
-function blockOf(trailers: Metadata | undefined): Uint8Array | undefined {
-  return trailers === undefined || trailers.size === 0 ? undefined : metadataBytes(trailers);
 }
 
 function badSlot(streamId: number, maxStreams: number): ProtocolFault {

@@ -1,5 +1,5 @@
 import { Reader } from "@pipit/codec";
-import { type ByteStream, RpcError, type SessionLimits } from "@pipit/core";
+import { maxMetadataBytes, type ByteStream, RpcError, type SessionLimits } from "@pipit/core";
 import type { MessageType } from "@pipit/core/internal";
 import {
   type BytePool,
@@ -132,6 +132,12 @@ export abstract class Session<S extends SessionStream = SessionStream>
   /** Whether a frame is partly received, or the peer's handshake is missing. The stall timeout limits this state. */
   get partial(): boolean {
     return this.#parser.partial || this.peerPreface === undefined;
+  }
+
+  /** The largest metadata that may be sent, in bytes: the lower of both sides' limits, and at least the default. */
+  get maxMetadataBytes(): number {
+    const lower = Math.min(this.limits.maxMetadataBytes ?? 0, this.peerPreface?.maxMetadataBytes ?? 0);
+    return Math.max(lower, maxMetadataBytes);
   }
 
   /** Whether a long message is partly received or partly sent. */

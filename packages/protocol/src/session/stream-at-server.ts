@@ -10,6 +10,7 @@ export interface StreamAtServerOwner {
   readonly peer: StreamPeer;
   readonly source: CallSource;
   readonly identity: unknown;
+  readonly maxMetadataBytes: number;
   readerAt(bytes: Uint8Array, start: number, end: number): Reader;
   canSend(stream: StreamAtServer): boolean;
   accept(stream: StreamAtServer): void;
@@ -81,6 +82,10 @@ export class StreamAtServer implements SessionStream, IncomingCall {
 
   get peer(): StreamPeer {
     return this.#session.peer;
+  }
+
+  get maxMetadataBytes(): number {
+    return this.#session.maxMetadataBytes;
   }
 
   get source(): CallSource {

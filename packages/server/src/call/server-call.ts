@@ -164,6 +164,10 @@ export class ServerCall implements Call {
     return this.incoming.traceparent;
   }
 
+  get tracestate(): string | undefined {
+    return this.traceparent === undefined ? undefined : this.incoming.metadata?.text("tracestate");
+  }
+
   get criticality(): 0 | 1 | 2 {
     return this.incoming.criticality;
   }

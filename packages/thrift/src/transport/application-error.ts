@@ -1,6 +1,6 @@
 import { CodecError, type Reader } from "@pipit/codec";
 import { type Code, type Handled, isCode, RpcError } from "@pipit/core";
-import type { MessageFormat } from "@pipit/connection/unstable";
+import { decodeDetails, detailsOf, encodeDetails, type MessageFormat } from "@pipit/connection/unstable";
 import { StructCodec } from "../codec/struct-codec.ts";
 import type { MemberPlan, ScalarPlan, StructPlan } from "../match/plan.ts";
 import { binary, compact, type Protocol } from "../protocol/protocol.ts";
@@ -9,8 +9,8 @@ import { namesAnotherFunction } from "./unknown-method.ts";
 
 /*
  * Undeclared errors are sent as a `TApplicationException`, with a message and a type. Pipit adds fields that other
- * peers skip: the code, whether the handler ran, and when to retry. The same struct follows a declared error in its
- * result. So Pipit clients learn as much about a failure as over the native protocol.
+ * peers skip: code, details, whether the handler ran, and when to retry. The same struct follows a declared error in
+ * its result. So Pipit clients learn as much about a failure as over the native protocol.
  */
 
 /** The id of the result field with Pipit's details about a declared error. */
@@ -25,6 +25,8 @@ interface ApplicationError {
   readonly retryAfterMs?: number;
   /** 1 if the server is about to close the connection, so that further calls should go elsewhere. */
   readonly draining?: number;
+  /** The encoded {@link RpcError.details}. */
+  readonly details?: Uint8Array | undefined;
 }
 
 const field = (id: number, name: keyof ApplicationError, value: ScalarPlan): MemberPlan => {
@@ -44,6 +46,7 @@ const plan: StructPlan = {
     field(1002, "handled", text),
     field(1003, "retryAfterMs", number),
     field(1004, "draining", number),
+    field(1005, "details", { kind: "scalar", wire: "binary", type: "bytes" }),
   ],
 };
 
@@ -92,7 +95,8 @@ const unknownMethod = 1;
 export function toApplicationError(error: RpcError, isRefused: boolean): object {
   const { code, message, retryAfterMs } = error;
   const type = code === "unimplemented" ? unknownMethod : code === "invalid_argument" ? 7 : 6;
-  const fields: ApplicationError = { message, type, code, handled: isRefused ? "refused" : (error.handled ?? "yes") };
+  const handled = isRefused ? "refused" : (error.handled ?? "yes");
+  const fields: ApplicationError = { message, type, code, handled, details: encodeDetails(detailsOf(error)) };
   return retryAfterMs === undefined
     ? fields
     : { ...fields, retryAfterMs: Math.min(Math.ceil(retryAfterMs), 2 ** 31 - 1) };
@@ -149,7 +153,11 @@ function toFailure(fields: ApplicationError): ServerFailure {
   const code = isCode(fields.code) ? fields.code : (codes[type] ?? "unknown");
   // Other servers omit the message for an unknown method, or for an exception without text.
   const message = fields.message || `The server threw a TApplicationException of type ${type}`;
-  const error = new RpcError(code, message, { retryAfterMs });
+  const error = new RpcError(code, message, {
+    details: decodeDetails(fields.details),
+    serverMessage: fields.message ?? "",
+    retryAfterMs,
+  });
   const { handled } = fields;
   if (handled === "refused") return { error, handled: "no", isRefused: true, isDraining: fields.draining === 1 };
   if (handled === "yes" || handled === "no" || handled === "maybe") return { error, handled, isRefused: false };

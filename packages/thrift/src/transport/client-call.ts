@@ -69,7 +69,7 @@ export class ThriftClientCall extends UnaryClientCall implements MessageOwner {
     }
     const { message } = (data ?? {}) as { readonly message?: unknown };
     const text = typeof message === "string" && message !== "" ? message : `The server threw the exception ${name}`;
-    this.fail(new RpcError("failed_precondition", text, { error: name, data }), "yes");
+    this.fail(new RpcError("failed_precondition", text, { error: name, data, serverMessage: text }), "yes");
   }
 }
 

@@ -63,7 +63,10 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     // One-way calls are accepted in the grace period, because their client would not learn of a refusal.
     const ignoresDrain = head.type === MessageType.oneway && this.isInGrace;
     const route = this.refusal(ignoresDrain) ?? this.#routeOf(bytes);
-    if (route instanceof RpcError) return this.#refuse(route, bytes);
+    if (route instanceof RpcError) {
+      this.#refuse(route, bytes);
+      return this.reportIfUnknown(route, "thrift");
+    }
     const call = new ThriftServerCall(this, ++this.#lastId, route.method, route.format, head, bytes, end);
     // Clients that use one sequence id for all calls match replies by their order.
     if (call.hasReply) {

@@ -1,4 +1,5 @@
 import {
+  type CallContext,
   type CallRecord,
   type ClientCallWatch,
   maxMetadataBytes,
@@ -58,7 +59,8 @@ class ObservedClientCall implements ObservedCall, Watch {
   }
 
   get traceparent(): string | undefined {
-    return this.#watch?.traceparent;
+    const own = this.#watch?.traceparent;
+    return own && withRandomFlag(own, this.#call.parent?.traceparent);
   }
 
   /** Notifies the observer that the call starts. */
@@ -82,6 +84,20 @@ export function beginObserving(call: Call, observer: Observer | undefined): void
   if (callStart.hasSubscribers) callStart.publish({ call: watched, method: call.method, target: watched.target });
 }
 
+/** Passes the parent call's `tracestate` on with its `traceparent`, unless the call has a trace context of its own. */
+export function forwardTraceState(call: Call, parent: CallContext): void {
+  if (call.watched?.traceparent !== undefined || call.rare?.metadata?.has("traceparent") === true) return;
+  const { tracestate } = parent;
+  if (tracestate !== undefined) addMetadata(call, { tracestate });
+}
+
+/** Restores the "random" flag of the parent's trace id, which W3C Trace Context requires and tracing SDKs drop. */
+function withRandomFlag(own: string, parent: string | undefined): string {
+  const isRandom = parent !== undefined && (Number.parseInt(parent.charAt(54), 16) & 2) !== 0;
+  if (!isRandom || own.length !== 55 || !own.startsWith(parent.slice(3, 35), 3)) return own;
+  return own.slice(0, 54) + (Number.parseInt(own.charAt(54), 16) | 2).toString(16);
+}
+
 /** Adds an observer's metadata to the caller's, skipping entries that are invalid or leave no space for credentials. */
 function addMetadata(call: Call, given: Readonly<Record<string, string>>): void {
   try {
@@ -95,7 +111,7 @@ function addMetadata(call: Call, given: Readonly<Record<string, string>>): void 
       if (added.byteLength > maxBytes) added.delete(name);
     }
     if (added.size === 0) return;
-    for (const [name, value] of own) added.set(name, value);
+    added.setAll(own);
     const rare = call.useRare();
     rare.ownMetadata = added;
     rare.metadata = added;

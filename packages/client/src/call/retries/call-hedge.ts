@@ -40,6 +40,8 @@ export function linkHedge(second: Call, first: Call, endpointId: string): void {
   second.useRouting().avoid = new Set([endpointId]);
   second.useRouting().firstReason = "hedge";
   rare.idempotencyKey = first.idempotencyKey;
+  // With what observers and the parent call have added, such as `tracestate`.
+  rare.ownMetadata = rare.metadata = first.rare?.ownMetadata;
   rare.log = first.rare?.log;
   rare.queuedMs = first.rare?.queuedMs ?? 0;
   rare.extended = first.rare?.extended ?? false;

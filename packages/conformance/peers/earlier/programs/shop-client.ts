@@ -7,6 +7,7 @@ import {
   Health,
   isRpcError,
   type PipitClient,
+  type RpcError,
   serverStream,
   service,
   string,
@@ -15,7 +16,18 @@ import {
 import { roundRobin } from "pipit/balancer";
 import { grpc } from "pipit/grpc";
 import { parseProto } from "pipit/protobuf";
-import { Added, After, Calls, Headers, Orders, type Protocol, Streams, transportOf } from "./shop.ts";
+import {
+  Added,
+  After,
+  Calls,
+  Headers,
+  Orders,
+  type Protocol,
+  readRepeated,
+  repeated,
+  Streams,
+  transportOf,
+} from "./shop.ts";
 
 export interface ClientCommand extends Arguments {
   readonly protocol: Protocol;
@@ -24,6 +36,8 @@ export interface ClientCommand extends Arguments {
 
 interface Arguments {
   readonly target: readonly string[];
+  /** For the scenario `largeMetadata`, in today's release. */
+  readonly maxMetadataBytes?: number;
   /** These three are for the scenario `place`. */
   readonly key?: string;
   readonly item?: string;
@@ -78,6 +92,36 @@ const scenarios = {
       },
     );
     return { ...(JSON.parse(text) as object), trailer };
+  },
+  async repeatedMetadata(client) {
+    const call = client.service(Headers).read({ text: "fail" }, { metadata: repeated("asked") });
+    const error = await call.then(
+      () => undefined,
+      (thrown: unknown) => thrown as RpcError,
+    );
+    return { ...describe(error), trailers: readRepeated(error?.metadata, "told") };
+  },
+  /** A raised limit, which the peer does not share, fails one call and not the connection. */
+  async largeMetadata(_, { target, maxMetadataBytes }) {
+    await using client = createClient({
+      target,
+      ...(maxMetadataBytes === undefined ? {} : { limits: { maxMetadataBytes } }),
+    });
+    const read = (text: string, length: number) =>
+      client
+        .service(Headers)
+        .read({ text }, { metadata: { token: "x".repeat(length) } })
+        .then(
+          (reply) => reply.text,
+          (error: RpcError) => error.code,
+        );
+    return await Promise.all([read("size", 9000), read("large trailers", 1), read("size", 8000)]);
+  },
+  /** Only for today's release. An earlier server does not tell this user agent that it has accepted a stream. */
+  async userAgent(_, { target }) {
+    await using client = createClient({ target, transport: transportOf("grpc", true, "shop/1.0") });
+    const streams = client.service(Streams);
+    return [await streams.sum([{ count: 1 }]), await streams.sum([{ count: 2 }])];
   },
   async streams(client) {
     const streams = client.service(Streams);

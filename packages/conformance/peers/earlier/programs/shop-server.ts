@@ -4,12 +4,26 @@ import { createInterface } from "node:readline";
 import { Pool, type PoolClient, type PoolConfig } from "pg";
 import { createServer, RpcError, type ServerOptions } from "pipit";
 import { postgresReplyStore } from "pipit/server/postgres";
-import { Added, After, Before, Calls, Headers, Orders, type Protocol, Streams, transportOf } from "./shop.ts";
+import {
+  Added,
+  After,
+  Before,
+  Calls,
+  Headers,
+  Orders,
+  type Protocol,
+  readRepeated,
+  repeated,
+  Streams,
+  transportOf,
+} from "./shop.ts";
 
 export interface ServerCommand {
   readonly protocol: Protocol;
   /** Whether it has the new method and the new service. */
   readonly upgraded?: boolean;
+  /** Only for today's release. */
+  readonly maxMetadataBytes?: number;
   /** How it identifies callers. */
   readonly caller?: keyof typeof callers;
   /** A database with the table `placed`, for replies and orders. */
@@ -32,9 +46,19 @@ const callers = {
 const name = process.argv[2] ?? "";
 let pool: Pool | undefined;
 
-async function start({ protocol, upgraded = false, caller = "anonymous", database }: ServerCommand): Promise<string> {
+async function start({
+  protocol,
+  upgraded = false,
+  caller = "anonymous",
+  database,
+  maxMetadataBytes,
+}: ServerCommand): Promise<string> {
   const store = database === undefined ? {} : { replyStore: postgresReplyStore((pool ??= new Pool(database))) };
-  const server = createServer({ ...callers[caller], ...store });
+  const server = createServer({
+    ...callers[caller],
+    ...store,
+    ...(maxMetadataBytes === undefined ? {} : { limits: { maxMetadataBytes }, onError: () => undefined }),
+  });
   let runs = 0;
   let onNote: (text: string) => void;
   const note = new Promise<string>((resolve) => (onNote = resolve));
@@ -46,7 +70,9 @@ async function start({ protocol, upgraded = false, caller = "anonymous", databas
     compressed: (text) => text,
     refuse({ text }, { error }) {
       if (text === "declared") throw error("soldOut", { left: 3 }, { message: "Sold out" });
-      throw new RpcError("not_found", "No such item");
+      throw new RpcError("not_found", "No such item", {
+        details: [{ typeUrl: "example.com/Detail", value: Uint8Array.of(1) }],
+      });
     },
     note: ({ text }) => onNote(text),
     noted: async () => ({ text: await note }),
@@ -56,7 +82,14 @@ async function start({ protocol, upgraded = false, caller = "anonymous", databas
 
   if (!protocol.startsWith("thrift")) {
     server.handle(Headers, {
-      read(_, { metadata, trailers, deadlineMs }) {
+      read({ text }, { metadata, replyMetadata, trailers, deadlineMs }) {
+        if (text === "size") return { text: String(metadata.text("token")?.length) };
+        if (text === "large trailers") return { text: String(trailers.set("large", "x".repeat(9000)).size) };
+        if (text === "fail") {
+          replyMetadata.set("early", "1");
+          const details = [{ typeUrl: "example.com/Detail", value: new Uint8Array(5000) }];
+          throw new RpcError("aborted", readRepeated(metadata, "asked"), { metadata: repeated("told"), details });
+        }
         trailers.set("served-for", String(metadata.get("tenant")));
         const trace = Array.from(metadata.get("trace-bin") as Uint8Array);
         return { text: JSON.stringify({ trace, hasDeadline: Number.isFinite(deadlineMs) }) };

@@ -9,6 +9,7 @@ import {
   i32,
   i64,
   map,
+  Metadata,
   oneway,
   optional,
   record,
@@ -133,7 +134,27 @@ function thriftOf(upgraded: boolean): string {
     ${upgraded ? "service Added { Count fresh(1: Text request) }" : ""}`;
 }
 
-export function transportOf(protocol: Protocol, upgraded = true): Transport {
+/** Metadata with several values per name. Releases without `append` get the one value that it is equivalent to. */
+export function repeated(name: string): Metadata {
+  const metadata = new Metadata();
+  if ((metadata as Partial<Metadata>).append === undefined)
+    return metadata.set(name, "a,b").set(`${name}-bin`, Uint8Array.of(1));
+  return metadata
+    .append(name, "a")
+    .append(name, "b")
+    .append(`${name}-bin`, Uint8Array.of(1))
+    .append(`${name}-bin`, Uint8Array.of(2));
+}
+
+/** What `get` returns for the metadata of {@link repeated}, and all names. */
+export function readRepeated(metadata: Metadata | undefined, name: string): string {
+  return `${Array.from(metadata ?? [], ([each]) => each)
+    .filter((each) => !each.startsWith("tri-"))
+    .join()}: ${metadata?.text(name)} ${String(Array.from(metadata?.get(`${name}-bin`) as Uint8Array))}`;
+}
+
+export function transportOf(protocol: Protocol, upgraded = true, userAgent?: string): Transport {
+  if (userAgent !== undefined) return grpc({ proto: parseProto(protoOf(upgraded)), userAgent });
   if (protocol === "native") return tcp();
   if (protocol === "grpc") return grpc({ proto: parseProto(protoOf(upgraded)), reflection: true });
   if (protocol === "dubbo" || protocol === "triple") return dubbo({ protocol });

@@ -1,7 +1,6 @@
 import { CodecError, Reader, Writer } from "@pipit/codec";
 import { RpcError } from "@pipit/core";
 import { decodeMessage, type MethodTypes, untraced } from "@pipit/core/internal";
-import { readMetadata } from "../frames/bytes.ts";
 import type { ClientBinding } from "./client-bindings.ts";
 import { maxErrorDataBytes, type ReadFailure } from "../frames/failure-frame.ts";
 
@@ -30,9 +29,8 @@ export function encodeErrorData(error: RpcError, types: MethodTypes): Uint8Array
 
 /** Converts an error frame to an `RpcError`, decoding the data of a contract's error. @throws ProtocolFault */
 export function errorOf(failure: ReadFailure, binding: ClientBinding, handled: RpcError["handled"]): RpcError {
-  const { code, message, errorName, errorData, trailers, retryAfterMs } = failure;
-  const metadata = trailers === undefined ? undefined : readMetadata(new Reader(trailers));
-  const options = { metadata, handled, retryAfterMs };
+  const { code, message, errorName, errorData, details, trailers, retryAfterMs } = failure;
+  const options = { metadata: trailers, details, serverMessage: message, handled, retryAfterMs };
   const decoder = errorName === undefined ? undefined : binding.errors.get(errorName);
   const type = errorName === undefined ? undefined : binding.types.errors.get(errorName);
   if (decoder === undefined || type === undefined) return untraced(() => new RpcError(code, message, options));

@@ -1,6 +1,5 @@
-import { type Reader, Writer } from "@pipit/codec";
-import { appendBytes, copyBytes } from "@pipit/codec/internal";
-import { maxMetadataBytes, Metadata, RpcError } from "@pipit/core";
+import type { Reader, Writer } from "@pipit/codec";
+import { appendBytes, writeUtf8 } from "@pipit/codec/internal";
 import { ProtocolFault } from "@pipit/connection/unstable";
 
 /*
@@ -108,8 +107,21 @@ export function readBlock(reader: Reader, maxBytes: number): Uint8Array {
   return block;
 }
 
+/** Writes text as a block of UTF-8, without allocating. */
 export function writeText(writer: Writer, text: string): void {
-  writeBlock(writer, utf8Encoder.encode(text));
+  // A character takes three bytes at most. The length is first written as that of ASCII, which is usually right.
+  writer.reserve(text.length * 3 + 2 * maxVarintBytes);
+  const lengthAt = writer.pos;
+  writeVarint(writer, text.length);
+  const { bytes, pos } = writer;
+  const size = writeUtf8(bytes, pos, text);
+  writer.pos = pos + size;
+  if (size === text.length) return;
+  bytes.copyWithin(lengthAt + maxVarintBytes, pos, pos + size);
+  writer.pos = lengthAt;
+  writeVarint(writer, size);
+  bytes.copyWithin(writer.pos, lengthAt + maxVarintBytes, lengthAt + maxVarintBytes + size);
+  writer.pos += size;
 }
 
 export function readText(reader: Reader, maxBytes: number): string {
@@ -135,48 +147,6 @@ export function cutText(text: string, maxBytes: number): Uint8Array {
   let end = maxBytes;
   while (end > 0 && ((block[end] ?? 0) & 0xc0) === 0x80) end--;
   return block.subarray(0, end);
-}
-
-/** Writes metadata as name, u8 kind (0 text, 1 bytes), value. @throws RpcError above {@link maxMetadataBytes} */
-function writeMetadata(writer: Writer, metadata: Metadata): void {
-  if (metadata.byteLength > maxMetadataBytes) {
-    throw new RpcError(
-      "invalid_argument",
-      `Metadata of ${metadata.byteLength} bytes: at most ${maxMetadataBytes} can be sent`,
-    );
-  }
-  for (const [name, value] of metadata) {
-    writeText(writer, name);
-    writeByte(writer, typeof value === "string" ? 0 : 1);
-    if (typeof value === "string") writeText(writer, value);
-    else writeBlock(writer, value);
-  }
-}
-
-/** Reads metadata entries up to the reader's end. */
-export function readMetadata(reader: Reader): Metadata {
-  if (reader.end - reader.pos > maxMetadataBytes) {
-    throw new ProtocolFault(`Metadata of ${reader.end - reader.pos} bytes: at most ${maxMetadataBytes} are accepted`);
-  }
-  const metadata = new Metadata();
-  while (reader.pos < reader.end) {
-    const name = readText(reader, 128);
-    const kind = readByte(reader);
-    const block = readBlock(reader, maxMetadataBytes);
-    try {
-      metadata.set(name, kind === 0 ? decodeText(block) : copyBytes(block));
-    } catch (error) {
-      throw new ProtocolFault(error instanceof Error ? error.message : "Invalid metadata name or value");
-    }
-  }
-  return metadata;
-}
-
-/** Encodes metadata into a new byte array. @throws RpcError above {@link maxMetadataBytes} */
-export function metadataBytes(metadata: Metadata): Uint8Array {
-  const writer = new Writer(256);
-  writeMetadata(writer, metadata);
-  return writer.take();
 }
 
 export function concat(a: Uint8Array, b: Uint8Array): Uint8Array {

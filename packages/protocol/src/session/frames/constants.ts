@@ -111,6 +111,7 @@ export const ReplyField = {
   handled: 6,
   retryAfterMs: 7,
   denied: 8,
+  details: 9,
 } as const;
 
 /** The default number of retries that a server may spend on a call's nested calls. Omitted from the request. */

@@ -1,7 +1,16 @@
-import type { Reader, Writer } from "@pipit/codec";
-import { codeFromNumber, codeToNumber, type Handled, type RpcError } from "@pipit/core";
+import { Reader, type Writer } from "@pipit/codec";
+import { decodeDetails, detailsOf, encodeDetails } from "@pipit/connection/unstable";
+import {
+  codeFromNumber,
+  codeToNumber,
+  type ErrorDetail,
+  type Handled,
+  type Metadata,
+  type RpcError,
+} from "@pipit/core";
 import { cutText, decodeText, encodeText, readByte, writeByte, writeVarint } from "./bytes.ts";
 import { endFields, fieldNumber, readFields, writeField, writeNumberField } from "./fields.ts";
+import { readMetadata } from "./metadata-pairs.ts";
 import { ReplyField } from "./constants.ts";
 
 /** The maximum size of an error message on the wire. Longer messages are truncated. */
@@ -33,6 +42,8 @@ export function writeFailure(writer: Writer, failure: FailureFrame): void {
   if (error.message !== "") writeField(writer, ReplyField.message, cutText(error.message, maxMessageBytes));
   if (error.error !== undefined) writeField(writer, ReplyField.errorName, encodeText(error.error));
   if (data !== undefined) writeField(writer, ReplyField.errorData, data);
+  const details = encodeDetails(detailsOf(error));
+  if (details !== undefined) writeField(writer, ReplyField.details, details);
   if (trailers !== undefined) writeField(writer, ReplyField.trailers, trailers);
   if (retriesUsed > 0) writeNumberField(writer, ReplyField.retriesUsed, retriesUsed);
   if (denied) writeNumberField(writer, ReplyField.denied, 1);
@@ -51,17 +62,19 @@ export interface ReadFailure {
   readonly message: string;
   readonly errorName: string | undefined;
   readonly errorData: Uint8Array | undefined;
-  readonly trailers: Uint8Array | undefined;
+  readonly details: readonly ErrorDetail[] | undefined;
+  readonly trailers: Metadata | undefined;
   readonly retriesUsed: number;
   readonly handled: Handled;
   readonly retryAfterMs: number | undefined;
 }
 
 /** Reads the payload of an error frame: status code, message and optional fields. @throws ProtocolFault */
-export function readFailure(reader: Reader): ReadFailure {
+export function readFailure(reader: Reader, maxMetadataBytes?: number): ReadFailure {
   const code = codeFromNumber(readByte(reader));
   const fields = new Map<number, Uint8Array>();
-  readFields(reader, (id, value) => fields.set(id, value), maxErrorDataBytes);
+  readFields(reader, (id, value) => fields.set(id, value), Math.max(maxErrorDataBytes, maxMetadataBytes ?? 0));
+  const trailers = fields.get(ReplyField.trailers);
   const text = (id: number): string | undefined => {
     const value = fields.get(id);
     return value === undefined ? undefined : decodeText(value);
@@ -75,7 +88,8 @@ export function readFailure(reader: Reader): ReadFailure {
     message: text(ReplyField.message) ?? "",
     errorName: text(ReplyField.errorName),
     errorData: fields.get(ReplyField.errorData),
-    trailers: fields.get(ReplyField.trailers),
+    details: decodeDetails(fields.get(ReplyField.details)),
+    trailers: trailers && readMetadata(new Reader(trailers), maxMetadataBytes),
     retriesUsed: number(ReplyField.retriesUsed) ?? 0,
     handled: fields.has(ReplyField.denied) ? "no" : (handledOrder[number(ReplyField.handled) ?? 2] ?? "maybe"),
     retryAfterMs: number(ReplyField.retryAfterMs),

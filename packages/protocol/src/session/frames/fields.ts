@@ -10,6 +10,11 @@ import { readBlock, readByte, readVarint, writeBlock, writeByte, writeVarint } f
 /** The maximum size in bytes of an optional frame header field's value: enough for metadata, with a margin. */
 export const maxFieldBytes: number = 16 * 1024;
 
+/** The maximum size of a field's value at a receiver whose `limits.maxMetadataBytes` may be raised. */
+export function fieldLimit(maxMetadataBytes: number = 0): number {
+  return Math.max(maxFieldBytes, maxMetadataBytes);
+}
+
 export function writeField(writer: Writer, id: number, value: Uint8Array): void {
   writeByte(writer, id);
   writeBlock(writer, value);

@@ -16,14 +16,19 @@ export interface Preface {
   readonly streamWindowBytes: number;
   readonly connectionWindowBytes: number;
   readonly maxMessageBytes: number;
+  /** The largest metadata that is accepted. Absent if it is the default. */
+  readonly maxMetadataBytes?: number;
 }
+
+/** The feature bit that says that the preface ends with `maxMetadataBytes`. */
+const hasMetadataLimit = 0x04;
 
 /** The maximum size in bytes of the server id, and of its generation (which tells restarts apart), in the handshake. */
 const maxIdentityBytes = 128;
 
 /** Builds the preface (the handshake with versions, identity and limits) that this side sends. */
 export function ownPreface(limits: SessionLimits, identity: ServerIdentity, features = 0): Preface {
-  const { maxStreams, streamWindowBytes, connectionWindowBytes } = limits;
+  const { maxStreams, streamWindowBytes, connectionWindowBytes, maxMetadataBytes } = limits;
   return {
     lowest: lowestVersion,
     highest: highestVersion,
@@ -33,6 +38,7 @@ export function ownPreface(limits: SessionLimits, identity: ServerIdentity, feat
     streamWindowBytes,
     connectionWindowBytes,
     maxMessageBytes: limits.maxReceiveMessageBytes ?? limits.maxMessageBytes,
+    ...(maxMetadataBytes === undefined ? {} : { features: features | hasMetadataLimit, maxMetadataBytes }),
   };
 }
 
@@ -56,6 +62,7 @@ export function encodePreface(preface: Preface): Uint8Array {
   writeVarint(writer, preface.streamWindowBytes);
   writeVarint(writer, preface.connectionWindowBytes);
   writeVarint(writer, preface.maxMessageBytes);
+  if (preface.maxMetadataBytes !== undefined) writeVarint(writer, preface.maxMetadataBytes);
   writer.view.setUint32(magic.length, writer.pos - magic.length - frameHeadBytes + countedHeadBytes, true);
   writer.view.setUint8(magic.length + 4, FrameType.preface);
   writer.view.setUint32(magic.length + 5, 0, true);
@@ -65,7 +72,7 @@ export function encodePreface(preface: Preface): Uint8Array {
 /** Reads the payload of a preface frame. Bytes after the fields of version 1 are ignored. @throws ProtocolFault */
 export function decodePreface(bytes: Uint8Array, start: number, end: number): Preface {
   const reader = new Reader(bytes, start, end);
-  return {
+  const preface = {
     lowest: readByte(reader),
     highest: readByte(reader),
     features: readVarint(reader),
@@ -75,6 +82,8 @@ export function decodePreface(bytes: Uint8Array, start: number, end: number): Pr
     connectionWindowBytes: readVarint(reader),
     maxMessageBytes: readVarint(reader),
   };
+  const hasLimit = (preface.features & hasMetadataLimit) !== 0 && reader.pos < reader.end;
+  return hasLimit ? { ...preface, maxMetadataBytes: readVarint(reader) } : preface;
 }
 
 /** Checks the peer's handshake. @throws ProtocolFault if the two sides have no protocol version in common */

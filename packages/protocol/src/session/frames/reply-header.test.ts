@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Reader, Writer } from "@pipit/codec";
 import { Metadata } from "@pipit/core";
-import { metadataBytes } from "./bytes.ts";
+import { metadataBytes } from "./metadata-pairs.ts";
 import { readReplyFields, writeReplyFields } from "./reply-header.ts";
 
 const trailers = new Metadata({ "x-rows": "12" });

@@ -1,7 +1,7 @@
 import { Reader, type Writer } from "@pipit/codec";
 import type { Metadata } from "@pipit/core";
-import { readMetadata } from "./bytes.ts";
-import { endFields, fieldNumber, readFields, writeField, writeNumberField } from "./fields.ts";
+import { readMetadata } from "./metadata-pairs.ts";
+import { endFields, fieldLimit, fieldNumber, readFields, writeField, writeNumberField } from "./fields.ts";
 import { ReplyField } from "./constants.ts";
 
 /** The optional fields in a reply's header. */
@@ -19,12 +19,13 @@ export function writeReplyFields(writer: Writer, trailers: Uint8Array | undefine
 }
 
 /** Reads the fields written by {@link writeReplyFields}. @throws ProtocolFault */
-export function readReplyFields(reader: Reader): ReplyHeader {
+export function readReplyFields(reader: Reader, maxMetadataBytes?: number): ReplyHeader {
   let trailers: Metadata | undefined;
   let retriesUsed = 0;
-  readFields(reader, (id, value) => {
-    if (id === ReplyField.trailers) trailers = readMetadata(new Reader(value));
+  const take = (id: number, value: Uint8Array): void => {
+    if (id === ReplyField.trailers) trailers = readMetadata(new Reader(value), maxMetadataBytes);
     if (id === ReplyField.retriesUsed) retriesUsed = fieldNumber(value);
-  });
+  };
+  readFields(reader, take, fieldLimit(maxMetadataBytes));
   return { trailers, retriesUsed };
 }

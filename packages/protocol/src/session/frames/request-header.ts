@@ -2,8 +2,9 @@ import { Reader, type Writer } from "@pipit/codec";
 import { writeUtf8 } from "@pipit/codec/internal";
 import { type Metadata, type OutgoingCall, RpcError } from "@pipit/core";
 import { isTraceparent, ProtocolFault, traceparentAt, traceparentBytes } from "@pipit/connection/unstable";
-import { decodeText, encodeText, metadataBytes, readBlock, readByte, readMetadata } from "./bytes.ts";
-import { endFields, fieldNumber, maxFieldBytes, writeField, writeNumberField } from "./fields.ts";
+import { decodeText, encodeText, readBlock, readByte } from "./bytes.ts";
+import { borrowedPairs, readMetadata } from "./metadata-pairs.ts";
+import { endFields, fieldLimit, fieldNumber, maxFieldBytes, writeField, writeNumberField } from "./fields.ts";
 import { defaultRetriesLent, RequestField } from "./constants.ts";
 
 /** The maximum size of an idempotency key or a trace context. */
@@ -41,24 +42,26 @@ export function hasRequestFields(call: DescribedCall): boolean {
 }
 
 /** Writes the optional request header fields that are not at their defaults. @throws RpcError if one is too long */
-export function writeRequestFields(writer: Writer, call: DescribedCall): void {
+export function writeRequestFields(writer: Writer, call: DescribedCall, maxMetadataBytes?: number): void {
   const { metadata, idempotencyKey, attempt, retriesLent, criticality, traceparent } = call;
   if (idempotencyKey !== undefined) writeText(writer, RequestField.idempotencyKey, idempotencyKey, "Idempotency key");
   if (attempt !== 1) writeNumberField(writer, RequestField.attempt, Math.min(attempt, maxAttempts));
   if (retriesLent !== defaultRetriesLent) writeNumberField(writer, RequestField.retriesLent, retriesLent);
   if (criticality !== 1) writeNumberField(writer, RequestField.criticality, criticality);
   if (traceparent !== undefined) writeText(writer, RequestField.traceparent, traceparent, "Trace context");
-  if (metadata !== undefined && metadata.size > 0) writeField(writer, RequestField.metadata, metadataBytes(metadata));
+  if (metadata !== undefined && metadata.size > 0)
+    writeField(writer, RequestField.metadata, borrowedPairs(metadata, maxMetadataBytes));
   endFields(writer);
 }
 
 /** Reads the fields written by {@link writeRequestFields}. @throws ProtocolFault */
-export function readRequestFields(reader: Reader): RequestHeader {
+export function readRequestFields(reader: Reader, maxMetadataBytes?: number): RequestHeader {
   const head = new RequestHeader();
   for (let id = readByte(reader); id !== 0; id = readByte(reader)) {
     const traceparent = id === RequestField.traceparent ? readTraceparent(reader) : undefined;
-    if (traceparent === undefined) readRequestField(head, id, readBlock(reader, maxFieldBytes));
-    else head.traceparent = traceparent;
+    if (traceparent !== undefined) head.traceparent = traceparent;
+    else if (id !== RequestField.metadata) readRequestField(head, id, readBlock(reader, maxFieldBytes));
+    else head.metadata = readMetadata(new Reader(readBlock(reader, fieldLimit(maxMetadataBytes))), maxMetadataBytes);
   }
   return head;
 }
@@ -89,11 +92,8 @@ function readRequestField(head: RequestHeader, id: number, value: Uint8Array): v
     case RequestField.traceparent: {
       const traceparent = text(value, "Trace context");
       if (isTraceparent(traceparent)) head.traceparent = traceparent;
-      return;
-    }
-    case RequestField.metadata:
-      head.metadata = readMetadata(new Reader(value));
       break;
+    }
     default:
     // A field of a later version.
   }
