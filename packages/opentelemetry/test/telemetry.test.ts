@@ -494,3 +494,26 @@ test("gauges are 0 once clients and servers have closed", async () => {
   for (const close of closing.splice(0)) await close();
   for (const name of names) assert.equal(await sum(name), 0, name);
 });
+
+test("a call of an unknown method has a server span in the caller's trace, without the method in its name", async () => {
+  const Prices = service("shop.Shop", { price: unary(Text, Text) });
+  const Other = service("shop.Other", { other: unary(Text, Text) });
+  const both = [
+    proto,
+    parseProto(
+      `syntax = "proto3"; package shop; message T { string text = 1; } service Other { rpc Other(T) returns (T); }`,
+    ),
+  ];
+  const idl = parseThrift(
+    "namespace * shop struct T { 1: string text } service Shop { T price(1: T t) } service Other { T other(1: T t) }",
+  );
+  for (const transport of [undefined, grpc({ proto: both }), dubbo(), thrift({ idl, multiplexed: true })]) {
+    const target = await listen(createServer().handle(Prices, { price: (text) => text }), transport);
+    await using client = createClient({ target, transport });
+    await inSpan("root", () => assert.rejects(client.service(Other).other({ text: "" }), { code: "unimplemented" }));
+    const [span, ...more] = spans.getFinishedSpans().filter(({ kind }) => kind === SpanKind.SERVER);
+    assert.deepEqual([span?.name, span?.attributes["rpc.status_code"], more], ["_OTHER", "UNIMPLEMENTED", []]);
+    assert.match(span?.status.message ?? "", /other/i);
+    assert.equal(span?.parentSpanContext === undefined, transport?.wire?.protocol === "thrift");
+  }
+});

@@ -40,3 +40,20 @@ test("metadata that were sent keep what they have, and copies of them can be cha
     assert.deepEqual([...sent], before);
   }
 });
+
+test("a name has several values in any case, and copies do not share them", () => {
+  const [one, two] = [Uint8Array.of(1), Uint8Array.of(2)];
+  const metadata = new Metadata({ Accept: "a" }).append("ACCEPT", "b").append("x-bin", one).append("x-bin", two);
+  const copy = new Metadata(metadata).append("accept", "c").set("X-Bin", two);
+  metadata.getAll("accept").push("not stored");
+  assert.deepEqual([...metadata], Object.entries({ accept: "a,b", "x-bin": one }));
+  assert.deepEqual(
+    [metadata.getAll("Accept"), metadata.getAll("x-bin"), metadata.getAll("other")],
+    [["a", "b"], [one, two], []],
+  );
+  assert.deepEqual([copy.getAll("accept"), copy.getAll("x-bin")], [["a", "b", "c"], [two]]);
+  assert.deepEqual(copy.setAll(metadata).getAll("accept"), ["a", "b"]);
+  assert.deepEqual([copy.delete("Accept"), copy.append("accept", "d").getAll("accept")], [true, ["d"]]);
+  // The Kelvin sign, whose lower case is an ASCII letter.
+  for (const name of ["\u212a", "a/b", "", "a".repeat(129)]) assert.throws(() => copy.append(name, ""), TypeError);
+});

@@ -11,6 +11,7 @@ import {
   PipitHeader,
 } from "@pipit/connection/unstable";
 import { isFieldValue } from "../http2/headers.ts";
+import { fieldOverheadBytes } from "../http2/hpack-decoder.ts";
 import { fieldOf } from "../rules/header-fields.ts";
 import { fieldsToMetadata, metadataToFields } from "../rules/metadata.ts";
 
@@ -70,6 +71,22 @@ function unusualFields(call: OutgoingCall, maxMetadataBytes: number): readonly s
   }
   if (criticality !== 1) fields.push(PipitHeader.criticality, String(criticality));
   return fields;
+}
+
+/** The size of header fields as HTTP/2 counts it for SETTINGS_MAX_HEADER_LIST_SIZE. */
+export function listBytesOf(fields: readonly string[]): number {
+  return fields.reduce((sum, text) => sum + text.length, (fields.length / 2) * fieldOverheadBytes);
+}
+
+/**
+ * Rejects request headers so far above the server's limit that it would close the connection, with all other calls.
+ *
+ * @throws RpcError `resource_exhausted`
+ */
+export function assertTolerated(fields: readonly string[], serverLimitBytes: number | undefined): void {
+  if (serverLimitBytes === undefined || listBytesOf(fields) <= serverLimitBytes * 1.5) return;
+  const text = `The request headers exceed the server's header list size limit of ${serverLimitBytes} bytes`;
+  throw new RpcError("resource_exhausted", text, { handled: "no" });
 }
 
 /** Validates a header value. @throws RpcError `invalid_argument` if a header cannot carry the value unchanged */

@@ -30,13 +30,14 @@ export interface FrameSink {
   ): void;
 }
 
-/** Maximum payload of a received frame other than DATA, in bytes. Such frames are buffered until they are complete. */
+/** Default maximum payload of a frame other than DATA, in bytes. Such frames are buffered until they are complete. */
 const maxHeldFrameBytes = 32 * 1024;
 
 /** Splits a byte stream into HTTP/2 frames. DATA, and any frame within one read, is passed on without a copy. */
 export class FrameParser implements FrameLayout<FrameSink> {
   readonly headerBytes: number = frameHeaderBytes;
   readonly #maxFrameBytes: number;
+  readonly #maxHeldBytes: number;
   readonly #reader: Reader;
   readonly #assembler: FrameAssembler<FrameSink> = new FrameAssembler(this);
   /** The stream id of the DATA frame that is only partly received. */
@@ -47,7 +48,8 @@ export class FrameParser implements FrameLayout<FrameSink> {
   #padding = 0;
 
   /** Creates a frame parser. `reader` is pointed at each received chunk in turn, so parsers may share one reader. */
-  constructor(maxFrameBytes: number, reader: Reader) {
+  constructor(maxFrameBytes: number, reader: Reader, maxHeldBytes: number = maxHeldFrameBytes) {
+    this.#maxHeldBytes = maxHeldBytes;
     this.#maxFrameBytes = maxFrameBytes;
     this.#reader = reader;
   }
@@ -92,7 +94,7 @@ export class FrameParser implements FrameLayout<FrameSink> {
     const type = lengthAndType & 0xff;
     if (length > this.#maxFrameBytes) throw tooLong(length, this.#maxFrameBytes, ErrorCode.frameSizeError);
     if (type === FrameType.data) return this.#readData(bytes, pos, end, length, sink);
-    if (length > maxHeldFrameBytes) throw tooLong(length, maxHeldFrameBytes, ErrorCode.enhanceYourCalm);
+    if (length > this.#maxHeldBytes) throw tooLong(length, this.#maxHeldBytes, ErrorCode.enhanceYourCalm);
     const start = pos + frameHeaderBytes;
     if (start + length > end) return pos;
     if (type === FrameType.headers) {

@@ -88,13 +88,13 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
 
   constructor({ host, limits, reader }: Http2SessionOptions, end: "client" | "server") {
     this.#host = host;
-    this.#parser = new FrameParser(limits.maxFrameBytes, reader);
+    this.decoder = new HpackDecoder(limits.maxHeaderListBytes, end === "client");
+    this.#parser = new FrameParser(limits.maxFrameBytes, reader, this.decoder.maxBlockBytes);
     this.limits = limits;
     this.sender = new Http2Sender(end, this);
     this.window = new ReceiveWindow(this, limits);
     this.#sendWindow = new SendWindow(this.sender);
     this.flood = new FloodGuard(limits);
-    this.decoder = new HpackDecoder(limits.maxHeaderListBytes, end === "client");
   }
 
   /** Number of HTTP/2 streams that are open or half-closed. */

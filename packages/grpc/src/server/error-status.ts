@@ -1,9 +1,8 @@
 import { CodecError, Writer } from "@pipit/codec";
 import { type Metadata, RpcError } from "@pipit/core";
 import { detailsOf } from "@pipit/connection/unstable";
-import { errorNameField } from "../calls/call-fields.ts";
+import { errorNameField, listBytesOf } from "../calls/call-fields.ts";
 import type { MethodFormat } from "../formats/formats.ts";
-import { fieldOverheadBytes } from "../http2/hpack-decoder.ts";
 import { cutMessage, maxTextBytes, statusToFields } from "../rules/status.ts";
 import { encodeStatusDetails, receivedStatus, typeOf } from "../rules/status-details.ts";
 
@@ -27,7 +26,7 @@ export function errorTrailers(
   maxListBytes: number,
 ): string[] {
   const { code, message } = error;
-  const room = others.reduce((left, text) => left - text.length - fieldOverheadBytes / 2, maxListBytes - fixedBytes);
+  const room = maxListBytes - fixedBytes - listBytesOf(others);
   const isForwarded = error.serverMessage === message;
   // Handlers that were written for grpc-js encode the status themselves.
   const given = trailers?.get("grpc-status-details-bin");
