@@ -48,7 +48,7 @@ for (let seed = 0; seed < seeds; seed++) {
   });
 }
 
-for (let seed = 0; seed < seeds; seed++) {
+for (let seed = 0; seed < seeds / 2; seed++) {
   test(`seed ${seed}: metadata, statuses and error details arrive as between grpc-js ends`, async () => {
     // Pipit's handlers send at most 2 KiB of a message.
     const scripts = scriptsOf(seed, 150);

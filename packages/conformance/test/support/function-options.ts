@@ -5,7 +5,7 @@ const callPackages = ["balancer", "client", "core", "protocol", "registry", "ser
 
 /** Types of options that hold no function. */
 const data = `string number boolean undefined null unknown true false readonly in N Name Readonly Record Partial Uint8Array
-  CallRecord Code Criticality E GossipTiming Handled Idempotency Metadata MetadataInit ServerIdentity
+  CallRecord Code Criticality E ErrorDetail GossipTiming Handled Idempotency Metadata MetadataInit ServerIdentity
   SessionLimits Signal Overload ProtoSource ThriftSource T V Omit`;
 /** Their functions have nothing to do with who runs them. */
 const tools = "AbortSignal BalancerRandom CallContext Clock Compression GossipRandom Pool Random";
