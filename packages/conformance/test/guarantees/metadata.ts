@@ -177,7 +177,7 @@ export const metadataGuarantee: Guarantee = (it) => {
       unsent: async () => RpcError.forward(await failure(backend.declared({ text: 7 as never }))),
     };
     const gateway = await connect(world, {
-      declared: async ({ text }) => Promise.reject((await outcomes[text]?.()) as RpcError),
+      declared: ({ text }) => outcomes[text]?.().then((error) => Promise.reject(error)),
     });
     const call = (text: string) => world.run(failure(gateway.declared({ text })));
     const { code, serverMessage, details: received, handled } = await call("forwarded");
