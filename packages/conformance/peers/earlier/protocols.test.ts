@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { after, test, type TestContext } from "node:test";
 import { run } from "../../../../scripts/support/run.ts";
 import type { ClientCommand } from "./programs/shop-client.ts";
 import type { Protocol } from "./programs/shop.ts";
@@ -49,6 +51,27 @@ const expectations: readonly (readonly [ClientCommand["scenario"], readonly Prot
   ["watchHealth", ["grpc"], ["SERVING", "SERVING", "SERVICE_UNKNOWN"]],
 ];
 
+/** Starts a proxy to `first` that closes the connection within the first order's reply. Later ones go to `later`. */
+async function loseFirstReply(t: TestContext, first: string, later: string): Promise<string> {
+  let isLost = false;
+  const proxy = createServer((client) => {
+    const [host, port] = (isLost ? later : first).split(":");
+    const server = connect(Number(port), host);
+    for (const socket of [client, server]) socket.on("error", () => undefined);
+    client.on("close", () => server.destroy()).pipe(server);
+    server.on("data", (chunk: Buffer) => {
+      const replyAt = isLost ? -1 : chunk.indexOf("run 1");
+      if (replyAt === -1) return void client.write(chunk);
+      isLost = true;
+      client.end(chunk.subarray(0, replyAt));
+      server.pause();
+    });
+  }).listen(0, "127.0.0.1");
+  t.after(() => proxy.close());
+  await once(proxy, "listening");
+  return `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+}
+
 for (const [client, server] of pairsWithToday(earlier)) {
   const pair = `a client of ${client} and a server of ${server}`;
 
@@ -70,6 +93,21 @@ for (const [client, server] of pairsWithToday(earlier)) {
           assert.deepEqual({ key, caller, reply }, { key, caller, reply: { text: `run ${i + 1} at ${server}` } });
         }
       }
+    });
+  }
+
+  for (const protocol of ["native", "grpc", "triple"] as const) {
+    test(`${protocol}: a once call whose reply is lost does not run twice between ${pair}`, async (t) => {
+      const place = (address: string, key: string) =>
+        shops.call(client, { protocol, target: [address], scenario: "place", key });
+      const start = () => shops.serve(server, { protocol });
+      const [same, replaced, replacement] = [await start(), await start(), await start()];
+      const firstRun = { text: `run 1 at ${server}` };
+      assert.deepEqual(await place(await loseFirstReply(t, same, same), "a"), firstRun);
+      // Another server does not have the stored reply, so the client must not send the call there.
+      const failed = await place(await loseFirstReply(t, replaced, replacement), "a");
+      assert.match(JSON.stringify(failed), /unavailable/);
+      assert.deepEqual(await place(replacement, "b"), firstRun);
     });
   }
 
