@@ -4,9 +4,10 @@ import type { Service } from "@pipit/core";
 import { type Proto, readProto } from "@pipit/protobuf";
 import { embeddedProto } from "@pipit/protobuf/internal";
 import type { ServiceDescription } from "@pipit/server";
-import { readThrift } from "@pipit/thrift";
-import { type CommandOptions, UsageError } from "./command-line.ts";
+import { readThrift, type Thrift } from "@pipit/thrift";
+import { type CommandOptions, UsageError, withUsageErrors } from "./command-line.ts";
 import { contractOf, moduleOfFile } from "./contracts.ts";
+import { loadJava } from "./idl/java/load-java.ts";
 import { describeProto } from "./idl/proto/describe-proto.ts";
 import { describeThrift } from "./idl/thrift/describe-thrift.ts";
 import { readIfThere } from "./node-files.ts";
@@ -20,28 +21,37 @@ export interface Api {
   /** The protocol that the contracts' source implies, as the scheme of an address. */
   readonly protocol?: string | undefined;
   readonly protos?: readonly Proto[] | undefined;
+  readonly thrift?: Thrift | undefined;
 }
 
 const protocolsOfFormats: Readonly<Record<string, string>> = { protobuf: "grpc", thrift: "thrift", java: "tri" };
 
 /** Loads the files of `--contract` and `--idl`. `name` is SERVICE or SERVICE/METHOD. Undefined without both options. */
-export async function givenApi({ contract, idl, includePaths }: CommandOptions): Promise<Api | undefined> {
-  const api = idl === undefined ? undefined : apiOfFile(idl, includePaths);
+export async function givenApi({ contract, idl, includePaths }: CommandOptions, name = ""): Promise<Api | undefined> {
+  const api = idl === undefined ? undefined : apiOfFile(idl, name, includePaths);
   if (contract === undefined) return api;
   const { contracts } = await moduleOfFile(contract);
   const embedded = contracts.flatMap(({ methods }) => Object.values(methods)).find((method) => method.idl)?.idl;
   return {
     contracts: () => contracts,
+    thrift: api?.thrift,
     protocol: api?.protocol ?? protocolsOfFormats[embedded?.format ?? ""],
     protos: api?.protos ?? (embedded?.format === "protobuf" ? [embeddedProto(embedded)] : undefined),
   };
 }
 
-function apiOfFile(path: string, includePaths: readonly string[] = []): Api {
+function apiOfFile(path: string, name: string, includePaths: readonly string[] = []): Api {
   const extension = extname(path).toLowerCase();
   if (extension === ".proto") return apiOfProto(readProto(path, readIfThere, process.cwd(), includePaths));
-  if (extension === ".thrift") return inferredApi("thrift", () => describeThrift(readThrift(path, readIfThere)));
-  throw new UsageError(`--idl takes a .proto or .thrift, got ${path}`);
+  if (extension === ".thrift") {
+    const thrift = readThrift(path, readIfThere, includePaths);
+    return { ...inferredApi("thrift", () => describeThrift(thrift)), thrift };
+  }
+  if (extension !== ".jar") throw new UsageError(`--idl takes a .proto, .thrift or .jar, got ${path}`);
+  return {
+    protocol: "tri",
+    contracts: () => withUsageErrors(() => loadJava([path, ...name.split("/", 1).filter(Boolean)])),
+  };
 }
 
 export function apiOfProto(proto: Proto): Api {

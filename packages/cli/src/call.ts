@@ -101,12 +101,24 @@ async function requestOf(
   return parse(message === standardInput ? await inputText() : message);
 }
 
-/** The request messages of a client stream. Standard input provides one message per line. */
+/** The requests of a client stream. On standard input, each is one line, or indented as grpcurl prints it. */
 async function* requestsOf(parse: Parser, messages: readonly string[], terminal: Terminal): AsyncIterable<unknown> {
   for (const message of messages) {
     if (message !== standardInput) yield parse(message);
-    else for await (const line of terminal.inputLines()) if (line.trim() !== "") yield parse(line);
+    else for await (const text of messagesIn(terminal.inputLines())) yield parse(text);
   }
+}
+
+async function* messagesIn(lines: AsyncIterable<string>): AsyncIterable<string> {
+  let text = "";
+  for await (const line of lines) {
+    text += `${line}\n`;
+    const isOpen = /^\{\s*\n/.test(text) && !line.startsWith("}");
+    if (isOpen) continue;
+    if (text.trim() !== "") yield text;
+    text = "";
+  }
+  if (text !== "") yield text;
 }
 
 /** Returns the result of `work`, or the error that it throws. */

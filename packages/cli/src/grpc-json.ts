@@ -21,7 +21,7 @@ export function grpcTransport(protos: readonly Proto[], tls: GrpcOptions["tls"],
     };
     const request = { ...format.request, encodeTo };
     if (!printsJson) return { ...format, request };
-    const { toJson } = jsonTranscoder(rpcOf(format, protos).response, protos);
+    const { toJson } = jsonTranscoder(rpcOf(format, protos).response, protos, "grpcurl");
     const decodeFrom = (reader: Reader): string => toJson(reader.bytes.subarray(reader.pos, (reader.pos = reader.end)));
     return { ...format, request, response: { ...format.response, decodeFrom } };
   };

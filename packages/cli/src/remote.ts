@@ -32,7 +32,7 @@ export async function withApi<T>(remote: Remote, use: (api: Api, client: PipitCl
   const protocol = url.exec(remote.address)?.[1];
   const connect = (api: Api): Promise<T> =>
     withClient(remote, api, (client) => use({ ...api, protocol: protocol ?? api.protocol }, client));
-  const given = await givenApi(remote.options);
+  const given = await givenApi(remote.options, remote.name);
   if (given !== undefined) return connect(given);
   if (protocol === "grpc") return connect(apiOfProto(await protoOfRemote(remote)));
   if (protocol === "thrift") throw new UsageError("Thrift has no reflection. Pass --idl FILE");
@@ -85,8 +85,10 @@ export async function withClient<T>(
   const service = name?.split("/")[0];
   if (seed !== undefined && service === undefined)
     throw new UsageError(`${address} must be followed by a service name`);
-  const target = seed === undefined ? rest : await findServers(seed, service as string, options, terminal);
-  const transport = await transportOf(protocol, api?.protos ?? [], new URLSearchParams(query), options);
+  // Java writes the interface into the URL.
+  const host = isDubbo(protocol) ? rest.replace(`/${service}`, "") : rest;
+  const target = seed === undefined ? host : await findServers(seed, service as string, options, terminal);
+  const transport = await transportOf(protocol, api ?? {}, new URLSearchParams(query), options);
   const client = withUsageErrors(() => createClient({ target, transport }));
   try {
     return await use(client);
@@ -100,7 +102,7 @@ const thriftStyles: readonly string[] = ["compact", "buffered", "multiplexed"];
 /** Creates a protocol's transport. gRPC and Dubbo are loaded on demand, because most commands do not need them. */
 async function transportOf(
   protocol: string | undefined,
-  protos: readonly Proto[],
+  { protos = [], thrift: idl }: Omit<Api, "contracts">,
   query: URLSearchParams,
   options: CommandOptions,
 ): Promise<Transport | undefined> {
@@ -116,7 +118,7 @@ async function transportOf(
   const wrong = words.find((word) => !thriftStyles.includes(word));
   if (wrong !== undefined) throw new UsageError(`--thrift takes ${thriftStyles.join(", ")}, got "${wrong}"`);
   return thrift({
-    idl: options.idl ?? [],
+    idl,
     protocol: words.includes("compact") ? "compact" : "binary",
     framed: !words.includes("buffered"),
     multiplexed: words.includes("multiplexed"),

@@ -100,7 +100,7 @@ async function contractsAt({
   ...rest
 }: Omit<Remote, "address"> & { readonly address: string | undefined }): Promise<readonly Service[]> {
   const api = await (address === undefined
-    ? givenApi(rest.options)
+    ? givenApi(rest.options, rest.name)
     : withApi({ address, ...rest }, async (found) => found));
   if (api?.contracts === undefined) throw new UsageError("Dubbo has no reflection. Pass --idl FILE.jar");
   return api.contracts();

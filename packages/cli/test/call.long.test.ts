@@ -1,14 +1,16 @@
 // `pipit call` over gRPC, Thrift and Dubbo.
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { any, createServer, i32, i64, service, string, struct, tuple, unary } from "pipit";
 import { dubbo } from "pipit/dubbo";
 import { thrift } from "pipit/thrift";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { modulesFolder } from "../peers/modules-folder.ts";
 import { canonical, echoProto, echoServer } from "./echo-server.ts";
 import { pipit } from "./pipit.ts";
+
+const folder = modulesFolder();
 
 test("call takes 64-bit ids in both JSON forms, and prints numbers where they are exact", async () => {
   await using server = await echoServer();
@@ -43,11 +45,17 @@ test("call takes the contract's form and ProtoJSON, and prints ProtoJSON with --
   assert.equal((await call(own, "--protojson")).code, 2);
 });
 
+test("--protojson prints the bytes of an Any whose type it does not know, as grpcurl does", async () => {
+  await using server = await echoServer({ reply: Uint8Array.of(82, 8, 10, 3, 120, 47, 89, 18, 1, 1) });
+  const { out } = await pipit(["call", `grpc://${server.address}`, "Echo/Copy", "--protojson"]);
+  assert.equal(out, '{"detail":{"@type":"x/Y","@value":"AQ=="}}');
+});
+
 test("call streams ProtoJSON in both directions", async () => {
   await using server = await echoServer();
   const args = ["call", `grpc://${server.address}`, "Echo/CopyAll", "-", "--protojson"];
-  const result = await pipit(args, '{"record_id":1}\n{}\n');
-  assert.deepEqual(result, { code: 0, out: '{"recordId":"1"}\n{}', errors: "" });
+  const result = await pipit(args, '{"record_id":1}\n\n{\n  "extra": {\n  }\n}\n{}\n');
+  assert.deepEqual(result, { code: 0, out: '{"recordId":"1"}\n{"extra":{}}\n{}', errors: "" });
 });
 
 test("without a file, commands use gRPC reflection, also on a port that speaks the native protocol", async () => {
@@ -61,9 +69,16 @@ test("without a file, commands use gRPC reflection, also on a port that speaks t
   assert.match(refused.errors, /does not support gRPC reflection/);
 });
 
-test("call carries 64-bit ids over Thrift, also in exceptions", async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), "pipit-call-"));
-  t.after(() => rmSync(folder, { recursive: true }));
+test("a generated module implies its protocol, and needs no .proto", async () => {
+  await using server = await echoServer();
+  const module = join(folder, "echo.gen.ts");
+  await pipit(["generate", echoProto, "--out", module]);
+  const call = (...args: string[]) => pipit(["call", server.address, "Echo/copy", ...args, "--contract", module]);
+  assert.match((await call('{"recordId":3,"state":"done"}')).out, /^\{"recordId":"3","hash":"0","state":"done"/);
+  assert.deepEqual(JSON.parse((await call(JSON.stringify(canonical), "--protojson")).out), canonical);
+});
+
+test("call carries 64-bit ids over Thrift, also in exceptions", async () => {
   const idl = join(folder, "ids.thrift");
   writeFileSync(idl, "exception Bad { 1: i64 id } service Ids { i64 next(1: i64 id) throws (1: Bad bad) }");
   const Id = struct({ id: i64 });
@@ -77,6 +92,9 @@ test("call carries 64-bit ids over Thrift, also in exceptions", async (t) => {
   const call = (id: string) => pipit(["call", `127.0.0.1:${port}`, "Ids/next", `{"id":${id}}`, "--idl", idl]);
   assert.equal((await call("1")).out, "2");
   assert.equal((await call("9007199254740992")).out, '"9007199254740993"');
+  const module = join(folder, "ids.gen.ts");
+  await pipit(["generate", idl, "--out", module]);
+  assert.equal((await pipit(["call", `127.0.0.1:${port}`, "Ids/next", '{"id":1}', "--contract", module])).out, '"2"');
   assert.match((await call("-1")).errors, /\{"id":-1\}/);
   assert.match((await call("-9007199254740993")).errors, /\{"id":"-9007199254740993"\}/);
 });
@@ -98,7 +116,10 @@ for (const [scheme, protocol] of [
     });
     const { port } = await server.listen({ port: 0, transport: dubbo({ protocol, version: "2", group: "g" }) });
     const call = (query: string, method: string, ...args: string[]) =>
-      pipit(["call", `${scheme}://127.0.0.1:${port}?${query}`, `org.acme.Users/${method}`, ...args], "[]");
+      pipit(
+        ["call", `${scheme}://127.0.0.1:${port}/org.acme.Users?${query}`, `org.acme.Users/${method}`, ...args],
+        "[]",
+      );
     const found = await call("version=2&group=g", "find", '[7,"eu"]');
     assert.deepEqual(found, { code: 0, out: '{"name":"7 of eu"}', errors: "" });
     assert.equal((await call("version=2&group=g", "next", "[9007199254740994]")).out, '"9007199254740995"');

@@ -24,13 +24,17 @@ export const canonical = {
 const Record = message({ at: optional(timestamp) });
 const Echo = service("echo.Echo", { copy: unary(Record, Record), copyAll: bidi(Record, Record) });
 
-/** Starts a gRPC server that returns its requests. With `isShared`, its port also speaks the native protocol. */
-export async function echoServer({ reflection = true, isShared = false } = {}) {
+/** Starts a gRPC server that returns its requests, or `reply`. With `isShared`, it also speaks the native protocol. */
+export async function echoServer({
+  reflection = true,
+  isShared = false,
+  reply = undefined as Uint8Array | undefined,
+} = {}) {
   const received: ReturnType<typeof Record.decode>[] = [];
   const server = createServer().handle(Echo, {
     copy(record) {
       received.push(record);
-      return record;
+      return reply === undefined ? record : { $unknown: reply };
     },
     async *copyAll(records) {
       yield* records;

@@ -5,27 +5,22 @@ import { Output } from "../codec/wire/output.ts";
 import { tagOf, Wire } from "../codec/wire/wire-type.ts";
 import type { ProtoEnum, ProtoMessage, ProtoScalar } from "../proto/model/proto.ts";
 import type { JsonReader } from "./json-reader.ts";
-import { hasNull, type JsonField, type JsonMessage, type JsonTypes } from "./json-types.ts";
+import { failUnknownType, hasNull, type JsonField, type JsonMessage, type JsonTypes } from "./json-types.ts";
 import { parseBytes, parseDuration, parseFieldMask, parseInteger, parseReal, parseTimestamp } from "./text-forms.ts";
 
 /** The field number in `google.protobuf.Value` for the first character of a JSON value. Numbers are field 2. */
 const valueFields: Readonly<Record<string, number>> = { n: 1, '"': 3, t: 4, f: 4, "{": 5, "[": 6 };
-
-/** What else is accepted: `unknown` fields and enum names, or `grpcurl`'s form of a FieldMask, `{ "paths": […] }`. */
-export type Leniency = "unknown" | "grpcurl" | undefined;
 
 /** Converts one ProtoJSON text to the Protobuf wire format. */
 export class JsonToWire {
   readonly #json: JsonReader;
   readonly #out: Output;
   readonly #types: JsonTypes;
-  readonly #leniency: Leniency;
 
-  constructor(json: JsonReader, writer: Writer, types: JsonTypes, leniency: Leniency) {
+  constructor(json: JsonReader, writer: Writer, types: JsonTypes) {
     this.#json = json;
     this.#out = new Output(writer);
     this.#types = types;
-    this.#leniency = leniency;
   }
 
   /** Converts the next JSON value to the fields of a message. */
@@ -37,7 +32,7 @@ export class JsonToWire {
     else if (form === "unwrapped") this.#field(first);
     else if (form === "Value") this.#value(lookup.get(valueFields[json.peek()] ?? 2) as JsonField);
     else if (form === "Any") this.#any(message);
-    else if (form === "FieldMask" && this.#leniency === "grpcurl" && json.peek() === "{") this.#object(message);
+    else if (form === "FieldMask" && this.#types.leniency === "grpcurl" && json.peek() === "{") this.#object(message);
     else if (form === "FieldMask") for (const path of parseFieldMask(json.string())) this.#write(first, path);
     else {
       const [seconds, nanos] = (form === "Timestamp" ? parseTimestamp : parseDuration)(json.string());
@@ -63,7 +58,7 @@ export class JsonToWire {
           addOnce(seen, `.${key}`);
           if (key === "value") this.message(message);
           else json.skip();
-        } else if (this.#leniency === "unknown") json.skip();
+        } else if (this.#types.leniency === "unknown") json.skip();
         else fail("type", `${message.name} has no such field. Its fields: ${namesOf(message, isWrapped)}`);
       } catch (error) {
         throw withSegment(error, fieldSegment(key));
@@ -80,7 +75,7 @@ export class JsonToWire {
     }
     this.#write(any.fields[0] as JsonField, url);
     const start = this.#begin(2);
-    this.#object(this.#types.ofUrl(url), true);
+    this.#object(this.#types.find(url) ?? failUnknownType(url), true);
     this.#out.end(start);
   }
 
@@ -143,7 +138,7 @@ export class JsonToWire {
     if (json.peek() !== '"') return parseInteger(json.number());
     const name = json.string();
     const number = type.values.find((value) => value.name === name)?.number;
-    if (number !== undefined || this.#leniency === "unknown") return number;
+    if (number !== undefined || this.#types.leniency === "unknown") return number;
     expected(`one of ${type.values.map((value) => value.name).join(", ")}`, name, "variant");
   }
 

@@ -7,6 +7,12 @@ import { joinNames } from "../proto/model/unlinked.ts";
 import { parseAll } from "../proto/parse-proto.ts";
 import { wellKnownFiles } from "../proto/well-known-files.ts";
 
+/**
+ * A departure from strict ProtoJSON. `unknown` ignores unknown fields and enum names. `grpcurl` follows that tool: it
+ * also reads a FieldMask as `{ "paths": […] }`, and prints the bytes of an `Any` whose type is unknown as `@value`.
+ */
+export type Leniency = "unknown" | "grpcurl" | undefined;
+
 /** A field or extension, prepared for conversion between JSON and the wire format. */
 export interface JsonField extends Pick<ProtoField, "number" | "type" | "cardinality" | "packed" | "delimited"> {
   readonly jsonName: string;
@@ -43,10 +49,12 @@ function wellKnownProto(): Proto {
 
 /** The messages and extensions of a set of `.proto` files. */
 export class JsonTypes {
+  readonly leniency: Leniency;
   readonly #protos: readonly Proto[];
   readonly #messages = new Map<ProtoMessage, JsonMessage>();
 
-  constructor(protos: readonly Proto[]) {
+  constructor(protos: readonly Proto[], leniency: Leniency) {
+    this.leniency = leniency;
     this.#protos = protos;
   }
 
@@ -61,12 +69,10 @@ export class JsonTypes {
   }
 
   /** Finds the message that the type URL of an `Any` names. The built-in files need no import. */
-  ofUrl(url: string): JsonMessage {
+  find(url: string): JsonMessage | undefined {
     const name = typeNameOf(url);
     const type = (this.#protos.find(({ types }) => types.has(name)) ?? wellKnownProto()).types.get(name);
-    if (type?.kind === "message") return this.of(type);
-    const fix = "Import its .proto file, or pass it in the `types` of protoJson";
-    fail("variant", `unknown type ${JSON.stringify(url.slice(0, 200))} in an Any. ${fix}`);
+    return type?.kind === "message" ? this.of(type) : undefined;
   }
 
   #extensionsOf(extendee: string): Iterable<ProtoField> {
@@ -82,6 +88,11 @@ export class JsonTypes {
     }
     return found.values();
   }
+}
+
+export function failUnknownType(url: string): never {
+  const fix = "Import its .proto file, or pass it in the `types` of protoJson";
+  fail("variant", `unknown type ${JSON.stringify(url.slice(0, 200))} in an Any. ${fix}`);
 }
 
 /** The full message name in the type URL of an `Any`: what follows the last slash. Empty if there is no slash. */

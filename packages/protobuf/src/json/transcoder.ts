@@ -2,8 +2,8 @@ import type { Writer } from "@pipit/codec";
 import { fail, Slabs, toCodecError } from "@pipit/codec/internal";
 import type { Proto, ProtoMessage } from "../proto/model/proto.ts";
 import { JsonReader } from "./json-reader.ts";
-import { JsonToWire, type Leniency } from "./json-to-wire.ts";
-import { JsonTypes } from "./json-types.ts";
+import { JsonToWire } from "./json-to-wire.ts";
+import { JsonTypes, type Leniency } from "./json-types.ts";
 import { WireToJson } from "./wire-to-json.ts";
 
 /** Converts a message type between ProtoJSON and the wire format. Its methods throw `CodecError`. */
@@ -18,13 +18,13 @@ interface JsonTranscoder {
  * @param protos the files in which to look for extensions, and for the contents of an `Any`
  */
 export function jsonTranscoder(type: ProtoMessage, protos: readonly Proto[], leniency?: Leniency): JsonTranscoder {
-  const types = new JsonTypes(protos);
+  const types = new JsonTypes(protos, leniency);
   const message = types.of(type);
   const slabs = new Slabs();
   const encoder = {
     encodeTo(writer: Writer, text: string): void {
       const json = new JsonReader(text);
-      new JsonToWire(json, writer, types, leniency).message(message);
+      new JsonToWire(json, writer, types).message(message);
       if (json.peek() !== "") fail("trailing", `unexpected text after the message, at position ${json.pos}`);
     },
   };

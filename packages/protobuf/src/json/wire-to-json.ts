@@ -2,7 +2,7 @@ import { expected, fieldSegment, withSegment } from "@pipit/codec/internal";
 import type { Pieces } from "../codec/nodes/node.ts";
 import { Input } from "../codec/wire/input.ts";
 import { Wire } from "../codec/wire/wire-type.ts";
-import { hasNull, type JsonField, type JsonMessage, type JsonTypes } from "./json-types.ts";
+import { failUnknownType, hasNull, type JsonField, type JsonMessage, type JsonTypes } from "./json-types.ts";
 import { printBytes, printDuration, printFieldMask, printReal, printTimestamp } from "./text-forms.ts";
 
 /** Converts one message in the Protobuf wire format to ProtoJSON. Unknown fields have no JSON form, and are dropped. */
@@ -51,7 +51,9 @@ export class WireToJson {
 
   #any(url: string, bytes: Uint8Array = this.#from.bytes.subarray(0, 0)): string {
     if (url === "" && bytes.length === 0) return "{}";
-    const message = this.#types.ofUrl(url);
+    const message = this.#types.find(url);
+    if (message === undefined && this.#types.leniency !== "grpcurl") failUnknownType(url);
+    if (message === undefined) return `{"@type":${JSON.stringify(url)},"@value":${printBytes(bytes)}}`;
     const start = bytes.byteOffset - this.#from.bytes.byteOffset;
     const text = this.message(message, [start, start + bytes.length]);
     const rest = message.form !== undefined ? `,"value":${text}}` : text === "{}" ? "}" : `,${text.slice(1)}`;
