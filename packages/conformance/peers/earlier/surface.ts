@@ -15,6 +15,15 @@ const implemented =
 /** Its fields are computed by generic types, which TypeScript does not compare. The type tests and examples use it in all ways. */
 const notComparable = ["struct"];
 
+/**
+ * Members that were added to objects which only Pipit makes. An earlier program passes on the objects of the release
+ * that it runs with, so they have these members. Each is added to the earlier file that has the declaration before it.
+ */
+const addedMembers = [
+  ["export declare class Metadata ", "export interface Metadata { getAll: any; append: any; setAll: any }\n"],
+  ["export interface Context<", "export interface Context<E = {}> { sendMetadata: any }\n"],
+] as const;
+
 /** Entry points that only Pipit's own packages use. They are not promised. */
 const internal = /\/(internal|wire)$/u;
 
@@ -86,7 +95,9 @@ export async function writeDeclarations(release: Release, folder: string): Promi
   }
   // A class with private members fits only itself, and not the same class of another release.
   for (const file of declarationFiles(to)) {
-    writeFileSync(file, readFileSync(file, "utf8").replaceAll("#private;", ""));
+    const text = readFileSync(file, "utf8").replaceAll("#private;", "");
+    const added = addedMembers.filter(([declaration]) => release !== "today" && text.includes(declaration));
+    writeFileSync(file, text + added.map(([, members]) => members).join(""));
   }
 }
 

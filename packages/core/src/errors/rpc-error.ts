@@ -75,9 +75,9 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
   /** Trailers that came with the error. */
   declare readonly metadata: Metadata | undefined;
   /** The encoded error details that came with the error, declared or not. */
-  declare readonly details: readonly ErrorDetail[] | undefined;
+  declare readonly details?: readonly ErrorDetail[] | undefined;
   /** The message exactly as the server sent it. Undefined if the client made the error, as for a lost connection. */
-  declare readonly serverMessage: string | undefined;
+  declare readonly serverMessage?: string | undefined;
   /** Address of the last attempt, `host:port`; the client's target if there was none. */
   declare readonly target: string | undefined;
   declare readonly service: string | undefined;
