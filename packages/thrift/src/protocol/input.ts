@@ -1,4 +1,5 @@
 import { fail, failTruncated, MessageInput } from "@pipit/codec/internal";
+import type { Output } from "./output.ts";
 import { WireType } from "./wire-type.ts";
 
 /** The base reader of both Thrift protocols. Checks every length, count and depth before allocating. */
@@ -50,55 +51,70 @@ export abstract class Input extends MessageInput {
     if (this.count * size > this.end - this.pos) failTruncated();
   }
 
-  /** Skips the value of the current field. */
-  skipField(): void {
-    if (this.fieldType === WireType.bool) this.boolField();
-    else this.skip(this.fieldType);
+  /** Skips the value of the current field. Copies the field to `out`, if given, which may use the other protocol. */
+  skipField(out?: Output): void {
+    const { fieldId, fieldType } = this;
+    if (fieldType === WireType.bool) {
+      const value = this.boolField();
+      return out?.boolField(fieldId, value);
+    }
+    out?.field(fieldId, fieldType);
+    this.skip(fieldType, out);
   }
 
-  /** Skips a value. */
-  skip(type: WireType): void {
+  /** Skips a value, and copies it to `out` if given. */
+  skip(type: WireType, out?: Output): void {
     switch (type) {
       case WireType.bool:
+        return out ? out.bool(this.bool()) : void this.take(1);
       case WireType.i8:
-        return void this.take(1);
+        return out ? out.i8(this.i8()) : void this.take(1);
       case WireType.i16:
+        return out ? out.i16(this.integer(type)) : void this.integer(type);
       case WireType.i32:
-        return void this.integer(type);
+        return out ? out.i32(this.integer(type)) : void this.integer(type);
       case WireType.i64:
-        return this.i64();
+        this.i64();
+        return out?.i64(this.low, this.high);
       case WireType.double:
-        return void this.take(8);
+        return out ? out.double(this.double()) : void this.take(8);
       case WireType.uuid:
-        return void this.take(16);
-      case WireType.string:
-        return void this.take(this.length());
+        return out ? out.bytes(this.bytes.subarray(this.take(16), this.pos)) : void this.take(16);
+      case WireType.string: {
+        const start = this.take(this.length());
+        return out?.binary(this.bytes.subarray(start, this.pos));
+      }
       case WireType.struct:
       case WireType.map:
       case WireType.set:
       case WireType.list:
         this.enter();
-        if (type === WireType.struct) this.#skipStruct();
-        else this.#skipItems(type);
+        if (type === WireType.struct) this.#skipStruct(out);
+        else this.#skipItems(type, out);
         return this.leave();
       default:
         return fail("malformed", `unknown wire type ${type}`);
     }
   }
 
-  #skipStruct(): void {
+  #skipStruct(out?: Output): void {
     const outer = this.beginStruct();
-    while (this.nextField()) this.skipField();
+    const outerOfCopy = out?.beginStruct() ?? 0;
+    while (this.nextField()) this.skipField(out);
     this.endStruct(outer);
+    out?.endStruct(outerOfCopy);
   }
 
-  #skipItems(type: WireType): void {
+  #skipItems(type: WireType, out?: Output): void {
     if (type === WireType.map) this.map();
     else this.list();
     const { keyType, itemType, count } = this;
+    if (type === WireType.map) out?.map(keyType, itemType, count);
+    // An empty list may declare an invalid type, which the compact protocol cannot write.
+    else out?.list(this.minBytes[itemType] ? itemType : WireType.stop, count);
     for (let i = 0; i < count; i++) {
-      if (type === WireType.map) this.skip(keyType);
-      this.skip(itemType);
+      if (type === WireType.map) this.skip(keyType, out);
+      this.skip(itemType, out);
     }
   }
 }
