@@ -1,5 +1,5 @@
 import type { SessionLimits } from "@pipit/core";
-import { type MemoryAccount, receiveLimitName } from "@pipit/connection/unstable";
+import type { MemoryAccount } from "@pipit/connection/unstable";
 
 /**
  * Why a long or compressed message must be rejected; undefined if it is within the limits.
@@ -16,7 +16,8 @@ export function reassemblyExcess(
   chunkedBytes: number,
 ): string | undefined {
   if (totalBytes > maxBytes) {
-    const bound = `at most ${maxBytes} are accepted (${receiveLimitName} of the receiver)`;
+    const option = maxBytes === maxMessageBytes ? "maxMessageBytes" : "maxReceiveMessageBytes";
+    const bound = `at most ${maxBytes} are accepted (limits.${option} of the receiver)`;
     return `Message of ${totalBytes} bytes: ${bound}`;
   }
   // Chunks of all begun messages share the socket, so the receiver cannot make only some of them wait.
