@@ -1,5 +1,5 @@
 import type { Method, Service } from "@pipit/core";
-import { findByName, isKind, lastPart } from "@pipit/idl/internal";
+import { fieldsOf, findByName, isKind, lastPart } from "@pipit/idl/internal";
 import type { ThriftField, ThriftFunction } from "@pipit/thrift";
 import { findThrown, functionsOf } from "@pipit/thrift/internal";
 import { isNew, noteExtraMethods, rejectImportedChange } from "../export.ts";
@@ -84,7 +84,7 @@ function listed(fields: readonly NeededField[], before: readonly ThriftField[] =
 /** The arguments of a function: the fields of an anonymous request struct, or else the whole request. */
 function argumentsOf(types: ExportedTypes, { name, request }: Method, path: string, own?: readonly ThriftField[]) {
   const schema = types.schemaOf(request, `The request of ${path}`);
-  const fields = isKind(schema, "struct") ? schema.fields : undefined;
+  const fields = isKind(schema, "struct") ? fieldsOf(schema)?.fields : undefined;
   const hasField = (wanted: string): boolean =>
     fields?.some((field) => findByName([{ name: wanted }], field.name, field.aliases).length > 0) ?? false;
   const only = own?.length === 1 ? own[0] : undefined;
@@ -101,7 +101,7 @@ function argumentsOf(types: ExportedTypes, { name, request }: Method, path: stri
 function returnTypeOf(types: ExportedTypes, { kind, name, response }: Method, path: string, found?: ThriftFunction) {
   if (kind === "oneway") return "void";
   const schema = nonNull(types.schemaOf(response, `The response of ${path}`));
-  const isEmpty = isKind(schema, "struct") && schema.fields.length === 0;
+  const isEmpty = isKind(schema, "struct") && fieldsOf(schema)?.fields.length === 0;
   if (found?.returns === "void" || (found === undefined && isEmpty)) return "void";
   return types.typeOf(schema, `${pascalCase(name)}Response`, found?.returns, response);
 }

@@ -1,5 +1,5 @@
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
-import type { TypedArrayName } from "@pipit/codec/internal";
+import { type TypedArrayName, unknownKey } from "@pipit/codec/internal";
 import { findByName, isKind, lastPart, nameKey, typedArrayItems } from "@pipit/idl/internal";
 import type { ThriftEnum, ThriftField, ThriftFile, ThriftStruct, ThriftType } from "@pipit/thrift";
 import { describeType } from "@pipit/thrift/internal";
@@ -145,7 +145,7 @@ export class ExportedTypes extends TypeCollector<NeededStruct, ThriftEnum> {
     if (struct === undefined) return name;
     const fields =
       isKind(schema, "union") && struct.kind === "union"
-        ? schema.of.map(({ tag, of }) => ({ name: tag, of }))
+        ? schema.of.filter(({ tag }) => tag !== unknownKey).map(({ tag, of }) => ({ name: tag, of }))
         : membersOf(schema, existing?.fields[0]?.name);
     for (const field of fields) {
       const member = this.fieldOf(field, existing?.fields ?? [], pascalCase(lastPart(name)));

@@ -4,10 +4,12 @@ import { parseThrift } from "@pipit/thrift";
 import {
   any,
   array,
+  bytes,
   date,
   enumeration,
   f64,
   int,
+  message,
   nullable,
   oneway,
   optional,
@@ -203,4 +205,11 @@ test("what cannot be written is a problem, and says why", () => {
   assert.throws(() => write({ S: service("S", { a: unary(any, string) }) }), {
     message: "ARequest: Thrift has no equivalent of the type any",
   });
+});
+
+test("$unknown is not a field of the file", () => {
+  const Choice = union({ text: string, $unknown: bytes });
+  const Shop = service("Shop", { pick: unary(message({ choice: Choice }), message({})) });
+  const { text } = write({ Choice, Shop });
+  assert.match(text, /union Choice \{\s+1: string text,\s+\}[^]*void pick\(1: Choice choice\)/);
 });
