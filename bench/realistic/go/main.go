@@ -1,0 +1,35 @@
+// grpc-go as a server or a client. The argument and the lines of input and output are described in ../program.ts.
+package main
+
+import (
+	"encoding/json"
+	"os"
+)
+
+type job struct {
+	Ports                               []int
+	Connections, InFlight, Count, Users int
+	Method, Certificate, Key            string
+	TLS, Decode                         bool
+}
+
+func main() {
+	j := job{Connections: 1}
+	check(json.Unmarshal([]byte(os.Args[1]), &j))
+	if len(j.Ports) == 0 {
+		serve(j)
+	} else {
+		runRounds(j)
+	}
+}
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}

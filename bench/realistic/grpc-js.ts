@@ -1,0 +1,64 @@
+// grpc-js with proto-loader, as in its guide, as a server or a client; see program.ts.
+import { once } from "node:events";
+import * as grpc from "@grpc/grpc-js";
+import { loadSync } from "@grpc/proto-loader";
+import { chunk, job, makeRecords, metadataSource, profile, readTls, runRounds } from "./program.ts";
+
+type Unary<Request = unknown> = grpc.handleUnaryCall<Request, unknown>;
+type Query = { readonly count: number };
+
+const definitions = loadSync(job.proto, { longs: Number, enums: String, defaults: true, oneofs: true });
+const { bench } = grpc.loadPackageDefinition(definitions) as { bench: { Bench: grpc.ServiceClientConstructor } };
+
+if (job.ports === undefined) serve();
+else await call(job.ports[0] as number);
+
+function serve(): void {
+  const records = makeRecords((seconds, ms) => ({ seconds, nanos: ms * 1e6 }));
+  const echo: Unary = ({ request }, reply) => reply(null, request);
+  const echoLater: Unary = ({ request, metadata }, reply) => {
+    if (metadata.get("x-request-id").length === 0) reply(new Error("The request id is missing"));
+    else void Promise.resolve().then(() => reply(null, request));
+  };
+  const list: Unary<Query> = ({ request }, reply) => reply(null, { records: records.slice(0, request.count) });
+  const streamOf = (items: readonly unknown[]) => async (stream: grpc.ServerWritableStream<Query, unknown>) => {
+    for (let i = 0; i < stream.request.count; i++) {
+      if (!stream.write(items[i % items.length])) await once(stream, "drain");
+    }
+    stream.end();
+  };
+  const server = new grpc.Server();
+  const streams = { watch: streamOf(records), download: streamOf([chunk]) };
+  server.addService(bench.Bench.service, { echo, echoLater, list, bulk: echo, ...streams });
+  const tls = job.tls ? readTls() : undefined;
+  const credentials = tls
+    ? grpc.ServerCredentials.createSsl(null, [{ cert_chain: tls.cert, private_key: tls.key }])
+    : grpc.ServerCredentials.createInsecure();
+  server.bindAsync("127.0.0.1:0", credentials, (_, port) => console.log(String(port)));
+}
+
+function call(port: number): Promise<never> {
+  const client = new bench.Bench(`127.0.0.1:${port}`, grpc.credentials.createInsecure());
+  const send = (client[job.method] as (...args: unknown[]) => grpc.ClientUnaryCall).bind(client);
+  const nextMetadata = job.users === undefined ? undefined : metadataSource(job.users);
+  const items = [
+    { name: "First notes", kind: "BOOK" },
+    { name: "Punch cards", kind: "TOOL" },
+  ];
+  const request = job.method === "List" ? { count: job.count } : { profile: { ...profile, nick: "countes", items } };
+  return runRounds(
+    () =>
+      new Promise((resolve, reject) => {
+        const metadata = new grpc.Metadata();
+        for (const [name, value] of Object.entries(nextMetadata?.() ?? {})) metadata.set(name, value);
+        const signal = job.signal ? new AbortController().signal : undefined;
+        const cancel = (): void => running.cancel();
+        const running = send(request, metadata, { deadline: Date.now() + 60_000 }, (error: Error, reply: unknown) => {
+          signal?.removeEventListener("abort", cancel);
+          if (error) reject(error);
+          else resolve(reply);
+        });
+        signal?.addEventListener("abort", cancel);
+      }),
+  );
+}

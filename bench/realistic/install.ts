@@ -1,0 +1,69 @@
+/** Builds the programs of the benchmark. Those of other languages are built once per machine and version of their source. */
+import { createHash } from "node:crypto";
+import { cpSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { build } from "esbuild";
+import { installDebianPackages } from "../../scripts/support/debian-packages.ts";
+import { type RunResult, run } from "../../scripts/support/run.ts";
+import { installOnce } from "../../scripts/support/tools.ts";
+
+const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
+
+/** The path of the service definition. */
+export const protoPath = here("bench.proto");
+
+/** Compiles the programs for Node.js and returns their folder. A TypeScript loader would add to their memory and startup time. */
+export async function nodePrograms(): Promise<string> {
+  const outdir = here("../node_modules/.cache/realistic");
+  const entryPoints = ["pipit.ts", "grpc-js.ts", "first-reply.ts"].map(here);
+  const output = { format: "esm", splitting: true, outdir, outExtension: { ".js": ".mjs" } } as const;
+  await build({ entryPoints, bundle: true, packages: "external", platform: "node", ...output });
+  return outdir;
+}
+
+/** Returns the paths of a self-signed certificate for 127.0.0.1, and of its key. */
+export async function certificateFiles(): Promise<{ certificate: string; key: string }> {
+  const request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650 -subj /CN=localhost";
+  const output = "-addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out certificate.pem";
+  const folder = await installOnce("bench-certificate", (cwd) =>
+    run("openssl", `${request} ${output}`.split(" "), { cwd }),
+  );
+  return { certificate: join(folder, "certificate.pem"), key: join(folder, "key.pem") };
+}
+
+/** Returns the path of the program that is built on grpc-go. Needs Go. */
+export async function goProgram(): Promise<string> {
+  const plugins = ["google.golang.org/protobuf/cmd/protoc-gen-go", "google.golang.org/grpc/cmd/protoc-gen-go-grpc"];
+  const generate = ["go", "go-grpc"].flatMap((name) => [
+    `--plugin=protoc-gen-${name}`,
+    `--${name}_out=module=pipit.test/bench:.`,
+  ]);
+  const folder = await buildOnce("go", [
+    ["go", "build", "-o", ".", ...plugins],
+    ["protoc", ...generate, "bench.proto"],
+    ["go", "build", "-o", "program", "."],
+  ]);
+  return join(folder, "program");
+}
+
+/** Returns the path of the server that is built on tonic. Needs Rust. */
+export async function tonicProgram(): Promise<string> {
+  const folder = await buildOnce("tonic", [["cargo", "build", "--quiet", "--release"]]);
+  return join(folder, "target/release/tonic-server");
+}
+
+/** Runs `commands` in a copy of the folder `name`, and returns the copy. */
+function buildOnce(name: string, commands: readonly (readonly [string, ...string[]])[]): Promise<string> {
+  const hash = createHash("sha256").update(readFileSync(protoPath));
+  for (const file of readdirSync(here(name)).sort()) hash.update(readFileSync(here(`${name}/${file}`)));
+  return installOnce(`bench-${name}-${hash.digest("hex").slice(0, 12)}`, async (cwd) => {
+    console.error(`Building the program in bench/realistic/${name}, which takes some minutes once`);
+    await installDebianPackages({ protoc: "protobuf-compiler", "/usr/include/google/protobuf": "libprotobuf-dev" });
+    cpSync(here(name), cwd, { recursive: true });
+    cpSync(protoPath, join(cwd, "bench.proto"));
+    let result: RunResult | undefined;
+    for (const [command, ...args] of commands) if (result?.ok !== false) result = await run(command, args, { cwd });
+    return result as RunResult;
+  });
+}

@@ -1,0 +1,123 @@
+// Pipit as a server or a client; see program.ts.
+import * as p from "pipit";
+import { chunk, job, makeRecords, metadataSource, profile, readTls, runRounds } from "./program.ts";
+
+const Item = p.struct({ name: p.string, kind: p.enumeration(["none", "book", "tool"]) });
+const Profile = p.struct({
+  name: p.string,
+  score: p.f64,
+  weight: p.f32,
+  active: p.bool,
+  age: p.i32,
+  serial: p.int,
+  contact: p.optional(p.union({ nick: p.string, hidden: p.bool })),
+  items: p.array(Item),
+});
+const SmallStruct = p.struct({ profile: p.optional(Profile) });
+type Small = p.Infer<typeof SmallStruct>;
+const Small = job.zod ? ((await zodSmall()) as typeof SmallStruct) : SmallStruct;
+const Query = p.struct({ count: p.i32 });
+const Entry = p.struct({
+  id: p.string,
+  title: p.string,
+  quantity: p.i32,
+  created: p.optional(p.date),
+  labels: p.record(p.string),
+});
+const Bytes = p.struct({ data: p.bytes });
+const Bench = p.service("bench.Bench", {
+  echo: p.unary(Small, Small, job.once ? { idempotency: "once" } : {}),
+  echoLater: p.unary(Small, Small),
+  list: p.unary(Query, p.struct({ records: p.array(Entry) })),
+  bulk: p.unary(Bytes, Bytes),
+  watch: p.serverStream(Query, Entry),
+  download: p.serverStream(Query, Bytes),
+});
+
+let interceptedMs = 0;
+const timing = async <Q, R>(request: Q, next: (request: Q) => R): Promise<Awaited<R>> => {
+  const startMs = performance.now();
+  try {
+    return await next(request);
+  } finally {
+    interceptedMs += performance.now() - startMs;
+  }
+};
+
+if (job.telemetry !== undefined) (await import("./telemetry.ts")).startSdk(job.telemetry);
+await (job.ports === undefined ? serve() : call(job.ports));
+
+async function transportOf(tls: p.TcpOptions["tls"]): Promise<p.Transport> {
+  if (job.protocol === "native") return p.tcp({ tls });
+  if (job.protocol === "triple")
+    return (await import("pipit/dubbo")).dubbo({ protocol: "triple", proto: job.proto, tls });
+  return (await import("pipit/grpc")).grpc({ proto: job.proto, tls });
+}
+
+async function connect(ports: readonly number[]) {
+  const transport = await transportOf(job.tls ? { ca: readTls().cert } : undefined);
+  const client = p.createClient({ target: ports.map((port) => `127.0.0.1:${port}`), transport });
+  if (job.interceptors) client.use(timing).use(timing);
+  return client.service(Bench);
+}
+
+async function serve(): Promise<void> {
+  const records = makeRecords((seconds, ms) => new Date(seconds * 1000 + ms));
+  const backend = job.backend === undefined ? undefined : await connect([job.backend]);
+  let count = 0;
+  const server = p.createServer().handle(Bench, {
+    echo(request, context) {
+      if (job.users && context.metadata.text("authorization") === undefined) throw new Error("The token is missing");
+      if (job.errors && ++count % 10 === 0) throw new p.RpcError("not_found", "No such profile");
+      return backend?.echo(request) ?? request;
+    },
+    async echoLater(request, { metadata }) {
+      if (metadata.text("x-request-id") === undefined) throw new Error("The request id is missing");
+      await Promise.resolve();
+      return request;
+    },
+    list: ({ count }) => ({ records: records.slice(0, count) }),
+    bulk: (request) => request,
+    async *watch({ count }) {
+      for (let i = 0; i < count; i++) yield records[i % records.length] as (typeof records)[number];
+    },
+    async *download({ count }) {
+      for (let i = 0; i < count; i++) yield chunk;
+    },
+  });
+  if (job.interceptors) server.use(timing).use(timing);
+  const { port } = await server.listen({ transport: await transportOf(job.tls ? readTls() : undefined) });
+  console.log(String(port));
+}
+
+async function call(ports: readonly number[]): Promise<void> {
+  const bench = await connect(ports);
+  const nextMetadata = job.users === undefined ? undefined : metadataSource(job.users);
+  const options = (): p.CallOptions => ({
+    timeoutMs: 60_000,
+    metadata: nextMetadata?.(),
+    signal: job.signal ? new AbortController().signal : undefined,
+  });
+  const items = [
+    { name: "First notes", kind: "book" },
+    { name: "Punch cards", kind: "tool" },
+  ] as const;
+  const contact = job.zod ? {} : { contact: { type: "nick", value: "countes" } as const };
+  const small: Small = { profile: { ...profile, ...contact, items: [...items] } };
+  const query = { count: job.count ?? 0 };
+  if (job.method === "List") await runRounds(() => bench.list(query, options()));
+  if (job.method === "EchoLater") await runRounds(() => bench.echoLater(small, options()));
+  if (job.errors) await runRounds(() => bench.echo(small, options()).catch(ignoreNotFound));
+  await runRounds(() => bench.echo(small, options()));
+}
+
+function ignoreNotFound(error: p.RpcError): void {
+  if (error.code !== "not_found") throw error;
+}
+
+async function zodSmall(): Promise<unknown> {
+  const { z } = await import("zod");
+  const items = z.array(z.object({ name: z.string(), kind: z.enum(["none", "book", "tool"]) }));
+  const numbers = { score: z.number(), weight: z.number(), age: z.int(), serial: z.int() };
+  return z.object({ profile: z.object({ name: z.string().min(1), active: z.boolean(), ...numbers, items }) });
+}

@@ -1,0 +1,101 @@
+/**
+ * What the programs for Node.js share. A program takes a {@link Job} as JSON in its argument. A server prints its port.
+ * A client prints a line when it is ready, and then a {@link RoundResult} for each {@link Round} that it reads.
+ */
+import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { percentile } from "../support/statistics.ts";
+import type { Load } from "./workloads.ts";
+
+/** The argument of a program. */
+export interface Job extends Load {
+  /** The servers to call. Without any, the program is a server. */
+  readonly ports?: readonly number[];
+  /** The server that a server's handlers call. */
+  readonly backend?: number;
+  /** Whether the client in Go decodes replies. When it only generates load, it does not. */
+  readonly decode?: boolean;
+  readonly proto: string;
+  readonly certificate: string;
+  readonly key: string;
+}
+
+/** A number of calls to make. Only the client in Go can keep a `rate`, in calls per second. */
+export interface Round {
+  readonly calls: number;
+  readonly rate?: number | undefined;
+}
+
+/** The outcome of a round. */
+export interface RoundResult {
+  /** The last error, or an empty string if all calls succeeded. */
+  readonly failure: string;
+  readonly p99Ms: number;
+}
+
+/** The job of this process. */
+export const job = JSON.parse(process.argv[2] as string) as Job;
+
+/** Reads the certificate, which is its own authority, and its key. */
+export const readTls = (): { cert: Buffer; key: Buffer } => ({
+  cert: readFileSync(job.certificate),
+  key: readFileSync(job.key),
+});
+
+/** The scalar fields of the small message. */
+export const profile = { name: "Ada L.", score: 3.25, weight: 61.5, active: true, age: 36, serial: 123_456_789_012 };
+/** A message of the download. */
+export const chunk = { data: Buffer.alloc(65_536, 7) };
+
+/** Makes the 100 records that servers return. `timestamp` converts a time to the system's representation. */
+export function makeRecords<T>(timestamp: (seconds: number, ms: number) => T) {
+  return Array.from({ length: 100 }, (_, i) => ({
+    id: `rec-${String(i * 7919).padStart(12, "0")}`,
+    title: `A title of the record ${i}`,
+    quantity: i + 1,
+    created: timestamp(1_700_000_000 + i, 123),
+    labels: { region: "eu-west-1", tier: "standard" },
+  }));
+}
+
+/** Returns a function that gives the metadata of the next call. Ids repeat after 8,192 calls: no header table holds that many. */
+export function metadataSource(users: number): () => Record<string, string> {
+  const hex = (bytes: number): string => randomBytes(bytes).toString("hex");
+  const flatten = (text: string): string => Buffer.from(text).toString();
+  const tokens = Array.from({ length: users }, () => flatten(`Bearer ${randomBytes(445).toString("base64url")}`));
+  const ids = Array.from({ length: 8192 }, () => hex(16));
+  const traces = ids.map(() => flatten(`00-${hex(16)}-${hex(8)}-01`));
+  let count = 0;
+  return () => ({
+    authorization: tokens[++count % users] as string,
+    "x-request-id": ids[count & 8191] as string,
+    traceparent: traces[count & 8191] as string,
+  });
+}
+
+/** Runs the rounds that arrive on standard input, and exits at its end. */
+export async function runRounds(call: () => PromiseLike<unknown>): Promise<never> {
+  console.log("ready");
+  for await (const line of createInterface({ input: process.stdin })) {
+    const { calls } = JSON.parse(line) as Round;
+    const durations: number[] = [];
+    let [started, failure] = [0, ""];
+    const work = async (): Promise<void> => {
+      for (let startMs = performance.now(); started++ < calls; ) {
+        try {
+          await call();
+        } catch (error) {
+          failure = String(error);
+        }
+        const endMs = performance.now();
+        // A sample, because sorting all durations would add to the client's CPU time.
+        if (started % 16 === 0) durations.push(endMs - startMs);
+        startMs = endMs;
+      }
+    };
+    await Promise.all(Array.from({ length: job.inFlight }, work));
+    console.log(JSON.stringify({ failure, p99Ms: percentile(durations, 0.99) } satisfies RoundResult));
+  }
+  process.exit();
+}

@@ -1,0 +1,51 @@
+/** Starts the processes of a system for a workload. */
+import { join } from "node:path";
+import { h2load } from "./h2load.ts";
+import { certificateFiles, goProgram, nodePrograms, protoPath, tonicProgram } from "./install.ts";
+import type { Setup } from "./measure.ts";
+import { type Program, startProgram } from "./processes.ts";
+import type { Job } from "./program.ts";
+import type { Feature, Load, SystemName, Workload } from "./workloads.ts";
+
+type JobOptions = Omit<Job, "proto" | "certificate" | "key">;
+
+/** The folder of the compiled programs for Node.js. */
+export const nodeFolder = await nodePrograms();
+const files = { proto: protoPath, ...(await certificateFiles()) };
+
+async function commandOf(system: SystemName, job: Job): Promise<string[]> {
+  if (system === "tonic") return [await tonicProgram(), ...(job.tls ? [job.certificate, job.key] : [])];
+  if (system === "grpc-go") return [await goProgram(), JSON.stringify(job)];
+  const flags = process.env["PIPIT_BENCH_NODE_FLAGS"]?.split(" ") ?? [];
+  return [process.execPath, ...flags, join(nodeFolder, `${system.toLowerCase()}.mjs`), JSON.stringify(job)];
+}
+
+async function start(system: SystemName, job: JobOptions, side?: "server" | "client"): Promise<Program> {
+  const command = await commandOf(system, { ...job, ...files });
+  return startProgram(side ?? (job.ports === undefined ? "server" : "client"), command);
+}
+
+/** Starts `system` on the measured side of a workload, and `partner` on the other. */
+export async function setUpWorkload(workload: Workload, system: SystemName, partner: SystemName): Promise<Setup> {
+  const warmUp = system === "grpc-go" || system === "tonic" ? 0.1 : 1;
+  if (workload.side === "client") {
+    const server = await start(partner, workload);
+    const caller = await start(system, { ...workload, ports: [server.port], decode: true });
+    return { caller, measured: [caller], others: [server], warmUp };
+  }
+  const server = await start(system, workload);
+  const ports = [server.port];
+  const caller = workload.h2load ? h2load(server.port, workload) : await start(partner, { ...workload, ports });
+  return { caller, measured: [server], others: [], warmUp };
+}
+
+/** Starts Pipit on both ends, with 64 calls in flight. */
+export async function setUpFeature(feature: Feature, protocol: NonNullable<Load["protocol"]>): Promise<Setup> {
+  const plain = { method: "Echo", inFlight: 64, protocol } as const;
+  const { tls = false, zod = false, servers: count = 1, warmUp = 1 } = feature;
+  const others = feature.nested ? [await start("Pipit", { ...plain, tls, zod }, "client")] : [];
+  const job = { ...plain, ...feature, ...(others[0] && { backend: others[0].port }) };
+  const servers = await Promise.all(Array.from({ length: count }, () => start("Pipit", job)));
+  const caller = await start("Pipit", { ...job, ports: servers.map(({ port }) => port) });
+  return { caller, measured: [caller, ...servers], others, warmUp };
+}

@@ -1,0 +1,150 @@
+/** What a client sends, and which features both ends use. Passed as JSON to the programs, also to the one in Go. */
+export interface Load {
+  readonly method: "Echo" | "EchoLater" | "List" | "Bulk" | "Watch" | "Download";
+  readonly inFlight: number;
+  readonly connections?: number;
+  /** The number of records, bytes or chunks. */
+  readonly count?: number;
+  /** Each call has the 600-byte token of one of this many users, a new request id and a new `traceparent`. */
+  readonly users?: number;
+  readonly tls?: boolean;
+  /** Each call has its own `AbortSignal`. */
+  readonly signal?: boolean;
+  /** The rest is for Pipit on both ends. */
+  readonly protocol?: "native" | "grpc" | "triple";
+  readonly once?: boolean;
+  readonly interceptors?: boolean;
+  readonly zod?: boolean;
+  /** Every tenth call fails. */
+  readonly errors?: boolean;
+  /** OpenTelemetry with metrics, and traces of this share of calls. */
+  readonly telemetry?: number;
+}
+
+/** The systems that are compared. */
+export type SystemName = "Pipit" | "grpc-js" | "grpc-go" | "tonic";
+
+/** How a load is measured. */
+export interface Pace {
+  /** Calls in each step of the warm-up. Default: 5,000. */
+  readonly warmUpCalls?: number;
+  /** Calls per second. Default: as many as possible. */
+  readonly rate?: number;
+  /** Results are per message, and a call has this many. Default: 1. */
+  readonly messages?: number;
+}
+
+/** A row of the comparison with other implementations. */
+export interface Workload extends Load, Pace {
+  readonly about: string;
+  /** Which end is measured. */
+  readonly side: "server" | "client";
+  /** The load comes from h2load, whose headers never change, instead of grpc-go, whose calls have deadlines. */
+  readonly h2load?: boolean;
+  /** The cheapest other system. */
+  readonly anchor: SystemName;
+  /** The most CPU time that Pipit may take, as a multiple of the anchor's. */
+  readonly floor?: number;
+}
+
+const server = { side: "server", anchor: "tonic" } as const;
+const busy = { ...server, connections: 50, inFlight: 1000 };
+const metadata = { method: "EchoLater", users: 1 } as const;
+const steady = { ...server, ...metadata, connections: 20, inFlight: 20, rate: 2000 };
+const few = { ...server, connections: 4, inFlight: 4 };
+const records = { method: "List", count: 100, users: 1 } as const;
+const client = { side: "client", anchor: "grpc-go", signal: true } as const;
+
+/** The rows of the comparison, by name. */
+export const workloads: Readonly<Record<string, Workload>> = {
+  "a-h2load": {
+    ...busy,
+    about: "50 connections, 1,000 in flight, equal headers",
+    method: "Echo",
+    h2load: true,
+    warmUpCalls: 20_000,
+    floor: 0.35,
+  },
+  a: { ...busy, about: "the same with deadlines", method: "Echo", floor: 0.5 },
+  "a-meta": { ...busy, ...metadata, about: "the same with metadata and an async handler", floor: 0.7 },
+  "a-users": { ...busy, ...metadata, about: "the same with the tokens of 1,000 users", users: 1000 },
+  b: { ...server, ...metadata, about: "200 connections, one call each", connections: 200, inFlight: 200, floor: 1.1 },
+  c: { ...steady, about: "2,000 calls/s over 20 connections, metadata", floor: 1.2 },
+  d: { ...steady, about: "the same with TLS", tls: true, floor: 1.45 },
+  e: {
+    ...server,
+    ...records,
+    about: "10 kB reply of 100 records",
+    connections: 20,
+    inFlight: 20,
+    warmUpCalls: 600,
+    floor: 0.85,
+  },
+  f: {
+    ...few,
+    about: "1 MiB each way",
+    method: "Bulk",
+    count: 2 ** 20,
+    warmUpCalls: 20,
+    anchor: "grpc-go",
+    floor: 1.55,
+  },
+  g: {
+    ...few,
+    about: "server stream, per record",
+    method: "Watch",
+    count: 1000,
+    messages: 1000,
+    warmUpCalls: 20,
+    floor: 1.9,
+  },
+  h: {
+    ...few,
+    about: "stream, per 64 KiB chunk",
+    method: "Download",
+    count: 100,
+    messages: 100,
+    warmUpCalls: 8,
+    floor: 0.95,
+  },
+  "client-1": {
+    ...client,
+    ...metadata,
+    about: "client, one in flight: metadata, deadline, signal",
+    inFlight: 1,
+    warmUpCalls: 2000,
+    floor: 1.3,
+  },
+  "client-32": { ...client, ...metadata, about: "client, 32 in flight", inFlight: 32, floor: 1.05 },
+  "client-10k": { ...client, ...records, about: "client, 10 kB reply", inFlight: 8, warmUpCalls: 400, floor: 0.8 },
+};
+
+/** A row of the table of features, which has Pipit on both ends. */
+export interface Feature extends Partial<Load> {
+  /** The number of servers. Default: 1. */
+  readonly servers?: number;
+  /** The handler calls another server, whose time is not counted. */
+  readonly nested?: boolean;
+  /** Multiplies the warm-up. Default: 1. */
+  readonly warmUp?: number;
+  /** The most CPU time that a call may take, as a multiple of a plain call's. */
+  readonly floor?: number;
+}
+
+const together = { users: 1, signal: true, interceptors: true, tls: true, errors: true, zod: true, telemetry: 0.01 };
+
+/** What production features cost, by name. The first is the plain call. */
+export const features: Readonly<Record<string, Feature>> = {
+  plain: {},
+  metadata: { users: 1, floor: 2.6 },
+  once: { once: true },
+  signal: { signal: true },
+  telemetry: { telemetry: 0.01 },
+  nested: { nested: true },
+  interceptors: { interceptors: true },
+  tls: { tls: true },
+  servers: { servers: 3, warmUp: 3 },
+  zod: { zod: true },
+  errors: { errors: true },
+  all: { ...together, servers: 3, nested: true, warmUp: 10 },
+};
