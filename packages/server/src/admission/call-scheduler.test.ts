@@ -10,7 +10,7 @@ const Work = service("scheduler.Work", { run: unary<string, string>(), notify: o
 const { run, notify } = Work.methods;
 
 /** Starts a server whose handlers each take 30 ms of CPU time, and uses up its first time slice. */
-async function busyServer(options: ServerOptions = {}) {
+async function busyServer(options: ServerOptions = {}, costMs = (_name: string) => 30) {
   const time = virtualClock();
   let spentMs = 0;
   const clock: Clock = {
@@ -19,7 +19,7 @@ async function busyServer(options: ServerOptions = {}) {
     soon: (fn) => time.soon(fn),
   };
   const ran: string[] = [];
-  const compute = (name: string): string => ((spentMs += 30), ran.push(name), name);
+  const compute = (name: string): string => ((spentMs += costMs(name)), ran.push(name), name);
   const server = createServer({ clock, ...options }).handle(Work, {
     run: compute,
     notify: (name) => void compute(name),
@@ -75,4 +75,16 @@ test("a call that expires during an asynchronous access check does not run", asy
   await time.advance(1);
   assert.deepEqual(ran, ["first", "in time"]);
   assert.equal(calls[1]?.error?.code, "deadline_exceeded");
+});
+
+test("cheap deferred calls start in groups from one connection, so that their replies share a socket write", async () => {
+  const { time, transport, ran } = await busyServer({}, (name) => (name === "first" ? 30 : 0.01));
+  for (let connection = 0; connection < 50; connection++) {
+    const source = { running: 0 };
+    for (let count = 0; count < 20; count++) transport.call(run, `${connection}`, { source });
+  }
+  await time.advance(1);
+  assert.equal(ran.length, 1000);
+  const switches = ran.filter((connection, i) => connection !== ran[i - 1]).length;
+  assert.ok(switches < 100, `${switches} switches between connections`);
 });

@@ -19,8 +19,11 @@ const sliceMs = 25;
 const windowMs = 250;
 const denseReads = 256;
 const stride = 32;
-/** Deferred calls start in groups while a group takes under this many ms, since a callback per call would cost more. */
-const shortStepMs = 1;
+/**
+ * Cheap deferred calls start in groups that take about this many ms, mostly from one connection. A callback and a
+ * socket write per call would cost several times more than the call, and keep the server saturated.
+ */
+const stepMs = 2;
 const maxCallsPerStep = 64;
 /** Most calls deferred to later event loop iterations. Beyond it, calls run at once, which applies backpressure. */
 const maxCalls = 16_384;
@@ -138,7 +141,8 @@ export class CallScheduler {
       const nowMs = clock.now();
       if (step++ === 0) this.#sliceStartMs = nowMs;
       if (lastStepMs !== undefined) {
-        this.#callsPerStep = nowMs - lastStepMs < shortStepMs ? Math.min(maxCallsPerStep, 2 * this.#callsPerStep) : 1;
+        const growth = Math.min(2, stepMs / (nowMs - lastStepMs));
+        this.#callsPerStep = Math.max(1, Math.min(maxCallsPerStep, Math.floor(growth * this.#callsPerStep)));
       }
       lastStepMs = undefined;
       const endMs = this.#sliceStartMs + sliceMs;
@@ -150,7 +154,7 @@ export class CallScheduler {
         let left = this.#callsPerStep;
         // Skipped calls do not count: they say nothing about the cost of a handler.
         while (left > 0 && this.#size > 0 && (left === this.#callsPerStep || clock.now() <= endMs)) {
-          if (this.#runNext()) left--;
+          if (this.#runNext(left === 1)) left--;
         }
         if (left === 0) lastStepMs = nowMs;
       }
@@ -159,9 +163,9 @@ export class CallScheduler {
   }
 
   /** Starts, skips or sheds the next deferred call. Returns whether it started. */
-  #runNext(): boolean {
+  #runNext(endsTurn = true): boolean {
     let next: DeferredCall | undefined;
-    for (const lane of this.#lanes) next ??= lane.take(always);
+    for (const lane of this.#lanes) next ??= lane.take(always, endsTurn);
     if (next === undefined) return false;
     this.#forget(next);
     const call = next.leave();

@@ -40,14 +40,18 @@ export class WaitingLane<W extends FromSource> {
     return true;
   }
 
-  /** Dequeues the next call, round-robin across connections. Skips connections for which `may` returns false. */
-  take(may: (source: CallSource) => boolean): W | undefined {
+  /**
+   * Dequeues the next call, round-robin across connections. Skips connections for which `may` returns false.
+   *
+   * @param endsTurn false lets the call's connection stay first in the round-robin order
+   */
+  take(may: (source: CallSource) => boolean, endsTurn = true): W | undefined {
     for (const [source, calls] of this.#bySource) {
       if (!may(source)) continue;
       const [first] = calls;
       if (first === undefined) continue;
       this.delete(first);
-      if (calls.size > 0) {
+      if (endsTurn && calls.size > 0) {
         this.#bySource.delete(source);
         this.#bySource.set(source, calls);
       }
