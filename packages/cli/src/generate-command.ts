@@ -1,7 +1,7 @@
 /** The `pipit generate` command: it writes a TypeScript module from IDL files, or checks that one is up to date. */
 import { mkdirSync, writeFileSync } from "node:fs";
-import { dirname, extname } from "node:path";
-import { decodeText, type ReadFile } from "@pipit/idl/internal";
+import { dirname } from "node:path";
+import { decodeText } from "@pipit/idl/internal";
 import type { CommandOptions } from "./command-line.ts";
 import type { ImportOptions } from "./idl/contract-writer.ts";
 import { generateJava } from "./idl/java/generate-java.ts";
@@ -11,19 +11,11 @@ import { generateThrift } from "./idl/thrift/generate-thrift.ts";
 import { readIfThere } from "./node-files.ts";
 import type { Terminal } from "./terminal.ts";
 
-/** Returns the source of a generated module. `inputs` are the command's arguments, of which the first is a file. */
-type Generator = (inputs: readonly string[], read: ReadFile, options: ImportOptions) => string;
-
-/** The generators by file extension. Any other file is taken for a Protobuf descriptor set, which has no fixed one. */
-const generators: Readonly<Record<string, Generator>> = {
-  ".proto": generateProto,
-  ".thrift": generateThrift,
-};
-
 /** Returns the source of the module for the given files. */
 export function generateModule(inputs: readonly string[], options: ImportOptions): string {
   if (inputs.some(isClassPath)) return generateJava(inputs, options);
-  const generate = generators[extname(inputs[0] as string).toLowerCase()] ?? generateProto;
+  // Protobuf takes any other file, because descriptor sets have no fixed extension.
+  const generate = /\.thrift$/i.test(inputs[0] as string) ? generateThrift : generateProto;
   return generate(inputs, readIfThere, options);
 }
 

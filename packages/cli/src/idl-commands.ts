@@ -46,7 +46,7 @@ export async function exportFile(
   return true;
 }
 
-/** Prints the mismatches between contracts and an IDL file, and any breaking changes. Returns true if there are none. */
+/** Prints the mismatches between contracts and an IDL file, and breaking changes. Returns true if there are none. */
 export async function checkFile(
   contract: string,
   path: string,

@@ -10,7 +10,7 @@ import { promisify } from "node:util";
 import { mismatches } from "@pipit/protobuf";
 import { embeddedProto, parseAll, readProtos } from "@pipit/protobuf/internal";
 import { readIfThere } from "../../src/node-files.ts";
-import { assertEmbeds, generated } from "../../test/idl/generated.ts";
+import { assertEmbeds, generated, pipit } from "../../test/idl/generated.ts";
 import { assertCompiles, modulesFolder } from "../modules-folder.ts";
 
 const folder = modulesFolder();
@@ -37,14 +37,12 @@ test("the built-in files of googleapis agree with the real ones", () => {
 });
 
 test("the reflection of grpc-js suffices, although its descriptors list no imports", async (t) => {
-  const require = createRequire(
-    `${process.env["GRPC_PROTOS"]?.split(":").find((path) => path.includes("reflection"))}/`,
-  );
-  const { Server, ServerCredentials } = require("@grpc/grpc-js");
-  const { ReflectionService } = require("@grpc/reflection");
+  const load = createRequire(`${process.env["GRPC_PROTOS"]?.split(":").find((path) => path.includes("reflection"))}/`);
+  const { Server, ServerCredentials } = load("@grpc/grpc-js");
+  const { ReflectionService } = load("@grpc/reflection");
   const server = new Server();
   t.after(() => server.forceShutdown());
-  new ReflectionService(require("@grpc/proto-loader").loadSync(join(tests, "kinds.proto"))).addToServer(server);
+  new ReflectionService(load("@grpc/proto-loader").loadSync(join(tests, "kinds.proto"))).addToServer(server);
   const port = await promisify(server.bindAsync.bind(server))("127.0.0.1:0", ServerCredentials.createInsecure());
   const { idl, Kinds } = await generated<"Kinds">(join(folder, "reflected.mts"), `127.0.0.1:${port}`);
   assert.deepEqual(Object.keys(Kinds.methods), ["ask", "fill"]);
@@ -58,6 +56,8 @@ test("a descriptor set gives the same schema and comments as its sources", async
     assertEmbeds((await generated(join(folder, `${name}.mts`), set)).idl, readProtos([file], readIfThere, []));
   }
   const set = join(folder, "date.binpb");
+  python("-m", "grpc_tools.protoc", `-I${tests}`, `-o${set}`, "kinds-proto2.proto");
+  assert.match((await pipit("generate", set)).errors, /"kinds-2023.proto" was not found: .*--include_imports/);
   python("-m", "grpc_tools.protoc", `-I${root}`, `-o${set}`, "--include_source_info", "google/type/date.proto");
   await generated(join(folder, "date.mts"), set);
   assert.match(readFileSync(join(folder, "date.mts"), "utf8"), /Year of the date\.[^/]+\/\n {2}year: implicit\(i32\)/);

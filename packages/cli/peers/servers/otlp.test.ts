@@ -8,13 +8,13 @@ import { grpc } from "pipit/grpc";
 import { generated } from "../../test/idl/generated.ts";
 import { modulesFolder } from "../modules-folder.ts";
 
-const require = createRequire(`${process.env["INSTRUMENTED"]}/`);
+const load = createRequire(`${process.env["INSTRUMENTED"]}/`);
 const file = `${process.env["OTLP_PROTOS"]}/opentelemetry/proto/collector/trace/v1/trace_service.proto`;
 const { TraceService } = await generated<"TraceService">(join(modulesFolder(), "otlp.ts"), file);
 
 test("a span arrives with its nanoseconds, 64-bit attributes, and the fields of a newer version", async (t) => {
-  const { OTLPTraceExporter } = require("@opentelemetry/exporter-trace-otlp-grpc");
-  const { BasicTracerProvider, SimpleSpanProcessor } = require("@opentelemetry/sdk-trace-base");
+  const { OTLPTraceExporter } = load("@opentelemetry/exporter-trace-otlp-grpc");
+  const { BasicTracerProvider, SimpleSpanProcessor } = load("@opentelemetry/sdk-trace-base");
   const spans: { name: string; kind: string; startTimeUnixNano: bigint; attributes: []; $unknown?: Uint8Array }[] = [];
   const server = createServer().handle(TraceService, {
     export(request: { resourceSpans: { scopeSpans: { spans: typeof spans }[] }[] }) {

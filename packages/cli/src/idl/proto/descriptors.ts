@@ -13,8 +13,10 @@ export function descriptorDecoder<T>(name: string): (bytes: Uint8Array) => T {
 
 /** Parses the files with the given names and their imports, as `parseAll` does. */
 export function protoOfDescriptors(names: readonly string[], files: ReadonlyMap<string, FileDescriptor>): Proto {
-  return parseAll(names, (name) => {
-    const file = files.get(name);
-    return file && textOfDescriptor(file);
-  });
+  try {
+    return parseAll(names, (name) => files.get(name) && textOfDescriptor(files.get(name) as FileDescriptor));
+  } catch (error) {
+    const fix = "pass the .proto files, or a descriptor set that protoc wrote with --include_imports";
+    throw new Error((error as Error).message.replace(/add an include path.*/, fix), { cause: error });
+  }
 }

@@ -80,12 +80,8 @@ export function moduleOfProto(
     return [[name, textOfDescriptor(descriptor)] as const];
   });
   const more = inputs.length > 3 ? ` and ${inputs.length - 3} more` : "";
-  const title =
-    inputs
-      .slice(0, 3)
-      .map((file) => names.get(file))
-      .join(", ") + more;
-  return importProto(proto, title, options, { inputs, files });
+  const firsts = inputs.slice(0, 3).map((file) => names.get(file));
+  return importProto(proto, firsts.join(", ") + more, options, { inputs, files });
 }
 
 /** The paths of the files that declare the types to which a file refers. */
