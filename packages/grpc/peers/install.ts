@@ -24,7 +24,7 @@ export async function install(): Promise<Programs> {
   const go = await goProgram();
   const [python, grpcJs, connect, tools, goPeer, javaPeer, grpcurl] = await Promise.all([
     installedPython("grpc", pythonPackages),
-    installedTool("@grpc/grpc-js", "1.14.7"),
+    installedGrpcJs(),
     installedTool("@connectrpc/connect-node", "2.3.2"),
     installOnce("h2spec-2.2.1", (to) => run(go, ["install", h2spec], { env: { GOPATH: to, GOFLAGS: "-modcacherw" } })),
     buildGoPeer(go),
@@ -42,7 +42,13 @@ export async function install(): Promise<Programs> {
   };
 }
 
-async function goProgram(): Promise<string> {
+/** The folder of the package grpc-js. */
+export function installedGrpcJs(): Promise<string> {
+  return installedTool("@grpc/grpc-js", "1.14.7");
+}
+
+/** The `go` command, which is installed if it is absent. */
+export async function goProgram(): Promise<string> {
   const hasGo = (await run("go", ["version"])).ok;
   return hasGo ? "go" : join(await installedFromConda("go", ["go"]), "go");
 }

@@ -17,11 +17,27 @@ export interface Client {
   close(): unknown;
 }
 
+/** How a client addresses a reverse proxy. */
+export interface Routing {
+  /** The authority; with `ca`, the TLS server name, from which the authority follows. */
+  readonly host?: string | undefined;
+  readonly pathPrefix?: string | undefined;
+  /** The trusted certificate. Default: no TLS. */
+  readonly ca?: string | undefined;
+}
+
+export interface Server {
+  readonly port: number;
+  close(): unknown;
+  /** Shuts down gracefully. */
+  drain(): Promise<unknown>;
+}
+
 /** A gRPC implementation at its default options. */
 export interface Implementation {
   readonly name: string;
-  serve(handler: Handler): Promise<{ readonly port: number; close(): unknown }>;
-  connect(port: number): Client;
+  serve(handler: Handler, port?: number): Promise<Server>;
+  connect(port: number, routing?: Routing): Client;
 }
 
 /** The deadline of every call, which only ends calls that hang. */
@@ -45,7 +61,7 @@ const Load = service("peers.Load", {
 
 export const pipit: Implementation = {
   name: "Pipit",
-  async serve(handler) {
+  async serve(handler, wanted = 0) {
     // Some replies exceed the message limit on purpose. Other errors explain a failed test.
     const onError = (error: unknown): void => void (error instanceof RpcError || console.error(error));
     const server = createServer({ onError }).handle(Load, {
@@ -54,11 +70,15 @@ export const pipit: Implementation = {
       clientStream: (requests) => last(handler(requests)),
       bidi: (requests) => handler(requests),
     });
-    const { port } = await server.listen({ transport: grpc({ proto }) });
-    return { port, close: () => server.close({ graceMs: 0 }) };
+    const { port } = await server.listen({ port: wanted, transport: grpc({ proto }) });
+    return { port, close: () => server.close({ graceMs: 0 }), drain: () => server.close({ graceMs: timeoutMs }) };
   },
-  connect(port) {
-    const client = createClient({ target: `127.0.0.1:${port}`, transport: grpc({ proto }) });
+  connect(port, { host, pathPrefix = "", ca } = {}) {
+    const client = createClient({
+      target: `${ca === undefined ? "http" : "https"}://127.0.0.1:${port}${pathPrefix}`,
+      authority: ca === undefined ? host : undefined,
+      transport: grpc({ proto, tls: ca === undefined ? undefined : { ca, serverName: host } }),
+    });
     const load = client.service(Load);
     return {
       async *call(kind, requests) {
@@ -80,19 +100,20 @@ const js: Untyped = createRequire(import.meta.url)(process.env["GRPC_JS"] as str
 const codec = protobuf(message, proto, "peers.Message");
 const serialize = (value: Message): Buffer => Buffer.from(codec.encode(value));
 const deserialize = (encoded: Buffer): Message => codec.decode(encoded);
-const definitions = byKind((kind) => ({
-  path: `/peers.Load/${kind}`,
-  requestStream: streamsRequests(kind),
-  responseStream: streamsReplies(kind),
-  requestSerialize: serialize,
-  requestDeserialize: deserialize,
-  responseSerialize: serialize,
-  responseDeserialize: deserialize,
-}));
+const definitionsAt = (pathPrefix: string) =>
+  byKind((kind) => ({
+    path: `${pathPrefix}/peers.Load/${kind}`,
+    requestStream: streamsRequests(kind),
+    responseStream: streamsReplies(kind),
+    requestSerialize: serialize,
+    requestDeserialize: deserialize,
+    responseSerialize: serialize,
+    responseDeserialize: deserialize,
+  }));
 
 export const grpcJs: Implementation = {
   name: "grpc-js",
-  async serve(handler) {
+  async serve(handler, wanted = 0) {
     const server = new js.Server();
     const handlers = byKind((kind) => (call: Untyped, respond: Untyped) => {
       const replies = handler(streamsRequests(kind) ? call.iterator({ destroyOnReturn: false }) : [call.request]);
@@ -101,13 +122,21 @@ export const grpcJs: Implementation = {
         .on("error", (error) => call.emit("error", error))
         .pipe(call);
     });
-    server.addService(definitions, handlers);
-    const port = await promisify(server.bindAsync.bind(server))("127.0.0.1:0", js.ServerCredentials.createInsecure());
-    return { port, close: () => server.forceShutdown() };
+    server.addService(definitionsAt(""), handlers);
+    const port = await promisify(server.bindAsync.bind(server))(
+      `127.0.0.1:${wanted}`,
+      js.ServerCredentials.createInsecure(),
+    );
+    return { port, close: () => server.forceShutdown(), drain: promisify(server.tryShutdown.bind(server)) };
   },
-  connect(port) {
-    const Stub = js.makeGenericClientConstructor(definitions, "Load");
-    const client = new Stub(`127.0.0.1:${port}`, js.credentials.createInsecure());
+  connect(port, { host, pathPrefix = "", ca } = {}) {
+    const Stub = js.makeGenericClientConstructor(definitionsAt(pathPrefix), "Load");
+    const credentials = ca === undefined ? js.credentials.createInsecure() : js.credentials.createSsl(Buffer.from(ca));
+    const client = new Stub(`127.0.0.1:${port}`, credentials, {
+      "grpc.enable_http_proxy": 0,
+      "grpc.use_local_subchannel_pool": 1,
+      ...(host && { "grpc.default_authority": host, "grpc.ssl_target_name_override": host }),
+    });
     return {
       async *call(kind, requests) {
         const start = (...callback: unknown[]): Untyped => {

@@ -8,7 +8,7 @@ export interface RequestTarget {
   readonly pathPrefix: string;
 }
 
-/** Chooses scheme, `:authority` and path prefix. A TLS server name is the default authority, as in grpc-js. */
+/** Chooses scheme, `:authority` and path prefix. A TLS server name is the default authority, as in grpc-go. */
 export function requestTarget(
   streams: ByteTransport,
   address: string,

@@ -1,0 +1,80 @@
+// Calls that check their own results, and a steady load of them.
+import assert from "node:assert/strict";
+import { setTimeout } from "node:timers/promises";
+import type { Client, Handler } from "../differential/implementations.ts";
+import { type Kind, kinds, type Message, streamsReplies, streamsRequests } from "../differential/workload.ts";
+
+/** Replies three times to each request. `id` names the backend, and the data is that of the request plus a count. */
+export function backend(id: number): Handler {
+  return async function* (requests) {
+    let count = 0;
+    for await (const { data } of requests) {
+      for (let i = 0; i < 3; i++) yield { id, data: Buffer.concat([data, Buffer.of(++count)]) };
+    }
+  };
+}
+
+/** Makes one call, checks that no message was lost or repeated, and returns the backend's id. */
+export async function checkedCall(client: Client, kind: Kind, bytes = 100): Promise<number> {
+  const sent = Array.from({ length: streamsRequests(kind) ? 4 : 1 }, (_, i) => Buffer.alloc(bytes, i));
+  function* requests(): Generator<Message> {
+    for (const data of sent) yield { id: 0, data };
+  }
+  const replies: Message[] = [];
+  for await (const reply of client.call(kind, requests())) replies.push(reply);
+  const all = sent.flatMap((data) => [data, data, data]).map((data, i) => Buffer.concat([data, Buffer.of(i + 1)]));
+  const expected = streamsReplies(kind) ? all : all.slice(-1);
+  assert.equal(replies.length, expected.length);
+  assert.ok(expected.every((data, i) => data.equals(replies[i]?.data as Uint8Array)));
+  return replies[0]?.id as number;
+}
+
+/** Repeats `check` until it returns true without throwing. */
+export async function until(check: () => boolean | Promise<boolean>): Promise<void> {
+  let failure: unknown;
+  for (const end = Date.now() + 90_000; Date.now() < end; await setTimeout(20)) {
+    try {
+      if (await check()) return;
+    } catch (error) {
+      failure = error;
+    }
+  }
+  throw new Error("The condition never held", { cause: failure });
+}
+
+/** Keeps two calls of each kind open on every client. */
+export class Load {
+  readonly failures: Error[] = [];
+  /** The ids of the backends that have replied. */
+  readonly backends: Set<number> = new Set();
+  calls = 0;
+  #isRunning = true;
+  readonly #loops: readonly Promise<void>[];
+
+  constructor(clients: readonly Client[]) {
+    this.#loops = clients.flatMap((client) => [...kinds, ...kinds].map((kind) => this.#loop(client, kind)));
+  }
+
+  /** Waits until this many further calls have succeeded. */
+  async pass(calls: number): Promise<void> {
+    const goal = this.calls + calls;
+    await until(() => this.calls >= goal);
+  }
+
+  async stop(): Promise<void> {
+    this.#isRunning = false;
+    await Promise.all(this.#loops);
+  }
+
+  async #loop(client: Client, kind: Kind): Promise<void> {
+    while (this.#isRunning) {
+      try {
+        this.backends.add(await checkedCall(client, kind));
+        this.calls++;
+      } catch (error) {
+        this.failures.push(error as Error);
+        await setTimeout(10);
+      }
+    }
+  }
+}

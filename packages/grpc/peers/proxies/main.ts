@@ -1,0 +1,139 @@
+// `npm run test:proxies`: Pipit and grpc-js behind nginx, HAProxy and Traefik, and Pipit against Go's net/http server.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Implementation, Routing, Server } from "../differential/implementations.ts";
+import { kinds } from "../differential/workload.ts";
+import { goProgram, installedGrpcJs } from "../install.ts";
+import { startPeer } from "../peer-process.ts";
+import { backend, checkedCall, Load, until } from "./load.ts";
+import { type ProxyName, proxyNames, ReverseProxy } from "./proxies.ts";
+
+process.env["GRPC_JS"] = await installedGrpcJs();
+const { grpcJs, pipit } = await import("../differential/implementations.ts");
+
+const byHost: Routing = { host: "orders.example" };
+const byPath: Routing = { host: "api.example", pathPrefix: "/stock" };
+
+/** Starts a proxy and four backends: 0 and 1 serve the orders, 2 the stock, and 3 is spare. */
+async function deploy(name: ProxyName, clientSide: Implementation, serverSide: Implementation) {
+  const servers = await Promise.all([0, 1, 2, 3].map((id) => serverSide.serve(backend(id))));
+  const ports = servers.map(({ port }) => port);
+  const proxy = await ReverseProxy.start(name, ports);
+  const closeables: { close(): unknown }[] = [];
+  /** A plaintext client, and a TLS client. */
+  const connect = (routing: Routing) => {
+    const clients = [
+      clientSide.connect(proxy.ports.plain, routing),
+      clientSide.connect(proxy.ports.tls, { ...routing, ca: proxy.certificate }),
+    ];
+    closeables.push(...clients);
+    return clients;
+  };
+  const dispose = async (): Promise<void> => {
+    await Promise.all([...closeables, ...servers].map(async (one) => await one.close()));
+    await proxy[Symbol.asyncDispose]();
+  };
+  try {
+    for (const client of connect(byPath)) await until(async () => (await checkedCall(client, "unary")) === 2);
+  } catch (cause) {
+    await dispose();
+    throw new Error(`${name} did not start: ${proxy.log}`, { cause });
+  }
+  return { proxy, servers, ports, connect, serverSide, [Symbol.asyncDispose]: dispose };
+}
+
+type Deployment = Awaited<ReturnType<typeof deploy>>;
+
+const disruptions: Readonly<Record<string, (deployment: Deployment, load: Load) => Promise<void>>> = {
+  async "a reload"({ proxy, ports }, load) {
+    for (const first of [3, 0, 3]) {
+      load.backends.delete(first);
+      proxy.reload(ports.with(0, ports[first] as number));
+      await until(() => load.backends.has(first));
+      await load.pass(200);
+    }
+  },
+  async "a rolling restart of the backends"({ servers, ports, serverSide }, load) {
+    for (const i of [0, 1]) {
+      await (servers[i] as Server).drain();
+      await load.pass(100);
+      servers[i] = await serverSide.serve(backend(10 + i), ports[i]);
+      await until(() => load.backends.has(10 + i));
+    }
+  },
+};
+
+const pairs = [
+  [grpcJs, grpcJs],
+  [pipit, pipit],
+  [pipit, grpcJs],
+  [grpcJs, pipit],
+] as const;
+
+for (const name of proxyNames) {
+  for (const [client, server] of pairs) {
+    test(`${name}: ${client.name} calls ${server.name} by host and by path, with and without TLS`, async () => {
+      await using deployment = await deploy(name, client, server);
+      for (const [routing, backends] of [
+        [byHost, [0, 1]],
+        [byPath, [2]],
+      ] as const) {
+        for (const one of deployment.connect(routing)) {
+          const calls = kinds.flatMap((kind) => [0, 100, 1000].map((bytes) => checkedCall(one, kind, bytes)));
+          assert.deepEqual(new Set(await Promise.all(calls)), new Set(backends));
+          // Large messages in both directions at once deadlock HAProxy 2.6, with grpc-js too.
+          for (const kind of kinds) if (name !== "HAProxy" || kind !== "bidi") await checkedCall(one, kind, 300_000);
+        }
+      }
+      assert.doesNotMatch(deployment.proxy.log, /frame/i);
+    });
+  }
+
+  for (const [what, disrupt] of Object.entries(disruptions)) {
+    test(`${name}: in ${what}, a Pipit server loses no call, and a Pipit client only if grpc-js does`, async (t) => {
+      const failuresOf = async (client: Implementation, server: Implementation): Promise<readonly Error[]> => {
+        await using deployment = await deploy(name, client, server);
+        const load = new Load(deployment.connect(byHost));
+        try {
+          await load.pass(100);
+          await disrupt(deployment, load);
+        } finally {
+          await load.stop();
+        }
+        const messages = [...new Set(load.failures.map(({ message }) => message.replace(/ \(peers\..*/, "")))];
+        t.diagnostic(
+          `${client.name} to ${server.name}: ${load.calls} ok, ${load.failures.length} failed ${messages.join("; ")}`,
+        );
+        // A call may fail, but it never hangs or has a wrong result.
+        assert.doesNotMatch(load.failures.join("\n"), /AssertionError|deadline/i);
+        return load.failures;
+      };
+      for (const client of [pipit, grpcJs]) assert.deepEqual(await failuresOf(client, pipit), []);
+      const failures = await failuresOf(pipit, grpcJs);
+      // A grpc-js server loses calls in races, so its own client gets several runs to lose one too.
+      for (let runs = failures.length === 0 ? 1 : 6; runs > 0; runs--) {
+        if ((await failuresOf(grpcJs, grpcJs)).length > 0) return;
+      }
+      assert.deepEqual(failures, []);
+    });
+  }
+}
+
+test("600 new connections to Go's net/http server each open with a request stream, and none hangs", async () => {
+  using server = await startPeer(await goProgram(), ["run", "proxies/net-http.go"]);
+  const open = async (id: number): Promise<void> => {
+    const client = pipit.connect(Number(server.address.split(":")[1]));
+    function* requests() {
+      for (let i = 0; i < 3; i++) yield { id, data: Uint8Array.of(i) };
+    }
+    try {
+      const ids: number[] = [];
+      for await (const reply of client.call(id % 2 === 0 ? "clientStream" : "bidi", requests())) ids.push(reply.id);
+      assert.deepEqual(ids, [id]);
+    } finally {
+      await client.close();
+    }
+  };
+  for (let first = 0; first < 600; first += 20)
+    await Promise.all(Array.from({ length: 20 }, (_, i) => open(first + i)));
+});

@@ -1,0 +1,114 @@
+// Runs nginx, HAProxy and Traefik with the configurations of docs/proxies.md, on loopback.
+import assert from "node:assert/strict";
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { installDebianPackages } from "../../../../scripts/support/debian-packages.ts";
+import { run } from "../../../../scripts/support/run.ts";
+import { freePort } from "../../../../scripts/support/shell.ts";
+import { installedFromConda } from "../../../../scripts/support/tools.ts";
+
+interface Program {
+  /** The files for the code blocks under the proxy's heading, in order. */
+  readonly files: readonly string[];
+  readonly command: readonly [string, ...string[]];
+  /** Absent if the proxy watches its files. */
+  readonly reloadSignal?: NodeJS.Signals;
+}
+
+const haproxy = "/usr/sbin/haproxy";
+await installDebianPackages({ [haproxy]: "haproxy", openssl: "openssl" });
+const bin = await installedFromConda("nginx-1.31.1-traefik-3.7.1", ["nginx=1.31.1", "traefik=3.7.1"]);
+
+// Only root may choose the user. The default needs the group `nobody`, which Debian lacks.
+const nginxUser = process.getuid?.() === 0 ? "user nobody nogroup;" : "";
+const nginxGlobals = `daemon off; pid nginx.pid; error_log stderr; ${nginxUser}`;
+const programs = {
+  nginx: {
+    files: ["nginx.conf"],
+    command: [join(bin, "../sbin/nginx"), "-p", ".", "-c", "nginx.conf", "-e", "stderr", "-g", nginxGlobals],
+    reloadSignal: "SIGHUP",
+  },
+  HAProxy: { files: ["haproxy.cfg"], command: [haproxy, "-W", "-db", "-f", "haproxy.cfg"], reloadSignal: "SIGUSR2" },
+  Traefik: {
+    files: ["traefik.yml", "routes.yml"],
+    command: [join(bin, "traefik"), "--configFile=traefik.yml"],
+  },
+} satisfies Record<string, Program>;
+
+export type ProxyName = keyof typeof programs;
+export const proxyNames = Object.keys(programs) as readonly ProxyName[];
+
+const page = readFileSync(new URL("../../../../docs/proxies.md", import.meta.url), "utf8");
+
+/** A running reverse proxy. */
+export class ReverseProxy implements AsyncDisposable {
+  readonly ports: { readonly plain: number; readonly tls: number };
+  /** What the proxy has logged. */
+  log = "";
+  readonly #name: ProxyName;
+  readonly #folder: string;
+  readonly #process: ChildProcess;
+
+  /** @param backends the ports that replace the page's servers 10.0.0.1, 10.0.0.2 and 10.0.0.3 */
+  static async start(name: ProxyName, backends: readonly number[]): Promise<ReverseProxy> {
+    const folder = mkdtempSync(join(tmpdir(), "pipit-proxy-"));
+    chmodSync(folder, 0o755); // for nginx's workers, which drop root
+    const names = "subjectAltName=DNS:orders.example,DNS:api.example";
+    const key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout tls.key";
+    const args = `req -x509 ${key} -out tls.crt -subj /CN=proxy -addext ${names}`.split(" ");
+    const { ok, output } = await run("openssl", args, { cwd: folder });
+    assert.ok(ok, output);
+    const parts = ["tls.crt", "tls.key"].map((file) => readFileSync(join(folder, file)));
+    writeFileSync(join(folder, "tls.pem"), Buffer.concat(parts));
+    assert.ok((await run("mkdir", ["-p", "var/log/nginx", "var/tmp/nginx"], { cwd: folder })).ok);
+    return new ReverseProxy(name, folder, { plain: Number(await freePort()), tls: Number(await freePort()) }, backends);
+  }
+
+  private constructor(name: ProxyName, folder: string, ports: ReverseProxy["ports"], backends: readonly number[]) {
+    this.#name = name;
+    this.#folder = folder;
+    this.ports = ports;
+    this.#configure(backends);
+    const [command, ...args] = programs[name].command;
+    // An empty environment, so that no proxy variable of this machine applies.
+    this.#process = spawn(command, args, { cwd: folder, env: {}, stdio: ["ignore", "pipe", "pipe"] });
+    for (const output of [this.#process.stdout, this.#process.stderr]) {
+      output?.on("data", (chunk: Buffer) => (this.log += chunk.toString()));
+    }
+  }
+
+  get certificate(): string {
+    return readFileSync(join(this.#folder, "tls.crt"), "utf8");
+  }
+
+  /** Starts a reload, with other backends. */
+  reload(backends: readonly number[]): void {
+    this.#configure(backends);
+    const { reloadSignal }: Program = programs[this.#name];
+    if (reloadSignal !== undefined) this.#process.kill(reloadSignal);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#process.kill("SIGTERM")) await once(this.#process, "exit");
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  /** Writes the page's configuration, changed only in its addresses and folders. */
+  #configure(backends: readonly number[]): void {
+    const section = page.split("\n### ").find((text) => text.startsWith(this.#name)) ?? "";
+    const blocks = [...section.matchAll(/```\w+\n(.*?)```/gs)].map(([, block = ""]) =>
+      block
+        .replaceAll(/10\.0\.0\.(\d):50051/g, (_, host: string) => `127.0.0.1:${backends[Number(host) - 1]}`)
+        .replaceAll("0.0.0.0:8080", `127.0.0.1:${this.ports.plain}`)
+        .replaceAll("0.0.0.0:8443", `127.0.0.1:${this.ports.tls}`)
+        .replaceAll(/\/etc\/(?:certs|traefik)/g, this.#folder),
+    );
+    const { files } = programs[this.#name];
+    assert.equal(blocks.length, files.length);
+    assert.doesNotMatch(blocks.join(""), /\b(?!127\.)\d+\.\d+\.\d+\.\d+/, "Every address must be on loopback");
+    for (const [i, file] of files.entries()) writeFileSync(join(this.#folder, file), blocks[i] as string);
+  }
+}
