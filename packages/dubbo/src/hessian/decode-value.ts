@@ -111,7 +111,7 @@ export class ValueDecoder {
   /** Stores a class name and the fields of `sent` at `indexes` in `value.$unknown`. */
   #keep(value: object, name: string, sent: JavaObject, indexes: readonly number[]): object {
     const bytes = encodeUnknown(name, sent, indexes);
-    this.#add(bytes.length >> 4);
+    this.#add(bytes.length >> 2);
     return Object.assign(value, { [unknownKey]: bytes });
   }
 

@@ -42,8 +42,8 @@ const zeros: Readonly<Record<string, unknown>> = { bool: false, string: "\0", in
 const arrayElements = table({ string: "java.lang.String", object: "java.lang.Object", date: "java.util.Date" });
 
 /** JDK classes that are a struct with the single field `value`: a `Date` for `java.sql`, and otherwise a string. */
-const valueClass =
-  /^java\.(?:math\.Big\w+|util\.Locale|sql\.(?:Date|Time|Timestamp)|time\.(?:(?:Local|Offset|Zone)\w+|Instant|Duration|Period|Year|YearMonth|MonthDay))$/;
+const valueClass = /^java\.(?:math\.Big\w+|util\.Locale|sql\.(?:Date|Time|Timestamp))$/;
+const timeClass = /^java\.time\.(?:(?:Local|Offset|Zone)\w+|Instant|Duration|Period|Year|YearMonth|MonthDay)$/;
 const jdkEnums = new Map([
   ["java.time.DayOfWeek", "MONDAY TUESDAY WEDNESDAY THURSDAY FRIDAY SATURDAY SUNDAY"],
   ["java.time.Month", "JANUARY FEBRUARY MARCH APRIL MAY JUNE JULY AUGUST SEPTEMBER OCTOBER NOVEMBER DECEMBER"],
@@ -110,7 +110,7 @@ export class JavaTypes {
       const element = this.#nonNull(type.args[0] ?? objectType, usedBy);
       if ("kind" in element) return { codec: "array", of: [element], options: { name: type.name } };
     }
-    if (valueClass.test(type.name)) {
+    if (valueClass.test(type.name) || timeClass.test(type.name)) {
       const value = { codec: type.name.startsWith("java.sql.") ? "date" : "string" };
       return this.#declare("struct", type, ({ members }) => members.set("value", value));
     }
