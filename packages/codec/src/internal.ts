@@ -48,7 +48,7 @@ export { CompilingCodec, type CompilingOptions } from "./formats/compiling-codec
 export { itemsOf, toContainer, type TypedArrayName } from "./formats/containers.ts";
 export { type CompiledDecoder, DecoderSource } from "./formats/decoder-source.ts";
 export { type CompiledEncoder, EncoderSource } from "./formats/encoder-source.ts";
-export { numberOf, tablesOf } from "./formats/enums.ts";
+export { numberOf, tablesOf } from "./engine/enums.ts";
 export { bytesOfEscaped, hasEscapes, readEscaped } from "./formats/escaped-text.ts";
 export { MessageInput } from "./formats/input.ts";
 export {

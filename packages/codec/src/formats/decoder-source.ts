@@ -14,7 +14,7 @@ import { copyBytes } from "../engine/values.ts";
 import { toUuid } from "../kinds/uuid.ts";
 import { budgetFor } from "./budget.ts";
 import { type ListContainer, toContainer } from "./containers.ts";
-import { type EnumChoices, tablesOf } from "./enums.ts";
+import { type EnumChoices, tablesOf } from "../engine/enums.ts";
 import { absentValue, isPlainName, mayBeLeftOut, type MemberBase, type MessageForm } from "./members.ts";
 import { textReader } from "./text-and-varints.ts";
 

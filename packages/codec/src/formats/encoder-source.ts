@@ -6,7 +6,7 @@ import { keyChecker } from "../engine/unknown-keys.ts";
 import { isBytes, mapPairs, recordPairs } from "../engine/values.ts";
 import { toUuid } from "../kinds/uuid.ts";
 import { itemsOf, type ListContainer } from "./containers.ts";
-import { type EnumChoices, tablesOf } from "./enums.ts";
+import { type EnumChoices, tablesOf } from "../engine/enums.ts";
 import { assertPlainObject, isPlainName, mayBeUndefined, type MemberBase, type MessageForm } from "./members.ts";
 
 /** Writes a message at `writer.pos`, which advances only on success. Throws a dummy value on any error. */

@@ -1,4 +1,4 @@
-import { numberOf, tablesOf } from "../formats/enums.ts";
+import { numberOf, tablesOf } from "../engine/enums.ts";
 import { assertOptions } from "../engine/assert-options.ts";
 import { converted } from "../engine/converted.ts";
 import type { Schema } from "../engine/schema.ts";
