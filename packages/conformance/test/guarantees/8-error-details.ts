@@ -204,7 +204,7 @@ export const errorDetailsGuarantee: Guarantee = (it) => {
       ["internal", 1, () => first(client.call(methods.items, request))],
       ["unimplemented", 1, () => client.call(methods.safe, request)],
       ["invalid_argument", 0, () => client.call(methods.plain, { text: 1 } as never)],
-      ["invalid_argument", 0, () => client.call(methods.plain, request, { metadata: { a: "x".repeat(9000) } })],
+      ["invalid_argument", 0, () => client.call(methods.plain, request, { metadata: { a: "x".repeat(20_000) } })],
       ["cancelled", 0, () => client.call(methods.plain, request, { signal: AbortSignal.abort() })],
       ["deadline_exceeded", 0, () => client.call(methods.plain, request, { timeoutMs: 0 })],
       ["unavailable", 0, () => closed.call(methods.plain, request)],

@@ -165,19 +165,19 @@ export const unexpectedErrorGuarantee: Guarantee = (it) => {
         throw context.error("notFound", { id: "seven" });
       },
       plain(_: unknown, { trailers }: Context) {
-        trailers.set("long", "x".repeat(9000));
+        trailers.set("long", "x".repeat(20_000));
         return { text: "" };
       },
       safe(_: unknown, { trailers }: Context) {
-        trailers.set("long", "x".repeat(9000));
+        trailers.set("long", "x".repeat(20_000));
         throw new RpcError("not_found", "No order 7");
       },
       quick(_: unknown, { replyMetadata }: Context) {
-        replyMetadata.set("long", "x".repeat(9000));
+        replyMetadata.set("long", "x".repeat(20_000));
         return { text: "" };
       },
       *items(_: unknown, { trailers }: Context) {
-        trailers.set("long", "x".repeat(9000));
+        trailers.set("long", "x".repeat(20_000));
         yield { text: "1" };
       },
       once: ({ text }: { text: string }) => ({ text }),
