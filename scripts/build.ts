@@ -101,7 +101,8 @@ function parsableByTypeScript(code: string): string {
  * Declarations that no entry point refers to are deleted.
  */
 function buildDeclarations(): void {
-  execFileSync("tsc", ["-p", "tsconfig.build.json"], {
+  // `npm run types` checks the sources. Here the siblings' declarations lack their `@internal` members.
+  execFileSync("tsc", ["-p", "tsconfig.build.json", "--noCheck"], {
     stdio: "inherit",
     shell: process.platform === "win32",
   });

@@ -43,7 +43,8 @@ test("a generated message is encoded without a file, as bytes and as JSON", () =
   for (const text of ['{"order_id":5,"note":"x"}', '{"orderId":"5","remark":"x"}']) {
     assert.deepEqual(orders.decode(text), { orderId: 5n, note: "x", labels: {} });
   }
-  for (const create of [protobuf, protoJson]) assert.throws(() => create(struct({})), /`pipit generate`/);
+  assert.throws(() => protobuf(struct({})), /`pipit generate`/);
+  assert.throws(() => protoJson(struct({})), /`pipit generate`/);
 });
 
 test("a hand-written contract has the same JSON, and its own values", () => {

@@ -20,8 +20,14 @@ export type LeafType =
   | "bytes"
   | "date"
   | "uuid"
-  | "int64String"
-  | "any";
+  | "any"
+  | keyof LaterLeafTypes;
+
+/** Leaf types that are left out of the published union, so that an exhaustive `switch` over it keeps compiling. */
+interface LaterLeafTypes {
+  /** @internal Has the bytes of `string`. */
+  readonly int64String: true;
+}
 
 /** One field in the schema of a struct. */
 export interface FieldSchema {

@@ -23,10 +23,18 @@ export type ScalarType =
   | "int"
   | "u64"
   | "i64"
-  | "int64"
-  | "uint64"
-  | "int64String"
-  | "integer";
+  | "integer"
+  | keyof LaterScalarTypes;
+
+/** Scalar types that are left out of the published union, so that an exhaustive `switch` over it keeps compiling. */
+interface LaterScalarTypes {
+  /** @internal */
+  readonly int64: true;
+  /** @internal */
+  readonly uint64: true;
+  /** @internal */
+  readonly int64String: true;
+}
 
 /** The minimum and maximum value of a type. */
 export type Range = readonly [least: number | bigint, greatest: number | bigint];

@@ -71,7 +71,7 @@ export interface MethodDef<K extends MethodKind, Q, S, E> {
   readonly idempotency: Idempotency;
   readonly timeoutMs: number | undefined;
   readonly compress: boolean;
-  /** The IDL that the method was generated from. Transports use it when they are given no file. */
+  /** @internal The IDL that the method was generated from. Transports use it when they are given no file. */
   readonly idl?: EmbeddedIdl | undefined;
 }
 
@@ -204,7 +204,11 @@ const refusedNames = new Set(["then", "catch", "finally", "constructor", "protot
  * @param options `idl` is set by `pipit generate`
  * @throws TypeError for an invalid name, a value that is not a method, or a reserved method name
  */
-export function service<const M extends Methods>(name: string, methods: M, options?: Pick<Method, "idl">): Service<M> {
+export function service<const M extends Methods>(
+  name: string,
+  methods: M,
+  options?: { readonly idl?: EmbeddedIdl | undefined },
+): Service<M> {
   if (typeof name !== "string" || name.length === 0 || name.length > 255) {
     throw new TypeError(`Service name: expected a string of 1 to 255 characters, got ${describeValue(name)}`);
   }

@@ -23,7 +23,7 @@ export class MethodTypes {
   /** Whether the method was generated from Java classes, so that its values keep all that Java sends. */
   readonly isLossless: boolean;
 
-  constructor(method: Pick<Method, "request" | "response" | "errors" | "idl">) {
+  constructor(method: Pick<Method, "request" | "response" | "errors"> & { readonly idl?: unknown }) {
     const { request, response, errors } = method;
     this.isLossless = isGenerated(method);
     this.#request = new MessageType(request, this.isLossless);

@@ -51,7 +51,7 @@ export function lookUpJavaName(lookup: Lookup, service: string, name: string): M
 }
 
 /** Whether a method was generated from Java classes. */
-export function isGenerated(method: Pick<Method, "idl"> | undefined): boolean {
+export function isGenerated(method: { readonly idl?: unknown } | undefined): boolean {
   return method?.idl?.format === "java";
 }
 
