@@ -96,10 +96,13 @@ for (const [client, server] of pairsWithToday(earlier)) {
     });
   }
 
-  for (const protocol of ["native", "grpc", "triple"] as const) {
-    test(`${protocol}: a once call whose reply is lost does not run twice between ${pair}`, async (t) => {
+  const withAgent = client === "today" ? [{ protocol: "grpc", userAgent: "shop/1.0" } as const] : [];
+  for (const how of [...(["native", "grpc", "triple"] as const).map((protocol) => ({ protocol })), ...withAgent]) {
+    const { protocol } = how;
+    const name = Object.values(how).join(" as ");
+    test(`${name}: a once call whose reply is lost does not run twice between ${pair}`, async (t) => {
       const place = (address: string, key: string) =>
-        shops.call(client, { protocol, target: [address], scenario: "place", key });
+        shops.call(client, { ...how, target: [address], scenario: "place", key });
       const start = () => shops.serve(server, { protocol });
       const [same, replaced, replacement] = [await start(), await start(), await start()];
       const firstRun = { text: `run 1 at ${server}` };

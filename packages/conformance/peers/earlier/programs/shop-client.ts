@@ -31,6 +31,8 @@ import {
 
 export interface ClientCommand extends Arguments {
   readonly protocol: Protocol;
+  /** For gRPC clients of today. */
+  readonly userAgent?: string;
   readonly scenario: keyof typeof scenarios;
 }
 
@@ -192,8 +194,8 @@ function describe(thrown: unknown): object {
 console.log("0");
 for await (const line of createInterface(process.stdin)) {
   const command = JSON.parse(line) as ClientCommand;
-  const { protocol, target, scenario } = command;
-  const client = createClient({ target, transport: transportOf(protocol), balancer: roundRobin });
+  const { protocol, target, scenario, userAgent } = command;
+  const client = createClient({ target, transport: transportOf(protocol, true, userAgent), balancer: roundRobin });
   const result = await scenarios[scenario](client, command).catch((error: unknown) => ({ thrown: String(error) }));
   await client.close();
   console.log(JSON.stringify(result));
