@@ -1,5 +1,5 @@
 import { CodecError } from "@pipit/codec";
-import { type Method, RpcError } from "@pipit/core";
+import { type EmbeddedIdl, type Method, RpcError } from "@pipit/core";
 import { beginDecoding, endDecoding, notDecoded } from "@pipit/core/internal";
 import { roundTrip } from "@pipit/connection/unstable";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";
@@ -23,7 +23,7 @@ export class MethodTypes {
   /** Whether the method was generated from Java classes, so that its values keep all that Java sends. */
   readonly isLossless: boolean;
 
-  constructor(method: Pick<Method, "request" | "response" | "errors"> & { readonly idl?: unknown }) {
+  constructor(method: Pick<Method, "request" | "response" | "errors"> & { readonly idl?: EmbeddedIdl | undefined }) {
     const { request, response, errors } = method;
     this.isLossless = isGenerated(method);
     this.#request = new MessageType(request, this.isLossless);

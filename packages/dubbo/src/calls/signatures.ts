@@ -1,4 +1,4 @@
-import type { Method } from "@pipit/core";
+import type { EmbeddedIdl, Method } from "@pipit/core";
 import { describeValue } from "@pipit/core/internal";
 
 /**
@@ -51,7 +51,7 @@ export function lookUpJavaName(lookup: Lookup, service: string, name: string): M
 }
 
 /** Whether a method was generated from Java classes. */
-export function isGenerated(method: { readonly idl?: unknown } | undefined): boolean {
+export function isGenerated(method: { readonly idl?: EmbeddedIdl | undefined } | undefined): boolean {
   return method?.idl?.format === "java";
 }
 
