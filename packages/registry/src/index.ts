@@ -26,7 +26,8 @@ export type {
 // For authors of registries and simulations.
 export type { Clock } from "./system/clock.ts";
 export type { EmptyProtectionOptions } from "./instances/empty-protection.ts";
-export type { GossipEvent, GossipStats, GossipTiming, MemberState, MemberView, RecordChange } from "./gossip/index.ts";
+export type { GossipTiming } from "./gossip/interface/config.ts";
+export type { GossipEvent, GossipStats, MemberState, MemberView, RecordChange } from "./gossip/interface/types.ts";
 export type { Random as GossipRandom } from "@pipit/core";
 export type { Seeds } from "./gossip-shell/seed-resolver.ts";
 export type { AddressRecord, DnsResolver, SrvRecord } from "./dns/dns-lookup.ts";

@@ -2,9 +2,9 @@ import type { Random } from "@pipit/core";
 import { joinHostPort } from "../support/address.ts";
 import type { Clock } from "../system/clock.ts";
 import { defaultTiming, type GossipConfig, type GossipTiming } from "../gossip/interface/config.ts";
-import { createGossipCore } from "../gossip/core.ts";
+import { GossipCore } from "../gossip/core.ts";
 import { nodeAead } from "../gossip/wire/node-aead.ts";
-import type { GossipCore, GossipEvent } from "../gossip/interface/types.ts";
+import type { GossipEvent } from "../gossip/interface/types.ts";
 import { afterReads } from "../system/system-clock.ts";
 import { bindError } from "./bind-error.ts";
 import { type DatagramSocket, openDatagramSocket } from "./datagram-socket.ts";
@@ -105,7 +105,7 @@ class Node implements GossipNode {
       timing,
       ...(keys !== undefined && { keys, aead: nodeAead() }),
     };
-    this.#core = createGossipCore(config, random, {
+    this.#core = new GossipCore(config, random, {
       datagram: (to, bytes) => this.#datagrams?.send(to, bytes),
       stream: (to, bytes, fresh) => this.#streams.send(to, bytes, fresh),
       wake: (atMs) => {

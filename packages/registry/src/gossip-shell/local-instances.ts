@@ -1,5 +1,6 @@
 import type { Instance, Lease, Registration } from "@pipit/core";
-import type { GossipCore, MemberView } from "../gossip/interface/types.ts";
+import type { GossipCore } from "../gossip/core.ts";
+import type { MemberView } from "../gossip/interface/types.ts";
 import { isLocal, isLoopback } from "../support/address.ts";
 import { assertReachable, createInstance } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";

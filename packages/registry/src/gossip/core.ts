@@ -32,31 +32,16 @@ import { RingMonitor } from "./probes/ring-monitor.ts";
 import { GossipRounds } from "./exchange/gossip-rounds.ts";
 import { Trust } from "./claims/trust.ts";
 import { PushPull } from "./exchange/push-pull.ts";
-import type {
-  GossipCore,
-  GossipEffects,
-  GossipStats,
-  MemberView,
-  OwnedRecord,
-  StreamFailure,
-} from "./interface/types.ts";
+import type { GossipEffects, GossipStats, MemberView, StreamFailure } from "./interface/types.ts";
 
 /** Gossip rounds for which a leaving node keeps broadcasting its leave message. */
 const leaveRounds = 2;
 /** Number of members that receive the leave message immediately. */
 const leaveFanout = 8;
 
-/**
- * Creates the gossip protocol's state machine, which does no I/O itself. It is idle until `start` is called.
- *
- * @throws RangeError or TypeError that names the bad field.
- */
-export function createGossipCore(config: GossipConfig, random: Random, effects: GossipEffects): GossipCore {
-  return new Core(config, random, effects);
-}
-
-class Core implements GossipCore {
-  readonly #node: Node;
+/** The gossip core: a state machine without I/O. No input from the network makes it throw. */
+export class GossipCore {
+  protected readonly node: Node;
   readonly #rounds: GossipRounds;
   readonly #pinger: Pinger;
   readonly #prober: Prober;
@@ -71,9 +56,14 @@ class Core implements GossipCore {
   readonly #bodyReader = new Reader();
   #wakeAtMs = Number.POSITIVE_INFINITY;
 
+  /**
+   * Creates the state machine, which is idle until `start` is called.
+   *
+   * @throws RangeError or TypeError that names the bad field.
+   */
   constructor(config: GossipConfig, random: Random, effects: GossipEffects) {
     const node = new Node(config, random, effects);
-    this.#node = node;
+    this.node = node;
     this.#rounds = new GossipRounds(node);
     this.#pinger = new Pinger(node, {
       viewReceived: (member, high, low, quiet, nowMs) => this.#reconciler.onPeerView(member, high, low, quiet, nowMs),
@@ -118,8 +108,9 @@ class Core implements GossipCore {
     });
   }
 
+  /** Starts to probe, and joins through the seeds. */
   start(nowMs: number): void {
-    const node = this.#node;
+    const node = this.node;
     if (node.phase !== "new") return;
     node.phase = "running";
     node.nowMs = nowMs;
@@ -134,8 +125,9 @@ class Core implements GossipCore {
     this.#updateWake();
   }
 
+  /** Runs all protocol timers that are due at `nowMs`. */
   tick(nowMs: number): void {
-    const node = this.#node;
+    const node = this.node;
     const heap = node.heap;
     node.nowMs = nowMs;
     const lateMs = heap.first === undefined ? 0 : nowMs - heap.first.atMs;
@@ -156,22 +148,24 @@ class Core implements GossipCore {
 
   /** Asks the I/O layer to call `tick` when the earliest protocol timer is due. */
   #updateWake(): void {
-    const first = this.#node.heap.first;
+    const first = this.node.heap.first;
     if (first === undefined || first.atMs === this.#wakeAtMs) return;
     this.#wakeAtMs = first.atMs;
-    this.#node.effects.wake(first.atMs);
+    this.node.effects.wake(first.atMs);
   }
 
+  /** Handles a datagram. `from` is the sender's `host:port`. */
   receive(from: string, bytes: Uint8Array, nowMs: number): void {
     this.#onPacket(from, bytes, false, nowMs);
   }
 
+  /** Handles a stream message. `from` is a `host:port`, or the key of an inbound connection, such as "#7". */
   receiveStream(from: string, bytes: Uint8Array, nowMs: number): void {
-    if (bytes.length <= this.#node.timing.maxStreamBytes) this.#onPacket(from, bytes, true, nowMs);
+    if (bytes.length <= this.node.timing.maxStreamBytes) this.#onPacket(from, bytes, true, nowMs);
   }
 
   #onPacket(from: string, bytes: Uint8Array, byStream: boolean, nowMs: number): void {
-    const node = this.#node;
+    const node = this.node;
     if (node.phase === "new" || node.phase === "stopped") return;
     node.nowMs = nowMs;
     const opened = node.envelope.open(from, bytes, nowMs);
@@ -190,7 +184,7 @@ class Core implements GossipCore {
   }
 
   #onRejected(opened: Exclude<Opened, { peer: unknown }>, from: string, byStream: boolean): void {
-    const node = this.#node;
+    const node = this.node;
     node.stats.packetsDropped++;
     if (opened.event !== undefined) node.effects.event(opened.event);
     if (opened.notice === undefined) return;
@@ -212,7 +206,7 @@ class Core implements GossipCore {
       const at = reader.pos;
       reader.skip(length);
       if (!reader.ok) {
-        this.#node.stats.packetsDropped++;
+        this.node.stats.packetsDropped++;
         return;
       }
       const body = this.#bodyReader.reset(reader.bytes, at, at + length);
@@ -275,14 +269,16 @@ class Core implements GossipCore {
 
   // ---- calls of the driver and the application
 
+  /** Notifies the protocol that a new TCP connection, requested with `fresh`, to the address `to` was established. */
   streamOpened(to: string, nowMs: number): void {
-    this.#node.nowMs = nowMs;
+    this.node.nowMs = nowMs;
     this.#pinger.onStreamOpened(to, nowMs);
     this.#updateWake();
   }
 
+  /** Notifies the protocol that a TCP connection to the address `to` broke or could not be established. */
   streamFailed(to: string, reason: StreamFailure, nowMs: number): void {
-    const node = this.#node;
+    const node = this.node;
     if (node.phase === "stopped") return;
     node.nowMs = nowMs;
     const awaited = this.#pinger.onStreamFailed(to, reason, nowMs);
@@ -293,8 +289,9 @@ class Core implements GossipCore {
     this.#updateWake();
   }
 
+  /** Probes a member now after a sign of failure, such as a reset connection. At most once per member per second. */
   report(memberId: string, nowMs: number): void {
-    const node = this.#node;
+    const node = this.node;
     if (node.phase !== "running") return;
     node.nowMs = nowMs;
     const member = node.table.byId.get(memberId);
@@ -303,21 +300,30 @@ class Core implements GossipCore {
     this.#updateWake();
   }
 
+  /**
+   * Stores and gossips a key-value record of this node, such as a service instance. Does nothing if it is unchanged.
+   *
+   * @throws RangeError if the encoded record exceeds 1,024 bytes, or the key is not 1 to 255 printable ASCII
+   * characters.
+   * @throws TypeError on an observer (`member: false`).
+   */
   put(key: string, value: Uint8Array, nowMs: number): void {
-    this.#node.nowMs = nowMs;
+    this.node.nowMs = nowMs;
     this.#recordStore.put(key, value, nowMs);
     this.#updateWake();
   }
 
+  /** Deletes a key-value record that this node gossips, such as a service instance. Returns false if there is none. */
   remove(key: string, nowMs: number): boolean {
-    this.#node.nowMs = nowMs;
+    this.node.nowMs = nowMs;
     const removed = this.#recordStore.remove(key, nowMs);
     this.#updateWake();
     return removed;
   }
 
+  /** Broadcasts a leave message. The "left" event signals when the process may exit. */
   leave(nowMs: number): void {
-    const node = this.#node;
+    const node = this.node;
     if (node.phase !== "running") return;
     node.nowMs = nowMs;
     node.phase = "leaving";
@@ -332,17 +338,24 @@ class Core implements GossipCore {
     this.#updateWake();
   }
 
+  /** Replaces the seeds: the `host:port` addresses of the members through which this node joins the cluster. */
   setSeeds(seeds: readonly string[]): void {
     this.#reconciler.setSeeds(seeds);
     this.#updateWake();
   }
 
+  /**
+   * Replaces the keys. The first key encrypts; all keys decrypt.
+   *
+   * @throws TypeError if the core was created without keys.
+   */
   setKeys(keys: readonly Uint8Array[]): void {
-    this.#node.envelope.setKeys(keys);
+    this.node.envelope.setKeys(keys);
   }
 
+  /** Number of live members, including this node, by the id of the key they last used. */
   keyUsage(): ReadonlyMap<number, number> {
-    const node = this.#node;
+    const node = this.node;
     const usage = new Map<number, number>();
     if (node.envelope.salt === undefined) return usage;
     for (const member of node.table.live) {
@@ -353,44 +366,26 @@ class Core implements GossipCore {
   }
 
   #lastKeyId(member: Member): number {
-    return member.salt === undefined ? 0 : (this.#node.envelope.peerOf(member.salt)?.lastKeyId ?? 0);
+    return member.salt === undefined ? 0 : (this.node.envelope.peerOf(member.salt)?.lastKeyId ?? 0);
   }
 
+  /** Members that are alive or suspect, this node included. */
   members(): MemberView[] {
-    return this.#node.table.live.map((member) => member.view());
+    return this.node.table.live.map((member) => member.view());
   }
 
-  member(id: string): MemberView | undefined {
-    return this.#node.table.byId.get(id)?.view();
-  }
-
-  records(): OwnedRecord[] {
-    return this.#recordStore.all();
-  }
-
-  viewHash(): string {
-    const { hashHigh, hashLow } = this.#node.table;
-    return hex(hashHigh) + hex(hashLow);
-  }
-
+  /** Lifeguard's local health multiplier, from 0 (healthy) to 8 (very slow). */
   get localHealth(): number {
-    return this.#node.localHealth;
+    return this.node.localHealth;
   }
 
+  /** Number of known members in any state, and how many are dead or have left. */
   get size(): { readonly members: number; readonly tombstones: number } {
-    const { byId, live } = this.#node.table;
+    const { byId, live } = this.node.table;
     return { members: byId.size, tombstones: byId.size - live.length };
   }
 
-  get self(): MemberView {
-    return this.#node.self.view();
-  }
-
   get stats(): GossipStats {
-    return this.#node.stats;
+    return this.node.stats;
   }
-}
-
-function hex(half: number): string {
-  return (half >>> 0).toString(16).padStart(8, "0");
 }

@@ -1,4 +1,4 @@
-import type { GossipEvent } from "../../src/gossip/index.ts";
+import type { GossipEvent } from "./core.ts";
 import { type SimNode, World, type WorldOptions } from "./world.ts";
 
 /** An event, and who told it. */

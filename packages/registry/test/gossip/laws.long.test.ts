@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seededRandom } from "@pipit/simulation";
-import {
-  type GossipConfig,
-  type GossipCore,
-  type GossipEvent,
-  createGossipCore,
-  nodeAead,
-} from "../../src/gossip/index.ts";
+import { type GossipConfig, type GossipCore, type GossipEvent, createGossipCore, nodeAead } from "./core.ts";
 import { Reader, Writer } from "../../src/gossip/wire/bytes.ts";
 import {
   emptyUpdate,

@@ -1,5 +1,5 @@
 /** Watches a simulated cluster from outside, where the truth is known: who learned what when, and which deaths were false. */
-import type { GossipEvent } from "../../src/gossip/index.ts";
+import type { GossipEvent } from "./core.ts";
 import type { SimNode } from "./world.ts";
 
 /** Something that all live members should come to know. */

@@ -12,7 +12,7 @@ import {
   type GossipEvent,
   type GossipTiming,
   createGossipCore,
-} from "../../src/gossip/index.ts";
+} from "./core.ts";
 import { EventHeap } from "./event-heap.ts";
 
 /** What a lost host costs a dialler before it gives up. */

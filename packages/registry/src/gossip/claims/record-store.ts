@@ -13,14 +13,13 @@ import {
   type RecordEntry,
   beginMessage,
   endMessage,
-  memberStates,
   readRecord,
   recordBytes,
   writeRecord,
   writeTag,
 } from "../wire/messages.ts";
 import { type Node, streamChunkBytes } from "../node/node.ts";
-import type { OwnedRecord, RecordChange } from "../interface/types.ts";
+import type { RecordChange } from "../interface/types.ts";
 
 /** How long to wait for a peer to send requested service records before asking another member. */
 const pullTimeoutMs = 2_000;
@@ -50,17 +49,6 @@ export class RecordStore {
 
   constructor(node: Node) {
     this.#node = node;
-  }
-
-  /** Returns the service records (announced instances) of all live cluster members. */
-  all(): OwnedRecord[] {
-    const all: OwnedRecord[] = [];
-    for (const member of this.#node.table.live) {
-      const state = memberStates[member.rank] ?? "alive";
-      for (const { key, value } of member.records?.values() ?? [])
-        if (value !== undefined) all.push({ owner: member.id, generation: member.generation, key, value, state });
-    }
-    return all;
   }
 
   put(key: string, value: Uint8Array, nowMs: number): void {

@@ -2,7 +2,7 @@
  * The interface between the gossip core and its driver.
  *
  * The core is a state machine with no I/O, timers, clock or randomness of its own. The driver (UDP/TCP sockets, or a
- * simulation) calls {@link GossipCore}, and the core calls {@link GossipEffects}. The driver must:
+ * simulation) calls `GossipCore`, and the core calls {@link GossipEffects}. The driver must:
  *
  * - Call `start(nowMs)` once its sockets are bound.
  * - Pass every datagram to `receive` and every stream message to `receiveStream`.
@@ -92,68 +92,4 @@ export interface GossipStats {
   confirmations: number;
   deathsAnnounced: number;
   syncs: number;
-}
-
-/** A gossiped key-value record, such as a service instance. Only the member that owns the record writes it. */
-export interface OwnedRecord {
-  readonly owner: string;
-  readonly generation: number;
-  readonly key: string;
-  readonly value: Uint8Array;
-  /** State (such as alive or suspect) of the cluster member that gossips this record, as this node knows it. */
-  readonly state: MemberState;
-}
-
-/** The gossip core: a state machine without I/O. No input from the network makes it throw. */
-export interface GossipCore {
-  /** Starts to probe, and joins through the seeds. */
-  start(nowMs: number): void;
-  /** Handles a datagram. `from` is the sender's `host:port`. */
-  receive(from: string, bytes: Uint8Array, nowMs: number): void;
-  /** Handles a stream message. `from` is a `host:port`, or the key of an inbound connection, such as "#7". */
-  receiveStream(from: string, bytes: Uint8Array, nowMs: number): void;
-  /** Notifies the protocol that a new TCP connection, requested with `fresh`, to the address `to` was established. */
-  streamOpened(to: string, nowMs: number): void;
-  /** Notifies the protocol that a TCP connection to the address `to` broke or could not be established. */
-  streamFailed(to: string, reason: StreamFailure, nowMs: number): void;
-  /** Runs all protocol timers that are due at `nowMs`. */
-  tick(nowMs: number): void;
-  /** Probes a member now after a sign of failure, such as a reset connection. At most once per member per second. */
-  report(memberId: string, nowMs: number): void;
-  /**
-   * Stores and gossips a key-value record of this node, such as a service instance. Does nothing if it is unchanged.
-   *
-   * @throws RangeError if the encoded record exceeds 1,024 bytes, or the key is not 1 to 255 printable ASCII
-   * characters.
-   * @throws TypeError on an observer (`member: false`).
-   */
-  put(key: string, value: Uint8Array, nowMs: number): void;
-  /** Deletes a key-value record that this node gossips, such as a service instance. Returns false if there is none. */
-  remove(key: string, nowMs: number): boolean;
-  /** Broadcasts a leave message. The "left" event signals when the process may exit. */
-  leave(nowMs: number): void;
-  /** Replaces the seeds: the `host:port` addresses of the members through which this node joins the cluster. */
-  setSeeds(seeds: readonly string[]): void;
-  /**
-   * Replaces the keys. The first key encrypts; all keys decrypt.
-   *
-   * @throws TypeError if the core was created without keys.
-   */
-  setKeys(keys: readonly Uint8Array[]): void;
-  /** Number of live members, including this node, by the id of the key they last used. */
-  keyUsage(): ReadonlyMap<number, number>;
-  /** Members that are alive or suspect, this node included. */
-  members(): MemberView[];
-  /** A member in any state, if it is still remembered. */
-  member(id: string): MemberView | undefined;
-  /** Returns the gossiped records (service instances) of all alive or suspect members, this node included. */
-  records(): OwnedRecord[];
-  /** A 64-bit hex hash of all live members and their record versions. Equal hashes mean equal views. */
-  viewHash(): string;
-  /** Lifeguard's local health multiplier, from 0 (healthy) to 8 (very slow). */
-  readonly localHealth: number;
-  /** Number of known members in any state, and how many are dead or have left. */
-  readonly size: { readonly members: number; readonly tombstones: number };
-  readonly self: MemberView;
-  readonly stats: GossipStats;
 }

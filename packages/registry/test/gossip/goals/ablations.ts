@@ -1,5 +1,5 @@
 /** Each departure from SWIM and Lifeguard, with and without: what it buys and what it costs. N = 100. */
-import type { GossipTiming } from "../../../src/gossip/index.ts";
+import type { GossipTiming } from "../core.ts";
 import { Watcher, isUp } from "../watcher.ts";
 import { type SimNode, World } from "../world.ts";
 import { max, mean, quantile, seconds, sum } from "./goal.ts";

@@ -2,7 +2,7 @@
 import { cheapAead } from "../cheap-aead.ts";
 import { Watcher } from "../watcher.ts";
 import { type SimNode, World } from "../world.ts";
-import type { GossipTiming } from "../../../src/gossip/index.ts";
+import type { GossipTiming } from "../core.ts";
 import { type Goal, type Samples, max, mean, of, quantile, seconds, sum } from "./goal.ts";
 import { rollingRestart, settleMs, toldOnceAndSeldomCompared } from "./spreading.ts";
 

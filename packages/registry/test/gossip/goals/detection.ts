@@ -1,5 +1,5 @@
 /** Goals 2, 3, 4 and 6: deaths are noticed soon, and only deaths. */
-import type { GossipTiming } from "../../../src/gossip/index.ts";
+import type { GossipTiming } from "../core.ts";
 import { Watcher, isUp } from "../watcher.ts";
 import { type SimNode, World } from "../world.ts";
 import { type Goal, type Samples, max, of, quantile, seconds, sum } from "./goal.ts";

@@ -1,6 +1,6 @@
 /** Goals 8, 10, 11 and 13: old packets, forged packets, changed keys, other versions. */
 import { seededRandom } from "@pipit/simulation";
-import { type GossipTiming, createGossipCore, nodeAead } from "../../../src/gossip/index.ts";
+import { type GossipTiming, createGossipCore, nodeAead } from "../core.ts";
 import { isUp } from "../watcher.ts";
 import { type SimNode, World } from "../world.ts";
 import { type Goal, type Samples, type Verdict, max, of, seconds, sum } from "./goal.ts";

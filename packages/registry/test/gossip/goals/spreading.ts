@@ -1,5 +1,5 @@
 /** Goals 1 and 7: joins, restarts, and how fast everybody knows. */
-import type { GossipTiming } from "../../../src/gossip/index.ts";
+import type { GossipTiming } from "../core.ts";
 import { Watcher, isUp } from "../watcher.ts";
 import { type SimNode, World } from "../world.ts";
 import { type Goal, type Samples, max, of, quantile, seconds } from "./goal.ts";
