@@ -19,7 +19,7 @@ const stallReportPeriodMs = 1_000;
 /** Most rounds of socket reads after an event loop stall. At about 32 datagrams each, they drain a full buffer. */
 const maxReadPasses = 64;
 
-/** Options of {@link openGossipNode}. */
+/** Options of {@link GossipNode}. */
 export interface GossipNodeOptions {
   readonly id: string;
   /** Address to bind, an IP address. */
@@ -44,29 +44,7 @@ export interface GossipNodeOptions {
 }
 
 /** Runs the gossip state machine (`GossipCore`) on real UDP and TCP sockets and a timer. See `GossipEffects`. */
-export interface GossipNode {
-  /** The port that was bound. */
-  readonly port: number;
-  /** Calls `use` with the gossip state machine and the time. Resulting events are delivered before `run` returns. */
-  run<T>(use: (core: GossipCore, nowMs: number) => T): T;
-  /** Number of open TCP connections to and from gossip peers. */
-  readonly connectionCount: number;
-  /** Closes the sockets immediately, without a leave message. Idempotent. */
-  close(): Promise<void>;
-}
-
-/**
- * Binds a port for UDP and TCP, and starts a gossip core.
- *
- * @throws Error of the system if the port cannot be bound. No socket stays open then.
- */
-export async function openGossipNode(options: GossipNodeOptions): Promise<GossipNode> {
-  const node = new Node(options);
-  await node.open();
-  return node;
-}
-
-class Node implements GossipNode {
+export class GossipNode {
   readonly #options: GossipNodeOptions;
   #core: GossipCore | undefined;
   #datagrams: DatagramSocket | undefined;
@@ -85,14 +63,21 @@ class Node implements GossipNode {
     this.#streams = this.#createStreams();
   }
 
+  /** The port that was bound. */
   get port(): number {
     return this.#port;
   }
 
+  /** Number of open TCP connections to and from gossip peers. */
   get connectionCount(): number {
     return this.#streams.connectionCount;
   }
 
+  /**
+   * Binds a port for UDP and TCP, and starts a gossip core.
+   *
+   * @throws Error of the system if the port cannot be bound. No socket stays open then.
+   */
   async open(): Promise<void> {
     await this.#bind();
     const { id, advertise, generation, cluster, keys, member, timing, random, clock } = this.#options;
@@ -117,6 +102,7 @@ class Node implements GossipNode {
     this.#afterRun();
   }
 
+  /** Calls `use` with the gossip state machine and the time. Resulting events are delivered before `run` returns. */
   run<T>(use: (core: GossipCore, nowMs: number) => T): T {
     try {
       return use(this.#core as GossipCore, this.#options.clock.now());
@@ -125,6 +111,7 @@ class Node implements GossipNode {
     }
   }
 
+  /** Closes the sockets immediately, without a leave message. Idempotent. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#cancelTimer?.();

@@ -242,8 +242,8 @@ class SocketGossipRegistry implements GossipRegistry {
     let node: GossipNode;
     try {
       // Loaded lazily: the gossip protocol is most of this package, and many processes never use it.
-      const { openGossipNode } = await import("./gossip-node.ts");
-      node = await openGossipNode({
+      const { GossipNode } = await import("./gossip-node.ts");
+      node = new GossipNode({
         id: this.id,
         host: this.#host,
         port,
@@ -261,6 +261,7 @@ class SocketGossipRegistry implements GossipRegistry {
           if (this.#joinWait.isReady) this.#publisher.publish();
         },
       });
+      await node.open();
     } catch (error) {
       if (this.#state.type === "opening") this.#state = { type: "new" };
       throw error;
