@@ -1,9 +1,10 @@
 import type { Server, Socket } from "node:net";
 import { joinHostPort, parseIpPort } from "../support/address.ts";
+import type { FrameReader } from "../support/frame-reader.ts";
 import { builtin } from "../system/builtin.ts";
 import type { Clock } from "../system/clock.ts";
 import type { StreamFailure } from "../gossip/interface/types.ts";
-import { encodeFrame, FrameReader } from "./stream-frames.ts";
+import { encodeFrame, gossipFrames } from "./stream-frames.ts";
 
 /** TCP connect timeout. Longer than any gossip protocol timeout that depends on the connection. */
 const connectTimeoutMs = 2_000;
@@ -147,7 +148,7 @@ export class GossipStreams {
 
   #add(peer: string, socket: Socket, incoming: boolean): Connection {
     const { maxFrameBytes, clock } = this.#options;
-    const reader = new FrameReader(maxFrameBytes);
+    const reader = gossipFrames(maxFrameBytes);
     const connection: Connection = { peer, socket, reader, incoming, state: "connecting", lastUsedMs: clock.now() };
     this.#connections.add(connection);
     socket.on("data", (chunk) => this.#read(connection, chunk));
@@ -158,7 +159,7 @@ export class GossipStreams {
     return connection;
   }
 
-  #read(connection: Connection, chunk: Uint8Array): void {
+  #read(connection: Connection, chunk: Buffer): void {
     if (connection.state === "closed") return;
     const { reader } = connection;
     const incompleteBefore = reader.incompleteBytes;

@@ -4,13 +4,13 @@ import { type AddressInfo, createServer } from "node:net";
 import { test } from "node:test";
 import { fakeClock } from "../../test/fake-clock.ts";
 import { connectZooKeeper } from "./connection.ts";
-import { JuteFrames, JuteReader, JuteWriter } from "./jute.ts";
+import { juteFrames, JuteReader, JuteWriter } from "./jute.ts";
 
 test("authenticates after the handshake and before the first request", async (t) => {
   // Like ZooKeeper, this server answers requests at once, but takes a while to create the session.
   const xids: number[] = [];
   const server = createServer((socket) => {
-    const frames = new JuteFrames();
+    const frames = juteFrames();
     const session = new JuteWriter().int(0).int(60_000).long(7n).bytes(new Uint8Array(16)).frame();
     let received = 0;
     socket.on("error", () => {});

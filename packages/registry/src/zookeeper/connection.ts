@@ -4,7 +4,7 @@ import type { Clock } from "../system/clock.ts";
 import { RegistryRefusal } from "../remote/driver.ts";
 import { sharedLookup } from "../remote/look-up.ts";
 import type { TlsSettings } from "../remote/tls.ts";
-import { JuteFrames, JuteReader, JuteWriter } from "./jute.ts";
+import { juteFrames, JuteReader, JuteWriter } from "./jute.ts";
 
 /** Connect timeout, including the session handshake, in milliseconds. */
 const connectTimeoutMs = 5_000;
@@ -163,7 +163,7 @@ export function connectZooKeeper(options: ConnectionOptions): Promise<ZooKeeperC
   return new Promise((resolve, reject) => {
     const to = { host, port, lookup: sharedLookup };
     const socket = tls === undefined ? builtin("node:net").connect(to) : builtin("node:tls").connect({ ...to, ...tls });
-    const frames = new JuteFrames();
+    const frames = juteFrames();
     let connection: ZooKeeperConnection | undefined;
     const fail = (error: Error): void => {
       cancel();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { JuteFrames, JuteReader, JuteWriter } from "./jute.ts";
+import { juteFrames, JuteReader, JuteWriter } from "./jute.ts";
 
 test("what is written is read again, however the bytes are cut", () => {
   const message = new JuteWriter()
@@ -12,7 +12,7 @@ test("what is written is read again, however the bytes are cut", () => {
     .frame();
   const bytes = Buffer.concat([message, message]);
   for (let cut = 0; cut <= bytes.length; cut += 1) {
-    const frames = new JuteFrames();
+    const frames = juteFrames();
     const found = [...frames.push(bytes.subarray(0, cut)), ...frames.push(bytes.subarray(cut))];
     assert.equal(found.length, 2);
     for (const frame of found) {
@@ -33,7 +33,7 @@ test("a length that cannot be true is refused before memory is taken", () => {
   for (const length of [-1, 2 ** 30]) {
     const bytes = Buffer.alloc(8);
     bytes.writeInt32BE(length);
-    assert.throws(() => new JuteFrames().push(bytes), /Invalid ZooKeeper message length/);
+    assert.throws(() => juteFrames().push(bytes), /Invalid ZooKeeper message length/);
   }
   const short = new JuteWriter().int(100).int(1).frame().subarray(4);
   assert.throws(() => new JuteReader(short).bytes(), RangeError);

@@ -1,3 +1,5 @@
+import { FrameReader } from "../support/frame-reader.ts";
+
 /** Writes ZooKeeper's Jute format: big-endian numbers, and length-prefixed strings and bytes. */
 export class JuteWriter {
   readonly #parts: Buffer[] = [];
@@ -81,27 +83,11 @@ export class JuteReader {
 /** Maximum size of a received ZooKeeper message. The list of a service with 100,000 instances takes 8 MB. */
 const maxFrameBytes = 16 * 1024 * 1024;
 
-/** Splits a byte stream into length-prefixed messages. */
-export class JuteFrames {
-  #rest: Buffer = Buffer.alloc(0);
-
-  /**
-   * Returns the completed messages.
-   * @throws RangeError if a length is invalid, as with a non-ZooKeeper peer
-   */
-  push(bytes: Buffer): Buffer[] {
-    let rest = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
-    const frames: Buffer[] = [];
-    while (rest.length >= 4) {
-      const length = rest.readInt32BE(0);
-      if (length < 0 || length > maxFrameBytes) {
-        throw new RangeError(`Invalid ZooKeeper message length of ${length} bytes`);
-      }
-      if (rest.length < 4 + length) break;
-      frames.push(rest.subarray(4, 4 + length));
-      rest = rest.subarray(4 + length);
-    }
-    this.#rest = rest;
-    return frames;
-  }
+/** Splits a byte stream into messages. Its `push` throws RangeError for an invalid length, as from another protocol. */
+export function juteFrames(): FrameReader {
+  return new FrameReader((header) => {
+    const length = header.readInt32BE(0);
+    if (length >= 0 && length <= maxFrameBytes) return length;
+    throw new RangeError(`Invalid ZooKeeper message length of ${length} bytes`);
+  });
 }
