@@ -107,7 +107,7 @@ export class MembershipUpdates {
       this.#parts.suspicions.clear(member);
       node.table.assign(member, update, nowMs);
     }
-    if (update.salt !== undefined && member.live) node.envelope.trustSalt(update.salt, update.id);
+    if (update.salt !== undefined && member.live) node.envelope.trustSalt(update.salt);
     if (update.rank === Rank.suspect) this.#parts.suspicions.start(member, update.accuser, nowMs);
     this.changed(member, was, generation, records);
     if (rebroadcast === "gossip") node.gossipMember(member);

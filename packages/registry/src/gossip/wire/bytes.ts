@@ -8,6 +8,21 @@ export function sameBytes(a: Uint8Array, b: Uint8Array | undefined): boolean {
   return true;
 }
 
+/** Reads a signed 32-bit integer at `at`, without a bounds check. */
+export function get32(b: Uint8Array, at: number): number {
+  return (
+    (b[at] as number) | ((b[at + 1] as number) << 8) | ((b[at + 2] as number) << 16) | ((b[at + 3] as number) << 24)
+  );
+}
+
+/** Writes a signed or unsigned 32-bit integer at `at`, without a bounds check. */
+export function put32(b: Uint8Array, at: number, v: number): void {
+  b[at] = v;
+  b[at + 1] = v >>> 8;
+  b[at + 2] = v >>> 16;
+  b[at + 3] = v >>> 24;
+}
+
 /** Reads from a byte array without throwing: a read past the end returns 0 and clears `ok`, to be checked once. */
 export class Reader {
   bytes: Uint8Array = noBytes;
@@ -55,11 +70,7 @@ export class Reader {
   /** Reads a signed 32-bit integer. Used for hashes, which the engine can then hold without allocating. */
   i32(): number {
     const at = this.#take(4);
-    if (at < 0) return 0;
-    const b = this.bytes;
-    return (
-      (b[at] as number) | ((b[at + 1] as number) << 8) | ((b[at + 2] as number) << 16) | ((b[at + 3] as number) << 24)
-    );
+    return at < 0 ? 0 : get32(this.bytes, at);
   }
 
   u32(): number {
@@ -148,20 +159,13 @@ export class Writer {
   }
 
   u16(v: number): void {
-    const at = this.#room(2);
-    const b = this.bytes;
-    b[at] = v;
-    b[at + 1] = v >>> 8;
+    this.patchU16(this.#room(2), v);
   }
 
   /** Writes a little-endian 32-bit integer. `v` may be signed or unsigned. */
   u32(v: number): void {
     const at = this.#room(4);
-    const b = this.bytes;
-    b[at] = v;
-    b[at + 1] = v >>> 8;
-    b[at + 2] = v >>> 16;
-    b[at + 3] = v >>> 24;
+    put32(this.bytes, at, v);
   }
 
   u48(v: number): void {

@@ -30,7 +30,7 @@ test("more unknown senders at once than are remembered are all trusted in the en
       assert.ok(opened !== undefined && "peer" in opened && opened.peer !== undefined);
       const { peer } = opened;
       if (peer.challenge !== undefined && peer.challenge === sender.echo) {
-        seed.trustSalt(peer.salt, "a member");
+        seed.trustSalt(peer.salt);
         return false;
       }
       peer.challenge ??= random.bytes(16);

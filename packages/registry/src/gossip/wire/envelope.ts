@@ -17,7 +17,7 @@
  */
 import type { Random } from "@pipit/core";
 import { aeadTagBytes, type Aead, type PacketKey } from "../interface/aead.ts";
-import type { Writer } from "./bytes.ts";
+import { get32, put32, type Writer } from "./bytes.ts";
 import { checkKeys } from "../interface/config.ts";
 import { hashName } from "./hash.ts";
 import { ReplayWindow } from "./replay-window.ts";
@@ -57,8 +57,6 @@ export interface Peer {
   readonly window: ReplayWindow;
   readonly keys: Map<number, PacketKey>;
   trusted: boolean;
-  /** Id of the cluster member that this sender of encrypted packets is, if known. */
-  memberId: string | undefined;
   /** The random nonce that the sender must echo to prove that its packets are not replayed. */
   challenge: Uint8Array | undefined;
   lastKeyId: number;
@@ -239,8 +237,8 @@ export class Envelope {
     return key;
   }
 
-  /** Exempts the sender with this encryption salt from replay checks: a trusted peer lists it as member `memberId`. */
-  trustSalt(salt: Uint8Array, memberId: string): void {
+  /** Exempts the sender with this encryption salt from replay checks: a trusted peer lists it as a member. */
+  trustSalt(salt: Uint8Array): void {
     if (this.salt === undefined) return;
     const index = saltIndex(salt, 0);
     let peer = this.#peers.get(index);
@@ -250,7 +248,6 @@ export class Envelope {
     }
     this.#removeUnnamed(peer);
     peer.trusted = true;
-    peer.memberId = memberId;
     peer.challenge = undefined;
   }
 
@@ -340,7 +337,6 @@ function newPeer(salt: Uint8Array): Peer {
     window: new ReplayWindow(),
     keys: new Map(),
     trusted: false,
-    memberId: undefined,
     challenge: undefined,
     lastKeyId: 0,
     unnamedIndex: -1,
@@ -367,17 +363,4 @@ function put48(b: Uint8Array, at: number, v: number): void {
   const high = Math.floor(v / 2 ** 32);
   b[at + 4] = high;
   b[at + 5] = high >>> 8;
-}
-
-function get32(b: Uint8Array, at: number): number {
-  return (
-    (b[at] as number) | ((b[at + 1] as number) << 8) | ((b[at + 2] as number) << 16) | ((b[at + 3] as number) << 24)
-  );
-}
-
-function put32(b: Uint8Array, at: number, v: number): void {
-  b[at] = v;
-  b[at + 1] = v >>> 8;
-  b[at + 2] = v >>> 16;
-  b[at + 3] = v >>> 24;
 }
