@@ -342,7 +342,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   override onSkipped(): void {}
 
   #onInputEnd(stream: StreamAtServer | undefined): void {
-    if (stream === undefined) return void this.lateFrames++;
+    if (stream === undefined) return;
     if (!stream.streamsInput) throw misplaced("Unexpected end of a request stream", stream.method);
     if (this.#refuseIfWaiting(stream)) return;
     const arriving = stream.state?.arriving;
@@ -391,7 +391,7 @@ export class ServerSession extends Session<StreamAtServer> implements StreamAtSe
   }
 
   #onCancel(stream: StreamAtServer | undefined): void {
-    if (stream === undefined) return void this.lateFrames++;
+    if (stream === undefined) return;
     const { handler, ended } = stream;
     this.fail(stream, cancelled, undefined, 0);
     if (!ended) handler?.onCancel(cancelled);

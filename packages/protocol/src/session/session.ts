@@ -92,8 +92,6 @@ export abstract class Session<S extends SessionStream = SessionStream>
   receivedAtMs = 0;
   /** The number of frames received so far. Shows progress to the stall detector. */
   frames = 0;
-  /** The number of frames for streams that had ended. Such frames were already in flight, and are not an error. */
-  lateFrames = 0;
   protected readonly host: SessionHost;
   protected readonly output: Output;
   protected readonly streams: StreamTable<S> = new StreamTable<S>();
@@ -241,7 +239,10 @@ export abstract class Session<S extends SessionStream = SessionStream>
     for (const stream of Array.from(this.blocked)) this.#wake(stream);
   }
 
-  /** Handles a frame. Types that the subclass does not know go to {@link handleCommon}. */
+  /**
+   * Handles a frame. Types that the subclass does not know go to {@link handleCommon}. A frame for a stream that has
+   * ended was already in flight, and is not an error.
+   */
   protected abstract handle(type: number, streamId: number, reader: Reader): void;
   /** Called when the peer's preface (handshake) has been read, and its protocol version is supported. */
   protected abstract onPreface(preface: Preface): void;
@@ -412,7 +413,6 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   /** Discards a message for a stream that has ended, and returns its bytes to the connection's receive window. */
   protected dropItem(): void {
-    this.lateFrames++;
     const { reader } = this;
     const flags = readFlags(reader, "item");
     this.#giveConnectionCredit(this.#flow.takeLate(wholeBytes(reader, flags) + frameHeadBytes));
@@ -471,7 +471,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   #onWindow(streamId: number, credit: number): void {
     const stream = this.streams.find(streamId);
-    if (stream === undefined) return void this.lateFrames++;
+    if (stream === undefined) return;
     this.#flow.onCredit(this.stateOf(stream), credit);
     this.#wake(stream);
   }
@@ -486,12 +486,9 @@ export abstract class Session<S extends SessionStream = SessionStream>
   #onChunk(streamId: number, bytes: Uint8Array, start: number, end: number): void {
     const stream = this.streams.find(streamId);
     const state = stream?.state;
-    if (stream === undefined || state === undefined) return void this.lateFrames++;
+    if (stream === undefined || state === undefined) return;
     const { assembly } = state;
-    if (assembly === undefined) {
-      this.lateFrames++;
-      return this.#incoming.skipChunk(stream, state, end - start);
-    }
+    if (assembly === undefined) return this.#incoming.skipChunk(stream, state, end - start);
     const filled = assembly.buffer.size;
     this.#chunkReads++;
     this.#incoming.addChunk(stream, state, assembly, bytes.subarray(start, end));
