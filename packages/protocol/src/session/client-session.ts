@@ -8,7 +8,7 @@ import { readMetadata } from "./frames/metadata-pairs.ts";
 import { misplaced } from "./bindings/call-shape.ts";
 import { type ClientBinding, ClientBindings } from "./bindings/client-bindings.ts";
 import type { ConfirmedMethods } from "./bindings/confirmed-methods.ts";
-import { StreamAtClient, type StreamAtClientOwner, unwritten } from "./stream-at-client.ts";
+import { StreamAtClient, unwritten } from "./stream-at-client.ts";
 import { errorOf } from "./bindings/declared-error.ts";
 import { readFailure } from "./frames/failure-frame.ts";
 import { foreignAnswer } from "./frames/foreign-answer.ts";
@@ -40,7 +40,7 @@ export interface ClientSessionEvents {
 }
 
 /** The client side of the native protocol: starts calls, and ends each call exactly once. */
-export class ClientSession extends Session<StreamAtClient> implements StreamAtClientOwner {
+export class ClientSession extends Session<StreamAtClient> {
   readonly #events: ClientSessionEvents;
   readonly #bindings: ClientBindings;
   readonly #ids = new StreamIds();

@@ -14,7 +14,7 @@ import { writeReplyFields } from "./frames/reply-header.ts";
 import { readRequestFields } from "./frames/request-header.ts";
 import { type ServerBinding, ServerBindings } from "./bindings/server-bindings.ts";
 import { EarlyCalls } from "./early-calls.ts";
-import { StreamAtServer, type StreamAtServerOwner } from "./stream-at-server.ts";
+import { StreamAtServer } from "./stream-at-server.ts";
 import { Session, type SessionOptions } from "./session.ts";
 import { Flag, FrameType, frameHeadBytes, initialLimits, slotMask } from "./frames/constants.ts";
 
@@ -36,7 +36,7 @@ const loadIntervalMs = 100;
 const smallRequestBytes = 1024;
 
 /** The server side of the native protocol: passes calls to the acceptor, and ends each with one terminal frame. */
-export class ServerSession extends Session<StreamAtServer> implements StreamAtServerOwner {
+export class ServerSession extends Session<StreamAtServer> {
   readonly peer: StreamPeer;
   readonly source: CallSource = { running: 0, memory: this.memory };
   /** The client's identity, as returned by the server's `authenticate` hook. */

@@ -2,17 +2,8 @@ import type { OutgoingCall, OutgoingStream } from "@pipit/core";
 import type { BulkSend } from "./output/bulk-send.ts";
 import type { ClientBinding } from "./bindings/client-bindings.ts";
 import type { RequestBatch } from "./request-batch.ts";
+import type { ClientSession } from "./client-session.ts";
 import type { SessionStream, StreamState } from "./messages/stream-state.ts";
-
-/** The session methods that a {@link StreamAtClient} uses. */
-export interface StreamAtClientOwner {
-  canSend(stream: StreamAtClient): boolean;
-  sendItem(stream: StreamAtClient, item: unknown): void;
-  endInput(stream: StreamAtClient): void;
-  consumed(stream: StreamAtClient, bytes: number): void;
-  cancel(stream: StreamAtClient): void;
-  requestBytesOf(stream: StreamAtClient): Uint8Array | undefined;
-}
 
 /** The placeholder sequence number of a call whose request has not been written to the connection yet. */
 export const unwritten: number = Number.POSITIVE_INFINITY;
@@ -33,9 +24,9 @@ export class StreamAtClient implements SessionStream, OutgoingStream {
   bodyEnd = 0;
   /** The call's encoded request, kept for retries, if it was copied out of the write buffer or is sent in chunks. */
   apart: BulkSend | Uint8Array | undefined = undefined;
-  readonly #session: StreamAtClientOwner;
+  readonly #session: ClientSession;
 
-  constructor(session: StreamAtClientOwner, call: OutgoingCall, binding: ClientBinding, id: number, ordinal: number) {
+  constructor(session: ClientSession, call: OutgoingCall, binding: ClientBinding, id: number, ordinal: number) {
     this.id = id;
     this.#session = session;
     this.call = call;

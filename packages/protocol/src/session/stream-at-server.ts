@@ -1,27 +1,9 @@
-import type { Reader } from "@pipit/codec";
 import type { CallSource, IncomingCall, IncomingHandler, Metadata, Method, RpcError, StreamPeer } from "@pipit/core";
 import { decodeMessage } from "@pipit/core/internal";
 import { defaultHeader, type RequestHeader } from "./frames/request-header.ts";
 import type { ServerBinding } from "./bindings/server-bindings.ts";
+import type { ServerSession } from "./server-session.ts";
 import type { SessionStream, StreamState } from "./messages/stream-state.ts";
-
-/** The session methods that a {@link StreamAtServer} uses while its call is open. */
-export interface StreamAtServerOwner {
-  readonly peer: StreamPeer;
-  readonly source: CallSource;
-  readonly identity: unknown;
-  readonly maxMetadataBytes: number;
-  readerAt(bytes: Uint8Array, start: number, end: number): Reader;
-  canSend(stream: StreamAtServer): boolean;
-  accept(stream: StreamAtServer): void;
-  sendMetadata(stream: StreamAtServer, metadata: Metadata): void;
-  sendItem(stream: StreamAtServer, item: unknown): void;
-  consumed(stream: StreamAtServer, bytes: number): void;
-  reply(stream: StreamAtServer, message: unknown, trailers: Metadata | undefined, retriesReturned: number): void;
-  endOk(stream: StreamAtServer, trailers: Metadata | undefined, retriesReturned: number): void;
-  fail(stream: StreamAtServer, error: RpcError, trailers: Metadata | undefined, retriesReturned: number): void;
-  refuse(stream: StreamAtServer, error: RpcError): void;
-}
 
 const noBytes = new Uint8Array(0);
 
@@ -36,12 +18,12 @@ export class StreamAtServer implements SessionStream, IncomingCall {
   ended = false;
   requestSize = 0;
   head: RequestHeader = defaultHeader;
-  readonly #session: StreamAtServerOwner;
+  readonly #session: ServerSession;
   #bytes: Uint8Array = noBytes;
   #start = 0;
   #end = 0;
 
-  constructor(session: StreamAtServerOwner, id: number, binding: ServerBinding, deadlineMs: number) {
+  constructor(session: ServerSession, id: number, binding: ServerBinding, deadlineMs: number) {
     this.#session = session;
     this.id = id;
     this.binding = binding;
