@@ -1,6 +1,6 @@
 import type { ClientConnection, Clock, ConnectionHandler, Evidence, LoadReport, RpcError } from "@pipit/core";
 import { uniform } from "@pipit/core/internal";
-import type { EndpointChannelOptions } from "./endpoint-channel.ts";
+import type { EndpointChannel, EndpointChannelOptions } from "./endpoint-channel.ts";
 
 /** Jitter of `maxAgeMs`, as a fraction either way, so that clients do not all reconnect at once. */
 const ageJitter = 0.1;
@@ -8,29 +8,15 @@ const ageJitter = 0.1;
 /** How many times per `idleTimeoutMs` a connection is checked for idleness, so it closes at most a quarter late. */
 const idleChecks = 4;
 
-/** Receives the events of a {@link ChannelLink}. Implemented by the endpoint's channel. */
-export interface LinkOwner {
-  /** Attempts sent to the endpoint since the start. */
-  readonly callCount: number;
-  linkReady(connection: ClientConnection, link: ChannelLink): void;
-  linkLoad(load: LoadReport): void;
-  linkCapacity(connection: ClientConnection): void;
-  linkDraining(connection: ClientConnection): void;
-  /** Called when a connection has reached `maxAgeMs` or `idleTimeoutMs`. */
-  linkExpired(connection: ClientConnection): void;
-  /** Called when a connection has closed. `connection` is undefined if `transport.connect` had not returned yet. */
-  linkClosed(connection: ClientConnection | undefined, error: RpcError | undefined): void;
-}
-
 /** Forwards one connection's events to the channel, and enforces its maximum age and idle timeout. */
 export class ChannelLink implements ConnectionHandler {
-  readonly #channel: LinkOwner;
+  readonly #channel: EndpointChannel;
   connection: ClientConnection | undefined;
   /** Cancels the maximum age timer, which would otherwise keep a closed connection in memory for minutes. */
   #cancelAge: (() => void) | undefined;
   #cancelIdleness: (() => void) | undefined;
 
-  constructor(channel: LinkOwner) {
+  constructor(channel: EndpointChannel) {
     this.#channel = channel;
   }
 
