@@ -2,6 +2,7 @@ import type { Endpoint } from "../contract.ts";
 import { Hasher } from "../numbers/hash.ts";
 import { type Backend, sortedByKey } from "../pool/backend.ts";
 import { assertAbove } from "../pool/options.ts";
+import type { PickCriteria, Selector } from "../selection/selector.ts";
 
 const defaultPointsPerWeight = 160;
 
@@ -25,7 +26,7 @@ export function pointsPerWeightOf(given: number = defaultPointsPerWeight): numbe
 }
 
 /** A consistent hash ring. A key maps to the backend that owns the first point at or after the key's hash. */
-export class HashRing<E extends Endpoint> {
+export class HashRing<E extends Endpoint> implements Selector<E> {
   readonly #pointsPerWeight: number;
   readonly #hasher = new Hasher();
   #backends: readonly Backend<E>[] = [];
@@ -78,6 +79,16 @@ export class HashRing<E extends Endpoint> {
       this.#owners[at] = point - position * ownerRange;
     }
     this.#buildIndex();
+  }
+
+  select(criteria: PickCriteria<E>): Backend<E> | undefined {
+    let at = this.firstFrom(criteria.keyHigh);
+    for (let step = 0; step < this.length; step += 1) {
+      const backend = this.backendAt(at);
+      if (backend !== undefined && criteria.admits(backend)) return backend;
+      at = at + 1 === this.length ? 0 : at + 1;
+    }
+    return undefined;
   }
 
   /** Returns the index of the first ring point at or after a hash position, which is given as a signed integer. */

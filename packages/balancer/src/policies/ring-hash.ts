@@ -1,8 +1,6 @@
 import type { Endpoint } from "../contract.ts";
 import { HashRing, pointsPerWeightOf } from "./hash-ring.ts";
 import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
-import type { PickCriteria, Selector } from "../selection/selector.ts";
-import type { Backend } from "../pool/backend.ts";
 
 /** Options of {@link ringHash}. */
 export interface RingHashOptions<E extends Endpoint = Endpoint> extends BalancerOptions<E> {
@@ -20,31 +18,5 @@ export interface RingHashOptions<E extends Endpoint = Endpoint> extends Balancer
  */
 export function ringHash<E extends Endpoint = Endpoint>(options: RingHashOptions<E> = {}): PolicyBalancer<E> {
   const pointsPerWeight = pointsPerWeightOf(options.pointsPerWeight);
-  return createBalancer(
-    { isSticky: true, createSelector: () => new RingHashSelector<E>(new HashRing(pointsPerWeight)) },
-    options,
-  );
-}
-
-class RingHashSelector<E extends Endpoint> implements Selector<E> {
-  readonly #ring: HashRing<E>;
-
-  constructor(ring: HashRing<E>) {
-    this.#ring = ring;
-  }
-
-  rebuild(backends: readonly Backend<E>[]): void {
-    this.#ring.rebuild(backends);
-  }
-
-  select(criteria: PickCriteria<E>): Backend<E> | undefined {
-    const ring = this.#ring;
-    let at = ring.firstFrom(criteria.keyHigh);
-    for (let step = 0; step < ring.length; step += 1) {
-      const backend = ring.backendAt(at);
-      if (backend !== undefined && criteria.admits(backend)) return backend;
-      at = at + 1 === ring.length ? 0 : at + 1;
-    }
-    return undefined;
-  }
+  return createBalancer({ isSticky: true, createSelector: () => new HashRing<E>(pointsPerWeight) }, options);
 }
