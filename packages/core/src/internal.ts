@@ -61,6 +61,7 @@ export {
   describeValue,
   type OptionNames,
 } from "./support/check-options.ts";
+export { getOrInsert } from "./support/get-or-insert.ts";
 export { assertStep, isThenable } from "./support/iteration.ts";
 export { toHex } from "./support/to-hex.ts";
 export { untraced } from "./support/untraced.ts";

@@ -1,4 +1,5 @@
 import type { RpcError } from "@pipit/core";
+import { getOrInsert } from "@pipit/core/internal";
 import { LazySet } from "../support/lazy-set.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
 import type { ResolvedEndpoint } from "./route.ts";
@@ -27,12 +28,7 @@ export class SharedChannels {
 
   /** Returns the channel to an endpoint. Release each reference with {@link giveBack}. */
   take(endpoint: ResolvedEndpoint): EndpointChannel {
-    const key = keyOf(endpoint);
-    let shared = this.#channels.get(key);
-    if (shared === undefined) {
-      shared = { channel: this.#create(endpoint), uses: 0 };
-      this.#channels.set(key, shared);
-    }
+    const shared = getOrInsert(this.#channels, keyOf(endpoint), () => ({ channel: this.#create(endpoint), uses: 0 }));
     shared.uses++;
     return shared.channel;
   }

@@ -1,4 +1,5 @@
 import type { AsyncScope, ClientConnection, Clock } from "@pipit/core";
+import { getOrInsert } from "@pipit/core/internal";
 
 /** Interval between stall checks of the connections that have open calls, in milliseconds. */
 const checkEveryMs = 500;
@@ -125,19 +126,16 @@ export class StallDetector {
   }
 
   #get(connection: ClientConnection, hasResponded: boolean): StallState {
-    let known = this.#known.get(connection);
-    if (known === undefined) {
+    return getOrInsert(this.#known, connection, () => {
       const activity = this.#activityOf(connection);
-      known = {
+      return {
         activity,
         quietChecks: 0,
         isPinged: false,
         hasResponded: hasResponded || activity > 0,
         isSuspect: false,
       };
-      this.#known.set(connection, known);
-    }
-    return known;
+    });
   }
 
   #activityOf({ receivedAtMs }: ClientConnection): number {

@@ -1,4 +1,5 @@
 import type { Method } from "@pipit/core";
+import { getOrInsert } from "@pipit/core/internal";
 
 /** Number of recent call latencies from which the hedging delay, a percentile, is computed. */
 const sampleCount = 256;
@@ -14,15 +15,8 @@ const trackersOfCores = new WeakMap<object, Map<string, LatencyTracker>>();
  * @throws RangeError unless 0 < percentile < 1
  */
 export function latencyOf(core: object, { service, name }: Method, percentile: number): LatencyTracker {
-  const trackers = trackersOfCores.get(core) ?? new Map<string, LatencyTracker>();
-  trackersOfCores.set(core, trackers);
-  const key = `${service}/${name} ${percentile}`;
-  let tracker = trackers.get(key);
-  if (tracker === undefined) {
-    tracker = new LatencyTracker(percentile);
-    trackers.set(key, tracker);
-  }
-  return tracker;
+  const trackers = getOrInsert(trackersOfCores, core, () => new Map());
+  return getOrInsert(trackers, `${service}/${name} ${percentile}`, () => new LatencyTracker(percentile));
 }
 
 /** Tracks a percentile of a method's recent latencies, which is used as the hedging delay. */

@@ -1,4 +1,5 @@
 import type { InstanceState, InstanceView } from "@pipit/core";
+import { getOrInsert } from "@pipit/core/internal";
 import { isLocal } from "../support/address.ts";
 import { EmptyProtection, type EmptyProtectionOptions } from "../instances/empty-protection.ts";
 import type { MemberState, RecordChange } from "../gossip/interface/types.ts";
@@ -47,18 +48,9 @@ export class ServiceView {
           `\`advertise\` to its \`listen\``,
       );
     }
-    let protection = this.#services.get(service);
-    if (protection === undefined) {
-      protection = new EmptyProtection(this.#protection);
-      this.#services.set(service, protection);
-    }
+    const protection = getOrInsert(this.#services, service, () => new EmptyProtection(this.#protection));
     protection.put(entryId(owner, key), { owner, record, view: undefined }, record.draining, nowMs);
-    let keys = this.#servicesByOwner.get(owner);
-    if (keys === undefined) {
-      keys = new Map();
-      this.#servicesByOwner.set(owner, keys);
-    }
-    keys.set(key, service);
+    getOrInsert(this.#servicesByOwner, owner, () => new Map()).set(key, service);
     this.#onChanged(service, protection);
   }
 

@@ -1,4 +1,5 @@
 import type { Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
+import { getOrInsert } from "@pipit/core/internal";
 import { createInstance } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
@@ -74,11 +75,7 @@ class MemoryRegistry implements Registry {
 
   #put(entry: LeaseEntry): void {
     const { service, id } = entry.instance;
-    let entries = this.#services.get(service);
-    if (entries === undefined) {
-      entries = new Map();
-      this.#services.set(service, entries);
-    }
+    const entries = getOrInsert(this.#services, service, () => new Map());
     if (!entries.has(id)) this.#instanceCount += 1;
     entries.set(id, entry);
     this.#publish(service);

@@ -1,4 +1,5 @@
 import type { InstanceView } from "@pipit/core";
+import { getOrInsert } from "@pipit/core/internal";
 import { EmptyProtection, type EmptyProtectionOptions } from "../instances/empty-protection.ts";
 
 /** Options of {@link InstanceCache}. */
@@ -82,11 +83,6 @@ export class InstanceCache {
   }
 
   #staleView(view: InstanceView): InstanceView {
-    let stale = this.#staleViews.get(view);
-    if (stale === undefined) {
-      stale = Object.freeze({ ...view, state: "stale" });
-      this.#staleViews.set(view, stale);
-    }
-    return stale;
+    return getOrInsert(this.#staleViews, view, () => Object.freeze({ ...view, state: "stale" }));
   }
 }

@@ -1,4 +1,5 @@
 import type { InstanceView, Random } from "@pipit/core";
+import { getOrInsert } from "@pipit/core/internal";
 import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
 import { backoffMs } from "./backoff.ts";
@@ -154,12 +155,9 @@ function newestById(entries: readonly RemoteEntry[], owner: string): InstanceVie
 const views = new WeakMap<RemoteEntry, InstanceView>();
 
 function viewOf(entry: RemoteEntry): InstanceView {
-  let view = views.get(entry);
-  if (view === undefined) {
-    view = Object.freeze({ ...entry.instance, state: entry.draining ? "draining" : "up" });
-    views.set(entry, view);
-  }
-  return view;
+  return getOrInsert(views, entry, () =>
+    Object.freeze({ ...entry.instance, state: entry.draining ? "draining" : "up" }),
+  );
 }
 
 function actionOf(service: string): string {

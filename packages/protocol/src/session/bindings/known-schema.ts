@@ -1,6 +1,6 @@
 import { any, codecFromSchema, type Decoder, fingerprintOf, readerOf, type Schema } from "@pipit/codec";
 import { copyBytes } from "@pipit/codec/internal";
-import type { MessageType } from "@pipit/core/internal";
+import { getOrInsert, type MessageType } from "@pipit/core/internal";
 import { RpcError } from "@pipit/core";
 import { WeakTable } from "./weak-table.ts";
 
@@ -38,11 +38,7 @@ export class KnownSchema {
 
   /** A decoder from this schema to the type of `codec`. @throws CodecError that names the incompatibility */
   decoderFor(codec: OwnCodec): Decoder<unknown> {
-    let decoder = this.#decoders.get(codec);
-    if (decoder === undefined) {
-      decoder = resultOf(() => readerOf(codec, this.#parse()));
-      this.#decoders.set(codec, decoder);
-    }
+    const decoder = getOrInsert(this.#decoders, codec, () => resultOf(() => readerOf(codec, this.#parse())));
     if (decoder instanceof Error) throw decoder;
     return decoder;
   }
@@ -90,8 +86,7 @@ const ownSchemas = new WeakMap<OwnCodec, KnownSchema>();
  */
 export function ownSchema({ codec, schema }: MessageType): KnownSchema | undefined {
   if (schema === undefined) return undefined;
-  let own = ownSchemas.get(codec);
-  if (own === undefined) {
+  return getOrInsert(ownSchemas, codec, () => {
     // An open enum is sent as `i32`, which its bytes are: peers that do not know `numbers` would misread them.
     const json = JSON.stringify(schema, (_, part?: { numbers?: unknown }) => (part?.numbers ? "i32" : part));
     const bytes = any.encode(JSON.parse(json));
@@ -99,8 +94,6 @@ export function ownSchema({ codec, schema }: MessageType): KnownSchema | undefin
       const text = `The schema of a message takes ${bytes.length} bytes: at most ${maxSchemaBytes} can be sent`;
       throw new RpcError("failed_precondition", text, { handled: "no" });
     }
-    own = knownSchema(bytes);
-    ownSchemas.set(codec, own);
-  }
-  return own;
+    return knownSchema(bytes);
+  });
 }

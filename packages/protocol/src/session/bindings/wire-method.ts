@@ -1,5 +1,5 @@
 import type { Method, MethodKind } from "@pipit/core";
-import { type MessageType, typesOf } from "@pipit/core/internal";
+import { getOrInsert, type MessageType, typesOf } from "@pipit/core/internal";
 import { type KnownSchema, ownSchema } from "./known-schema.ts";
 import { WeakTable } from "./weak-table.ts";
 
@@ -21,8 +21,7 @@ const equals = new WeakTable<WireMethod>();
 
 /** Returns the cached description of a method that is sent to peers. @throws RpcError if a schema is too long */
 export function wireMethodOf(method: Method): WireMethod {
-  let wire = known.get(method);
-  if (wire === undefined) {
+  return getOrInsert(known, method, () => {
     const { service, name, kind } = method;
     const types = typesOf(method);
     const request = ownSchema(types.request);
@@ -30,8 +29,6 @@ export function wireMethodOf(method: Method): WireMethod {
     const errors = new Map([...types.errors].map(([error, type]: [string, MessageType]) => [error, ownSchema(type)]));
     const declared = [...errors].map(([error, schema]) => [error, schema?.id]);
     const text = JSON.stringify([service, name, kind, request?.id, response?.id, declared]);
-    wire = equals.get(text, () => ({ service, name, kind, request, response, errors }));
-    known.set(method, wire);
-  }
-  return wire;
+    return equals.get(text, () => ({ service, name, kind, request, response, errors }));
+  });
 }
