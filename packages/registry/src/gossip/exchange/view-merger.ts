@@ -1,16 +1,7 @@
 /** Merges a peer's member list during a sync (`push-pull.ts`), and finds which side has newer state per member. */
 import type { Reader } from "../wire/bytes.ts";
 import type { Member } from "../node/members.ts";
-import {
-  Rank,
-  MessageType,
-  type Update,
-  beginMessage,
-  emptyUpdate,
-  endMessage,
-  readEntry,
-  writeUpdate,
-} from "../wire/messages.ts";
+import { Rank, type Update, emptyUpdate, readEntry, writeUpdateMessage } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";
 
 /** Maximum number of members probed because one sync message lists them as dead. Later syncs handle the remainder. */
@@ -92,10 +83,7 @@ export class ViewMerger {
   /** Notifies a member that a peer lists it as dead, so that it can refute the claim, and probes the member. */
   #checkDeath(member: Member, update: Update, nowMs: number): void {
     const node = this.#node;
-    const writer = node.beginDatagram();
-    const start = beginMessage(writer, MessageType.update);
-    writeUpdate(writer, update);
-    endMessage(writer, start);
+    writeUpdateMessage(node.beginDatagram(), update);
     node.endDatagram(member.address, member.salt);
     this.#events.probeNow(member, nowMs);
   }

@@ -14,12 +14,11 @@ import {
   messageHeaderBytes,
   MessageType,
   type Update,
-  beginMessage,
   emptyUpdate,
-  endMessage,
   tagHighOf,
   tagLowOf,
   writeUpdate,
+  writeUpdateMessage,
 } from "../wire/messages.ts";
 import { BroadcastQueue } from "./broadcast-queue.ts";
 import { shuffle } from "../../support/shuffle.ts";
@@ -182,9 +181,7 @@ export class Node {
 
   /** Writes a member's state as a gossip message. Unless the member is alive, this node is named as its accuser. */
   writeMember(writer: Writer, member: Member): void {
-    const start = beginMessage(writer, MessageType.update);
-    writeUpdate(writer, updateOf(member, this.self.idHash));
-    endMessage(writer, start);
+    writeUpdateMessage(writer, updateOf(member, this.self.idHash));
   }
 
   /** Broadcasts the member's known state. */

@@ -115,6 +115,13 @@ export function writeUpdate(writer: Writer, update: Update): void {
   writer.raw(update.extra);
 }
 
+/** Writes a membership update as a complete message, with its header. */
+export function writeUpdateMessage(writer: Writer, update: Update): void {
+  const start = beginMessage(writer, MessageType.update);
+  writeUpdate(writer, update);
+  endMessage(writer, start);
+}
+
 /**
  * Reads the leading fields of a gossiped member update, enough to discard an outdated update cheaply. Until
  * `readUpdateRest` is called, `into.rank` holds the member's state mixed with flag bits.
