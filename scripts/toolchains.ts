@@ -43,6 +43,16 @@ const nestTemplate = {
 /** Without `pipit/opentelemetry`, which needs its peer dependency. */
 const entries = pipitEntries.filter((entry) => !entry.endsWith("/opentelemetry"));
 
+/** A message that contains itself, as `pipit generate` writes it. */
+const recursiveMessage = `import { array, implicit, map, message, nullable, optional, record, set } from "pipit";
+const Tree = message({
+  get parent() { return optional(Tree); },
+  get children() { return implicit(array(nullable(Tree))); },
+  get others() { return implicit(map(Tree, record(set(Tree)))); },
+});
+export const count: number = Tree.decode(Tree.encode({ parent: {} })).children.length;
+`;
+
 const gitUrl = `git+file://${root}`;
 const folder = temporaryFolder();
 const tarball = process.env["PIPIT_TARBALL"] ?? (await packPipit(folder));
@@ -65,7 +75,7 @@ async function tools(): Promise<void> {
   const tsc = join(await installedTool("typescript", oldestTypeScript), "bin/tsc");
   for (const [module, file] of Object.entries({ commonjs: "a.ts", node16: "a.mts" })) {
     const tsconfig = { compilerOptions: { ...strictOptions, module, types: [] }, files: [file] };
-    writeFiles(cwd, { [file]: importsOf(entries), "tsconfig.json": tsconfig });
+    writeFiles(cwd, { [file]: importsOf(entries) + recursiveMessage, "tsconfig.json": tsconfig });
     await report(`TypeScript ${oldestTypeScript}, module ${module}`, run("node", [tsc], { cwd }));
   }
 

@@ -12,7 +12,7 @@ import { minElementBits, type Node } from "../engine/node.ts";
 import { avoidSparseArray, defineOwn } from "../engine/own-properties.ts";
 import { string } from "./scalars.ts";
 import type { DecodeState, EncodeState } from "../engine/state.ts";
-import type { AnyCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
+import type { ChildCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
 import { mapPairs, recordPairs, rejectCollisions } from "../engine/values.ts";
 
 /** The decoded (`output`) and encodable (`input`) types of a string-keyed object whose values use the codec `C`. */
@@ -34,7 +34,7 @@ export interface MapTypes<K, V> {
 export interface MapCodec<K, V> extends CodecOf<MapTypes<K, V>> {}
 
 /** A plain object used as a dictionary: all own enumerable keys, in order. `__proto__` is an ordinary key. */
-export function record<C extends AnyCodec>(codec: C): RecordCodec<C> {
+export function record<C extends ChildCodec>(codec: C): RecordCodec<C> {
   const children = [childDef(string, "record"), childDef(codec, "record")];
   return makeCodec<RecordCodec<C>>(
     containerDef(
@@ -47,7 +47,7 @@ export function record<C extends AnyCodec>(codec: C): RecordCodec<C> {
 }
 
 /** A `Map`, in insertion order. Decoding rejects duplicate keys. */
-export function map<K extends AnyCodec, V extends AnyCodec>(key: K, value: V): MapCodec<K, V> {
+export function map<K extends ChildCodec, V extends ChildCodec>(key: K, value: V): MapCodec<K, V> {
   const children = [childDef(key, "map"), childDef(value, "map")];
   return makeCodec<MapCodec<K, V>>(
     containerDef(

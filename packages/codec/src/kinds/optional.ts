@@ -3,7 +3,7 @@ import { assertOptions } from "../engine/assert-options.ts";
 import { childDef, type OptionalDef } from "../engine/children.ts";
 import { makeField } from "../engine/codec.ts";
 import { syncResult } from "../engine/sync-result.ts";
-import type { AnyCodec, Infer, OptionalField } from "../engine/types.ts";
+import type { ChildCodec, Infer, OptionalField } from "../engine/types.ts";
 
 /** Options of {@link optional}. */
 export interface OptionalOptions<C> {
@@ -12,13 +12,13 @@ export interface OptionalOptions<C> {
 }
 
 /** A field of a struct that may be absent. An absent key and `undefined` are the same. */
-export function optional<C extends AnyCodec>(codec: C): OptionalField<C, true>;
+export function optional<C extends ChildCodec>(codec: C): OptionalField<C, true>;
 /**
  * A struct field that may be omitted when encoding, and is always present after decoding. An object or array default is
  * shared by all decoded values; pass a function to create a fresh default each time.
  */
-export function optional<C extends AnyCodec>(codec: C, options: OptionalOptions<C>): OptionalField<C, "input">;
-export function optional<C extends AnyCodec>(
+export function optional<C extends ChildCodec>(codec: C, options: OptionalOptions<C>): OptionalField<C, "input">;
+export function optional<C extends ChildCodec>(
   codec: C,
   options?: { readonly default: unknown },
 ): OptionalField<C, true | "input"> {
