@@ -15,8 +15,7 @@ import {
   PipitHeader,
 } from "@pipit/connection/unstable";
 import type { HessianWriter } from "../hessian/hessian-writer.ts";
-import { JavaMap } from "../hessian/java-values.ts";
-import { WholeDouble } from "../hessian/lossless.ts";
+import { JavaMap, WholeDouble } from "../hessian/java-values.ts";
 import type { AttachmentNames } from "./attachment-names.ts";
 
 /* Attachments are Dubbo's key-value pairs on requests and responses. They carry metadata and Pipit's call fields. */

@@ -4,8 +4,7 @@ import { beginDecoding, endDecoding, tooLargeError } from "@pipit/core/internal"
 import { readReplyAttachments, type ReplyAttachments, toAttachments } from "../calls/attachments.ts";
 import { toRpcError } from "../calls/exceptions.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
-import type { HessianReader } from "../hessian/hessian-reader.ts";
-import { createReader } from "../hessian/lossless.ts";
+import { HessianReader } from "../hessian/hessian-reader.ts";
 import { type Frame, Status } from "./frames.ts";
 
 /** The first value of a Dubbo response body, which says what kind of result follows. Add 3 if it has attachments. */
@@ -21,7 +20,7 @@ const noFacts = { metadata: undefined, trailers: undefined, retriesUsed: 0, isRe
 /** Decodes a response. A malformed response is returned as an error. */
 export function readReply(frame: Frame, types: MethodTypes, maxMetadataBytes?: number): ReadReply {
   const { bytes, start, end, status } = frame;
-  const from = createReader(types.isLossless, bytes, start, end);
+  const from = new HessianReader(bytes, start, end, types.isLossless);
   const outer = beginDecoding();
   try {
     if (status !== Status.ok) return failure(status, from.readText() ?? "no message");

@@ -5,7 +5,6 @@ import { type Attachments, toAttachments } from "../calls/attachments.ts";
 import { genericNames, type Invocation, unwrapGeneric } from "../calls/find-method.ts";
 import { isGenerated, lookUpJavaName, typesOfDescriptor } from "../calls/signatures.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
-import { createReader } from "../hessian/lossless.ts";
 import type { Frame } from "./frames.ts";
 
 /** A parsed request, whose arguments are not yet converted to the contract's types. */
@@ -40,7 +39,7 @@ export function readRequest({ bytes, start, end }: Frame, acceptor: Pick<CallAcc
     const before = from.pos;
     // Only strings precede the arguments, so a new reader needs nothing from the first.
     if (isGenerated(lookUpJavaName(acceptor.lookup.bind(acceptor), service, name)))
-      from = createReader(true, bytes, before, end);
+      from = new HessianReader(bytes, before, end, true);
     const given = types.map(() => from.read());
     const argumentBytes = bytes.subarray(before, from.pos);
     const attachments = toAttachments(from.isAtEnd ? undefined : from.read());

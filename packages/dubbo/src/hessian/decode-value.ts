@@ -28,8 +28,8 @@ import {
   textClassOf,
 } from "./java-classes.ts";
 import { parseInstantDate } from "./java-time.ts";
-import { JavaContainer, JavaList, JavaMap, JavaObject } from "./java-values.ts";
-import { encodeUnknown, nullKey, recordOrigin, WholeDouble } from "./lossless.ts";
+import { JavaContainer, JavaList, JavaMap, JavaObject, WholeDouble } from "./java-values.ts";
+import { encodeUnknown, nullKey, recordOrigin } from "./lossless.ts";
 import { ObjectMaker } from "./object-maker.ts";
 import type { SchemaOf } from "./schema-of.ts";
 import { declaredFields, findFields } from "./struct-fields.ts";
@@ -171,7 +171,9 @@ export class ValueDecoder {
       case "date":
         return sent instanceof Date ? sent : reject("date", sent);
       case "f32":
-        return typeof sent === "number" ? Math.fround(sent) : reject("f32", sent);
+        if (typeof sent !== "number") reject("f32", sent);
+        // Java sends a `Float` as the double with the same digits, and often reads it back as a `Double`.
+        return this.#isLossless ? sent : Math.fround(sent);
       case "f64":
         return typeof sent === "number" ? sent : reject("f64", sent);
       case "int64String":

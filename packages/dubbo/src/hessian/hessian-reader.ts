@@ -14,7 +14,7 @@ import {
   withSegment,
 } from "@pipit/codec/internal";
 import { readAscii, readUnits } from "./hessian-text.ts";
-import { JavaClass, type JavaContainer, JavaList, JavaMap, JavaObject } from "./java-values.ts";
+import { JavaClass, type JavaContainer, JavaList, JavaMap, JavaObject, WholeDouble } from "./java-values.ts";
 import { findCachedClass, cacheClass } from "./known-classes.ts";
 
 /**
@@ -45,11 +45,14 @@ export class HessianReader {
   readonly #classes: JavaClass[] = [];
   readonly #types: string[] = [];
   readonly #containers: JavaContainer[] = [];
+  readonly #isLossless: boolean;
   #depth = 0;
   /** The byte offset in the input at which the next value begins. */
   pos: number;
 
-  constructor(bytes: Uint8Array, start = 0, end: number = bytes.length) {
+  /** Creates a reader. If `isLossless`, a `long` is always a bigint, and a whole `double` is a {@link WholeDouble}. */
+  constructor(bytes: Uint8Array, start = 0, end: number = bytes.length, isLossless = false) {
+    this.#isLossless = isLossless;
     this.#bytes = bytes;
     this.#view = viewOf(bytes);
     this.pos = start;
@@ -60,11 +63,6 @@ export class HessianReader {
     return this.pos >= this.#end;
   }
 
-  /** The first byte of the next value. */
-  protected get nextTag(): number {
-    return this.#bytes[this.pos] as number;
-  }
-
   /** Reads the next Hessian2 value, of any type, and advances the read position. */
   read(): unknown {
     let tag = this.#byte();
@@ -73,7 +71,7 @@ export class HessianReader {
     if (tag < 0x30) return this.#copy(tag - 0x20);
     if (tag < 0x34) return this.#text(((tag - 0x30) << 8) | this.#byte());
     if (tag < 0x38) return this.#copy(((tag - 0x34) << 8) | this.#byte());
-    if (tag < 0x40) return ((tag - 0x3c) << 16) | this.#u16();
+    if (tag < 0x40) return this.#long(((tag - 0x3c) << 16) | this.#u16());
     if (tag < 0x60) return this.#readTagged(tag);
     if (tag < 0x70) return this.#object(tag - 0x60);
     if (tag < 0x78) return this.#list(this.#type(), tag - 0x70);
@@ -81,8 +79,19 @@ export class HessianReader {
     if (tag < 0xc0) return tag - 0x90;
     if (tag < 0xd0) return ((tag - 0xc8) << 8) | this.#byte();
     if (tag < 0xd8) return ((tag - 0xd4) << 16) | this.#u16();
-    if (tag < 0xf0) return tag - 0xe0;
-    return ((tag - 0xf8) << 8) | this.#byte();
+    return this.#long(tag < 0xf0 ? tag - 0xe0 : ((tag - 0xf8) << 8) | this.#byte());
+  }
+
+  #long(value: number | bigint): number | bigint {
+    if (!this.#isLossless) return value;
+    chargeMemory(4);
+    return BigInt(value);
+  }
+
+  #double(value: number): number | WholeDouble {
+    if (!this.#isLossless) return value;
+    chargeMemory(4);
+    return Number.isInteger(value) ? new WholeDouble(value) : value;
   }
 
   /** Reads a string, such as a method name. Returns undefined for null. */
@@ -97,7 +106,7 @@ export class HessianReader {
    * since nested objects, lists or maps there would permit endless recursion.
    */
   #plain(): unknown {
-    const tag = this.nextTag;
+    const tag = this.#bytes[this.pos] as number;
     const isPlain = tag < 0x20 || (tag >= 0x30 && tag < 0x34) || (tag >= 0x80 && tag < 0xd8) || plainTags.has(tag);
     return isPlain ? this.read() : fail("malformed", "expected a Hessian string or integer");
   }
@@ -109,7 +118,7 @@ export class HessianReader {
       case 0x42: // B
         return this.#longBytes(tag);
       case 0x44: // D
-        return this.#view.getFloat64(this.#skip(8));
+        return this.#double(this.#view.getFloat64(this.#skip(8)));
       case 0x46: // F
         return false;
       case 0x48: // H
@@ -123,7 +132,7 @@ export class HessianReader {
         chargeMemory(dateWords);
         return toDate(this.#view.getInt32(this.#skip(4)) * 60_000);
       case 0x4c: // L
-        return toNumber(this.#view.getBigInt64(this.#skip(8)));
+        return this.#long(toNumber(this.#view.getBigInt64(this.#skip(8))));
       case 0x4d: // M
         return this.#map(this.#type());
       case 0x4e: // N
@@ -146,17 +155,16 @@ export class HessianReader {
       case 0x58: // X
         return this.#list(undefined, this.#count());
       case 0x59: // Y
-        return this.#view.getInt32(this.#skip(4));
+        return this.#long(this.#view.getInt32(this.#skip(4)));
       case 0x5b:
-        return 0;
       case 0x5c:
-        return 1;
+        return this.#double(tag - 0x5b);
       case 0x5d:
-        return this.#view.getInt8(this.#skip(1));
+        return this.#double(this.#view.getInt8(this.#skip(1)));
       case 0x5e:
-        return this.#view.getInt16(this.#skip(2));
+        return this.#double(this.#view.getInt16(this.#skip(2)));
       case 0x5f:
-        return this.#view.getInt32(this.#skip(4)) * 0.001;
+        return this.#double(this.#view.getInt32(this.#skip(4)) * 0.001);
       default:
         return fail("malformed", `unknown Hessian tag 0x${tag.toString(16)}`);
     }

@@ -7,10 +7,9 @@ import {
   type Writer,
 } from "@pipit/codec";
 import { Slabs, typeGraphOf } from "@pipit/codec/internal";
-import { maxContainers, readWhole } from "./hessian-reader.ts";
+import { HessianReader, maxContainers, readWhole } from "./hessian-reader.ts";
 import { HessianWriter } from "./hessian-writer.ts";
 import { classOf } from "./java-classes.ts";
-import { createReader } from "./lossless.ts";
 import { MessageType } from "./message-type.ts";
 
 /** Encodes and decodes values in Hessian2. */
@@ -45,7 +44,8 @@ export function hessian<C extends AnyCodec | StandardSchemaV1>(codec: C): Hessia
   return {
     encode: (value) => slabs.encode(format, value, false),
     decode(bytes) {
-      return type().convert(readWhole(createReader(type().isLossless, bytes)), bytes.length) as Infer<C>;
+      const from = new HessianReader(bytes, 0, bytes.length, type().isLossless);
+      return type().convert(readWhole(from), bytes.length) as Infer<C>;
     },
   };
 }

@@ -79,3 +79,13 @@ export class JavaMap extends JavaContainer {
     return index < 0 ? undefined : this.values[index];
   }
 }
+
+/** A Java `double` without a fraction, which a plain number would not distinguish from an `int`. */
+export class WholeDouble extends JavaContainer {
+  readonly value: number;
+
+  constructor(value: number) {
+    super();
+    this.value = value;
+  }
+}

@@ -1,6 +1,20 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { any, array, i32, i64, implicit, int64, int64String, message, nullable, string, struct } from "@pipit/codec";
+import {
+  any,
+  array,
+  f32,
+  f64,
+  i32,
+  i64,
+  implicit,
+  int64,
+  int64String,
+  message,
+  nullable,
+  string,
+  struct,
+} from "@pipit/codec";
 import { hessian } from "./hessian.ts";
 
 // packages/dubbo/peers/generated-suite.ts tests these types against Java.
@@ -40,6 +54,22 @@ test("a subclass and its fields survive a change of the known fields", () => {
   const bytes = hessian(User).encode({ ...user, name: "Bo" });
   assert.deepEqual(hessian(Admin).decode(bytes), { id: 1n, name: "Bo", rights: [2n] });
   assert.match(Buffer.from(bytes).toString("latin1"), /a\.Admin.*\[long/s);
+});
+
+test("a Float keeps the digits that Java sent", () => {
+  const Box = message({ size: implicit(nullable(f32)) }, { name: "a.Box" });
+  const bytes = hessian(struct({ size: f64 }, { name: "a.Box" })).encode({ size: 0.1 });
+  assert.equal(hex(hessian(Box).encode(hessian(Box).decode(bytes))), hex(bytes));
+});
+
+test("an untyped number keeps its Java type in each of Hessian's encodings", () => {
+  const Box = message({ all: implicit(nullable(any)) }, { name: "a.Box" });
+  const longs = ["e1", "f900", "3d0000", "5910000000", "4c0000010000000000"];
+  const doubles = ["5b", "5c", "5d05", "5e0100", "5f000005dc", "444270000000000000"];
+  for (const number of [...longs, ...doubles, "91"]) {
+    const bytes = `${hex(hessian(Box).encode({ all: null })).slice(0, -2)}${number}`;
+    assert.equal(hex(hessian(Box).encode(hessian(Box).decode(Buffer.from(bytes, "hex")))), bytes);
+  }
 });
 
 test("an unknown field may contain itself", () => {

@@ -1,36 +1,9 @@
 import { chargeMemory, enterValue, fail, heavyWords, unknownKey } from "@pipit/codec/internal";
 import { HessianReader, readWhole } from "./hessian-reader.ts";
 import { HessianWriter } from "./hessian-writer.ts";
-import { JavaClass, JavaContainer, JavaList, JavaMap, JavaObject } from "./java-values.ts";
+import { JavaClass, JavaContainer, JavaList, JavaMap, JavaObject, WholeDouble } from "./java-values.ts";
 
 // What contracts from `pipit generate` keep of a Java value, so that it can be written back unchanged.
-
-/** A Java `double` without a fraction, which a plain number would not distinguish from an `int`. */
-export class WholeDouble extends JavaContainer {
-  readonly value: number;
-
-  constructor(value: number) {
-    super();
-    this.value = value;
-  }
-}
-
-/** A reader that keeps Java's number types apart: a `long` is always a bigint, and a whole `double` is wrapped. */
-class LosslessReader extends HessianReader {
-  override read(): unknown {
-    const tag = this.nextTag;
-    const value = super.read();
-    if (typeof value !== "number" || tag === 0x49 || (tag >= 0x80 && tag < 0xd8)) return value;
-    chargeMemory(4);
-    if (tag !== 0x44 && (tag < 0x5b || tag > 0x5f)) return BigInt(value);
-    return Number.isInteger(value) ? new WholeDouble(value) : value;
-  }
-}
-
-/** Creates a reader for a message. `isLossless` is true if its contract was generated from Java classes. */
-export function createReader(isLossless: boolean, bytes: Uint8Array, start?: number, end?: number): HessianReader {
-  return new (isLossless ? LosslessReader : HessianReader)(bytes, start, end);
-}
 
 /** The property of a decoded record that holds the value of a Java map's null key. */
 export const nullKey = "$null";
@@ -73,11 +46,11 @@ export function encodeUnknown(name: string, sent: JavaObject, indexes: readonly 
 export function decodeUnknown(object: object): JavaObject | undefined {
   const bytes = (object as Record<string, unknown>)[unknownKey];
   if (!(bytes instanceof Uint8Array)) return undefined;
-  const sent = readWhole(new LosslessReader(bytes));
+  const sent = readWhole(new HessianReader(bytes, 0, bytes.length, true));
   return sent instanceof JavaObject ? sent : fail("type", `expected a Hessian object in ${unknownKey}`);
 }
 
-/** Writes values as a {@link LosslessReader} parsed them, with their classes and back-references. */
+/** Writes values as a lossless {@link HessianReader} parsed them, with their classes and back-references. */
 export class ParsedWriter {
   readonly #to: HessianWriter;
   readonly #written = new Map<JavaContainer, number>();

@@ -2,9 +2,8 @@ import { any, type Decoder, type Reader, type Schema, type Writer } from "@pipit
 import { type MaybeChecked, toCodecError, type TypeGraph, typeGraphOf, validatingDecoder } from "@pipit/codec/internal";
 import { ValueDecoder } from "./decode-value.ts";
 import { ValueEncoder } from "./encode-value.ts";
-import { readWhole } from "./hessian-reader.ts";
+import { HessianReader, readWhole } from "./hessian-reader.ts";
 import { HessianWriter } from "./hessian-writer.ts";
-import { createReader } from "./lossless.ts";
 import type { SchemaOf } from "./schema-of.ts";
 
 /** A parsed Hessian value, with the size of the message that contained it, which limits the decoded size. */
@@ -44,7 +43,7 @@ export class MessageType {
       decodeFrom: (reader) => {
         const { bytes, pos, end } = reader;
         reader.pos = end;
-        return this.convert(readWhole(createReader(this.isLossless, bytes, pos, end)), end - pos);
+        return this.convert(readWhole(new HessianReader(bytes, pos, end, this.isLossless)), end - pos);
       },
     };
   }

@@ -6,8 +6,8 @@ import { readReplyAttachments } from "../calls/attachments.ts";
 import { isException, toRpcError, writeException } from "../calls/exceptions.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
 import { descriptorOf, genericTypes, type Signature } from "../calls/signatures.ts";
+import { HessianReader } from "../hessian/hessian-reader.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
-import { createReader } from "../hessian/lossless.ts";
 import { encodeText, readWrapper, type Span, writeField, writeSerialization, writeText } from "./wrappers.ts";
 
 /** A parsed request, before its contract method is known. */
@@ -50,7 +50,7 @@ function readValues(reader: Reader, isLossless: boolean): JavaRequest {
   const { bytes, pos, end } = reader;
   try {
     const { values, types } = readWrapper(bytes, pos, end);
-    const given = values.map((span: Span) => createReader(isLossless, bytes, span.start, span.end).read());
+    const given = values.map((span: Span) => new HessianReader(bytes, span.start, span.end, isLossless).read());
     return { given, types, messageBytes: end - pos };
   } catch (error) {
     throw toCodecError(error);
