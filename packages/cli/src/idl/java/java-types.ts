@@ -49,8 +49,8 @@ const jdkEnums = new Map([
   ["java.time.Month", "JANUARY FEBRUARY MARCH APRIL MAY JUNE JULY AUGUST SEPTEMBER OCTOBER NOVEMBER DECEMBER"],
   ["java.util.concurrent.TimeUnit", "NANOSECONDS MICROSECONDS MILLISECONDS SECONDS MINUTES HOURS DAYS"],
 ]);
-const jdkCollection =
-  /^java\.(?:util|lang)\.[\w.]*(?:(Set)|(Map|table|Properties)|List|Collection|Iterable|Queue|Deque|Vector|Stack)$/;
+/** Matches the names of the collections in `java.util` and `java.lang`. The groups mark sets and maps. */
+const jdkCollection = /(?:(?<!Bit)(Set)|(Map|Hashtable|Properties)|List|Collection|Iterable|Queue|Deque|Vector|Stack)$/;
 const jdkException = /^javax?\..*(?:Exception|Error|Throwable)$/;
 
 /** The most classes, counted once per list of type arguments, that a module may declare. */
@@ -90,7 +90,7 @@ export class JavaTypes {
   exceptionsOf({ name }: JavaType, usedBy: string): Declared[] {
     // Dubbo's own exceptions become status codes.
     if (/^(?:org\.apache|com\.alibaba)\.dubbo\.rpc\./.test(name)) return [];
-    const subclasses = this.find(name, usedBy) === undefined ? [] : this.#subclassesOf(name);
+    const subclasses = this.find(name, usedBy) === undefined ? [] : this.#subclassesOf({ name, args: [] });
     return [{ name, args: [] }, ...subclasses].map((type) =>
       this.#declare("struct", type, (to) => this.#addFields(to)),
     );
@@ -123,7 +123,7 @@ export class JavaTypes {
       return this.#declare("enumeration", type, ({ constants }) => constants.push(...new Set(names)));
     for (const { name, args } of this.#classes.supertypes(type).values()) {
       // A Hessian2 collection has only its elements, also if a subclass adds fields.
-      const [isCollection, isSet, isMap] = jdkCollection.exec(name) ?? [];
+      const [isCollection, isSet, isMap] = (/^java\.(?:util|lang)\./.test(name) && jdkCollection.exec(name)) || [];
       if (jdkException.test(name)) return { codec: "any" };
       if (isCollection === undefined || (name === "java.lang.Iterable" && file !== undefined)) continue;
       if (isMap === undefined) return { codec: isSet === undefined ? "array" : "set", of: [inner(args[0])] };
@@ -134,7 +134,7 @@ export class JavaTypes {
     }
     if (file === undefined) return { codec: "any" };
     const message = (of: JavaType): Declared => this.#declare("message", of, (to) => this.#addFields(to));
-    const subclasses = file.flags & Access.abstract ? this.#subclassesOf(type.name) : [];
+    const subclasses = file.flags & Access.abstract ? this.#subclassesOf(type) : [];
     if (subclasses.length === 0) return file.flags & Access.interface ? { codec: "any" } : message(type);
     return this.#declare("union", type, ({ members }) => {
       // The first case, for the abstract type itself, receives subclasses that are not on the class path.
@@ -187,15 +187,24 @@ export class JavaTypes {
     }
   }
 
-  /** Lists the named, concrete classes that extend or implement a class. */
-  #subclassesOf(name: string): JavaType[] {
+  /** Lists the named, concrete classes that extend or implement a type: `Ok<User>` for `Result<User>`. */
+  #subclassesOf({ name, args }: JavaType): JavaType[] {
     this.#concrete ??= this.#classes
       .all()
       .filter(({ flags, isLocal }) => !isLocal && !(flags & (Access.abstract | Access.synthetic | Access.enum)))
-      .map((file) => [file, this.#classes.supertypes({ name: file.name, args: [] })]);
+      .map((file) => [file, this.#classes.supertypes({ name: file.name, args: placeholdersOf(file) })]);
     const found = this.#concrete.filter(([file, supertypes]) => file.name !== name && supertypes.has(name));
-    return found.map(([file]) => ({ name: file.name, args: [] }));
+    return found.map(([file, supertypes]) => {
+      const passed = supertypes.get(name)?.args.map((arg) => arg.name) ?? [];
+      const own = placeholdersOf(file).map((one) => args[passed.indexOf(one.name)] ?? objectType);
+      return { name: file.name, args: own.every((arg) => arg.name === objectType.name) ? [] : own };
+    });
   }
+}
+
+/** Returns a distinct type for each type parameter of a class, to trace where it passes them to its supertypes. */
+function placeholdersOf({ signature }: ClassFile): JavaType[] {
+  return Array.from(signature.variables.keys(), (name) => ({ name: `<${name}>`, args: [] }));
 }
 
 function isPrimitive({ name }: JavaType): boolean {

@@ -114,6 +114,23 @@ test("ends types that grow or inherit without end", () => {
   assert.match(generate(jar("nested.jar", zip(files)), "a.Api"), /export const StringListListNested\b/);
 });
 
+test("passes the type arguments of an abstract class to its subclasses", () => {
+  const files = {
+    "a/Api.class": api(["get", "()La/Either<Ljava/lang/String;Ljava/lang/Long;>;"]),
+    "a/Either.class": classFile(Access.abstract, `<L:${object}R:${object}>${object}`, []),
+    "a/Side.class": classFile(Access.abstract, `<X:${object}Y:${object}>La/Either<TY;TX;>;`, []),
+    "a/Right.class": classFile(0, `<T:${object}>La/Side<TT;${object}>;`, [["value", "TT;"]]),
+  };
+  const text = generate(jar("either.jar", zip(files)), "a.Api");
+  assert.match(text, /LongRight\w* = message\(\{\s+value: implicit\(nullable\(int64\)\)/);
+});
+
+test("takes only collections for collections", () => {
+  const flags = classFile(0, `${object}Ljava/util/Formattable;`, [["bits", "Ljava/util/BitSet;"]]);
+  const files = { "a/Api.class": api(["get", "()La/Flags;"]), "a/Flags.class": flags };
+  assert.match(generate(jar("flags.jar", zip(files)), "a.Api"), /bits: implicit\(nullable\(any\)\)/);
+});
+
 test("turns no name into code", () => {
   const name = '*/evil()"`${evil()}\n\\';
   const files = {
