@@ -64,7 +64,8 @@ export function expression(value: ThriftValue, type: ThriftType, style: Style): 
 function structExpression(value: Entries, { kind, fields }: ThriftStruct, style: Style): string | undefined {
   const names = namerOf(style)(fields);
   const members = fields.flatMap((field, i) => {
-    const given = value.get(field.name) ?? field.default;
+    // A union has one field, so its default applies only if no field is given.
+    const given = value.get(field.name) ?? (kind === "union" && value.size > 0 ? undefined : field.default);
     // If a field that the contract requires has no value, the struct cannot be represented.
     const isNeeded = style.lossless ? field.requiredness === "required" : field.requiredness !== "optional";
     if (given === undefined) return isNeeded && !style.isPartial ? [undefined] : [];
@@ -74,7 +75,8 @@ function structExpression(value: Entries, { kind, fields }: ThriftStruct, style:
         (kind === "union" ? `type: "${names[i]}" as const, value: ${text}` : `${keyOf(names[i] as string)}: ${text}`),
     ];
   });
-  return joined("{ ", members, " }");
+  const noCase = style.lossless ? 'type: "$unknown" as const, value: new Uint8Array()' : undefined;
+  return joined("{ ", kind === "union" && members.length === 0 ? [noCase] : members, " }");
 }
 
 /** Returns a comma-separated list between the brackets `open` and `close`, or undefined if any item is undefined. */

@@ -11,7 +11,7 @@ import { codecOf, commentOf, constantNames, createWriter, reserveServices, type 
 /** Names that a Thrift constant may have, but that the module imports or JavaScript reserves. */
 const takenNames = `array bool bytes f64 i8 i16 i32 int int64 int64String map message oneway openEnumeration optional
   record service set string struct unary union uuid arguments eval implements interface package private protected public
-  undefined Infinity`.split(/\s+/);
+  undefined Infinity require exports`.split(/\s+/);
 
 /** Returns the source of the module for `.thrift` files. Included files add their types and constants. */
 export function generateThrift(paths: readonly string[], read: ReadFile, given: ImportOptions): string {

@@ -40,6 +40,8 @@ const files: Readonly<Record<string, string>> = {
     }`,
   "/shop/shared.thrift": "struct Money { 1: i64 cents } struct Line { 1: double length }",
   "/vendor/base/shared.thrift": "const i32 LIMIT = 7 service Base { void ping() }",
+  "/other/limit.thrift": `union Limit { 1: i32 count = 1, 2: string name } union Mode { 1: bool fast }
+    const Limit NAMED = { "name": "a" } const Limit UNSET = {} const Mode NONE = {} const i32 exports = 1`,
   "/other/other.thrift": "service Orders {}",
   "/other/stock.thrift": 'include "../shop/shared.thrift" service Stock { shared.Money value() }',
 };
@@ -109,6 +111,16 @@ test("several files become one module, whatever their order and the form of thei
   assert.equal(generate([relative(".", "/other/stock.thrift"), "/shop/../shop/shop.thrift"]), text);
   assert.deepEqual(text.match(/(?<=export const )(?:\w*Money|\w+(?= = service))/g), ["Money", "Stock", "Orders"]);
   assert.throws(() => generate(["/shop/shop.thrift", "/other/other.thrift"]), /both declare the service Orders/);
+});
+
+test("a constant of a union has exactly one case, and no constant takes a name of CommonJS", () => {
+  const text = generate(["/other/limit.thrift"]).replaceAll(" as const", "");
+  assert.deepEqual(text.match(/(?<=export const )(?:[A-Z]+:|\w*exports).*/g), [
+    'NAMED: Limit = { type: "name", value: "a" };',
+    'UNSET: Limit = { type: "count", value: 1 };',
+    'NONE: Mode = { type: "$unknown", value: new Uint8Array() };',
+    "limit_exports = 1;",
+  ]);
 });
 
 test("--int64 and -I apply to generate and to import", () => {
