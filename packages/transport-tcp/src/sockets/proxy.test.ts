@@ -23,6 +23,8 @@ test("no_proxy matches domains, ports, addresses and CIDR ranges", () => {
       ["*", "shop.example", ".SHOP.example", "*.example", "x, a.shop.example:443"],
       ["", ",", "hop.example", "shop.example:80"],
     ],
+    ["shop.example.", ["shop.example", "example."], ["."]],
+    ["bücher.example", ["xn--bcher-kva.example", "bücher.example"], ["bucher.example"]],
     [
       "10.1.2.3",
       ["*", "10.1.2.3", "10.1.2.3:443", "10.0.0.0/8"],
@@ -44,10 +46,23 @@ test("a malformed proxy URL is an error that does not show it", () => {
   }
 });
 
-test("a proxy's response may arrive in parts, and the server's bytes that follow it are kept", async () => {
+test("an international name is sent to the proxy as Punycode, and an absolute name stays absolute", () => {
+  for (const [host, sent] of [
+    ["bücher.example", "xn--bcher-kva.example"],
+    ["shop.example.", "shop.example."],
+  ] as const) {
+    let request = "";
+    const socket = new Duplex({ read() {}, write: (chunk) => void (request += String(chunk)) });
+    void openTunnel(socket as Socket, { host: "proxy", port: 1, authorization: "" }, host, 1);
+    assert.equal(request, `CONNECT ${sent}:1 HTTP/1.1\r\nHost: ${sent}:1\r\n\r\n`);
+  }
+});
+
+test("a proxy's response may follow 1xx responses and arrive in parts; the server's bytes after it are kept", async () => {
   const socket = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
   const tunnel = openTunnel(socket as Socket, { host: "proxy", port: 1, authorization: "" }, "shop", 1);
-  for (const part of ["HTTP/1.0 200 OK\r", "\n\r", "\n\xff\x00"]) socket.push(Buffer.from(part, "latin1"));
+  const parts = ["HTTP/1.1 100 Continue\r\n", "\r\nHTTP/1.1 103\nA: b\n\nHTTP/1.0 200 OK\r", "\n\r", "\n\xff\x00"];
+  for (const part of parts) socket.push(Buffer.from(part, "latin1"));
   await tunnel;
   assert.deepEqual(await once(socket.resume(), "data"), [Buffer.of(255, 0)]);
 });

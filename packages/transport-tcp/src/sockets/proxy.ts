@@ -2,6 +2,7 @@ import type { Socket } from "node:net";
 import type { ByteConnectOptions } from "@pipit/core";
 import { formatAddress } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
+import { certificateHost } from "../support/host-name.ts";
 
 /** An HTTP CONNECT proxy. */
 export interface HttpProxy {
@@ -14,6 +15,9 @@ export interface HttpProxy {
 /** The most bytes that a proxy may send before its response headers end. */
 const maxResponseBytes = 16 * 1024;
 
+/** Matches the 1xx responses that may precede the final one (RFC 9110, section 15.2). */
+const interimResponses = /^(?:HTTP\/1\.[01] 1\d\d.*?\n\r?\n)+/su;
+
 /** The proxy to use for a server, or undefined to connect directly. @throws Error for a malformed proxy URL */
 export function proxyFor(option: ByteConnectOptions["proxy"], host: string, port: number): HttpProxy | undefined {
   if (!option) return undefined;
@@ -22,7 +26,7 @@ export function proxyFor(option: ByteConnectOptions["proxy"], host: string, port
   // Not `HTTP_PROXY`, which a request header can set in CGI programs (CVE-2016-5385).
   const name = ["grpc_proxy", "https_proxy", "HTTPS_PROXY", "http_proxy"].find((variable) => env[variable]);
   const exempt = (env["no_grpc_proxy"] || env["no_proxy"] || env["NO_PROXY"] || "").toLowerCase().split(/[\s,]+/u);
-  if (name === undefined || exempt.some((entry) => matches(entry, host.toLowerCase(), port))) return undefined;
+  if (name === undefined || exempt.some((entry) => matches(entry, certificateHost(host), port))) return undefined;
   return parseProxy(name, env[name] as string);
 }
 
@@ -32,7 +36,7 @@ function matches(entry: string, host: string, port: number): boolean {
   const pattern = isIP(entry) ? entry : entry.replace(new RegExp(`:${port}$`, "u"), "").replace(/^\*?\.|[[\]]/gu, "");
   const family = isIP(host);
   if (pattern === "*") return true;
-  if (family === 0) return pattern !== "" && `.${host}`.endsWith(`.${pattern}`);
+  if (family === 0) return pattern !== "" && `.${host}`.endsWith(`.${certificateHost(pattern)}`);
   const [type, maxBits] = family === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);
   const [, network = "", bits = maxBits] = /^([^/]+)(?:\/(\d+))?$/u.exec(pattern) ?? [];
   if (isIP(network) !== family || Number(bits) > maxBits) return false;
@@ -56,13 +60,14 @@ function parseProxy(source: string, text: string): HttpProxy {
 
 /** Asks the proxy at the other end of `socket` for a tunnel (RFC 9110, section 9.3.6). Leaves the socket paused. */
 export function openTunnel(socket: Socket, proxy: HttpProxy, host: string, port: number): Promise<void> {
-  const target = formatAddress(host, port);
+  // An international name is sent as Punycode. Other names keep a trailing dot, which turns off DNS search lists.
+  const target = formatAddress(/^[!-~]+$/u.test(host) ? host : certificateHost(host), port);
   socket.write(`CONNECT ${target} HTTP/1.1\r\nHost: ${target}\r\n${proxy.authorization}\r\n`);
   return new Promise((resolve, reject) => {
     let response = "";
     const onEnd = (): void => reject(new Error("the proxy closed the connection"));
     const onData = (chunk: Buffer): void => {
-      response += chunk.toString("latin1");
+      response = (response + chunk.toString("latin1")).replace(interimResponses, "");
       const end = /\r?\n\r?\n/u.exec(response);
       if (end === null && response.length <= maxResponseBytes) return;
       socket.pause().off("data", onData).off("end", onEnd).off("error", reject);
