@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Context, currentContext, serverStream, service, string, struct, unary } from "pipit";
+import { type Context, currentContext, RpcError, serverStream, service, string, struct, unary } from "pipit";
 import { Probe } from "../support/contracts.ts";
 import type { Guarantee } from "../support/suite.ts";
 import { collect, deferred, failure, outcome } from "../support/outcome.ts";
@@ -100,6 +100,16 @@ export const deadlineGuarantee: Guarantee = (it) => {
     const reply = await world.run(client.call(Probe.methods.plain, { text: "" }, { timeoutMs: Infinity }));
     assert.deepEqual(reply, { text: "Infinity" });
     assert.throws(() => client.call(Probe.methods.once, { text: "" }, { timeoutMs: Infinity }), /need a deadline/);
+  });
+
+  it("a server that forbids retries ends a call without a deadline", { needs: ["metadata"] }, async (world) => {
+    // How a gRPC client reports a negative `grpc-retry-pushback-ms`, and so what a gateway forwards.
+    const error = new RpcError("unavailable", "Gone", { retryAfterMs: Number.MAX_SAFE_INTEGER });
+    const server = world.server().handle(Probe, { safe: () => Promise.reject(error) } as never);
+    const client = world.client(await world.listen(server));
+    const call = client.call(Probe.methods.safe, { text: "" }, { timeoutMs: Infinity });
+    const { code, attempt } = await world.run(failure(call));
+    assert.deepEqual([code, attempt], ["unavailable", 1]);
   });
 
   it("a stream without a timeout of its own may last longer than the default, once the server has accepted it", {

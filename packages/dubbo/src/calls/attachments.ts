@@ -151,7 +151,8 @@ export function failureAttachments(
   if (error !== undefined) to.set(Attachment.error, error);
   const details = isPipitClient ? encodeDetails(detailsOf(failure)) : undefined;
   if (details !== undefined) to.set(Attachment.details, details);
-  if (retryAfterMs !== undefined) to.set(Attachment.retryAfterMs, String(Math.ceil(retryAfterMs)));
+  // Clients ignore a value of more than nine digits, and would retry at once.
+  if (retryAfterMs !== undefined) to.set(Attachment.retryAfterMs, String(Math.min(Math.ceil(retryAfterMs), 1e9 - 1)));
   return to;
 }
 

@@ -24,6 +24,9 @@ const identityPollMs = 5;
 /** Most transparent retries of one call after refused streams. Further refusals get a backoff and use the budget. */
 const maxTransparentRetries = 3;
 
+/** A pushback of 11 days, the most that all protocols carry, means "do not retry", even without a deadline. */
+const neverMs = 999_999_999;
+
 /**
  * Handles a call's failed attempts. `retry-policy.ts` decides whether a retry is safe; this class applies the retry
  * budgets, waits for the backoff and picks the endpoint. Created at the first failure.
@@ -198,7 +201,7 @@ export class CallRetry {
   }
 
   #hasTimeFor(delayMs: number): boolean {
-    return !this.#call.core.closed && delayMs < this.#call.leftMs;
+    return !this.#call.core.closed && delayMs < Math.min(this.#call.leftMs, neverMs);
   }
 
   #giveUp({ error }: CallFailure, why: NoRetryReason): void {
