@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { type ClientOptions, createClient } from "@pipit/client";
 import { string, struct } from "@pipit/codec";
-import { type Context, RpcError, service, unary } from "@pipit/core";
+import { type Context, Metadata, RpcError, service, unary } from "@pipit/core";
 import { grpc } from "@pipit/grpc";
 import { parseProto } from "@pipit/protobuf";
 import { createServer } from "@pipit/server";
@@ -22,7 +22,7 @@ const Shop = service("t.Shop", { ask: unary(Text, Text, { errors: { errorInfo: T
 type Handler = (request: { text: string }, context: Context<{ errorInfo: typeof Text }>) => { text: string };
 
 async function serve(t: TestContext, ask: Handler): Promise<number> {
-  const server = createServer().handle(Shop, { ask });
+  const server = createServer({ onError: () => undefined }).handle(Shop, { ask });
   t.after(() => server.close({ graceMs: 0 }));
   return (await server.listen({ transport: grpc({ proto }) })).port;
 }
@@ -123,6 +123,36 @@ test("oversized request metadata fails only its call, and 9 kB need no option", 
   for (const maxMetadataBytes of [100, 8192.5, Infinity]) {
     assert.throws(() => createServer({ limits: { maxMetadataBytes } }), /limits\.maxMetadataBytes/);
   }
+});
+
+test("thousands of short metadata values fail only their call, in either direction", async (t) => {
+  const many = new Metadata();
+  for (let i = 0; i < 3900; i++) many.append("a", "");
+  const port = await serve(t, ({ text }, { peer, replyMetadata, trailers }) => {
+    if (text.includes("headers")) replyMetadata.setAll(many);
+    if (text.includes("trailers")) trailers.setAll(many);
+    if (text.includes("error")) throw new RpcError("aborted", "No");
+    return { text: peer.address };
+  });
+  const shop = shopAt(t, port);
+  // Both calls start before the server has announced its limit.
+  const early = shop.ask({ text: "" }, { metadata: many });
+  const [refused, first] = await Promise.all([errorOf(early), shop.ask({ text: "" })]);
+  assert.deepEqual([refused.code, refused.handled], ["resource_exhausted", "no"]);
+  for (const text of ["headers", "trailers", "headers, trailers, error"]) {
+    const { code, handled } = await errorOf(shop.ask({ text }));
+    assert.deepEqual([code, handled], [text.includes("error") ? "aborted" : "resource_exhausted", "yes"]);
+  }
+  assert.deepEqual(await shop.ask({ text: "" }), first);
+});
+
+test("a handler whose sendMetadata fails counts as having run", async (t) => {
+  const port = await serve(t, (request, { sendMetadata }) => {
+    sendMetadata({ name: "Łukasz" });
+    return request;
+  });
+  const { code, handled } = await errorOf(shopAt(t, port).ask({ text: "" }));
+  assert.deepEqual([code, handled], ["invalid_argument", "yes"]);
 });
 
 test("user agent and authority are on the context, and cookies and joined binary values are split", async (t) => {

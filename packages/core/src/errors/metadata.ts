@@ -118,7 +118,9 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   /** Returns the metadata's map for writing, copied first if shared. Throws, quoting `name`, if it was already sent. */
   #own(name: string): Map<string, Value> {
     if (this.#state === "sealed") {
-      throw new Error(`Cannot change metadata "${name}": it was already sent with the first reply`);
+      throw new Error(
+        `Cannot change metadata "${name}": it was already sent with the first reply or by sendMetadata()`,
+      );
     }
     if (this.#state === "shared") {
       this.#entries = new Map(this.#entries);

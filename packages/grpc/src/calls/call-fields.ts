@@ -14,6 +14,7 @@ import { isFieldValue } from "../http2/headers.ts";
 import { fieldOverheadBytes } from "../http2/hpack-decoder.ts";
 import { fieldOf } from "../rules/header-fields.ts";
 import { fieldsToMetadata, metadataToFields } from "../rules/metadata.ts";
+import type { ConnectionContext } from "./connection-context.ts";
 
 /*
  * Maps Pipit's call fields to gRPC headers and trailers, which third-party peers ignore. Default values are omitted, so
@@ -79,13 +80,18 @@ export function listBytesOf(fields: readonly string[]): number {
 }
 
 /**
- * Rejects request headers so far above the server's limit that it would close the connection, with all other calls.
- *
- * @throws RpcError `resource_exhausted`
+ * Whether the peer survives these header fields. Far above its limit, it closes the connection, with all other calls.
+ * Many short values get there within `maxMetadataBytes`, since HTTP/2 counts 32 more bytes for each.
  */
-export function assertTolerated(fields: readonly string[], serverLimitBytes: number | undefined): void {
-  if (serverLimitBytes === undefined || listBytesOf(fields) <= serverLimitBytes * 1.5) return;
-  const text = `The request headers exceed the server's header list size limit of ${serverLimitBytes} bytes`;
+export function isTolerated(fields: readonly string[], { session, maxMetadataBytes }: ConnectionContext): boolean {
+  // A Pipit peer closes at four times `maxMetadataBytes`, also before it has announced a limit, or if that is higher.
+  return listBytesOf(fields) <= Math.min(maxMetadataBytes * 3.5, (session.peerHeaderListBytes ?? Infinity) * 1.5);
+}
+
+/** Returns metadata's header fields. @throws RpcError `resource_exhausted` unless they are {@link isTolerated} */
+export function tolerated(fields: readonly string[], context: ConnectionContext): readonly string[] {
+  if (fields === noFields || isTolerated(fields, context)) return fields;
+  const text = `Headers of ${listBytesOf(fields)} bytes exceed the peer's header list size limit`;
   throw new RpcError("resource_exhausted", text, { handled: "no" });
 }
 

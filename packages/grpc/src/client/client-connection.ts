@@ -14,14 +14,7 @@ import { Http2ClientConnection } from "../http2/client-connection.ts";
 import { HeaderBlock } from "../http2/hpack-encoder.ts";
 import { formatTimeout, roundTimeout } from "../rules/timeout.ts";
 import { acceptedEncodings, sentEncoding } from "../rules/compression.ts";
-import {
-  assertFieldValue,
-  assertTolerated,
-  commonFields,
-  noFields,
-  requestFields,
-  userAgent,
-} from "../calls/call-fields.ts";
+import { assertFieldValue, commonFields, noFields, requestFields, tolerated, userAgent } from "../calls/call-fields.ts";
 import { type CallOwner, GrpcClientCall } from "./client-call.ts";
 import { type RequestTarget, requestTarget } from "./request-target.ts";
 import type { MethodFormat } from "../formats/formats.ts";
@@ -113,8 +106,7 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   start(call: OutgoingCall): OutgoingStream {
     const { method } = call;
     const blocks = this.#blocks.get(method) ?? this.#blocksOf(method);
-    const fields = requestFields(call, this.#messages.maxMetadataBytes);
-    if (fields !== noFields) assertTolerated(fields, this.session.peerHeaderListBytes);
+    const fields = tolerated(requestFields(call, this.#messages.maxMetadataBytes), this.#messages);
     const grpcCall = new GrpcClientCall(this.#messages, this, call, blocks.format, blocks.compresses);
     const block = this.#blockFor(blocks, call.leftMs, call.retriesLent);
     this.openCalls++;

@@ -20,7 +20,7 @@ import { metadataToFields, ownCopy } from "../rules/metadata.ts";
 import { fieldOf } from "../rules/header-fields.ts";
 import type { RequestHeaders } from "../http2/headers.ts";
 import { errorTrailers } from "./error-status.ts";
-import { failureFields, noFields, replyFields } from "../calls/call-fields.ts";
+import { failureFields, isTolerated, noFields, replyFields, tolerated } from "../calls/call-fields.ts";
 import type { FoundMethod } from "../formats/formats.ts";
 import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
 import { MessageIntake, type MessageReceiver, secondMessage } from "../calls/message-intake.ts";
@@ -319,7 +319,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   }
 
   sendMetadata(metadata: Metadata): void {
-    if (this.open && !this.#hasSentHeaders) this.#sendHeaders(metadataToFields(metadata));
+    if (this.open && !this.#hasSentHeaders) this.#sendHeaders(tolerated(metadataToFields(metadata), this.context));
   }
 
   get writable(): boolean {
@@ -334,7 +334,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   reply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
     // Trailers that cannot be sent are the handler's error, so they are validated before the reply is written.
-    const fields = replyFields(trailers, this.retriesLent - retriesReturned);
+    const fields = tolerated(replyFields(trailers, this.retriesLent - retriesReturned), this.context);
     if (fields === noFields && !this.#hasSentHeaders && !this.#route.compresses) return this.#replyAtOnce(message);
     this.#write(message);
     this.#endWith(fields);
@@ -349,7 +349,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
 
   end(trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
-    const fields = replyFields(trailers, this.retriesLent - retriesReturned);
+    const fields = tolerated(replyFields(trailers, this.retriesLent - retriesReturned), this.context);
     if (!this.#hasSentHeaders) this.#sendHeaders(noFields);
     // Over gRPC, a one-way call has an empty message as its reply.
     if (!streamsOutput(this.method)) writeEncoded(this, noBytes, false, false);
@@ -359,7 +359,9 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   fail(error: RpcError, trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
     const retriesUsed = this.retriesLent - retriesReturned;
-    this.#failWith(error, trailers, failureFields(error, trailers, retriesUsed, false, this.#route.isPipitClient));
+    const fields = failureFields(error, trailers, retriesUsed, false, this.#route.isPipitClient);
+    if (trailers === undefined || isTolerated(fields, this.context)) this.#failWith(error, trailers, fields);
+    else this.fail(error, undefined, retriesReturned);
   }
 
   refuse(error: RpcError): void {

@@ -115,7 +115,13 @@ export class ServerCall implements Call {
   get sendMetadata(): Context["sendMetadata"] {
     return (metadata) => {
       this.replyMetadata.setAll(metadata);
-      if (!this.#ended) this.sendHeaders(true);
+      try {
+        if (!this.#ended) this.sendHeaders(true);
+      } catch (thrown) {
+        // The transport's error says `handled: "no"`, which would tell the caller that the handler never ran.
+        const error = RpcError.from(thrown);
+        throw RpcError.with(error, error.message, { handled: "yes" });
+      }
     };
   }
 
