@@ -1,6 +1,7 @@
 /** Reads Java interfaces from jars and class folders, and maps their methods to contract methods. */
 import { existsSync } from "node:fs";
 import { extname } from "node:path";
+import { maxDeclaredErrors } from "@pipit/core/internal";
 import { UsageError } from "../../support/usage-error.ts";
 import type { ImportOptions } from "../contract-writer.ts";
 import { Access, type Member } from "./class-file.ts";
@@ -130,7 +131,10 @@ function contractMethod(types: JavaTypes, usedBy: string, method: Resolved): Jav
     observer !== undefined || future.test(result.name) ? ((observer ?? result).args[0] ?? objectType) : result;
   const shapes = given.map((type) => types.shapeOf(type, usedBy));
   const errors = new Map<string, Declared>();
-  for (const error of new Set(exceptions.flatMap((type) => types.exceptionsOf(type, usedBy)))) {
+  const families = exceptions.map((type) => types.exceptionsOf(type, usedBy));
+  // Subclasses that exceed the limit arrive as undeclared errors.
+  const fits = new Set(families.flat()).size <= maxDeclaredErrors;
+  for (const error of new Set(families.flatMap((family) => (fits ? family : family.slice(0, 1))))) {
     const name = simpleName(error.type.name).replace(/(?<=.)Exception$/, "");
     const key = name.replace(/^[A-Z]+(?![a-z])|^./, (start) => start.toLowerCase());
     errors.set(errors.has(key) ? error.type.name : key, error);

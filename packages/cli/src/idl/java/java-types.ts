@@ -56,6 +56,9 @@ const jdkException = /^javax?\..*(?:Exception|Error|Throwable)$/;
 /** The most classes, counted once per list of type arguments, that a module may declare. */
 const maxDeclared = 20_000;
 
+/** A `union` has at most 256 cases, of which one is `$unknown`. */
+const maxSubclasses = 255;
+
 /** Maps the types of one module, and collects the classes that it declares. */
 export class JavaTypes {
   readonly declared: Map<string, Declared> = new Map();
@@ -135,7 +138,8 @@ export class JavaTypes {
     if (file === undefined) return { codec: "any" };
     const message = (of: JavaType): Declared => this.#declare("message", of, (to) => this.#addFields(to));
     const subclasses = file.flags & Access.abstract ? this.#subclassesOf(type) : [];
-    if (subclasses.length === 0) return file.flags & Access.interface ? { codec: "any" } : message(type);
+    const isUnion = subclasses.length > 0 && subclasses.length <= maxSubclasses;
+    if (!isUnion) return file.flags & Access.interface ? { codec: "any" } : message(type);
     return this.#declare("union", type, ({ members }) => {
       // The first case, for the abstract type itself, receives subclasses that are not on the class path.
       members.set(

@@ -125,6 +125,19 @@ test("passes the type arguments of an abstract class to its subclasses", () => {
   assert.match(text, /LongRight\w* = message\(\{\s+value: implicit\(nullable\(int64\)\)/);
 });
 
+test("leaves out subclasses that exceed the limits of unions and declared errors", () => {
+  const kindWith = (length: number): unknown => {
+    const files: Record<string, Buffer> = { "a/Api.class": api(["get", "()La/Base;^La/Base;"]) };
+    files["a/Base.class"] = classFile(Access.abstract, object, []);
+    for (let i = 0; i < length; i++) files[`a/Sub${i}.class`] = classFile(0, "La/Base;", []);
+    const [contract] = loadJava([jar("many.jar", zip(files)), "a.Api"]);
+    const codec = contract?.methods["get"]?.response as Codec<unknown>;
+    const { type } = (codec.schema as { readonly of: { readonly type: string } }).of;
+    return [type, Object.keys(contract?.methods["get"]?.errors ?? {}).length].join();
+  };
+  assert.deepEqual([kindWith(255), kindWith(256)], ["union,256", "struct,1"]);
+});
+
 test("takes only collections for collections", () => {
   const flags = classFile(0, `${object}Ljava/util/Formattable;`, [["bits", "Ljava/util/BitSet;"]]);
   const files = { "a/Api.class": api(["get", "()La/Flags;"]), "a/Flags.class": flags };
