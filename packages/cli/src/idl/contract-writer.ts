@@ -98,7 +98,8 @@ export class ContractWriter<Type> {
 
   /** Returns the source of the codec of an IDL enum, with a doc comment for each value. If `lossless`, it is open. */
   enumeration<Value extends Numbered>(type: Enum<Value>, commentOf: (value: Value) => string): SourceText {
-    if (this.options.lossless) {
+    // Thrift allows an enum without values, which `enumeration` rejects.
+    if (this.options.lossless || type.values.length === 0) {
       const keys = readableChoices(type).map(keyOf);
       const members = type.values.map((value, i) => commented(commentOf(value), `${keys[i]}: ${value.number}`));
       return { open: `${this.import("openEnumeration")}({`, members, close: "})" };

@@ -118,7 +118,7 @@ function unionOf(writer: Writer, fields: readonly ThriftField[]): SourceText {
   const cases = fields.map((field, i) =>
     writer.member(names[i] as string, commentOf(field), () => codecOf(writer, field.type)),
   );
-  if (writer.options.lossless) cases.push(`$unknown: ${writer.import("bytes")}`);
+  if (writer.options.lossless || cases.length === 0) cases.push(`$unknown: ${writer.import("bytes")}`);
   return writer.object("union", cases);
 }
 

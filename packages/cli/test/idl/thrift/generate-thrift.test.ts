@@ -42,6 +42,7 @@ const files: Readonly<Record<string, string>> = {
   "/vendor/base/shared.thrift": "const i32 LIMIT = 7 service Base { void ping() }",
   "/other/limit.thrift": `union Limit { 1: i32 count = 1, 2: string name } union Mode { 1: bool fast }
     const Limit NAMED = { "name": "a" } const Limit UNSET = {} const Mode NONE = {} const i32 exports = 1`,
+  "/other/empty.thrift": "enum Empty {} union None {} service Flags { Empty get(), None other() }",
   "/other/other.thrift": "service Orders {}",
   "/other/stock.thrift": 'include "../shop/shared.thrift" service Stock { shared.Money value() }',
 };
@@ -121,6 +122,11 @@ test("a constant of a union has exactly one case, and no constant takes a name o
     'NONE: Mode = { type: "$unknown", value: new Uint8Array() };',
     "limit_exports = 1;",
   ]);
+});
+
+test("import writes an empty enum or union as an open one", () => {
+  const text = thriftFormat.importFile("/other/empty.thrift", read, { optional: false });
+  assert.match(text, /= openEnumeration\(\{\}\);[^]*= union\(\{ \$unknown: bytes \}\);/);
 });
 
 test("--int64 and -I apply to generate and to import", () => {
