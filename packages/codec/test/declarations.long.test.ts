@@ -51,6 +51,11 @@ export const Tree: p.Codec<Tree> = p.struct({ label: p.string, children: p.array
 law<Same<p.Infer<typeof Tree>["children"][number]["children"][number]["label"], string>>();
 Tree.encode({ label: "x", children: [] } as const);
 
+// Recursion as pipit generate writes it.
+const Branch = p.message({ get next() { return p.optional(Expr); }, get all() { return p.implicit(p.array(Expr)); } });
+const Expr = p.message({ size: p.implicit(p.i32), byId: p.implicit(p.map(p.i32, Branch)), byName: p.implicit(p.record(Branch)) });
+law<Same<p.Infer<typeof Branch>["all"][number]["byName"][string]["all"][number]["size"], number>>();
+
 // Two copies of the package, as two dependencies may bring.
 const Mixed = p.struct({ mine: p.u32, theirs: copy.array(copy.string), both: p.nullable(copy.struct({ a: p.bool })) });
 law<Same<p.Infer<typeof Mixed>, { mine: number; theirs: string[]; both: { a: boolean } | null }>>();

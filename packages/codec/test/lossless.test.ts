@@ -140,5 +140,6 @@ describe("the schema of a message", () => {
     const tree = Tree.decode(Tree.encode({ children: [{ size: 1 }] }));
     assert.equal(tree.children[0]?.size, 1n);
     assert.deepEqual([Tree.is(tree), Tree.is({ ...tree, size: 1 })], [true, false]);
+    assert.deepEqual([array(int64).is([1n]), array(int64).is([1n, 1])], [true, false]);
   });
 });

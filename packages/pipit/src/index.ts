@@ -64,6 +64,7 @@ export type {
   JsonSchema,
   LazyCodec,
   MapCodec,
+  MessageCodec,
   NullableCodec,
   ObjectInput,
   OptionalField,

@@ -148,7 +148,8 @@ function encodeElements(
 ): void {
   const n = values.length;
   out.varint(n);
-  if (denseList !== undefined) return writeDenseList(out, denseList, values, n);
+  // A packed list converts its values without checking that they are decoded ones, which `is` requires.
+  if (denseList !== undefined && !out.requiresDefaults) return writeDenseList(out, denseList, values, n);
   if (minBits === 0) out.freeValues += n;
   const start = headBits > 0 ? reserveHeadBits(out, n * headBits) : 0;
   let i = 0;
