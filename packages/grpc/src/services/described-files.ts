@@ -29,6 +29,24 @@ export class DescribedFiles {
     }
   }
 
+  /**
+   * Adds the files of a generated module. Each module names its files on its own, so a file that the index already has
+   * keeps its first name, and another file with a name that is taken gets a new one.
+   */
+  addModule({ files }: Proto): void {
+    const names = new Map<string, string>();
+    for (const { path, types, services } of files) {
+      const known = new Set([...types, ...services].map(({ name }) => this.#symbols.get(name)));
+      let name = path;
+      while (this.#files.has(name) || [...names.values()].includes(name)) name = `other/${name}`;
+      names.set(path, (known.size === 1 ? [...known][0] : undefined) ?? name);
+    }
+    for (const file of files) {
+      const imports = file.imports.map((one) => ({ ...one, path: names.get(one.path) ?? one.path }));
+      this.add({ ...file, imports }, names.get(file.path) as string);
+    }
+  }
+
   /** The name of the file that declares a symbol; undefined if there is none. */
   fileWith(symbol: string): string | undefined {
     return this.#symbols.get(symbol);

@@ -56,7 +56,7 @@ export class Reflection {
   add(proto: Proto): void {
     if (this.#protos.has(proto)) return;
     this.#protos.add(proto);
-    for (const file of proto.files) this.#files.add(file, file.path);
+    this.#files.addModule(proto);
   }
 
   /** Returns the server reflection method if `path` is its v1 or v1alpha request path, and otherwise undefined. */
