@@ -14,6 +14,8 @@ export interface NeededEnum<Enum> {
   readonly existing: Enum | undefined;
   /** The values of all contract types that map to the enum. */
   readonly choices: Set<string>;
+  /** The numbers of the values that have one in the contract, as those of an `openEnumeration` do. */
+  readonly numbers: Map<string, number>;
   readonly fallback: string | undefined;
 }
 
@@ -88,11 +90,15 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
   }
 
   /** Records an enum, or adds values to the recorded enum of that name. Returns the name. */
-  protected addEnum({ of, fallback }: SchemaOf<"enumeration">, name: string, existing: Enum | undefined): string {
+  protected addEnum(schema: SchemaOf<"enumeration">, name: string, existing: Enum | undefined): string {
+    const { of, fallback, numbers = [] } = schema;
     const known = this.needed.get(name) as NeededEnum<Enum> | undefined;
     const type: NeededEnum<Enum> =
-      known?.kind === "enum" ? known : { kind: "enum", name, existing, choices: new Set(), fallback };
+      known?.kind === "enum"
+        ? known
+        : { kind: "enum", name, existing, choices: new Set(), numbers: new Map(), fallback };
     for (const choice of of) type.choices.add(choice);
+    for (const [i, number] of numbers.entries()) type.numbers.set(of[i] as string, number);
     this.needed.set(name, type);
     return name;
   }
@@ -116,14 +122,18 @@ export function membersOf(schema: Schema, wrapperName: string | undefined): read
 
 /** Compares an enum in the file with the contracts: the values that the file lacks, and those that only it has. */
 export function enumChanges<Value extends Numbered>(
-  { choices, fallback }: NeededEnum<unknown>,
+  { choices, numbers, fallback }: NeededEnum<unknown>,
   existing: { readonly name: string; readonly values: readonly Value[] },
 ): { readonly added: readonly string[]; readonly removed: readonly Value[] } {
+  const valuesOf = (choice: string): readonly Value[] => [
+    ...findValues(existing, choice),
+    ...existing.values.filter(({ number }) => number === numbers.get(choice)),
+  ];
   // Comparing numbers keeps the aliases of a value that is in use.
-  const kept = new Set([...choices].flatMap((choice) => findValues(existing, choice).map(({ number }) => number)));
+  const kept = new Set([...choices].flatMap(valuesOf).map(({ number }) => number));
   return {
     // A fallback needs no value in the file: it can serve for decoding only.
-    added: [...choices].filter((choice) => choice !== fallback && findValues(existing, choice).length === 0),
+    added: [...choices].filter((choice) => choice !== fallback && valuesOf(choice).length === 0),
     removed: existing.values.filter(({ number }) => !kept.has(number)),
   };
 }

@@ -7,11 +7,16 @@ import { type ExportTarget, freeNumbers, reserve } from "./export-target.ts";
 
 /** Declares a new enum, or updates an existing enum: adds the missing values, and reserves the removed values. */
 export function exportEnum(target: ExportTarget, type: NeededEnum<ProtoEnum>): void {
-  const { name, existing, choices, fallback } = type;
+  const { name, existing, choices, numbers: given, fallback } = type;
   const prefix = `${upperCase(lastPart(name))}_`;
   if (existing === undefined) {
-    const zero = fallback ?? [...choices].find((choice) => nameKey(choice) === "unspecified") ?? "unspecified";
-    const lines = [...new Set([zero, ...choices])].map((choice, i) => `${prefix}${upperCase(choice)} = ${i};`);
+    const isZero = (choice: string): boolean =>
+      given.size > 0 ? given.get(choice) === 0 : nameKey(choice) === "unspecified";
+    const zero = fallback ?? [...choices].find(isZero) ?? "unspecified";
+    const lines = [...new Set([zero, ...choices])].map(
+      (choice, i) => `${prefix}${upperCase(choice)} = ${given.get(choice) ?? i};`,
+    );
+    if (new Set(given.values()).size < given.size) lines.unshift("option allow_alias = true;");
     target.blocks.push(block(`enum ${name}`, lines));
     return;
   }
@@ -25,7 +30,7 @@ export function exportEnum(target: ExportTarget, type: NeededEnum<ProtoEnum>): v
     // Enum values belong to the scope around their enum, so they can collide with the values of another enum.
     const value = isPrefixed || target.declared.has(scope + bare) ? prefix + bare : bare;
     target.declared.add(scope + value);
-    return `${value} = ${numbers.next().value};`;
+    return `${value} = ${given.get(choice) ?? numbers.next().value};`;
   });
   target.edits.addInside(existing.span, lines);
   if (target.usedByOthers.has(existing)) return;

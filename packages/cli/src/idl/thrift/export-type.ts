@@ -15,7 +15,12 @@ export function exportType(target: ExportTarget, type: NeededStruct | NeededEnum
   if (type.kind !== "enum") return [newBlock(header, fieldLines(type.members, [], type.kind !== "union"), type.doc)];
   // The fallback gets number 0, which other Thrift libraries use for an unset field.
   const ordered = [...type.choices].sort((a, b) => Number(b === type.fallback) - Number(a === type.fallback));
-  return [newBlock(header, ordered.map(valueLine))];
+  return [
+    newBlock(
+      header,
+      ordered.map((choice, i) => valueLine(choice, type.numbers.get(choice) ?? i)),
+    ),
+  ];
 }
 
 function updateStruct(target: ExportTarget, { name, existing, members }: NeededStruct): void {
@@ -44,7 +49,7 @@ function updateEnum(target: ExportTarget, type: NeededEnum<ThriftEnum>): void {
   if (existing.file !== target.file.path) return rejectImportedChange(target, name, existing.file, added);
   const used = [...existing.values.map(({ number }) => number), ...existing.removedNumbers];
   const numbers = numbersAfter(used, 2 ** 31 - 1);
-  const lines = added.map((choice) => valueLine(choice, numbers.next().value));
+  const lines = added.map((choice) => valueLine(choice, type.numbers.get(choice) ?? numbers.next().value));
   addMembers(target, existing, existing.values, lines);
   for (const choice of added) noteNewCase(target, `${name}.${choice}`);
   if (target.usedByOthers.has(existing)) return;

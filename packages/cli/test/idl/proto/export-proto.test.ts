@@ -22,6 +22,7 @@ import {
   map,
   nullable,
   oneway,
+  openEnumeration,
   optional,
   record,
   serverStream,
@@ -497,4 +498,19 @@ message Reply {}
 enum Color { option allow_alias = true; COLOR_NONE = 0; COLOR_GREY = 1; COLOR_GRAY = 1; }
 `;
   assert.equal(fileWith(struct({ color: enumeration(["none", "grey"]) }), old).text, old);
+});
+
+test("an openEnumeration keeps its numbers, in a new enum and in an existing one", () => {
+  const levels = (values: Record<string, number>, old?: string) =>
+    fileWith(struct({ level: openEnumeration(values) }) as Codec<unknown>, old);
+  const first = levels({ high: 10, none: 0, top: 10 });
+  assert.match(first.text, /allow_alias = true;\s+\w+_NONE = 0;\s+\w+_HIGH = 10;\s+\w+_TOP = 10;/);
+  assert.match(levels({ high: 10 }).text, /_UNSPECIFIED = 0;\s+\w+_HIGH = 10;/);
+  const second = levels({ renamed: 10, none: 0, low: -5 }, first.text);
+  assert.match(second.text, /_TOP = 10;\s+\w+_LOW = -5;\s+\}/);
+  assert.deepEqual([...first.problems, ...second.problems, ...second.notes], []);
+});
+
+test("the elements of a list named s get a type name", () => {
+  assert.match(fileWith(struct({ s: array(struct({ n: i32 })) }) as Codec<unknown>).text, /repeated \w+S s = 1;/);
 });

@@ -12,6 +12,7 @@ import {
   message,
   nullable,
   oneway,
+  openEnumeration,
   optional,
   serverStream,
   type Service,
@@ -212,4 +213,12 @@ test("$unknown is not a field of the file", () => {
   const Shop = service("Shop", { pick: unary(message({ choice: Choice }), message({})) });
   const { text } = write({ Choice, Shop });
   assert.match(text, /union Choice \{\s+1: string text,\s+\}[^]*void pick\(1: Choice choice\)/);
+});
+
+test("an openEnumeration keeps its numbers, in a new enum and in an existing one", () => {
+  const levels = (values: Record<string, number>, old?: string) =>
+    write({ A: service("A", { put: unary(struct({ level: openEnumeration(values) }), struct({})) }) }, old);
+  const second = levels({ high: 10, low: 5 }, levels({ high: 10 }).text);
+  assert.match(second.text, /HIGH = 10\W+LOW = 5\b/);
+  assert.deepEqual(second.problems, []);
 });
