@@ -21,6 +21,8 @@ export interface Api {
   /** The protocol that the contracts' source implies, as the scheme of an address. */
   readonly protocol?: string | undefined;
   readonly protos?: readonly Proto[] | undefined;
+  /** Adds the `Any` types that a ProtoJSON text names to `protos`, by reflection. Returns whether it added one. */
+  readonly fetchTypes?: (json: string) => Promise<boolean>;
   readonly thrift?: Thrift | undefined;
 }
 

@@ -12,7 +12,7 @@ import type { Terminal } from "./terminal.ts";
 /** The argument that makes the command read messages from standard input. */
 const standardInput = "-";
 
-/** Converts the JSON text of a message to a request. */
+/** Converts the JSON text of a message to a request, or to a promise of it. */
 type Parser = (text: string) => unknown;
 
 /** Calls a method of any kind, and prints each response message as it arrives. */
@@ -27,7 +27,11 @@ export async function makeCall(
   const messages = contracts === undefined && given[0] === standardInput ? [await terminal.inputText()] : given;
   const method = contracts === undefined ? genericMethod(name, messages[0]) : findMethod(contracts, name);
   const parse = await parserOf(method, api, options.protojson, terminal);
-  const print = (value: unknown): string => (options.protojson ? (value as string) : toJson(value, api.isInferred));
+  const print = async (value: unknown): Promise<string> => {
+    if (!options.protojson) return toJson(value, api.isInferred);
+    const text = (value as () => string)();
+    return (await api.fetchTypes?.(text)) ? print(value) : text;
+  };
   const { metadata, timeoutMs, verbose } = options;
   const callOptions = {
     metadata,
@@ -42,7 +46,7 @@ export async function makeCall(
     const reply: unknown = client.call(method, request as never, callOptions);
     const isStream = method.kind === "server_stream" || method.kind === "bidi";
     for await (const item of isStream ? (reply as AsyncIterable<unknown>) : [reply]) {
-      if (item !== undefined || isStream) await terminal.print(print(item));
+      if (item !== undefined || isStream) await terminal.print(await print(item));
     }
   } catch (error) {
     // The data of a declared error is printed like a response.
@@ -70,8 +74,9 @@ async function parserOf(method: Method, api: Api, isProtoJson: boolean, terminal
     return parse;
   }
   const { check, fromProtoJson } = (await import("./grpc-json.ts")).grpcRequests(method, api.protos ?? []);
-  return (original) => {
+  return async (original) => {
     parseMessage(original); // explains mistakes in quoting
+    await api.fetchTypes?.(original);
     const text = original.replace(/^\uFEFF/, "");
     if (isProtoJson) return withUsageErrors(() => fromProtoJson(text));
     const [own, canonical] = [attempt(() => check(parse(text))), attempt(() => fromProtoJson(text))];

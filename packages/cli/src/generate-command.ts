@@ -1,8 +1,8 @@
 /** The `pipit generate` command: it writes a TypeScript module from IDL files, or checks that one is up to date. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { decodeText } from "@pipit/idl/internal";
-import type { CommandOptions } from "./command-line.ts";
+import { type CommandOptions, UsageError } from "./command-line.ts";
 import type { ImportOptions } from "./idl/contract-writer.ts";
 import { generateJava } from "./idl/java/generate-java.ts";
 import { isClassPath } from "./idl/java/java-services.ts";
@@ -24,6 +24,9 @@ export async function writeModule(text: string, { out, check }: CommandOptions, 
   if (out === undefined) {
     await terminal.print(text);
     return true;
+  }
+  if (existsSync(`${out}/`) || /\.(?:proto|thrift|jar)$/i.test(out)) {
+    throw new UsageError(`--out takes the TypeScript file to write, such as src/api.gen.ts, got ${out}`);
   }
   const old = readIfThere(out);
   // Git may check the file out with CRLF line endings.

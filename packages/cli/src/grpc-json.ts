@@ -10,7 +10,7 @@ import { jsonTranscoder } from "@pipit/protobuf/internal";
 /** The key of a request's bytes, if it is already in the wire format. */
 const encoded = Symbol("encoded");
 
-/** @param printsJson whether responses are decoded to ProtoJSON text, instead of the contract's values */
+/** @param printsJson whether each response is a function that returns its ProtoJSON text, with the current `protos` */
 export function grpcTransport(protos: readonly Proto[], tls: GrpcOptions["tls"], printsJson: boolean): Transport {
   const formats = new ProtoFormats(protos);
   const of = (method: Method): MethodFormat => {
@@ -22,7 +22,10 @@ export function grpcTransport(protos: readonly Proto[], tls: GrpcOptions["tls"],
     const request = { ...format.request, encodeTo };
     if (!printsJson) return { ...format, request };
     const { toJson } = jsonTranscoder(rpcOf(format, protos).response, protos, "grpcurl");
-    const decodeFrom = (reader: Reader): string => toJson(reader.bytes.subarray(reader.pos, (reader.pos = reader.end)));
+    const decodeFrom = (reader: Reader): (() => string) => {
+      const bytes = Uint8Array.from(reader.bytes.subarray(reader.pos, (reader.pos = reader.end)));
+      return () => toJson(bytes);
+    };
     return { ...format, request, response: { ...format.response, decodeFrom } };
   };
   return createGrpcTransport(streamsOf(tls), { of, find: () => undefined }, { isSecure: tls !== undefined });

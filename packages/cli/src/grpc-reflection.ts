@@ -60,16 +60,15 @@ const maxFiles = 1000;
 /**
  * Downloads the `.proto` files that declare a server's services, with their imports. The result is that of `parseAll`.
  *
- * @param wanted service names, which may omit the package. Default: all services
+ * @param names service names, which may omit the package. Default: all services
  * @throws UsageError if the server does not support reflection, or lacks a service
  */
 export async function protoOfServer(
   client: PipitClient,
-  wanted: string | readonly string[] = [],
+  names: readonly string[] = [],
   metadata: Metadata = {},
 ): Promise<Proto> {
   const server = await ServerFiles.of(client, metadata);
-  const names: readonly (string | undefined)[] = [wanted].flat();
   const mains = new Set<string>();
   for (const name of names.length === 0 ? [undefined] : names) {
     const services = server.services.filter((service) => matchesName(service, name));
@@ -78,6 +77,13 @@ export async function protoOfServer(
     for (const service of services) mains.add(await server.fileWith(service));
   }
   return server.read([...mains].sort());
+}
+
+/** Downloads the `.proto` file that declares a message, with its imports. */
+export async function protoOfType(client: PipitClient, name: string, metadata: Metadata = {}): Promise<Proto> {
+  const server = await ServerFiles.of(client, metadata);
+  const files = await server.get({ type: "fileContainingSymbol", value: name });
+  return server.read(files.map((file) => file.name));
 }
 
 class ServerFiles {
@@ -110,7 +116,7 @@ class ServerFiles {
 
   /** The name of the file that declares a service. */
   async fileWith(name: string): Promise<string> {
-    const files = await this.#get({ type: "fileContainingSymbol", value: name });
+    const files = await this.get({ type: "fileContainingSymbol", value: name });
     const names = (file: FileDescriptor): readonly string[] =>
       file.service?.map((one) => (file.package ? `${file.package}.${one.name}` : one.name)) ?? [];
     const main = files.find((file) => names(file).includes(name));
@@ -125,14 +131,14 @@ class ServerFiles {
       if (builtInFile(path) !== undefined) continue;
       if (paths.size > maxFiles) throw new Error(`${names.join(", ")} imports more than ${maxFiles} files`);
       // Servers often lack the files that only define options. The parser reports a missing file that is needed.
-      if (!this.#files.has(path)) await this.#get({ type: "fileByFilename", value: path });
+      if (!this.#files.has(path)) await this.get({ type: "fileByFilename", value: path });
       for (const imported of this.#files.get(path)?.dependency ?? []) paths.add(imported);
     }
     return protoOfDescriptors(names, this.#files);
   }
 
   /** Requests a file descriptor. Some servers also return the descriptors of its imports. */
-  async #get(request: RequestValue): Promise<readonly FileDescriptor[]> {
+  async get(request: RequestValue): Promise<readonly FileDescriptor[]> {
     const response = await this.#query(request);
     const encoded = response.type === "fileDescriptorResponse" ? response.value.fileDescriptorProto : [];
     const files = encoded.map(this.#decode);

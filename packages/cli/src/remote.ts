@@ -34,7 +34,7 @@ export async function withApi<T>(remote: Remote, use: (api: Api, client: PipitCl
     withClient(remote, api, (client) => use({ ...api, protocol: protocol ?? api.protocol }, client));
   const given = await givenApi(remote.options, remote.name);
   if (given !== undefined) return connect(given);
-  if (protocol === "grpc") return connect(apiOfProto(await protoOfRemote(remote)));
+  if (protocol === "grpc") return connect(reflectedApi(remote, await protoOfRemote(remote)));
   if (protocol === "thrift") throw new UsageError("Thrift has no reflection. Pass --idl FILE");
   if (isDubbo(protocol)) return connect({ contracts: undefined });
   let isReflected = false;
@@ -51,8 +51,27 @@ export async function withApi<T>(remote: Remote, use: (api: Api, client: PipitCl
       // Report the error of the protocol in which the server answered.
       throw isDisabled || isUnavailable(second) ? first : second;
     });
-    return connect(apiOfProto(proto));
+    return connect(reflectedApi(remote, proto));
   }
+}
+
+/** The maximum number of `Any` types to request, so that a response cannot cause requests without end. */
+const maxFetchedTypes = 100;
+
+function reflectedApi(remote: Remote, proto: Proto): Api {
+  const [protos, requested] = [[proto], new Set<string>()];
+  const fetchTypes = async (json: string): Promise<boolean> => {
+    const before = protos.length;
+    for (const [, name = ""] of json.matchAll(/"@type"\s*:\s*"[^"]*\/([\w.]+)"/g)) {
+      const isKnown = requested.has(name) || protos.some(({ types }) => types.has(name));
+      if (isKnown || requested.add(name).size > maxFetchedTypes) continue;
+      // If the server does not know the type either, the conversion reports it.
+      const found = await protoOfRemote(remote, [], name).catch(() => undefined);
+      if (found !== undefined) protos.push(found);
+    }
+    return protos.length > before;
+  };
+  return { ...apiOfProto(proto), protos, fetchTypes };
 }
 
 function isDubbo(protocol: string | undefined): protocol is "dubbo" | "tri" {
@@ -63,14 +82,14 @@ function isUnavailable(error: unknown): boolean {
   return isRpcError(error) && error.code === "unavailable";
 }
 
-/** Downloads the `.proto` files of services by gRPC reflection. Default: those of the service that `remote` names. */
-export async function protoOfRemote(remote: Remote, services?: readonly string[]): Promise<Proto> {
+/** Downloads the `.proto` files of services, or of `type`, by gRPC reflection. Default: the service of `remote`. */
+export async function protoOfRemote(remote: Remote, services?: readonly string[], type?: string): Promise<Proto> {
   // Loaded on demand, because the module parses `reflection.proto` when it is imported.
-  const { protoOfServer, reflectionProtos } = await import("./grpc-reflection.ts");
+  const { protoOfServer, protoOfType, reflectionProtos } = await import("./grpc-reflection.ts");
   const wanted = services ?? remote.name?.split("/", 1);
   const options = { ...remote.options, protojson: false };
   return withClient({ ...remote, options }, { protocol: "grpc", protos: reflectionProtos }, (client) =>
-    protoOfServer(client, wanted, options.metadata),
+    type === undefined ? protoOfServer(client, wanted, options.metadata) : protoOfType(client, type, options.metadata),
   );
 }
 

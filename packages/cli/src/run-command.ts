@@ -56,18 +56,14 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
       return true;
     }
     case "health":
-      return withClient(
-        at(command.address, command.service),
-        await givenApi({ ...options, contract: undefined }),
-        (client) => (options.watch ? watchHealth : printHealth)(client, command.service, options, terminal),
+    case "stats": {
+      const api = await givenApi({ ...options, contract: undefined });
+      return withClient(at(command.address, command.service), api, (client) =>
+        command.type === "stats"
+          ? printStats(client, options, terminal).then(() => true)
+          : (options.watch ? watchHealth : printHealth)(client, command.service, options, terminal),
       );
-    case "stats":
-      await withClient(
-        at(command.address, command.service),
-        await givenApi({ ...options, contract: undefined }),
-        (client) => printStats(client, options, terminal),
-      );
-      return true;
+    }
     case "members":
       await printMembers(command.seed, options, terminal);
       return true;

@@ -95,6 +95,9 @@ test("call carries 64-bit ids over Thrift, also in exceptions", async () => {
   const module = join(folder, "ids.gen.ts");
   await pipit(["generate", idl, "--out", module]);
   assert.equal((await pipit(["call", `127.0.0.1:${port}`, "Ids/next", '{"id":1}', "--contract", module])).out, '"2"');
+  const url = ["call", `thrift://127.0.0.1:${port}`, "Ids/next", '{"id":1}'];
+  assert.equal((await pipit([...url, "--idl", idl])).out, "2");
+  assert.match((await pipit(url)).errors, /Thrift has no reflection/);
   assert.match((await call("-1")).errors, /\{"id":-1\}/);
   assert.match((await call("-9007199254740993")).errors, /\{"id":"-9007199254740993"\}/);
 });

@@ -53,7 +53,7 @@ Tree.encode({ label: "x", children: [] } as const);
 
 // Recursion as pipit generate writes it.
 const Branch = p.message({ get next() { return p.optional(Expr); }, get all() { return p.implicit(p.array(Expr)); } });
-const Expr = p.message({ size: p.implicit(p.i32), byId: p.implicit(p.map(p.i32, Branch)), byName: p.implicit(p.record(Branch)) });
+const Expr = p.message({ size: p.i32, byId: p.map(p.i32, Branch), byName: p.implicit(p.record(Branch)) });
 law<Same<p.Infer<typeof Branch>["all"][number]["byName"][string]["all"][number]["size"], number>>();
 
 // Two copies of the package, as two dependencies may bring.

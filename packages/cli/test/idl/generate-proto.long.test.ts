@@ -138,6 +138,56 @@ test("reflection serves the embedded schema, from which generate and import writ
   });
 });
 
+test("reflection serves modules that have different files of one name, and one file under two names", async (t) => {
+  const text = (name: string, more = ""): string =>
+    `syntax = "proto3"; import "shared/id.proto"; ${more} service ${name} { rpc Get (ids.Id) returns (ids.Id); }`;
+  const id = write("two/shared/id.proto", 'syntax = "proto3"; package ids; message Id { int32 id = 1; }');
+  const { A } = await generated<"A">(at("a.ts"), write("two/a/api.proto", text("A")));
+  const { B } = await generated<"B">(
+    at("b.ts"),
+    write("two/b/api.proto", text("B", "message Note { int32 n = 1; }")),
+    id,
+  );
+  const server = createServer().handle(A, { get: echo }).handle(B, { get: echo });
+  t.after(() => server.close());
+  const { port } = await server.listen({ host: "127.0.0.1", transport: grpc({ reflection: true }) });
+  const { idl } = await generated(at("both.ts"), `127.0.0.1:${port}`);
+  assert.deepEqual(Object.keys(idl.files).sort(), ["api.proto", "other/api.proto", "shared/id.proto"]);
+});
+
+test("call fetches the types in an Any by reflection, for requests and for responses", async (t) => {
+  const boxes = `syntax = "proto3"; import "google/protobuf/any.proto";
+    message Box { google.protobuf.Any item = 1; } service Boxes { rpc Get (Box) returns (Box); }`;
+  const item = write("any/item.proto", 'syntax = "proto3"; package x; message Item { int32 n = 1; }');
+  const { Boxes } = await generated<"Boxes">(at("boxes.ts"), write("any/boxes.proto", boxes), item);
+  const stored = { item: { typeUrl: "x/x.Item", value: Uint8Array.of(8, 7) } };
+  const server = createServer().handle(Boxes, { get: (box: unknown) => ("item" in (box as object) ? box : stored) });
+  t.after(() => server.close());
+  const { port } = await server.listen({ host: "127.0.0.1", transport: grpc({ reflection: true }) });
+  const call = (text: string) => pipit("call", `grpc://127.0.0.1:${port}`, "Boxes/Get", text, "--protojson");
+  assert.equal((await call("{}")).out, '{"item":{"@type":"x/x.Item","n":7}}');
+  const request = '{"item":{"@type":"x/x.Item","n":1}}';
+  assert.equal((await call(request)).out, request);
+  assert.match((await call('{"item":{"@type":"x/x.Gone"}}')).errors, /unknown type "x\/x.Gone"/);
+});
+
+test("call takes -I with a .proto, and pipit:// with a generated module", async () => {
+  await withServer(Leases, grpc(), async (target) => {
+    const { out } = await pipit("call", target, "Leases/Then", '{"price":{"cents":5}}', "--idl", ...leases);
+    assert.match(out, /"price":\{"cents":5\}/);
+  });
+  await withServer(Leases, tcp(), async (target) => {
+    const { out } = await pipit("call", `pipit://${target}`, "Leases/ttlOf", '{"id":5}', "--contract", at("leases.ts"));
+    assert.match(out, /^\{"id":"5"/);
+  });
+});
+
+test("the inputs include the files of an import public", async () => {
+  write("tree/v1/one.proto", 'syntax = "proto3"; message One {} service Ones { rpc Get (One) returns (One); }');
+  const all = write("tree/all.proto", 'syntax = "proto3"; import public "v1/one.proto";');
+  assert.match((await pipit("generate", all)).out, /export const Ones = /);
+});
+
 test("grpc() names the fix for a contract without a schema", async () => {
   const Plain = service("shop.Plain", { get: unary(struct({}), struct({})) });
   const server = createServer().handle(Plain, { get: () => ({}) });
@@ -172,6 +222,10 @@ test("--check fails for a missing or stale module, and accepts CRLF", async () =
 test("errors name the fix", async () => {
   assert.match((await pipit("generate", leases[0])).errors, /"lib\/money.proto" .*not found: add an include path \(-I/);
   assert.match((await pipit("generate", ...leases, "--int64", "long")).errors, /takes bigint, number, string/);
+  assert.match((await pipit("generate", at("api"))).errors, /For IDL files, list each file/);
+  for (const out of [folder, leases[0]]) {
+    assert.match((await pipit("generate", ...leases, "--out", out)).errors, /--out takes the TypeScript file/);
+  }
   assert.match((await pipit("generate", ...leases, "--check")).errors, /--check needs --out/);
   assert.match((await pipit("generate", write("a.json", "{}"))).errors, /Expected .*\.proto.*descriptor sets/);
 });

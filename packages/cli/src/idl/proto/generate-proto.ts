@@ -59,7 +59,10 @@ export function moduleOfProto(
   const byPath = new Map(proto.files.map((file) => [file.path, file]));
   const filesOf = (paths: readonly string[]): ProtoFile[] =>
     [...new Set(paths)].flatMap((path) => byPath.get(path) ?? []);
-  const inputs = filesOf(proto.files[0]?.imports.map(({ path }) => path) ?? []);
+  // For `generate`, an input includes the files that it re-exports with `import public`.
+  const exportsOf = ({ imports }: ProtoFile): ProtoFile[] =>
+    filesOf(imports.flatMap(({ path, kind }) => (options.lossless && kind === "public" ? [path] : [])));
+  const inputs = [...reachable(filesOf(proto.files[0]?.imports.map(({ path }) => path) ?? []), exportsOf)];
   // Imports that only define options are dropped: they may be missing, which would break reflection clients.
   const importsOf = (file: ProtoFile): ProtoFile[] => {
     // An input may import a type only to name it as the content of an `Any`.

@@ -139,7 +139,8 @@ function losslessMember(writer: Writer, message: ProtoMessage, member: InferredM
   const { type, default: value, presence } = field;
   const isEnum = typeof type === "object" && type.kind === "enum";
   const named = isEnum ? readableChoices(type)[type.values.findIndex(({ number }) => number === value)] : value;
-  const note = named === undefined || cases ? "" : `If absent, its value is ${literalOf(named) ?? String(named)}.`;
+  const note =
+    named === undefined || !isOptional || cases ? "" : `If absent, its value is ${literalOf(named) ?? String(named)}.`;
   return writer.member(name, commentOf(declarationOf(message, member), note), () => {
     const codec = memberCodec(writer, member);
     if (!isOptional && presence === "required") return codec;

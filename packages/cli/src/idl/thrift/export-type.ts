@@ -15,12 +15,8 @@ export function exportType(target: ExportTarget, type: NeededStruct | NeededEnum
   if (type.kind !== "enum") return [newBlock(header, fieldLines(type.members, [], type.kind !== "union"), type.doc)];
   // The fallback gets number 0, which other Thrift libraries use for an unset field.
   const ordered = [...type.choices].sort((a, b) => Number(b === type.fallback) - Number(a === type.fallback));
-  return [
-    newBlock(
-      header,
-      ordered.map((choice, i) => valueLine(choice, type.numbers.get(choice) ?? i)),
-    ),
-  ];
+  const lines = ordered.map((choice, i) => valueLine(choice, type.numbers.get(choice) ?? i));
+  return [newBlock(header, lines)];
 }
 
 function updateStruct(target: ExportTarget, { name, existing, members }: NeededStruct): void {
