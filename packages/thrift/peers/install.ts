@@ -1,5 +1,4 @@
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -61,7 +60,7 @@ async function pipitModule(name: string, file: string): Promise<string> {
   const out = join(folder, "pipit", `${name}.mts`);
   const cli = ["--conditions=pipit-source", "--import", "tsx", here("../../cli/src/bin.ts")];
   await runOrFail(process.execPath, [...cli, "generate", file, "--out", out]);
-  const pipit = pathToFileURL(createRequire(import.meta.url).resolve("pipit")).href;
+  const pipit = new URL("../../pipit/src/index.ts", import.meta.url).href;
   writeFileSync(out, readFileSync(out, "utf8").replace('from "pipit"', `from "${pipit}"`));
   return pathToFileURL(out).href;
 }
