@@ -52,6 +52,18 @@ for (const [name, transport] of Object.entries(protocols)) {
     assert.ok(intact.every(Boolean));
   });
 
+  test(`${name}: long and short messages of several connections keep their bytes in pooled write buffers`, async (t) => {
+    const clients = [await connect(t, transport, {}), await connect(t, transport, {})];
+    const sizes = [600_000, 100, 40_000, 600_000, 70_000, 500_000];
+    const sendAll = async (_: unknown, caller: number): Promise<void> => {
+      for (const [i, size] of sizes.entries()) {
+        const text = "".padEnd(size, `${caller}/${i};`);
+        assert.ok((await clients[caller % 2]?.save({ text }))?.text === text, `message ${i} of caller ${caller}`);
+      }
+    };
+    await Promise.all(Array.from({ length: 3 }, sendAll));
+  });
+
   // Thrift has no idempotency keys.
   if (name === "Thrift") continue;
   test(`${name}: a key that is reused for another large request does not get the first reply`, async (t) => {

@@ -16,7 +16,7 @@ const keptSlabs = 4;
 const maxKeptBytes = 4 * slabBytes;
 
 /** Total size of pooled buffers for large messages. Pooling avoids page faults, which cost more than the copy. */
-const keptLongBytes = 4 * 1024 * 1024;
+const keptLongBytes = 8 * 1024 * 1024;
 
 /** A pool of write buffers. */
 export class SlabPool {
@@ -48,10 +48,14 @@ export class SlabPool {
 
   /** Takes a buffer from the pool, or allocates one, for encoding one large message of about `size` bytes. */
   takeLong(size: number): Writer {
+    return this.findLong(size) ?? new Writer(size);
+  }
+
+  /** Takes a buffer of at least `size` bytes from the pool, if it has one. */
+  findLong(size: number): Writer | undefined {
     const index = this.#long.findIndex(({ bytes }) => bytes.length >= size);
     const [kept] = index < 0 ? [] : this.#long.splice(index, 1);
-    if (kept === undefined) return new Writer(size);
-    this.#longBytes -= kept.bytes.length;
+    this.#longBytes -= kept?.bytes.length ?? 0;
     return kept;
   }
 

@@ -162,16 +162,29 @@ export class WriteBuffer {
     if (this.#nested.length > 0) this.#appendNested();
   }
 
-  /** Removes and returns the buffered bytes from offset `start` on. A large result is a view, to avoid a copy. */
+  /**
+   * Removes and returns the buffered bytes from offset `start` on. A large result is a view, to avoid a copy. Then
+   * {@link writer} changes, and the earlier one can be passed to {@link recycle} once the result is sent.
+   */
   takeFrom(start: number): Uint8Array {
     const { writer } = this;
     const { bytes, pos } = writer;
-    if (this.#depth > 0 || pos - start < maxCopiedBytes) {
+    if (this.#depth > 0 || pos - start < Math.max(maxCopiedBytes, bytes.length / 4)) {
       writer.pos = start;
       return copyBytes(bytes, start, pos - start);
     }
     appendBytes(this.#use(this.#pool.take()), bytes.subarray(0, start));
     return bytes.subarray(start, pos);
+  }
+
+  /** Continues in a pooled buffer with room for a long message, so that the current one need not grow. */
+  expectLong(bytes: number): void {
+    const { writer } = this;
+    if (this.#depth > 0 || writer.bytes.length - writer.pos >= bytes) return;
+    const long = this.#pool.findLong(writer.pos + bytes);
+    if (long === undefined) return;
+    appendBytes(this.#use(long), writer.bytes.subarray(0, writer.pos));
+    if (writer !== noSlab) this.#pool.give(writer);
   }
 
   /** Writes the buffered frames to the socket if they reach the flush threshold. Call it before each message. */

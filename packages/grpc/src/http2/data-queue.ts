@@ -1,3 +1,4 @@
+import type { Writer } from "@pipit/codec";
 import {
   frameHeaderBytes,
   defaultMaxFrameBytes,
@@ -13,6 +14,9 @@ const maxSentFrameBytes = 64 * 1024;
 
 /** Largest message, in bytes, that does not wait for long messages. */
 const maxShortBytes = 64 * 1024;
+
+/** The pooled buffer of each queued message that is a view of one. */
+const buffers = new WeakMap<Uint8Array, Writer>();
 
 /**
  * Queues DATA that is blocked by flow control or too long for the write buffer. Long messages are sent one after the
@@ -46,8 +50,9 @@ export class DataQueue {
     return this.#long.size + this.#short.size > 0 && this.connectionWindow > 0;
   }
 
-  /** Queues at least one byte for a stream. The queue takes ownership of `data`. */
-  add(stream: Http2Stream, data: Uint8Array): void {
+  /** Queues at least one byte for a stream. The queue takes ownership of `data`, and of the buffer that it views. */
+  add(stream: Http2Stream, data: Uint8Array, buffer?: Writer): void {
+    if (buffer !== undefined) buffers.set(data, buffer);
     const unsent = (stream.unsent ??= { parts: [], offset: 0, bytes: 0, end: undefined });
     unsent.parts.push(data);
     unsent.bytes += data.length;
@@ -71,8 +76,12 @@ export class DataQueue {
     this.#unschedule(stream);
   }
 
-  /** Appends the next DATA frame to `output`, as its header and a view of the data. Returns the frame's size. */
-  take(output: Uint8Array[]): number {
+  /**
+   * Appends the next DATA frame to `output`, as its header and a view of the data. Returns the frame's size.
+   *
+   * @param spent receives the pooled buffer of a message that ends, which can be reused once `output` is sent
+   */
+  take(output: Uint8Array[], spent: Writer[]): number {
     const isShortNext = this.#long.size === 0 || (this.#short.size > 0 && this.takenFrames % 2 === 0);
     const [stream] = isShortNext ? this.#short : this.#long;
     const unsent = stream?.unsent;
@@ -84,11 +93,17 @@ export class DataQueue {
     const size = Math.min(part.length - offset, maxBytes);
     const isLast = size === unsent.bytes;
     const endsStream = isLast && unsent.end !== undefined && unsent.end.trailers === undefined;
-    const header = new Uint8Array(frameHeaderBytes);
-    putFrameHeader(new DataView(header.buffer), 0, size, FrameType.data, endsStream ? Flag.endStream : 0, stream.id);
+    // From Node's pool: a buffer of its own would cost more than all else here.
+    const header = Buffer.allocUnsafe(frameHeaderBytes);
+    const view = new DataView(header.buffer, header.byteOffset, frameHeaderBytes);
+    putFrameHeader(view, 0, size, FrameType.data, endsStream ? Flag.endStream : 0, stream.id);
     output.push(header, part.subarray(offset, offset + size));
     this.#count(stream, unsent, size);
-    if (offset + size === part.length) this.#unschedule(stream);
+    if (offset + size === part.length) {
+      this.#unschedule(stream);
+      const buffer = buffers.get(part);
+      if (buffer !== undefined) spent.push(buffer);
+    }
     if (isLast) this.#onSent(stream, unsent.end);
     else this.onWindow(stream);
     return frameHeaderBytes + size;

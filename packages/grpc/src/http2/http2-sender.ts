@@ -40,6 +40,8 @@ export class Http2Sender {
   #blocked: Set<Http2Stream> | undefined = undefined;
   /** Number of DATA frames written directly to the write buffer, without waiting in the flow-control queue. */
   #sentFrames = 0;
+  /** The size of the last message if it was queued without a copy, since the next is often as long; otherwise 0. */
+  #longBytes = 0;
 
   constructor(end: "client" | "server", host: SenderHost) {
     this.#host = host;
@@ -129,6 +131,8 @@ export class Http2Sender {
 
   /** Encodes a message into the DATA frame being written. If the codec throws, call {@link dropData}. */
   encode(codec: MessageEncoder, message: unknown): void {
+    if (this.#longBytes > 0) this.#output.expectLong(this.#longBytes);
+    this.#longBytes = 0;
     this.#output.encode(codec, message, this.#output.writer);
   }
 
@@ -148,7 +152,9 @@ export class Http2Sender {
     } else {
       const data = this.#output.takeFrom(start + frameHeaderBytes);
       this.#output.writer.pos = start;
-      if (data.length > 0) this.queue.add(stream, data);
+      const isView = this.#output.writer !== writer;
+      if (isView) this.#longBytes = length;
+      if (data.length > 0) this.queue.add(stream, data, isView ? writer : undefined);
       if (isLast) this.endBody(stream);
     }
     this.#output.appendNested();
@@ -254,16 +260,18 @@ export class Http2Sender {
   #writeAll(stream: ByteStream): void {
     do {
       const parts: Uint8Array[] = [];
+      const spent: Writer[] = [];
       this.#takeFrames(parts);
       let left = stream.unsentBytes < maxSocketBytes ? maxWriteBytes : 0;
       while (left > 0 && this.queue.isReady) {
-        left -= this.queue.take(parts);
+        left -= this.queue.take(parts, spent);
         this.#takeFrames(parts); // trailers, which must follow the last DATA of their stream
       }
       const slab = this.#output.claimViewedSlab();
       if (parts.length > 1) stream.writeAll(parts);
       else if (parts[0] !== undefined) stream.write(parts[0]);
       if (slab !== undefined) this.#output.recycle(slab, stream);
+      for (const buffer of spent) this.#output.recycle(buffer, stream);
     } while (this.queue.isReady && stream.unsentBytes < maxSocketBytes);
   }
 
