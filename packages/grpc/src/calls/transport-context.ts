@@ -1,9 +1,10 @@
 import { Reader } from "@pipit/codec";
-import type { EndOptions } from "@pipit/core";
+import type { CallAcceptor, EndOptions } from "@pipit/core";
+import { getOrInsert } from "@pipit/core/internal";
 import type { Http2Session } from "../http2/http2-session.ts";
 import type { Compress, Decompress } from "../rules/compression.ts";
 import { zlibCompress, zlibDecompress } from "../rules/system-compression.ts";
-import type { Formats } from "../formats/formats.ts";
+import type { Formats, FoundMethod } from "../formats/formats.ts";
 import type { ConnectionContext } from "./connection-context.ts";
 import { ConnectionMemory } from "./connection-memory.ts";
 import { http2Limits } from "./http2-limits.ts";
@@ -30,6 +31,9 @@ export interface GrpcTransportOptions {
 /** The interval between checks for messages that make no progress, in milliseconds. */
 const stallCheckMs = 2500;
 
+/** Most cached request paths per server. Clients can vary a path's prefix without limit. */
+const maxCachedPaths = 4096;
+
 /** The byte reader for frames and messages. All connections share it, since only one decodes at a time. */
 const reader = new Reader();
 
@@ -41,11 +45,24 @@ export class TransportContext {
   readonly options: GrpcTransportOptions;
   /** Client: the low max concurrent streams of connected servers, by address. Further connections start with it. */
   readonly lowMaxStreams: Map<string, number> = new Map();
+  readonly #found = new WeakMap<CallAcceptor, Map<string, FoundMethod>>();
 
   constructor(formats: Formats, options: GrpcTransportOptions) {
     this.formats = formats;
     this.scheme = options.isSecure === true ? "https" : "http";
     this.options = options;
+  }
+
+  /** Finds a server's method for a request path. @throws RpcError `failed_precondition` on a contract mismatch */
+  find(path: string, acceptor: CallAcceptor): FoundMethod | undefined {
+    const cache = getOrInsert(this.#found, acceptor, () => new Map<string, FoundMethod>());
+    const cached = cache.get(path);
+    // A later service may take a path from a built-in method, and other acceptors may replace their handlers.
+    if (cached !== undefined && isServed(cached, acceptor)) return cached;
+    const found = this.formats.find(path, (service, name) => acceptor.lookup(service, name));
+    const isCacheable = found !== undefined && isServed(found, acceptor) && path.length <= 512;
+    if (isCacheable && cache.size < maxCachedPaths) cache.set(path, found);
+    return found;
   }
 
   /** Creates the state that the calls of one connection share. */
@@ -72,4 +89,8 @@ export class TransportContext {
       reader,
     };
   }
+}
+
+function isServed({ method }: FoundMethod, acceptor: CallAcceptor): boolean {
+  return acceptor.lookup(method.service, method.name) === method;
 }

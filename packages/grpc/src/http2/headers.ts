@@ -6,6 +6,7 @@ const connectionFields = new Set(["connection", "proxy-connection", "keep-alive"
 
 const fieldName = /^[!#$%&'*+.^_`|~0-9a-z-]+$/;
 const badValue = /[\0\r\n]/;
+const colon = 0x3a;
 
 /*
  * Decoded header blocks, validated against the rules for pseudo-headers and names (RFC 9113, section 8). Identical
@@ -46,22 +47,20 @@ export class ResponseHeaders extends BlockContent {
 /** The header fields that follow a body. */
 export class Trailers extends BlockContent {}
 
-/** Validates decoded headers, stores the regular fields and any error in `block`, and returns the pseudo-headers. */
-function readBlock(block: BlockContent, fields: HeaderFields, known: ReadonlySet<string>): ReadonlyMap<string, string> {
-  const pseudo = new Map<string, string>();
-  block.problem = readFields(fields, pseudo) ?? unknownPseudo(pseudo, known);
-  block.fields = fields.slice(pseudo.size * 2);
-  return pseudo;
-}
-
 export function readRequestHeaders(fields: HeaderFields, isTruncated: boolean): RequestHeaders {
   const headers = new RequestHeaders(isTruncated);
-  const pseudo = readBlock(headers, fields, requestPseudo);
-  const { ":method": method, ":path": path, ":scheme": scheme, ":authority": authority } = Object.fromEntries(pseudo);
-  headers.method = method ?? "";
-  headers.path = path ?? "";
-  headers.scheme = scheme ?? "";
+  const pseudoEnd = readBlock(headers, fields, requestPseudo);
+  let authority: string | undefined;
+  for (let i = 0; i < pseudoEnd; i += 2) {
+    const name = fields[i];
+    const value = fields[i + 1] as string;
+    if (name === ":method") headers.method = value;
+    else if (name === ":path") headers.path = value;
+    else if (name === ":scheme") headers.scheme = value;
+    else if (name === ":authority") authority = value;
+  }
   headers.authority = authority ?? fieldOf(headers.fields, "host") ?? "";
+  const { method, path, scheme } = headers;
   const isConnect = method === "CONNECT";
   if (!method || (!isConnect && (!path || !scheme))) headers.problem ??= "Request without :method, :path or :scheme";
   headers.problem ??= readLength(headers);
@@ -70,7 +69,7 @@ export function readRequestHeaders(fields: HeaderFields, isTruncated: boolean): 
 
 export function readResponseHeaders(fields: HeaderFields, isTruncated: boolean): ResponseHeaders {
   const headers = new ResponseHeaders(isTruncated);
-  const status = readBlock(headers, fields, responsePseudo).get(":status");
+  const status = fieldOf(fields.slice(0, readBlock(headers, fields, responsePseudo)), ":status");
   if (status === undefined) return headers;
   if (/^[1-9]\d\d$/.test(status)) headers.status = Number(status);
   else headers.problem ??= `Invalid :status "${status}"`;
@@ -79,7 +78,7 @@ export function readResponseHeaders(fields: HeaderFields, isTruncated: boolean):
 
 export function readTrailers(fields: HeaderFields, isTruncated: boolean): Trailers {
   const trailers = new Trailers(isTruncated);
-  readBlock(trailers, fields, noPseudo);
+  readBlock(trailers, fields, []);
   return trailers;
 }
 
@@ -91,31 +90,36 @@ export function isFieldValue(text: string): boolean {
   return !/[\0\r\n\u0100-\uffff]/.test(text);
 }
 
-const requestPseudo = new Set([":method", ":path", ":scheme", ":authority"]);
-const responsePseudo = new Set([":status"]);
-const noPseudo = new Set<string>();
+const requestPseudo = [":method", ":path", ":scheme", ":authority"];
+const responsePseudo = [":status"];
 
-/** Validates HTTP/2 header fields and copies pseudo-headers to `pseudo`. Returns an error message if any is invalid. */
-function readFields(fields: HeaderFields, pseudo: Map<string, string>): string | undefined {
-  for (let i = 0; i < fields.length; i += 2) {
+/** Stores the regular fields and any error in `block`. Returns the index at which the pseudo-headers end. */
+function readBlock(block: BlockContent, fields: HeaderFields, knownPseudo: readonly string[]): number {
+  let pseudoEnd = 0;
+  let seenBits = 0;
+  for (let i = 0; i < fields.length && block.problem === undefined; i += 2) {
     const name = fields[i] as string;
     const value = fields[i + 1] as string;
-    if (badValue.test(value)) return `Header ${name} contains CR, LF or NUL`;
-    if (name.startsWith(":")) {
-      if (i > pseudo.size * 2 || pseudo.has(name)) return `Pseudo-header ${name} is repeated or out of order`;
-      pseudo.set(name, value);
-      continue;
+    if (badValue.test(value)) block.problem = `Header ${name} contains CR, LF or NUL`;
+    else if (name.charCodeAt(0) !== colon) block.problem = problemOf(name, value);
+    else {
+      const index = knownPseudo.indexOf(name);
+      const bit = 1 << index;
+      if (index < 0) block.problem = `Unexpected pseudo-header ${name}`;
+      else if (i > pseudoEnd || seenBits & bit) block.problem = `Pseudo-header ${name} is repeated or out of order`;
+      else pseudoEnd += 2;
+      seenBits |= bit;
     }
-    if (!fieldName.test(name)) return "Header name contains invalid characters";
-    if (connectionFields.has(name) || (name === "te" && value !== "trailers"))
-      return `Forbidden header ${name}: ${value}`;
   }
-  return undefined;
+  block.fields = fields.slice(pseudoEnd);
+  return pseudoEnd;
 }
 
-function unknownPseudo(pseudo: Map<string, string>, known: ReadonlySet<string>): string | undefined {
-  for (const name of pseudo.keys()) if (!known.has(name)) return `Unexpected pseudo-header ${name}`;
-  return undefined;
+/** Why HTTP/2 forbids a regular field; undefined if it does not. */
+function problemOf(name: string, value: string): string | undefined {
+  if (!fieldName.test(name)) return "Header name contains invalid characters";
+  const isForbidden = connectionFields.has(name) || (name === "te" && value !== "trailers");
+  return isForbidden ? `Forbidden header ${name}: ${value}` : undefined;
 }
 
 function readLength(headers: RequestHeaders): string | undefined {

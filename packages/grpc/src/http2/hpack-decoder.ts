@@ -32,6 +32,12 @@ const maxCachedBlocks = 64;
 /** Maximum encoded size, in bytes, of a header block whose decoded result is cached. */
 const maxCachedBytes = 256;
 
+/** After this many blocks were cached without a hit, as with a request id in each, only every 16th is cached. */
+const maxMisses = 2 * maxCachedBlocks;
+
+/** A table that has changed more often than this holds per-call values, and is tuned for speed instead of memory. */
+const maxStableChanges = 32;
+
 /** A cached header block. It stays valid until the dynamic table changes. */
 export interface CachedBlock<T> {
   readonly version: number;
@@ -41,6 +47,8 @@ export interface CachedBlock<T> {
   readonly result: T;
 }
 
+const noBlocks: readonly CachedBlock<unknown>[] = [];
+
 /**
  * Decodes the header blocks of one connection (RFC 7541). Peers repeat the same few blocks, so results are cached by
  * the block's bytes and the version of the dynamic table. A block that changes the table is never cached.
@@ -49,13 +57,14 @@ export class HpackDecoder {
   readonly #maxListBytes: number;
   readonly #isClient: boolean;
   /** The header names in the HPACK dynamic table, newest last. */
-  #names: readonly string[] = [];
-  #values: readonly string[] = [];
+  #names: string[] = [];
+  #values: string[] = [];
   #tableBytes = 0;
   #maxTableBytes = maxTableBytes;
   /** Version of the HPACK dynamic table. Incremented on each change, which invalidates cached header blocks. */
   #version = 0;
-  #memory: readonly CachedBlock<unknown>[] = [];
+  #cached: readonly CachedBlock<unknown>[] = noBlocks;
+  #misses = 0;
   #pos = 0;
 
   /** Creates a decoder that drops header fields beyond `maxListBytes`, counting 32 bytes of overhead per field. */
@@ -84,7 +93,7 @@ export class HpackDecoder {
 
   /** Looks up the cached result of decoding this header block and parsing it with `interpret`; undefined if absent. */
   recall<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): CachedBlock<T> | undefined {
-    for (const known of this.#memory) {
+    for (const known of this.#cached) {
       if (known.interpret === interpret && this.isSame(known, bytes, start, end)) return known as CachedBlock<T>;
     }
     return undefined;
@@ -95,21 +104,19 @@ export class HpackDecoder {
     const { length } = known;
     if (version !== this.#version || length !== end - start) return false;
     for (let i = 0; i < length; i++) if (known[i] !== bytes[start + i]) return false;
+    this.#misses = 0;
     return true;
   }
 
   #decode<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): T {
     const version = this.#version;
     const result = this.#read(bytes, start, end, interpret);
-    if (version === this.#version && end - start <= maxCachedBytes) {
-      this.#remember({ version, bytes: Array.from(bytes.subarray(start, end)), interpret, result });
+    if (version !== this.#version) this.#cached = noBlocks;
+    else if (end - start <= maxCachedBytes && (++this.#misses <= maxMisses || this.#misses % 16 === 0)) {
+      const block = { version, bytes: Array.from(bytes.subarray(start, end)), interpret, result };
+      this.#cached = this.#cached.slice(this.#misses <= maxMisses ? 1 - maxCachedBlocks : -3).concat(block);
     }
     return result;
-  }
-
-  #remember(block: CachedBlock<unknown>): void {
-    const valid = this.#memory.filter(({ version }) => version === this.#version);
-    this.#memory = valid.slice(-maxCachedBlocks + 1).concat(block);
   }
 
   #read<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): T {
@@ -191,23 +198,24 @@ export class HpackDecoder {
   }
 
   #add(name: string, value: string): void {
-    // `concat` allocates exactly, whereas `push` would reserve 16 more elements.
-    this.#names = this.#names.concat(intern(name));
-    this.#values = this.#values.concat(sensitiveNames.has(name) ? value : intern(value));
+    if (this.#version > maxStableChanges) {
+      this.#names.push(name);
+      this.#values.push(value);
+    } else {
+      // `concat` allocates exactly, whereas `push` reserves 16 more elements.
+      this.#names = this.#names.concat(intern(name));
+      this.#values = this.#values.concat(sensitiveNames.has(name) ? value : intern(value));
+    }
     this.#tableBytes += name.length + value.length + fieldOverheadBytes;
     this.#version++;
     this.#evict();
   }
 
   #evict(): void {
-    let count = 0;
-    for (; this.#tableBytes > this.#maxTableBytes; count++) {
-      this.#tableBytes -=
-        (this.#names[count] as string).length + (this.#values[count] as string).length + fieldOverheadBytes;
+    while (this.#tableBytes > this.#maxTableBytes) {
+      const [name, value] = [this.#names.shift() as string, this.#values.shift() as string];
+      this.#tableBytes -= name.length + value.length + fieldOverheadBytes;
     }
-    if (count === 0) return;
-    this.#names = this.#names.slice(count);
-    this.#values = this.#values.slice(count);
   }
 }
 

@@ -86,17 +86,27 @@ export class HpackEncoder {
     this.#added = added.concat(name, value); // `push` would reserve 16 more elements
     this.#tableBytes += size;
     this.#version++;
-    putNameAndValue(output, 0x40, 6, name, value);
+    putName(output, 0x40, 6, name);
+    putText(output, value);
   }
 }
 
 /** Appends per-call fields to a header block, as literals without indexing. */
 export function writeLiterals(writer: Writer, fields: HeaderFields): void {
-  const output: number[] = [];
-  for (let i = 0; i < fields.length; i += 2) putLiteral(output, fields[i] as string, fields[i + 1] as string);
-  writer.reserve(output.length);
-  writer.bytes.set(output, writer.pos);
-  writer.pos += output.length;
+  for (let i = 0; i < fields.length; i += 2) {
+    const value = fields[i + 1] as string;
+    const head: number[] = [];
+    putLiteralName(head, fields[i] as string);
+    putInteger(head, 0, 7, value.length);
+    writer.reserve(head.length + value.length);
+    const { bytes } = writer;
+    let { pos } = writer;
+    for (const byte of head) bytes[pos++] = byte;
+    // A native call costs as much as copying some 60 characters in a loop.
+    if (value.length > 64) Buffer.from(writer.buffer, pos, value.length).write(value, "latin1");
+    else for (let j = 0; j < value.length; j++) bytes[pos + j] = value.charCodeAt(j);
+    writer.pos = pos + value.length;
+  }
 }
 
 /** Maps a header's name and value, joined by NUL, to its index in the HPACK static table. */
@@ -109,14 +119,18 @@ for (let index = lastStaticIndex; index > 0; index--) {
 }
 
 function putLiteral(output: number[], name: string, value: string): void {
-  putNameAndValue(output, sensitiveNames.has(name) ? 0x10 : 0, 4, name, value);
+  putLiteralName(output, name);
+  putText(output, value);
 }
 
-function putNameAndValue(output: number[], pattern: number, bits: number, name: string, value: string): void {
+function putLiteralName(output: number[], name: string): void {
+  putName(output, sensitiveNames.has(name) ? 0x10 : 0, 4, name);
+}
+
+function putName(output: number[], pattern: number, bits: number, name: string): void {
   const index = staticNameIndex.get(name) ?? 0;
   putInteger(output, pattern, bits, index);
   if (index === 0) putText(output, name);
-  putText(output, value);
 }
 
 function putText(output: number[], text: string): void {

@@ -89,6 +89,25 @@ test("the table drops its oldest fields when it is full", () => {
   assert.throws(() => decode(decoder, hex("c1")), { code: 9 });
 });
 
+test("a table of per-call values keeps the newest, in order", () => {
+  const decoder = new HpackDecoder(16_384);
+  // Each field counts 64 bytes, so the table holds 64.
+  const id = (count: number): string => String(count).padStart(31, "0");
+  for (let count = 1; count <= 300; count++)
+    decode(decoder, Buffer.concat([hex("4001 61 1f"), Buffer.from(id(count))]));
+  assert.deepEqual(decode(decoder, hex("be bf fd")), ["a", id(300), "a", id(299), "a", id(237)]);
+  assert.throws(() => decode(decoder, hex("fe")), { code: 9 });
+});
+
+test("blocks are cached again after many that never repeated", () => {
+  const decoder = new HpackDecoder(16_384);
+  const blockOf = (value: number): Buffer => Buffer.concat([hex("0001 61 04"), Buffer.from(String(1000 + value))]);
+  for (let count = 1; count <= 1000; count++) decode(decoder, blockOf(count));
+  const results = Array.from({ length: 100 }, () => decode(decoder, blockOf(0)));
+  assert.deepEqual(results.at(-1), ["a", "1000"]);
+  assert.ok(new Set(results).size <= 16);
+});
+
 const malformed: Readonly<Record<string, string>> = {
   "index 0": "80",
   "an index that the table does not have": "be",

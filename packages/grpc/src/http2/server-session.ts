@@ -107,9 +107,15 @@ export class Http2ServerSession extends Http2Session {
       return pos;
     }
     if (id <= this.#lastId || id % 2 === 0 || !this.#hasCapacity()) return pos;
-    const headers = this.#lastHeaders.find(bytes, pos + frameHeaderBytes, body);
-    if (headers === undefined) return pos;
+    const block = pos + frameHeaderBytes;
     this.#lastId = id;
+    const headers =
+      this.#lastHeaders.find(bytes, block, body) ?? this.decoder.decode(bytes, block, body, readRequestHeaders);
+    if (!suitsFastPath(headers)) {
+      this.frames++;
+      this.#open(id, headers, false);
+      return body;
+    }
     this.countContent(2);
     this.window.take(next - start);
     const stream = this.#take(id);
@@ -134,7 +140,10 @@ export class Http2ServerSession extends Http2Session {
     if (id % 2 === 0) throw protocolError(`The client opened a stream with the even id ${id}`);
     if (id <= this.#lastId) return this.#onTrailers(id, bytes, start, end, isEnd);
     this.#lastId = id;
-    const headers = this.decoder.decode(bytes, start, end, readRequestHeaders);
+    this.#open(id, this.decoder.decode(bytes, start, end, readRequestHeaders), isEnd);
+  }
+
+  #open(id: number, headers: RequestHeaders, isEnd: boolean): void {
     if (headers.problem !== undefined || (isEnd && headers.contentLength > 0)) {
       return this.#refuse(id, ErrorCode.protocolError, isEnd);
     }

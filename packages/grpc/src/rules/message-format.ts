@@ -8,7 +8,8 @@ const protobuf = /^application\/(?:grpc(?:\+(?:proto|protobuf|hessian2))?|triple
 export function unsupportedFormat(fields: readonly string[]): string | undefined {
   const type = fieldOf(fields, "content-type") ?? "application/grpc";
   const encoding = fieldOf(fields, "grpc-encoding") || "identity";
-  if (!protobuf.test(type)) return `Unsupported content-type "${type}": expected Protobuf messages`;
-  if (acceptedEncodings.split(",").includes(encoding)) return undefined;
+  if (type !== "application/grpc" && !protobuf.test(type))
+    return `Unsupported content-type "${type}": expected Protobuf messages`;
+  if (encoding === "identity" || acceptedEncodings.split(",").includes(encoding)) return undefined;
   return `Unsupported grpc-encoding "${encoding}": expected gzip or deflate`;
 }

@@ -22,8 +22,10 @@ export function roundTimeout(ms: number): number {
 
 /** Parses `grpc-timeout` to milliseconds; undefined if it is malformed. */
 export function parseTimeout(text: string): number | undefined {
-  const [, digits, unit] = /^(\d{1,8})([HMSmun])$/.exec(text) ?? [];
-  return unit === undefined ? undefined : Number(digits) * (unitMs[unit] as number);
+  if (!/^\d{1,8}[HMSmun]$/.test(text)) return undefined;
+  let count = 0;
+  for (let i = 0; i < text.length - 1; i++) count = count * 10 + text.charCodeAt(i) - 0x30;
+  return count * (unitMs[text.charAt(text.length - 1)] as number);
 }
 
 /** Rounds up to two significant digits. */

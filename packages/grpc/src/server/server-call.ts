@@ -31,7 +31,8 @@ import { CompressedMessages } from "../calls/compressed-messages.ts";
 import { encodeForLater, writeEncoded, writeMessage, writeOnlyMessage } from "../calls/write-message.ts";
 
 /** The method and call options parsed from a request's headers. Cached for identical header blocks. */
-export interface Route extends FoundMethod {
+export interface Route {
+  readonly found: FoundMethod;
   /** The call's timeout in milliseconds; Infinity if there is none. */
   readonly timeoutMs: number;
   readonly encoding: string | undefined;
@@ -71,20 +72,20 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
 
   constructor(connection: GrpcServerConnection, stream: Http2Stream, route: Route, nowMs: number) {
     this.context = connection.messages;
-    this.isStream = streamsInput(route.method);
+    this.isStream = streamsInput(route.found.method);
     this.stream = stream;
-    stream.isPausable = streamsOutput(route.method);
+    stream.isPausable = streamsOutput(route.found.method);
     this.#connection = connection;
     this.#route = route;
     this.deadlineMs = nowMs + route.timeoutMs;
   }
 
   get method(): Method {
-    return this.#route.method;
+    return this.#route.found.method;
   }
 
   get builtIn(): BuiltInMethod | undefined {
-    return this.#route.builtIn;
+    return this.#route.found.builtIn;
   }
 
   get peer(): StreamPeer {
@@ -92,11 +93,11 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   }
 
   get protocol(): string {
-    return this.#route.protocol ?? "grpc";
+    return this.#route.found.protocol ?? "grpc";
   }
 
   get wireName(): string | undefined {
-    return this.#route.protocol === undefined ? this.#route.format.path.slice(1) : undefined;
+    return this.#route.found.protocol === undefined ? this.#route.found.format.path.slice(1) : undefined;
   }
 
   get userAgent(): string | undefined {
@@ -160,7 +161,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     this.#request = noBytes;
     return decodeWhole(
       this.context.reader,
-      this.#route.format.request,
+      this.#route.found.format.request,
       bytes,
       this.#start,
       this.#end,
@@ -169,7 +170,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   }
 
   roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
-    const { response, errors } = this.#route.format;
+    const { response, errors } = this.#route.found.format;
     const format = part === "response" ? response : errors.get(part.error)?.format;
     // Error data without a format is not sent.
     return format === undefined ? message : roundTrip(format, message);
@@ -188,7 +189,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   }
 
   #dispatch(): void {
-    const { serve } = this.#route;
+    const { serve } = this.#route.found;
     const { acceptor } = this.#connection;
     if (serve === undefined) acceptor.onCall(this);
     else serve(this, acceptor);
@@ -219,7 +220,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     const before = decodedBytesSoFar();
     let item: unknown;
     try {
-      const { request } = this.#route.format;
+      const { request } = this.#route.found.format;
       item = shouldStayEncoded(end - start)
         ? deferItem(request, bytes, start, end)
         : decodeWhole(this.context.reader, request, bytes, start, end, "invalid_argument");
@@ -343,7 +344,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   #replyAtOnce(message: unknown): void {
     const { okHeaders, okTrailers } = this.#connection;
     this.#hasSentHeaders = true;
-    writeOnlyMessage(this.context, this, okHeaders, this.#route.format.response, message, okTrailers, "internal");
+    writeOnlyMessage(this.context, this, okHeaders, this.#route.found.format.response, message, okTrailers, "internal");
     if (this.open) this.#finish();
   }
 
@@ -371,7 +372,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
 
   #write(message: unknown): void {
     if (!this.#hasSentHeaders) this.#sendHeaders(noFields);
-    const { response } = this.#route.format;
+    const { response } = this.#route.found.format;
     if (this.#compressed === undefined) writeMessage(this.context, this, response, message, false, "internal");
     else this.#compressed.send(encodeForLater(this.context, response, message, "internal"), false);
   }
@@ -394,7 +395,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   }
 
   #failWith(error: RpcError, trailers: Metadata | undefined, others: readonly string[]): void {
-    const fields = errorTrailers(error, this.#route.format, trailers, others, this.#maxListBytes);
+    const fields = errorTrailers(error, this.#route.found.format, trailers, others, this.#maxListBytes);
     this.#finish();
     const { sender } = this.context.session;
     if (this.#compressed !== undefined) this.#compressed.end(this.#connection.errorTrailers, fields);

@@ -13,7 +13,7 @@ import { statusToFields } from "../rules/status.ts";
 import { parseTimeout } from "../rules/timeout.ts";
 import { acceptedEncodings, sentEncoding, acceptsGzip } from "../rules/compression.ts";
 import { CallFields, failureFields, isPipitAgent, noFields, noMethodText } from "../calls/call-fields.ts";
-import type { Formats, Lookup } from "../formats/formats.ts";
+import type { Formats } from "../formats/formats.ts";
 import type { TransportContext } from "../calls/transport-context.ts";
 import { findHealth, type HealthSource } from "../services/health.ts";
 import { acceptedFrame, encodeIdentity, extensionsSetting, identityFrame } from "../calls/extension-frames.ts";
@@ -153,7 +153,7 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     if (this.source.running >= this.options.limits.maxStreams) return session.reset(stream, ErrorCode.refusedStream);
     const { route } = (headers.note ??= this.#resolve(headers)) as Resolution;
     if (route === undefined) return this.#respondWithoutCall(stream, headers);
-    if (route.needsNotice === true && !route.isPipitClient) this.#needsNotice = true;
+    if (route.found.needsNotice === true && !route.isPipitClient) this.#needsNotice = true;
     const call = new GrpcServerCall(this, stream, route, session.receivedAtMs);
     stream.handler = call;
     if (call.isStream) call.begin();
@@ -186,8 +186,8 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
 
   #resolve(headers: RequestHeaders): Resolution {
     // A proxy forwards the `user-agent` of its client, but not the frames.
-    const isDirect = fieldOf(headers.fields, "x-forwarded-for") === undefined;
-    if (isDirect && isPipitAgent(headers.fields)) this.#startExtensions();
+    const { fields } = headers;
+    if (isPipitAgent(fields) && fieldOf(fields, "x-forwarded-for") === undefined) this.#startExtensions();
     try {
       const found = this.#route(headers);
       return found instanceof HeaderBlock || found instanceof RpcError ? { answer: found } : { route: found };
@@ -204,19 +204,20 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     const type = fieldOf(fields, "content-type") ?? "";
     if (headers.method !== "POST") return new HeaderBlock([":status", "405", "allow", "POST"]);
     if (isTruncated) return new RpcError("resource_exhausted", tooLong);
-    if (!/^application\/grpc(?:$|[+;])/.test(type) && type !== formats.contentType)
+    if (type !== "application/grpc" && !/^application\/grpc[+;]/.test(type) && type !== formats.contentType)
       return new HeaderBlock([":status", "415"]);
     const unsupported = unsupportedFormat(fields);
     if (unsupported !== undefined) return new RpcError("unimplemented", unsupported);
     const timeoutMs = timeoutOf(fields, formats);
     if (timeoutMs === undefined) return new RpcError("internal", "The grpc-timeout is malformed");
-    const lookup: Lookup = (service, name) => this.acceptor.lookup(service, name);
-    const found = formats.find(path, lookup) ?? findHealth(path, lookup, this);
+    const { acceptor } = this;
+    const found =
+      this.#context.find(path, acceptor) ?? findHealth(path, (service, name) => acceptor.lookup(service, name), this);
     if (found === undefined) return new RpcError("unimplemented", noMethodText(path));
     const encoding = fieldOf(fields, "grpc-encoding");
     const isPipitClient = isPipitAgent(fields);
     const compresses = found.method.compress && acceptsGzip(fields);
-    return { ...found, timeoutMs, encoding, isPipitClient, compresses, headers, fields: new CallFields(fields) };
+    return { found, timeoutMs, encoding, isPipitClient, compresses, headers, fields: new CallFields(fields) };
   }
 }
 
