@@ -34,6 +34,9 @@ export interface RoundResult {
   readonly p99Ms: number;
 }
 
+// A normal exit writes the profile of `--cpu-prof`.
+process.on("SIGTERM", () => process.exit());
+
 /** The job of this process. */
 export const job = JSON.parse(process.argv[2] as string) as Job;
 
