@@ -38,6 +38,9 @@ const maxMisses = 2 * maxCachedBlocks;
 /** A table that has changed more often than this holds per-call values, and is tuned for speed instead of memory. */
 const maxStableChanges = 32;
 
+/** Evicted table entries are removed in batches of this many, since each removal moves all other entries. */
+const maxEvicted = 64;
+
 /** A cached header block. It stays valid until the dynamic table changes. */
 export interface CachedBlock<T> {
   readonly version: number;
@@ -59,6 +62,8 @@ export class HpackDecoder {
   /** The header names in the HPACK dynamic table, newest last. */
   #names: string[] = [];
   #values: string[] = [];
+  /** The number of evicted entries that are still at the start of both arrays. */
+  #evicted = 0;
   #tableBytes = 0;
   #maxTableBytes = maxTableBytes;
   /** Version of the HPACK dynamic table. Incremented on each change, which invalidates cached header blocks. */
@@ -161,9 +166,10 @@ export class HpackDecoder {
   }
 
   #lookUp(fixed: readonly string[], added: readonly string[], index: number): string {
-    const text = index <= lastStaticIndex ? fixed[index] : added[added.length - (index - lastStaticIndex)];
-    if (text === undefined) throw malformed(`HPACK index ${index} is not in the table`);
-    return text;
+    if (index <= lastStaticIndex) return fixed[index] as string;
+    const at = added.length - (index - lastStaticIndex);
+    if (at < this.#evicted) throw malformed(`HPACK index ${index} is not in the table`);
+    return added[at] as string;
   }
 
   /** Reads an integer with a prefix of `bits` bits (RFC 7541, section 5.1). Supports values up to about 2^28. */
@@ -212,10 +218,16 @@ export class HpackDecoder {
   }
 
   #evict(): void {
-    while (this.#tableBytes > this.#maxTableBytes) {
-      const [name, value] = [this.#names.shift() as string, this.#values.shift() as string];
-      this.#tableBytes -= name.length + value.length + fieldOverheadBytes;
+    const [names, values] = [this.#names, this.#values];
+    for (; this.#tableBytes > this.#maxTableBytes; this.#evicted++) {
+      const oldest = this.#evicted;
+      this.#tableBytes -= (names[oldest] as string).length + (values[oldest] as string).length + fieldOverheadBytes;
+      names[oldest] = values[oldest] = "";
     }
+    if (this.#evicted < maxEvicted) return;
+    this.#names = names.slice(this.#evicted);
+    this.#values = values.slice(this.#evicted);
+    this.#evicted = 0;
   }
 }
 
