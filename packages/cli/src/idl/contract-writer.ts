@@ -16,6 +16,9 @@ export interface ImportOptions {
   readonly includePaths?: readonly string[] | undefined;
 }
 
+/** The name of the codec for a signed 64-bit integer, for each value of `--int64`. */
+export const int64Codecs = { bigint: "int64", number: "int", string: "int64String" } as const;
+
 /** Describes the declared types (messages, structs, enums) of an IDL to a {@link ContractWriter}. */
 export interface TypeModel<Type> {
   /** Returns candidate names for the TypeScript constant that holds a type's codec, in order of preference. */

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { extname } from "node:path";
 import { maxDeclaredErrors } from "@pipit/core/internal";
 import { UsageError } from "../../support/usage-error.ts";
-import type { ImportOptions } from "../contract-writer.ts";
+import { type ImportOptions, int64Codecs } from "../contract-writer.ts";
 import { Access, type Member } from "./class-file.ts";
 import { ClassPath } from "./class-path.ts";
 import { type Declared, JavaTypes, type Shape } from "./java-types.ts";
@@ -53,7 +53,7 @@ export function readServices(
 ): JavaServices {
   const isPath = (input: string): boolean => isClassPath(input) || /[\\/]/.test(input);
   const classes = new ClassPath(inputs.filter(isPath));
-  const types = new JavaTypes(classes, { bigint: "int64", number: "int", string: "int64String" }[int64]);
+  const types = new JavaTypes(classes, int64Codecs[int64]);
   const names = inputs.filter((input) => !isPath(input));
   const services = new Map(
     (names.length === 0 ? [""] : names).map((given) => {

@@ -10,7 +10,7 @@ import type {
 } from "@pipit/thrift";
 import { contractName, functionsOf, inferredErrors, inferredLeaves, requestOf } from "@pipit/thrift/internal";
 import type { SourceText } from "../../text/source-text.ts";
-import { ContractWriter, type ImportOptions, keyOf, type TypeModel, zeroOf } from "../contract-writer.ts";
+import { ContractWriter, type ImportOptions, int64Codecs, keyOf, type TypeModel, zeroOf } from "../contract-writer.ts";
 import { defaultOf, describeDefault, namerOf } from "./defaults.ts";
 import { type DeclaredType, partsOf } from "./thrift-model.ts";
 
@@ -104,7 +104,7 @@ export function codecOf(writer: Writer, type: ThriftType): string {
 /** The name of the codec for a Thrift base type. */
 function leafOf({ int64 }: ImportOptions, type: ThriftScalar): string {
   if (type !== "i64" || int64 === undefined) return inferredLeaves[type];
-  return { bigint: "int64", number: "int", string: "int64String" }[int64];
+  return int64Codecs[int64];
 }
 
 /** The name of the codec function for a Thrift container. */
