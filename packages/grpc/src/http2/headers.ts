@@ -69,7 +69,8 @@ export function readRequestHeaders(fields: HeaderFields, isTruncated: boolean): 
 
 export function readResponseHeaders(fields: HeaderFields, isTruncated: boolean): ResponseHeaders {
   const headers = new ResponseHeaders(isTruncated);
-  const status = fieldOf(fields.slice(0, readBlock(headers, fields, responsePseudo)), ":status");
+  // `:status` is the only pseudo-header of a response.
+  const status = readBlock(headers, fields, responsePseudo) > 0 ? fields[1] : undefined;
   if (status === undefined) return headers;
   if (/^[1-9]\d\d$/.test(status)) headers.status = Number(status);
   else headers.problem ??= `Invalid :status "${status}"`;

@@ -32,8 +32,10 @@ const maxCachedBlocks = 64;
 /** Maximum encoded size, in bytes, of a header block whose decoded result is cached. */
 const maxCachedBytes = 256;
 
-/** After this many blocks were cached without a hit, as with a request id in each, only every 16th is cached. */
+/** After this many blocks were cached without a hit, as with a request id in each, only a sample is cached. */
 const maxMisses = 2 * maxCachedBlocks;
+const sampleEvery = 16;
+const maxSampledBlocks = 4;
 
 /** A table that has changed more often than this holds per-call values, and is tuned for speed instead of memory. */
 const maxStableChanges = 32;
@@ -117,9 +119,11 @@ export class HpackDecoder {
     const version = this.#version;
     const result = this.#read(bytes, start, end, interpret);
     if (version !== this.#version) this.#cached = noBlocks;
-    else if (end - start <= maxCachedBytes && (++this.#misses <= maxMisses || this.#misses % 16 === 0)) {
+    else if (end - start <= maxCachedBytes) {
+      const isSampling = ++this.#misses > maxMisses;
+      if (isSampling && this.#misses % sampleEvery !== 0) return result;
       const block = { version, bytes: Array.from(bytes.subarray(start, end)), interpret, result };
-      this.#cached = this.#cached.slice(this.#misses <= maxMisses ? 1 - maxCachedBlocks : -3).concat(block);
+      this.#cached = this.#cached.slice(1 - (isSampling ? maxSampledBlocks : maxCachedBlocks)).concat(block);
     }
     return result;
   }
