@@ -64,6 +64,17 @@ for (const [name, transport] of Object.entries(protocols)) {
     await Promise.all(Array.from({ length: 3 }, sendAll));
   });
 
+  test(`${name}: messages of 100 kB are encoded into pooled write buffers`, async (t) => {
+    const notes = await connect(t, transport, {});
+    const note = { text: "hello".repeat(20_000) };
+    for (let i = 0; i < 5; i++) await notes.save(note);
+    const { mock } = t.mock.method(Buffer, "allocUnsafeSlow");
+    for (let i = 0; i < 40; i++) await notes.save(note);
+    // A write buffer at least doubles when it grows. Buffers for receiving have the size of the message.
+    const grown = mock.calls.filter((call) => call.arguments[0] >= 128 * 1024).length;
+    assert.ok(grown < 20, `${grown} write buffers grew for 80 messages`);
+  });
+
   // Thrift has no idempotency keys.
   if (name === "Thrift") continue;
   test(`${name}: a key that is reused for another large request does not get the first reply`, async (t) => {

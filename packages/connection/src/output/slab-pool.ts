@@ -44,6 +44,7 @@ export class SlabPool {
       return;
     }
     if (this.#slabs.length < keptSlabs) this.#slabs.push(slab);
+    else if (slab.bytes.length > slabBytes) this.giveLong(slab);
   }
 
   /** Takes a buffer from the pool, or allocates one, for encoding one large message of about `size` bytes. */
@@ -53,10 +54,10 @@ export class SlabPool {
 
   /** Takes a buffer of at least `size` bytes from the pool, if it has one. */
   findLong(size: number): Writer | undefined {
-    const index = this.#long.findIndex(({ bytes }) => bytes.length >= size);
-    const [kept] = index < 0 ? [] : this.#long.splice(index, 1);
+    const kept = takeAtLeast(this.#long, size);
     this.#longBytes -= kept?.bytes.length ?? 0;
-    return kept;
+    // A buffer of up to `maxKeptBytes` returns to the pool as a slab.
+    return kept ?? takeAtLeast(this.#slabs, size);
   }
 
   /** Returns a buffer from {@link takeLong} to the pool. */
@@ -66,4 +67,9 @@ export class SlabPool {
     this.#longBytes += writer.bytes.length;
     this.#long.push(writer);
   }
+}
+
+function takeAtLeast(writers: Writer[], size: number): Writer | undefined {
+  const index = writers.findIndex(({ bytes }) => bytes.length >= size);
+  return index < 0 ? undefined : writers.splice(index, 1)[0];
 }

@@ -63,6 +63,8 @@ export class WriteBuffer {
   readonly #nested: Writer[] = [];
   /** Nesting depth of message encoding. Above 1 if a getter on a message being encoded sends another message. */
   #depth = 0;
+  /** Size of the last message of {@link finishFrame}, if it was long. The next one is likely to be long too. */
+  #longBytes = 0;
   #isScheduled = false;
   #isClosed = false;
 
@@ -118,6 +120,7 @@ export class WriteBuffer {
   /** Begins a frame, skipping `headerBytes` for the caller to fill in. Returns the position of the frame. */
   beginFrame(headerBytes: number): number {
     this.flushFullBatch();
+    if (this.#longBytes > 0) this.expectLong(this.#longBytes);
     const writer = this.reserve(headerBytes);
     const start = writer.pos;
     writer.pos = start + headerBytes;
@@ -134,6 +137,7 @@ export class WriteBuffer {
     try {
       this.encode(codec, message, writer);
       const size = writer.pos - start - headerBytes;
+      this.#longBytes = size > maxCopiedBytes ? size : 0;
       if (size <= maxBytes) return size;
       throw tooLongToSend(size, maxBytes);
     } catch (error) {

@@ -1,6 +1,6 @@
 import type { Writer } from "@pipit/codec";
 import type { ByteStream } from "@pipit/core";
-import { type MessageEncoder, slabBytes, WriteBuffer } from "@pipit/connection/unstable";
+import { maxCopiedBytes, type MessageEncoder, slabBytes, WriteBuffer } from "@pipit/connection/unstable";
 import { DataQueue } from "./data-queue.ts";
 import { defaultMaxFrameBytes, Flag, frameHeaderBytes, FrameType, putFrameHeader, writeNumberFrame } from "./frames.ts";
 import type { HeaderFields } from "./hpack-decoder.ts";
@@ -40,7 +40,7 @@ export class Http2Sender {
   #blocked: Set<Http2Stream> | undefined = undefined;
   /** Number of DATA frames written directly to the write buffer, without waiting in the flow-control queue. */
   #sentFrames = 0;
-  /** The size of the last message if it was queued without a copy, since the next is often as long; otherwise 0. */
+  /** The size of the last message if it was long, since the next is often as long; otherwise 0. */
   #longBytes = 0;
 
   constructor(end: "client" | "server", host: SenderHost) {
@@ -153,7 +153,7 @@ export class Http2Sender {
       const data = this.#output.takeFrom(start + frameHeaderBytes);
       this.#output.writer.pos = start;
       const isView = this.#output.writer !== writer;
-      if (isView) this.#longBytes = length;
+      if (length > maxCopiedBytes) this.#longBytes = length;
       if (data.length > 0) this.queue.add(stream, data, isView ? writer : undefined);
       if (isLast) this.endBody(stream);
     }
