@@ -18,6 +18,9 @@ P=p;H=h;return n>>>0;}}}}
 P=p;H=0;return n;
 }`;
 
+/** Longer strings are decoded natively, which is faster than scanning them for non-ASCII bytes in JavaScript. */
+const maxScannedBytes = 512;
+
 /**
  * Generates the JavaScript function with which a compiled decoder reads a UTF-8 string. That function caches a decoded
  * chunk of the input in the variables `sb` and `k`, which the decoder must set to 0 before each message.
@@ -27,6 +30,7 @@ export function textReader(source: Source): string {
   return `var s="",sa=0,sb=0,k=0;
 function T(p,n){
 if(n<4||n<9&&!k){k=1;return ${tiny}(B,p,n);}
+if(n>${maxScannedBytes})return ${text}(B,p,p+n);
 const v=V||(V=${view}(B)),z=p+n;let a=v.getInt32(z-4);
 for(let i=p;i<z-4;i+=4)a|=v.getInt32(i);
 if((a&0x80808080)!==0)return ${text}(B,p,z);
