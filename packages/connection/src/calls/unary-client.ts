@@ -19,13 +19,15 @@ import { detectServerProtocol } from "./server-protocol.ts";
 
 /** A client call with one request and at most one reply. */
 export class UnaryClientCall implements OutgoingStream {
-  readonly id: number;
-  readonly call: OutgoingCall;
-  readonly writable = false;
-  readonly #connection: Pick<UnaryClientConnection, "cancel">;
+  // The fields are declared, because V8 does not inline the constructor of a base class that defines any.
+  declare readonly id: number;
+  declare readonly call: OutgoingCall;
+  declare readonly writable: false;
+  declare protected readonly owner: Pick<UnaryClientConnection, "cancel">;
 
   constructor(connection: Pick<UnaryClientConnection, "cancel">, id: number, call: OutgoingCall) {
-    this.#connection = connection;
+    this.owner = connection;
+    this.writable = false;
     this.id = id;
     this.call = call;
   }
@@ -36,7 +38,7 @@ export class UnaryClientCall implements OutgoingStream {
   release(): void {}
 
   cancel(): void {
-    this.#connection.cancel(this.id);
+    this.owner.cancel(this.id);
   }
 
   /** Returns undefined, because the encoded request is not kept: a retry encodes the request again. */

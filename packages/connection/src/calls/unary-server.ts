@@ -31,31 +31,40 @@ type CallOwner = Pick<UnaryServerConnection, "peer" | "source" | "identity" | "o
 export abstract class UnaryServerCall<O extends CallOwner = CallOwner, Id extends CallId = CallId>
   implements IncomingCall
 {
+  // The fields are declared, because V8 does not inline the constructor of a base class that defines any.
   /** The call's id, unique among the open calls of the connection. */
-  readonly id: Id;
-  readonly method: Method;
+  declare readonly id: Id;
+  declare readonly method: Method;
   /** Whether the client expects a response. False for one-way calls. */
-  readonly hasReply: boolean;
-  readonly writable = false;
-  handler: IncomingHandler | undefined = undefined;
-  open = true;
+  declare readonly hasReply: boolean;
+  declare readonly writable: false;
+  declare handler: IncomingHandler | undefined;
+  declare open: boolean;
   /** The size of the encoded request, for the memory budget. Default: the length of `requestBytes`. */
-  requestSize = 0;
-  // Defaults for protocols whose requests do not carry these values.
-  metadata: Metadata | undefined = undefined;
-  idempotencyKey: string | undefined = undefined;
-  traceparent: string | undefined = undefined;
-  attempt = 1;
-  retriesLent = 0;
-  criticality: 0 | 1 | 2 = 1;
-  tag: string | undefined = undefined;
-  protected readonly connection: O;
+  declare requestSize: number;
+  declare metadata: Metadata | undefined;
+  declare idempotencyKey: string | undefined;
+  declare traceparent: string | undefined;
+  declare attempt: number;
+  declare retriesLent: number;
+  declare criticality: 0 | 1 | 2;
+  declare tag: string | undefined;
+  declare protected readonly connection: O;
 
   constructor(connection: O, id: Id, method: Method, hasReply = true) {
     this.connection = connection;
     this.id = id;
     this.method = method;
     this.hasReply = hasReply;
+    this.writable = false;
+    this.handler = undefined;
+    this.open = true;
+    this.requestSize = 0;
+    // Defaults for protocols whose requests do not carry these values.
+    this.metadata = this.idempotencyKey = this.traceparent = this.tag = undefined;
+    this.attempt = 1;
+    this.retriesLent = 0;
+    this.criticality = 1;
   }
 
   abstract readonly requestBytes: Uint8Array;
