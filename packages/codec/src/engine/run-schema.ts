@@ -1,5 +1,6 @@
 import { guardZod } from "./guard-zod.ts";
 import type { StandardIssue, StandardResult, StandardSchemaV1 } from "./types.ts";
+import { isSyncZod } from "./zod-is-sync.ts";
 
 /** The result of a validation. If it is asynchronous, it is a native promise, whatever the validator returned. */
 export type Validation = StandardResult<unknown> | Promise<StandardResult<unknown>>;
@@ -20,10 +21,10 @@ export function runSchemas(schemas: readonly StandardSchemaV1[], value: unknown)
 
 /** Validates with one schema. @throws what the validator throws */
 export function runSchema(schema: StandardSchemaV1, value: unknown): Validation {
+  if (isZod4(schema)) return runZod4(schema, value);
   guardZod(schema);
-  const result = isZod4(schema) ? runZod4(schema, value) : schema["~standard"].validate(value);
-  const isThenable = typeof (result as { readonly then?: unknown }).then === "function";
-  return isThenable ? Promise.resolve(result) : result;
+  const result = schema["~standard"].validate(value);
+  return typeof (result as { readonly then?: unknown }).then === "function" ? Promise.resolve(result) : result;
 }
 
 /** Returns a synchronous result. @throws AsyncSchemaError for a promise, whose rejection is then ignored */
@@ -39,13 +40,15 @@ interface ZodPayload {
 }
 
 interface Zod4 extends StandardSchemaV1 {
-  readonly _zod: { run(payload: ZodPayload, context: { async: true }): ZodPayload | Promise<ZodPayload> };
+  readonly _zod: { run(payload: ZodPayload, context: { async: boolean }): ZodPayload | Promise<ZodPayload> };
   safeParseAsync(value: unknown): Promise<{ data?: unknown; error?: { issues: readonly StandardIssue[] } }>;
 }
 
+/** Whether each Zod 4 schema must run asynchronously. Zod uses its compiled validators only in a synchronous run. */
+const mayWait = new WeakMap<Zod4, boolean>();
+
 function isZod4(schema: StandardSchemaV1): schema is Zod4 {
-  const { _zod, safeParseAsync } = schema as Partial<Zod4>;
-  return typeof _zod?.run === "function" && typeof safeParseAsync === "function";
+  return typeof (schema as Partial<Zod4>)._zod?.run === "function" && "safeParseAsync" in schema;
 }
 
 /**
@@ -53,10 +56,13 @@ function isZod4(schema: StandardSchemaV1): schema is Zod4 {
  * promise only if the schema is asynchronous.
  */
 function runZod4(schema: Zod4, value: unknown): Validation {
+  let async = mayWait.get(schema);
+  if (async === undefined) mayWait.set(schema, (async = !isSyncZod(schema)));
+  if (async) guardZod(schema);
   // `~standard.validate` first tries a synchronous run and abandons the promise of an async refinement: if that promise
   // rejects, the process exits. `safeParseAsync` has no such flaw, but would delay every call. The issues of `run` have
   // no messages yet, so an invalid value is validated again by the public API.
-  const payload = schema._zod.run({ value, issues: [] }, { async: true });
+  const payload = schema._zod.run({ value, issues: [] }, { async });
   if (!(payload instanceof Promise)) {
     return payload.issues.length === 0 ? { value: payload.value } : schema["~standard"].validate(value);
   }

@@ -1,0 +1,83 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { z } from "zod";
+import * as mini from "zod/mini";
+import { runSchema } from "../src/engine/run-schema.ts";
+import { isSyncZod } from "../src/engine/zod-is-sync.ts";
+
+type Wrap = (inner: z.ZodType) => readonly [z.ZodType, unknown];
+
+/** Each place in which a schema can hold another, with a value that reaches it. */
+const containers: Readonly<Record<string, Wrap>> = {
+  itself: (inner) => [inner, "x"],
+  object: (inner) => [z.object({ a: inner }), { a: "x", b: 1 }],
+  "field that is named like a member of Zod's definitions": (inner) => [
+    z.object({ defaultValue: inner }),
+    { defaultValue: "x" },
+  ],
+  catchall: (inner) => [z.object({}).catchall(inner), { a: "x" }],
+  array: (inner) => [z.array(inner).min(1), ["x"]],
+  tuple: (inner) => [z.tuple([z.number(), inner]), [1, "x"]],
+  "rest of a tuple": (inner) => [z.tuple([z.number()], inner), [1, "x"]],
+  record: (inner) => [z.record(z.string(), inner), { a: "x" }],
+  "map key": (inner) => [z.map(inner, z.number()), new Map([["x", 1]])],
+  set: (inner) => [z.set(inner), new Set(["x"])],
+  union: (inner) => [z.union([z.number(), inner]), "x"],
+  "discriminated union": (inner) => [
+    z.discriminatedUnion("k", [z.object({ k: z.literal(1), a: inner })]),
+    { k: 1, a: "x" },
+  ],
+  wrappers: (inner) => [inner.nullable().optional().default("y"), "x"],
+  "recursive object": (inner) => {
+    const tree: z.ZodType = z.object({
+      a: inner,
+      get more() {
+        return tree.optional();
+      },
+    });
+    return [tree, { a: "x", more: { a: "x" } }];
+  },
+};
+
+const later = (text: string): Promise<string> => Promise.resolve(text);
+const waiting = [
+  z.string().refine(later),
+  z.string().transform(later),
+  z.string().check(async () => {}),
+  z.lazy(() => z.string().refine(later)),
+];
+
+for (const [name, wrap] of Object.entries(containers)) {
+  test(`${name}: runs synchronously with built-in checks, and gives Zod's results`, async () => {
+    for (const inner of [z.string().trim().min(1).regex(/x/), z.enum(["x"]), z.email(), z.int().positive()]) {
+      const [schema, value] = wrap(inner);
+      assert.ok(isSyncZod(schema));
+      assert.deepEqual(runSchema(schema, value), await schema["~standard"].validate(value));
+    }
+  });
+
+  test(`${name}: a user's function inside is awaited`, async () => {
+    for (const inner of waiting) {
+      const [schema, value] = wrap(inner);
+      assert.ok(!isSyncZod(schema));
+      assert.deepEqual(await runSchema(schema, value), { value: await schema.parseAsync(value) });
+    }
+  });
+}
+
+test("a format with a user's refinement, and Zod Mini, are classified too", () => {
+  assert.ok(!isSyncZod(z.email().refine(later)));
+  assert.ok(isSyncZod(mini.object({ a: mini.string().check(mini.minLength(1)) })));
+  assert.ok(!isSyncZod(mini.object({ a: mini.string().check(mini.refine(later)) })));
+});
+
+test("an endless schema ends the search, and no default is computed", () => {
+  const endless = (): z.ZodType =>
+    z.object({
+      get next() {
+        return endless().optional();
+      },
+    });
+  assert.ok(!isSyncZod(endless()));
+  assert.ok(isSyncZod(z.number().default(() => assert.fail("called"))));
+});
