@@ -71,7 +71,7 @@ export function forwardUnsampled(scope: Scope): OutgoingTrace | undefined {
 /** Extracts the OpenTelemetry context of an incoming call: the remote span and any baggage. */
 export function extract(call: Context): Scope {
   const { traceparent } = call;
-  if ((call.hasMetadata === false || call.metadata.size === 0) && usesOnlyW3c()) {
+  if (usesOnlyW3c() && (call.hasMetadata === false || !mayCarryContext(call.metadata))) {
     return traceparent === undefined ? noScope : new CallScope(traceparent, undefined);
   }
   try {
@@ -83,6 +83,33 @@ export function extract(call: Context): Scope {
     warn(error);
     return noScope;
   }
+}
+
+/** Whether a propagator may find something in the metadata. Most metadata has only a token and ids. */
+function mayCarryContext(metadata: Metadata): boolean {
+  if (metadata.size === 0) return false;
+  return metadata.has("tracestate") || metadata.has("baggage") || !(readsOnlyW3c ??= probeReadsOnlyW3c());
+}
+
+let readsOnlyW3c: boolean | undefined;
+
+/** Finds out whether the propagators read only W3C headers. Their `fields()` tell only which headers they write. */
+function probeReadsOnlyW3c(): boolean {
+  const read = new Set<string>();
+  try {
+    for (const traceparent of [undefined, `00-${"1".repeat(32)}-${"1".repeat(16)}-01`]) {
+      propagation.extract(ROOT_CONTEXT, undefined, {
+        keys: () => [...read.add("*")],
+        get(_, name) {
+          read.add(name);
+          return name === "traceparent" ? traceparent : undefined;
+        },
+      });
+    }
+  } catch {
+    return false;
+  }
+  return [...read].every((name) => w3c.has(name));
 }
 
 /** Whether the context belongs to a valid trace that is neither sampled nor recording. */

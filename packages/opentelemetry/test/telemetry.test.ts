@@ -417,6 +417,16 @@ test("durations by method and outcome, further attempts, and gauges of clients, 
   assert.equal(all.get("pipit.server.connections")?.dataPoints[0]?.value, 14);
 });
 
+test("a call with other metadata keeps its trace, and needs no propagator", async (t) => {
+  const { shop } = await start({ price: (request: { text: string }) => request });
+  const call = () => inSpan("buy", () => shop.price({ text: "" }, { metadata: { authorization: "Bearer x" } }));
+  await call();
+  const { mock } = t.mock.method(propagation, "extract");
+  await call();
+  assert.deepEqual(tree(spans.getFinishedSpans()), [" buy", "  client shop.Shop/price", "    server shop.Shop/price"]);
+  assert.equal(mock.callCount(), 0);
+});
+
 /** The latest values of a metric, by the attributes that are asked for. */
 async function latest(name: string, ...attributes: readonly string[]): Promise<Record<string, unknown>> {
   await reader.forceFlush();
