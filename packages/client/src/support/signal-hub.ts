@@ -3,13 +3,33 @@ export interface SignalListener {
   onSignal(reason: unknown): void;
 }
 
-interface Watched extends EventListenerObject {
-  readonly listeners: Set<SignalListener>;
-}
+/** The event listener of one signal. Most signals belong to one call, which then needs no set. */
+class Subscription {
+  readonly #signal: AbortSignal;
+  #first: SignalListener | undefined;
+  #others: Set<SignalListener> | undefined = undefined;
 
-/** The object form of an event listener. */
-interface EventListenerObject {
-  handleEvent(): void;
+  constructor(signal: AbortSignal, first: SignalListener) {
+    this.#signal = signal;
+    this.#first = first;
+  }
+
+  add(listener: SignalListener): void {
+    if (listener !== this.#first) (this.#others ??= new Set()).add(listener);
+  }
+
+  /** Returns whether any listener is left. */
+  remove(listener: SignalListener): boolean {
+    if (listener === this.#first) this.#first = undefined;
+    else this.#others?.delete(listener);
+    return this.#first !== undefined || (this.#others?.size ?? 0) > 0;
+  }
+
+  handleEvent(): void {
+    const fired = [this.#first, ...(this.#others ?? [])];
+    this.#first = this.#others = undefined;
+    for (const each of fired) each?.onSignal(this.#signal.reason);
+  }
 }
 
 /**
@@ -17,30 +37,22 @@ interface EventListenerObject {
  * Node warns of a leak at eleven.
  */
 export class SignalHub {
-  readonly #watched = new WeakMap<AbortSignal, Watched>();
+  readonly #subscriptions = new WeakMap<AbortSignal, Subscription>();
 
   add(signal: AbortSignal, listener: SignalListener): void {
-    let watched = this.#watched.get(signal);
-    if (watched === undefined) {
-      const listeners = new Set<SignalListener>();
-      watched = {
-        listeners,
-        handleEvent() {
-          const fired = [...listeners];
-          listeners.clear();
-          for (const each of fired) each.onSignal(signal.reason);
-        },
-      };
-      this.#watched.set(signal, watched);
-    }
-    if (watched.listeners.size === 0) signal.addEventListener("abort", watched);
-    watched.listeners.add(listener);
+    const known = this.#subscriptions.get(signal);
+    if (known !== undefined) return known.add(listener);
+    const subscription = new Subscription(signal, listener);
+    signal.addEventListener("abort", subscription);
+    this.#subscriptions.set(signal, subscription);
   }
 
   remove(signal: AbortSignal, listener: SignalListener): void {
-    const watched = this.#watched.get(signal);
-    if (watched === undefined || !watched.listeners.delete(listener)) return;
-    if (watched.listeners.size === 0) signal.removeEventListener("abort", watched);
+    const subscription = this.#subscriptions.get(signal);
+    if (subscription === undefined || subscription.remove(listener)) return;
+    // Entries that are left to the garbage collector make each of its runs slower.
+    this.#subscriptions.delete(signal);
+    signal.removeEventListener("abort", subscription);
   }
 }
 
