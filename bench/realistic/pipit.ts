@@ -65,7 +65,8 @@ async function serve(): Promise<void> {
   const records = makeRecords((seconds, ms) => new Date(seconds * 1000 + ms));
   const backend = job.backend === undefined ? undefined : await connect([job.backend]);
   let count = 0;
-  const server = p.createServer().handle(Bench, {
+  const replyStore = job.once ? p.memoryReplyStore({ maxEntries: 1e7, maxBytes: 2 ** 32 }) : undefined;
+  const server = p.createServer({ replyStore }).handle(Bench, {
     echo(request, context) {
       if (job.users && context.metadata.text("authorization") === undefined) throw new Error("The token is missing");
       if (job.errors && ++count % 10 === 0) throw new p.RpcError("not_found", "No such profile");

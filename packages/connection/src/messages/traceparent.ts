@@ -19,7 +19,7 @@ const digits: Uint8Array = /* @__PURE__ */ Uint8Array.from({ length: 256 }, (_, 
 );
 
 /** Reusable buffer for validating a `traceparent` header as UTF-8, with spare bytes to detect overlong input. */
-const scratch = new Uint8Array(traceparentBytes + 4);
+const scratch = /* @__PURE__ */ new Uint8Array(traceparentBytes + 4);
 
 /** Whether a text is a valid `traceparent`. */
 export function isTraceparent(text: string): boolean {

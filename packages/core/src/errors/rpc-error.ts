@@ -127,7 +127,7 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
    * `details` and `serverMessage` of a nested call, which may be confidential.
    */
   static with(error: RpcError, message: string, options: RpcErrorOptions): RpcError {
-    const copy = new RpcError(error.code, message, { ...options, ...kept(error, options) });
+    const copy = new RpcError(error.code, message, Object.assign({}, options, kept(error, options)));
     if (options.handled === undefined && isFromCall(error))
       Object.defineProperty(copy, copiedFromCall, { value: true });
     return copy;

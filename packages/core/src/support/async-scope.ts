@@ -26,5 +26,9 @@ export function scopesFrom(home: AsyncScope): () => AsyncScope {
  * call then needs its own async context object, or the value would leak to other calls. Later versions, Bun and Deno
  * discard the value when `runInAsyncScope` returns.
  */
-const storesInResource =
-  Number.parseInt(runtimeVersions["node"] ?? "", 10) < 24 && !("bun" in runtimeVersions || "deno" in runtimeVersions);
+const storesInResource = /* @__PURE__ */ isNodeBefore(24);
+
+function isNodeBefore(major: number): boolean {
+  if ("bun" in runtimeVersions || "deno" in runtimeVersions) return false;
+  return Number.parseInt(runtimeVersions["node"] ?? "", 10) < major;
+}

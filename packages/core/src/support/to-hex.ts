@@ -1,4 +1,7 @@
 /** Formats bytes as a hexadecimal string, with two lower-case digits per byte. */
 export function toHex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  const digits = "0123456789abcdef";
+  let hex = "";
+  for (const byte of bytes) hex += digits.charAt(byte >> 4) + digits.charAt(byte & 15);
+  return hex;
 }

@@ -6,19 +6,27 @@ import type { Random } from "./random.ts";
 const poolWords = 256;
 
 /** The system's cryptographic randomness, from the global `crypto`, since `node:crypto` takes longer to load. */
-export const systemRandom: Random = createSystemRandom();
+export const systemRandom: Random = /* @__PURE__ */ createSystemRandom();
 
 function createSystemRandom(): Random {
   const pool = new Uint32Array(poolWords);
   let next = poolWords;
+  /** Returns the index of `count` unused words of the pool. */
+  function take(count: number): number {
+    if (next + count > poolWords) {
+      crypto.getRandomValues(pool);
+      next = 0;
+    }
+    next += count;
+    return next - count;
+  }
   return {
-    u32() {
-      if (next === poolWords) {
-        crypto.getRandomValues(pool);
-        next = 0;
-      }
-      return pool[next++] as number;
+    u32: () => pool[take(1)] as number,
+    bytes(count) {
+      const bytes = new Uint8Array(count);
+      if (count > poolWords) return crypto.getRandomValues(bytes);
+      bytes.set(new Uint8Array(pool.buffer, take(Math.ceil(bytes.length / 4)) * 4, bytes.length));
+      return bytes;
     },
-    bytes: (count) => crypto.getRandomValues(new Uint8Array(count)),
   };
 }

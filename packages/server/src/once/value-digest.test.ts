@@ -9,6 +9,13 @@ test("the digest is that of a fixed canonical text, since stores keep it", () =>
   assert.equal(valueDigest(value), createHash("sha256").update(text).digest("hex"));
 });
 
+test("strings are hashed as their JSON text, whichever characters they have", () => {
+  for (const code of [...Array.from({ length: 300 }, (_, i) => i), 0x2028, 0xd800]) {
+    const text = `a${String.fromCharCode(code)}`;
+    assert.equal(valueDigest(text), createHash("sha256").update(JSON.stringify(text)).digest("hex"));
+  }
+});
+
 test("the order of keys, entries and elements does not count, at any depth and size", () => {
   const pairs = Array.from({ length: 2000 }, (_, i) => [`key ${i}`, { i }] as const);
   const nested = (list: typeof pairs): unknown => [

@@ -3,6 +3,9 @@ import { sha256Hex } from "./digest.ts";
 /** When hashing a request, nested objects with a longer text are replaced by their hash, to keep the cost linear. */
 const maxTextLength = 512;
 
+/** Matches printable ASCII without `"` and `\\`, which is quoted much faster without `JSON.stringify`. */
+const needsNoEscapes = /^[ !#-[\]-~]*$/;
+
 /** A cache of the hashes of large objects, since a Hessian2 message can refer to one object many times. */
 type Hashes = Map<object, string>;
 
@@ -23,7 +26,7 @@ export function valueDigest(value: unknown): string | undefined {
 
 /** Serializes a value for hashing, so that only equal values give equal text. Lone surrogates are escaped. */
 function canonicalText(value: unknown, hashes: Hashes): string {
-  if (typeof value === "string") return JSON.stringify(value);
+  if (typeof value === "string") return needsNoEscapes.test(value) ? `"${value}"` : JSON.stringify(value);
   if (typeof value === "number") return Object.is(value, -0) ? "-0" : String(value);
   if (typeof value === "bigint") return `${value}n`;
   if (typeof value === "boolean" || value === undefined || value === null) return String(value);
@@ -48,7 +51,7 @@ function objectText(value: object, hashes: Hashes): string {
   }
   switch (Object.getPrototypeOf(value)) {
     case Array.prototype:
-      return `[${Array.from(value as unknown[], text).join()}]`;
+      return `[${[...(value as unknown[])].map(text).join()}]`;
     case Set.prototype:
       return `Set(${unordered(Array.from(value as Set<unknown>, text))})`;
     case Map.prototype:
@@ -58,7 +61,7 @@ function objectText(value: object, hashes: Hashes): string {
       return `Date(${(value as Date).getTime()})`;
     case Object.prototype:
     case null:
-      return `{${unordered(Reflect.ownKeys(value).map((key) => entry([key, Reflect.get(value, key)])))}}`;
+      return `{${unordered(Reflect.ownKeys(value).map((key) => `${text(key)}:${text((value as Record<PropertyKey, unknown>)[key])}`))}}`;
     default:
       throw new TypeError("Cannot hash the request for deduplication: it is not plain data");
   }

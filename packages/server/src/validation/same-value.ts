@@ -11,21 +11,27 @@ export function isSameValue(a: unknown, b: unknown, rerun?: Rerun): boolean {
   if (Object.is(a, b)) return true;
   if (!isObject(a) || !isObject(b) || Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)) return false;
   if (isOpaque(a)) return false;
-  const [first, second] = [contentOf(a), contentOf(b)];
-  const again = isObject(rerun?.value) ? contentOf(rerun.value) : undefined;
-  const isSameAt = (key: string | number): boolean => {
-    if (rerun === undefined || again === undefined) return isSameValue(first[key], second[key]);
-    if (isSameValue(first[key], second[key], { value: again[key], defaults: rerun.defaults })) return true;
-    const isDefault = typeof key === "string" && rerun.defaults.has(key) && isScalar(first[key]);
-    return isDefault && !isSameValue(first[key], again[key]);
-  };
+  const first = contentOf(a);
+  const second = contentOf(b);
+  const again = isObject(rerun?.value) ? { value: contentOf(rerun.value), defaults: rerun.defaults } : undefined;
   if (Array.isArray(first) || ArrayBuffer.isView(first)) {
     const length = first["length"] as number;
-    for (let i = 0; i < length; i++) if (!isSameAt(i)) return false;
+    for (let i = 0; i < length; i++) if (!isSameAt(i, first[i], second[i], again)) return false;
     return length === second["length"];
   }
   const keys = Object.keys(first);
-  return keys.length === Object.keys(second).length && keys.every((key) => Object.hasOwn(second, key) && isSameAt(key));
+  if (keys.length !== Object.keys(second).length) return false;
+  for (const key of keys)
+    if (!Object.hasOwn(second, key) || !isSameAt(key, first[key], second[key], again)) return false;
+  return true;
+}
+
+/** Whether `a` and `b`, the members under `key`, are equal. `rerun` has the fields of their parent. */
+function isSameAt(key: string | number, a: unknown, b: unknown, rerun: Rerun | undefined): boolean {
+  if (rerun === undefined) return isSameValue(a, b);
+  const again = (rerun.value as Fields)[key];
+  if (isSameValue(a, b, { value: again, defaults: rerun.defaults })) return true;
+  return typeof key === "string" && rerun.defaults.has(key) && isScalar(a) && !isSameValue(a, again);
 }
 
 function isDate(value: object): value is Date {
@@ -42,6 +48,7 @@ export type Fields = Record<string | number, unknown>;
 
 /** The data of an object: its own fields, or an array for a `Map`, `Set`, `Date` or `URL`. */
 export function contentOf(value: object): Fields {
+  if (isPlainObject(value)) return value;
   if (value instanceof Map) return [...value].flat() as unknown as Fields;
   if (value instanceof Set) return [...value] as unknown as Fields;
   if (isDate(value)) return [value.getTime()] as unknown as Fields;
