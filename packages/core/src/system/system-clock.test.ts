@@ -22,9 +22,10 @@ test("a timer in the background does not keep what an AsyncLocalStorage has for 
   for (const delayMs of [0, 1]) {
     for (const background of [true, false]) {
       await new Promise<void>((resolve) => {
-        const note = (): void => (seen.push(user.getStore()), resolve());
+        // Keeps the process alive, which a timer in the background does not.
+        const cancel = systemClock.after(60_000, resolve);
+        const note = (): void => (seen.push(user.getStore()), cancel(), resolve());
         user.run("ann", () => systemClock.after(delayMs, note, { background }));
-        systemClock.after(5, resolve);
       });
     }
   }
