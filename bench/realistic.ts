@@ -97,12 +97,20 @@ async function compareFeatures(): Promise<void> {
 }
 
 function compareStartup(): void {
-  const once = (system: SystemName): number =>
-    Number(execFileSync(process.execPath, [join(nodeFolder, "first-reply.mjs"), system, protoPath]));
-  const rounds = Array.from({ length: effort.rounds }, () => [once("Pipit"), once("grpc-js")] as const);
-  const [pipit, grpcJs] = [median(rounds.map(([ms]) => ms)), median(rounds.map(([, ms]) => ms))];
-  const row = ["import, listen, first reply", ratioText(pipit / grpcJs, 0.55), short(pipit), short(grpcJs)];
-  printTable(["fresh process", "ratio", "Pipit, CPU ms", "grpc-js, CPU ms"], [row]);
+  const once = (system: SystemName, loader: string): number =>
+    Number(execFileSync(process.execPath, [join(nodeFolder, "first-reply.mjs"), system, protoPath, loader]));
+  const loaders = [
+    ["import", "import"],
+    ["require", "require"],
+    ["import", "require"],
+  ] as const;
+  const rows = loaders.map(([ours, theirs]) => {
+    const rounds = Array.from({ length: effort.rounds }, () => [once("Pipit", ours), once("grpc-js", theirs)] as const);
+    const ratio = median(rounds.map(([pipit, grpcJs]) => pipit / grpcJs));
+    const [pipit, grpcJs] = [median(rounds.map(([ms]) => ms)), median(rounds.map(([, ms]) => ms))];
+    return [ours, theirs, ratioText(ratio, 0.55), short(pipit), short(grpcJs)];
+  });
+  printTable(["Pipit by", "grpc-js by", "ratio", "Pipit, CPU ms", "grpc-js, CPU ms"], rows);
 }
 
 function cellsOf({ cpuUs, spread, kernelShare, peakMiB, p99Ms }: Measurement): string[] {
