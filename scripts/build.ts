@@ -2,9 +2,10 @@
 // modules (`*.js`), the same modules as CommonJS (`*.cjs`), and one set of declarations for both (`types/`).
 import { execFileSync } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, posix, resolve } from "node:path";
-import { type BuildOptions, type Plugin, build, transform } from "esbuild";
+import { dirname, join, posix } from "node:path";
+import { type BuildOptions, build, transform } from "esbuild";
 import { type Manifest, entrySources, readManifest, sourcesIn, stemOf } from "./support/manifest.ts";
+import { bundleForNode } from "./support/node-bundle.ts";
 
 const manifest: Manifest = readManifest(process.cwd());
 const stems = [...entrySources(manifest).values()].map(stemOf);
@@ -30,14 +31,9 @@ thisModule.exports = Object.getOwnPropertyNames(module.exports).reduce((to, name
 rmSync("dist", { recursive: true, force: true });
 buildDeclarations();
 if (manifest.name === "pipit") {
-  // Bundlers and `require` get re-exports of the packages. Node imports a compact copy (docs/decisions/0011).
-  await buildCommonJs(await buildModules(stems, "dist/modules", { packages: "external" }));
-  await buildModules(stems, "dist", {
-    ...compact,
-    external: ["@opentelemetry/*"],
-    plugins: [oneChunk()],
-    logOverride: { "ignored-bare-import": "silent" },
-  });
+  // Bundlers get re-exports of the packages. Node loads a compact copy (docs/decisions/0011).
+  await buildModules(stems, "dist/modules", { packages: "external" });
+  for (const [path, code] of await bundleForNode(stems)) write(join("dist", path), code);
   await buildModules(commands, "dist", { packages: "external" });
 } else {
   const external = Object.keys(manifest.imports ?? {});
@@ -54,25 +50,6 @@ async function buildModules(entries: string[], outdir: string, options: BuildOpt
   const files = new Map(outputFiles.map(({ path, text }) => [path, text]));
   for (const [path, code] of files) write(path, parsableByTypeScript(code));
   return files;
-}
-
-/**
- * Makes every subpath import the main entry point, so that all code of the main entry point stays together. Otherwise
- * esbuild splits it into twenty chunks, and Node takes almost twice as long to import it.
- */
-function oneChunk(): Plugin {
-  const main = resolve("src/index.ts");
-  return {
-    name: "one-chunk",
-    setup(bundler) {
-      bundler.onResolve({ filter: /^main-entry$/ }, () => ({ path: main, sideEffects: true }));
-      // Gossip is imported on demand, which makes it an entry point too.
-      bundler.onLoad({ filter: /\.ts$|gossip-node[^/\\]*\.js$/ }, ({ path }) => ({
-        contents: `${path === main ? "" : 'import "main-entry";'}${readFileSync(path, "utf8")}`,
-        loader: "ts",
-      }));
-    },
-  };
 }
 
 /** Converts file by file, because esbuild cannot split CommonJS into shared chunks. */

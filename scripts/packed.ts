@@ -3,7 +3,7 @@
 // Other package managers, the git URL, test runners and the oldest TypeScript are in `npm run test:toolchains`.
 import { cpSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { build } from "esbuild";
+import { type BuildOptions, build } from "esbuild";
 import {
   emptyProject,
   importsOf,
@@ -54,6 +54,16 @@ import { service, string, unary } from "pipit";
 export const Quotes = service("acme.Quotes", { latest: unary(string, string) });
 `;
 
+/** Uses the native protocol, which Node loads on demand. */
+const callingProgram = `
+import { createClient, createServer, service, string, unary } from "pipit";
+const Echo = service("Echo", { echo: unary(string, string) });
+createServer().handle(Echo, { echo: (text) => text }).listen().then(async ({ port }) => {
+  const reply = await createClient({ target: "127.0.0.1:" + port }).service(Echo).echo("hi", { timeoutMs: 120_000 });
+  process.exit(reply === "hi" ? 0 : 1);
+});
+`;
+
 const folder = temporaryFolder();
 const tarball = await packPipit(folder);
 const project = emptyProject(join(folder, "full"));
@@ -63,6 +73,8 @@ if (await report("pipit: install", install(project, [tarball]))) {
   linkPackages(project, ["@opentelemetry/api", "@types/node", "tsx"]);
   cpSync(join(root, "scripts/installed"), project, { recursive: true });
   await checkEntryPoints();
+  await report("pipit: lazy loading", run("node", ["lazy-loading.mjs"], { cwd: project }));
+  await checkBundledNodeCopy();
   await checkCommand();
   await checkContractPackage();
   await checkPicks();
@@ -79,6 +91,28 @@ async function checkEntryPoints(): Promise<void> {
   const compilerOptions = { ...strictOptions, declaration: true };
   writeFiles(project, { "types/a.mts": source, "types/b.cts": source, "types/tsconfig.json": { compilerOptions } });
   await report("pipit: types in ES modules and CommonJS", run("tsc", ["-p", "types"], { cwd: project }));
+}
+
+/** With a custom condition, esbuild omits `module`, and so bundles the copy that is meant for Node. */
+async function checkBundledNodeCopy(): Promise<void> {
+  for (const [format, file] of [
+    ["esm", "bundled/index.mjs"],
+    ["cjs", "bundled/index.cjs"],
+  ] as const) {
+    const outfile = join(folder, file);
+    const stdin = { contents: callingProgram, resolveDir: project };
+    const options: BuildOptions = {
+      stdin,
+      outfile,
+      format,
+      bundle: true,
+      platform: "node",
+      conditions: ["production"],
+    };
+    const { warnings } = await build(options);
+    const result = await run("node", [outfile]);
+    await report(`pipit: bundled as ${format}`, { ...result, ok: result.ok && warnings.length === 0 });
+  }
 }
 
 async function checkCommand(): Promise<void> {

@@ -30,14 +30,20 @@ for (const [system, load] of Object.entries({ import: (name) => import(name), re
   });
 }
 
-test("CommonJS exports of variables stay live, as the CBOR decoder needs", () => {
-  const { any } = require("pipit");
-  const value = { list: [1, "two", new Uint8Array([3])] };
-  assert.deepEqual(any.decode(any.encode(value)), value);
+test("import and require give the same copy of pipit", async () => {
+  assert.deepEqual({ ...(await import("pipit")) }, { ...require("pipit") });
 });
 
-test("the ES module and CommonJS copies share errors and the call context", async (t) => {
-  const copies = [await import("pipit"), require("pipit")];
+test("CommonJS exports of variables stay live, as the CBOR decoder needs", () => {
+  const value = { list: [1, "two", new Uint8Array([3])] };
+  for (const { any } of [require("pipit"), requireBundled("@pipit/codec")]) {
+    assert.deepEqual(any.decode(any.encode(value)), value);
+  }
+});
+
+test("pipit and the single packages are two copies that share errors and the call context", async (t) => {
+  const packages = ["codec", "core", "client", "server"].map((name) => requireBundled(`@pipit/${name}`));
+  const copies = [await import("pipit"), Object.assign({}, ...packages)];
   assert.notEqual(copies[0].RpcError, copies[1].RpcError);
   for (const [one, other] of [copies, copies.toReversed()]) {
     assert.ok(new one.RpcError("internal", "") instanceof other.RpcError);

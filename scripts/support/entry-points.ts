@@ -2,6 +2,7 @@
 // derives from it: the other conditions, the fields for resolvers without `exports`, and the subpaths of `pipit`.
 import { join } from "node:path";
 import { type Manifest, type Target, entrySources, readManifest, stemOf } from "./manifest.ts";
+import { nodeFolder } from "./node-bundle.ts";
 import { publicPackages, root } from "./repository.ts";
 
 /** The expected content of each derived file, by its path from the root. */
@@ -39,9 +40,10 @@ function siblingFields(manifest: Manifest): object {
   return entryFields(new Map([...entrySources(manifest)].map(([path, file]) => [path, stemOf(file)])), ".", "dist");
 }
 
-/** `stems` has the file name of each subpath. `modules` is the folder in `base` for bundlers and `require`. */
+/** `stems` has the file name of each subpath. `modules` is the folder in `base` for bundlers. */
 function entryFields(stems: ReadonlyMap<string, string>, base: string, modules: string): object {
   const hasNodeCopy = modules !== "dist";
+  const commonJs = hasNodeCopy ? `${base}/dist/${nodeFolder}` : `${base}/dist`;
   const exports: Record<string, Target> = {};
   const types: Record<string, string[]> = {};
   for (const [path, stem] of stems) {
@@ -52,7 +54,7 @@ function entryFields(stems: ReadonlyMap<string, string>, base: string, modules: 
       module: forBundlers,
       // esbuild omits `module` when it is given any other condition.
       ...(hasNodeCopy ? { "pipit-no-default-transport": forBundlers, "pipit-json-only": forBundlers } : {}),
-      require: `${base}/${modules}/${stem}.cjs`,
+      require: `${commonJs}/${stem}.cjs`,
       ...(hasNodeCopy ? { node: `${base}/dist/${stem}.js` } : {}),
       default: forBundlers,
     };
@@ -61,7 +63,7 @@ function entryFields(stems: ReadonlyMap<string, string>, base: string, modules: 
   return {
     exports: { ...exports, "./package.json": "./package.json" },
     // For TypeScript's `node10` resolution, the default of `"module": "commonjs"` before TypeScript 6.
-    ...(stems.has(".") ? { main: `${base}/${modules}/index.cjs`, types: `${base}/dist/types/index.d.ts` } : {}),
+    ...(stems.has(".") ? { main: `${commonJs}/index.cjs`, types: `${base}/dist/types/index.d.ts` } : {}),
     ...(Object.keys(types).length > 0 ? { typesVersions: { "*": types } } : {}),
   };
 }

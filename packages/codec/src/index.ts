@@ -23,7 +23,7 @@ export { type UnionOptions, union } from "./kinds/union.ts";
 export { type CheckedCodec, type CheckedTypes, checked } from "./kinds/checked.ts";
 export { type CompiledModule, compileToSource, precompiled } from "./compile-to-source.ts";
 export { includeCodeGenerator } from "./engine/codec.ts";
-export { disableCodeGeneration } from "./engine/compile.ts";
+export { disableCodeGeneration } from "./engine/may-compile.ts";
 export { diff, type SchemaDiff } from "./schemas/diff.ts";
 export { fingerprintOf } from "./schemas/fingerprint.ts";
 export { codecFromSchema } from "./schemas/codec-from-schema.ts";

@@ -15,7 +15,7 @@ export {
 } from "./bytes/decoded-size.ts";
 export { assertOptions } from "./engine/assert-options.ts";
 export { chargedDefault } from "./engine/default-size.ts";
-export { mayCompile } from "./engine/compile.ts";
+export { mayCompile } from "./engine/may-compile.ts";
 export { newRecord } from "./engine/fast-objects.ts";
 export { expected, expectedNumber, fail, failTruncated, toCodecError, withSegment } from "./bytes/fault.ts";
 export { getOwn, setOwn } from "./engine/own-properties.ts";

@@ -1,13 +1,11 @@
 import { type ByteTransport, type Clock, type SessionLimits, systemClock, type Transport } from "@pipit/core";
 import { checkOptions, type OptionNames } from "@pipit/core/internal";
 import { type Compression, createTransport, systemCompression } from "@pipit/protocol";
-import { type ClientTls, connect } from "./sockets/connect.ts";
+import { connect } from "./sockets/connect.ts";
 import { listen } from "./sockets/listen.ts";
-import { tlsErrorReporter } from "./tls/report-tls-error.ts";
 import { socketOptions } from "./sockets/socket-options.ts";
-import { TlsContextCache } from "./tls/tls-contexts.ts";
-import { checkTlsOptions, type TlsOptions } from "./tls/tls-options.ts";
-import type { ServerTls } from "./tls/tls-server.ts";
+import type { TlsOptions } from "./tls/tls-options.ts";
+import { tlsOf } from "./tls/tls-setup.ts";
 
 /** Options of {@link tcp}. One transport can both connect and listen. */
 export interface TcpOptions {
@@ -68,11 +66,4 @@ export function tcpStreams(options: TcpOptions = {}): ByteTransport {
     connect: (address, connectOptions) => connect(address, connectOptions, sockets, tls),
     listen: (where, accept, listenOptions = {}) => listen(where, accept, listenOptions, sockets, tls),
   };
-}
-
-function tlsOf(options: TlsOptions, clock: Clock): ClientTls & ServerTls {
-  checkTlsOptions(options);
-  const report = tlsErrorReporter(options);
-  const contexts = new TlsContextCache(options, clock, (error) => report({ type: "reload", error }));
-  return { options, clock, report, contexts };
 }

@@ -4,7 +4,7 @@
  * compared with the shape byte by byte, so its keys need no decoding. Frequent shapes are compiled. Shapes affect only
  * speed, never the result.
  */
-import { mayCompile } from "../engine/compile.ts";
+import { mayCompile } from "../engine/may-compile.ts";
 import { setOwn } from "../engine/own-properties.ts";
 import { readLatin1 } from "../bytes/text-encodings.ts";
 

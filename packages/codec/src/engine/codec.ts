@@ -2,7 +2,8 @@ import { interpretDecode, interpretEncode, planOf, Slabs, Writer } from "#binary
 import { defaultCompiler } from "#compiler";
 import { childDef } from "./children.ts";
 import { type CodecError, isCodecError } from "../bytes/codec-error.ts";
-import { type Compiled, compile, mayCompile } from "./compile.ts";
+import { type Compiled, compile } from "./compile.ts";
+import { mayCompile } from "./may-compile.ts";
 import { toCodecError } from "../bytes/fault.ts";
 import {
   beginHeavyValues,

@@ -3,7 +3,7 @@ import type { DecodeOptions, EncodeOptions } from "../engine/types.ts";
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import { assertBytes } from "../engine/values.ts";
-import { mayCompile } from "../engine/compile.ts";
+import { mayCompile } from "../engine/may-compile.ts";
 import { Slabs } from "../bytes/slabs.ts";
 import { toCodecError } from "../bytes/fault.ts";
 import type { CompiledDecoder } from "./decoder-source.ts";
@@ -42,13 +42,15 @@ export class CompilingCodec<I extends { readonly pos: number }> {
   /** The number of messages still to be encoded (or decoded) by the interpreter, before code is generated instead. */
   #encodesLeft: number;
   #decodesLeft: number;
+  readonly #mustCompile: boolean;
   readonly #slabs = new Slabs();
   #encode: CompiledEncoder | undefined;
   #decode: CompiledDecoder | undefined;
 
   constructor(engine: MessageEngine<I>, { compile }: CompilingOptions = {}) {
     this.#engine = engine;
-    const count = compile === "always" ? 0 : messagesBeforeCompiling;
+    this.#mustCompile = compile === "always";
+    const count = this.#mustCompile ? 0 : messagesBeforeCompiling;
     this.#encodesLeft = this.#decodesLeft = compile === "never" || !mayCompile() ? Number.POSITIVE_INFINITY : count;
   }
 
@@ -61,7 +63,8 @@ export class CompilingCodec<I extends { readonly pos: number }> {
         // Fall back to the interpreter.
       }
     } else if (--this.#encodesLeft < 0) {
-      this.#encode = this.#engine.compileEncoder();
+      this.#encodesLeft = messagesBeforeCompiling;
+      this.#encode = this.#tryCompile(() => this.#engine.compileEncoder());
       return this.encodeTo(writer, value);
     }
     const start = writer.pos;
@@ -102,7 +105,8 @@ export class CompilingCodec<I extends { readonly pos: number }> {
         decodedSize.wordsLeft = wordsLeft;
       }
     } else if (--this.#decodesLeft < 0) {
-      this.#decode = this.#engine.compileDecoder();
+      this.#decodesLeft = messagesBeforeCompiling;
+      this.#decode = this.#tryCompile(() => this.#engine.compileDecoder());
       return this.#read(bytes, view, start, end, views);
     }
     const from = this.#engine.input(bytes, start, end, views);
@@ -110,6 +114,16 @@ export class CompilingCodec<I extends { readonly pos: number }> {
       return this.#engine.read(from);
     } catch (error) {
       throw toCodecError(error, from.pos - start);
+    }
+  }
+
+  /** Compiling fails with a nearly full stack, or if the generator cannot be loaded. It is then retried later. */
+  #tryCompile<Code>(compile: () => Code): Code | undefined {
+    try {
+      return compile();
+    } catch (error) {
+      if (this.#mustCompile) throw error;
+      return undefined;
     }
   }
 }

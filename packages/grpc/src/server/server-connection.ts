@@ -77,9 +77,11 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     this.#context = context;
     this.#others = others;
     const { maxConnectionAgeMs: ageMs } = context.options;
-    // With jitter, so that clients that connected together do not reconnect together (gRFC A9).
-    const jitter = 0.9 + 0.2 * uniform(options.random);
-    if (ageMs !== undefined) this.#stopAging = clock.after(ageMs * jitter, () => this.drain(), { background: true });
+    if (ageMs !== undefined) {
+      // With jitter, so that clients that connected together do not reconnect together (gRFC A9).
+      const jitter = 0.9 + 0.2 * uniform(options.random);
+      this.#stopAging = clock.after(ageMs * jitter, () => this.drain(), { background: true });
+    }
     this.messages = context.messages(this.session, "server", options, this.traffic);
     this.source = { running: 0, memory: this.messages.memory };
     this.delayed = new DelayedCalls(this.session, this.messages.memory, limits.maxUnsentBytes);

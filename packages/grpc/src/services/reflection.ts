@@ -33,8 +33,15 @@ const maxRequestBytes = 16 * 1024;
 const decoder = new TextDecoder();
 const encoder = new TextEncoder();
 
+/** Creates the reflection service. `isPublic` exempts it from the server's access control. */
+export function createReflection(protos: readonly Proto[], isPublic: boolean): Reflection {
+  return new Reflection(protos, isPublic);
+}
+
+export type { Reflection };
+
 /** Serves gRPC reflection from `.proto` files. */
-export class Reflection {
+class Reflection {
   readonly #protos: Set<Proto>;
   readonly #files: DescribedFiles;
   readonly #isPublic: boolean;

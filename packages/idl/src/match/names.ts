@@ -17,8 +17,12 @@ export function lastPart(name: string): string {
 
 /** Normalizes a name to lowercase letters and digits, so `userName`, `user_name` and `user-name` compare equal. */
 export function nameKey(name: string): string {
-  return name.replaceAll(/[^\p{L}\p{N}]+/gu, "").toLowerCase();
+  const separators = /^[ -~]*$/.test(name) ? /[\W_]+/g : (unicodeSeparators ??= new RegExp("[^\\p{L}\\p{N}]+", "gu"));
+  return name.replaceAll(separators, "").toLowerCase();
 }
+
+/** Not a literal, whose Unicode tables V8 would build while it parses this file, in every process. */
+let unicodeSeparators: RegExp | undefined;
 
 /** Lists of more declarations than this are indexed by name, so that matching all of them takes linear time. */
 const maxScanned = 16;

@@ -58,7 +58,8 @@ function assertValidCharacter(source: Source, start: number, character: string, 
   if (/[“”„‘’«»]/.test(character)) failAt(source, start, `${character} is a typographic quote: use " instead`);
   if (mark.test(character)) return;
   const code = source.text.codePointAt(start) as number;
-  const name = /[\p{L}\p{N}\p{P}\p{S}]/u.test(String.fromCodePoint(code))
+  // Not a literal, whose Unicode tables V8 would build while it parses this file, in every process.
+  const name = new RegExp("[\\p{L}\\p{N}\\p{P}\\p{S}]", "u").test(String.fromCodePoint(code))
     ? `"${String.fromCodePoint(code)}"`
     : "an invisible character";
   failAt(source, start, `${name} (U+${code.toString(16).toUpperCase().padStart(4, "0")}) is not allowed here`);

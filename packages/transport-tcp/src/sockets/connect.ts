@@ -13,14 +13,7 @@ import { type HttpProxy, openTunnel, proxyFor } from "./proxy.ts";
 import { canShareReads, SharedReads } from "./shared-reads.ts";
 import type { SocketOptions } from "./socket-options.ts";
 import { TcpStream } from "./tcp-stream.ts";
-import type { TlsContextCache } from "../tls/tls-contexts.ts";
-import type { TlsOptions } from "../tls/tls-options.ts";
-
-/** The client's TLS options, with its loaded certificates. */
-export interface ClientTls {
-  readonly options: TlsOptions;
-  readonly contexts: TlsContextCache;
-}
+import type { ClientTls } from "../tls/tls-setup.ts";
 
 /** Connects to an address, with TLS if `tls` is given. @throws RpcError, or the signal's reason */
 export async function connect(

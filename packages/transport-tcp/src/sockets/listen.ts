@@ -1,7 +1,7 @@
 import type { ListenOptions, Server, Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { type ByteListener, type ByteListenOptions, type ByteStream, type ListenAddress, RpcError } from "@pipit/core";
-import { describeValue, messageOf } from "@pipit/core/internal";
+import { describeValue } from "@pipit/core/internal";
 import { formatAddress, isLoopback, plainIp } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
 import { type BindAddress, listenError, platformCode } from "../support/node-error.ts";
@@ -9,8 +9,8 @@ import { peerCertificate } from "../tls/peer-certificate.ts";
 import { canShareReads, SharedReads } from "./shared-reads.ts";
 import type { SocketOptions } from "./socket-options.ts";
 import { TcpStream } from "./tcp-stream.ts";
-import type { TlsOptions } from "../tls/tls-options.ts";
-import { type ServerTls, TlsAcceptor } from "../tls/tls-server.ts";
+import type { ServerTls } from "../tls/tls-server.ts";
+import { createAcceptor } from "../tls/tls-setup.ts";
 import { checkSocketDirectory, checkSocketPath, removeStaleSocket } from "./unix-socket.ts";
 
 const defaultHost = "127.0.0.1";
@@ -92,33 +92,6 @@ function listenerOf(server: Server, bindAddress: BindAddress): ByteListener {
       return Promise.resolve();
     },
   };
-}
-
-async function createAcceptor(
-  bindAddress: BindAddress,
-  tls: ServerTls,
-  alpn: readonly string[],
-  onSocket: (socket: TLSSocket) => void,
-): Promise<TlsAcceptor> {
-  const missing = missingTlsOption(tls.options);
-  if (missing !== undefined) {
-    throw new RpcError("invalid_argument", `Cannot listen on ${bindAddress.address} with TLS: ${missing}`);
-  }
-  try {
-    const { main } = await tls.contexts.get();
-    return new TlsAcceptor(tls, main, alpn, onSocket);
-  } catch (error) {
-    const text = `Cannot listen on ${bindAddress.address} with TLS: ${messageOf(error)}`;
-    throw new RpcError("invalid_argument", text, { cause: error });
-  }
-}
-
-/** Returns a message that names a missing server TLS option, or undefined if none is missing. */
-function missingTlsOption({ ca, cert, key, requestClientCert = false }: TlsOptions): string | undefined {
-  if (cert === undefined || key === undefined) return "options tls.cert and tls.key are required";
-  if (requestClientCert === false || ca !== undefined) return undefined;
-  // Node's bundled public CAs issue certificates to anybody.
-  return "requestClientCert requires option tls.ca, the CAs that may sign client certificates";
 }
 
 function bindAddressOf({ host = defaultHost, port = 0, path }: ListenAddress): BindAddress {

@@ -1,0 +1,87 @@
+// Turns the chunks of an ES module bundle into CommonJS that starts and runs quickly, for node-bundle.ts.
+import { parseAst } from "rolldown/parseAst";
+import { minifySync, Visitor } from "rolldown/utils";
+
+/** The number of characters after which a line of minified code ends at the next opportunity. */
+const lineLength = 120;
+
+/**
+ * Converts a chunk to CommonJS. Imports become plain variables, which V8 optimizes better than the getters that
+ * bundlers generate. `import()` and `loadChunk()` of another chunk in the same folder become `require()`.
+ *
+ * @throws Error if the chunk exports a `let` variable, whose changes other chunks would not see
+ */
+export function toCommonJs(code: string): string {
+  const mutable = new Set<string>();
+  const exported = ['Object.defineProperty(exports, "__esModule", { value: true });'];
+  const statements = parseAst(code).body.map((node) => {
+    if (node.type === "ImportDeclaration") {
+      const named = node.specifiers.filter((one) => one.type === "ImportSpecifier");
+      const pattern = `{ ${named.map((one) => `${nameOf(one.imported)}: ${one.local.name}`).join(", ")} }`;
+      const whole = node.specifiers.filter((one) => one.type !== "ImportSpecifier").map((one) => one.local.name);
+      return `var ${[pattern, ...whole].map((target) => `${target} = ${requireOf(node.source.value)}`).join(", ")};`;
+    }
+    if (node.type === "ExportNamedDeclaration") {
+      const [load, from] = node.source === null ? ["", ""] : [`const from = ${requireOf(node.source.value)};`, "from."];
+      const pairs = node.specifiers.map((one) => [nameOf(one.exported), from + nameOf(one.local)] as const);
+      for (const [name, local] of pairs) if (mutable.has(local)) throw new Error(`${name} is shared between chunks`);
+      // Node detects this form as named exports, if the file is imported by its path.
+      exported.push(`{ ${load} ${pairs.map(([name, local]) => `exports.${name} = ${local};`).join(" ")} }`);
+      return "";
+    }
+    if (node.type !== "VariableDeclaration") return code.slice(node.start, node.end);
+    for (const { id } of node.declarations) if (node.kind === "let" && id.type === "Identifier") mutable.add(id.name);
+    // V8 checks a captured `let` or `const` for initialization on each use.
+    return `var${code.slice(node.start + node.kind.length, node.end)}`;
+  });
+  return ['"use strict";', ...statements, ...exported]
+    .join("\n")
+    .replaceAll(/loadChunk\(new URL\("([^"]+)", import\.meta\.url\)\.href\)/g, 'require("./$1")')
+    .replaceAll(/\bimport\(("\.[^"]+\.cjs")\)/g, "require($1)");
+}
+
+function nameOf(node: { name: string } | { value: string }): string {
+  return "name" in node ? node.name : node.value;
+}
+
+function requireOf(id: string): string {
+  // A user's ES module bundle has no `require` for Node's own modules.
+  return `${id.startsWith("node:") ? "(process.getBuiltinModule ?? require)" : "require"}("${id}")`;
+}
+
+/**
+ * Returns an ES module that re-exports a CommonJS file. Importing the file would make Node load its export scanner,
+ * which adds a twelfth to the startup time. In a user's bundle `createRequire` finds no file, but the bundler has
+ * inlined the `require`.
+ */
+export function esModuleOf(file: string, names: readonly string[]): string {
+  return `import { createRequire } from "node:module";
+let all;
+try { all = createRequire(import.meta.url)("${file}"); }
+catch (error) { if (typeof require !== "function") throw error; all = require("${file}"); }
+export const { ${names.join(", ")} } = all;`;
+}
+
+/** Removes white space, and shortens the names of local variables. Functions, classes and members keep their names. */
+export function minify(code: string): string {
+  // The minifier has no option to keep private names, so they are disguised as public ones.
+  const hash = "_PRIVATE_";
+  const mangle = { toplevel: false, keepNames: true };
+  const result = minifySync("chunk.cjs", code.replaceAll("#", hash), { compress: false, mangle });
+  if (result.errors.length > 0) throw new Error(`Cannot minify a chunk: ${result.errors[0]?.message}`);
+  // One character above U+00FF would make V8 store the whole text with two bytes per character.
+  const escape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return breakLines(result.code.replaceAll(hash, "#").replaceAll(/[\x80-\uffff]/g, escape));
+}
+
+/** Starts a new line at a statement or member now and then, because Node prints the line of an uncaught error. */
+function breakLines(code: string): string {
+  const starts = [0];
+  const visit = ({ start }: { start: number }): void => {
+    if (start - (starts.at(-1) as number) > lineLength) starts.push(start);
+  };
+  const types = ["ExpressionStatement", "IfStatement", "ReturnStatement", "ThrowStatement", "VariableDeclaration"];
+  const more = ["FunctionDeclaration", "MethodDefinition", "PropertyDefinition", "Property"];
+  new Visitor(Object.fromEntries([...types, ...more].map((type) => [type, visit]))).visit(parseAst(code));
+  return starts.map((start, i) => `${code.slice(start, starts[i + 1])}\n`).join("");
+}
