@@ -17,7 +17,7 @@ export function guardZod(schema: unknown): void {
   if (isObject(internals)) {
     guarded.add(schema);
     wrap(internals, "check");
-    wrap(internals, "run", () => guardParts(internals["def"] as Fields, internals["innerType"]));
+    wrap(internals, "run", () => guardParts(internals["def"], internals["innerType"]));
   } else if (isObject(def) && typeof schema["_parseSync"] === "function") {
     guarded.add(schema);
     wrap(schema, "_parse", () => guardZod3Parts(def));
@@ -38,15 +38,11 @@ function guardZod3Parts(def: Fields): void {
   guardParts(def, typeof shape === "function" ? Object.values(shape() as Fields) : undefined);
 }
 
-function guardParts(def: Fields, more: unknown): void {
-  for (const part of partsOf(def).concat(more)) guardZod(part);
-}
-
-/** The members of a Zod definition, among which are all its schemas and checks. */
-export function partsOf(def: Readonly<Fields>): unknown[] {
+function guardParts(def: unknown, more: unknown): void {
+  if (!isObject(def)) return;
   // Reading `defaultValue` would call the user's function.
   const parts = Object.keys(def).flatMap((key) => (key === "defaultValue" ? [] : def[key]));
-  return parts.concat(Object.values(def["shape"] ?? {}));
+  for (const part of parts.concat(more, isObject(def["shape"]) ? Object.values(def["shape"]) : [])) guardZod(part);
 }
 
 /**

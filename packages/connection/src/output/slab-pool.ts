@@ -18,6 +18,12 @@ const maxKeptBytes = 4 * slabBytes;
 /** Total size of pooled buffers for large messages. Pooling avoids page faults, which cost more than the copy. */
 const keptLongBytes = 8 * 1024 * 1024;
 
+/**
+ * How many times larger than a message its pooled buffer may be. A slow reader holds on to the whole buffer, while
+ * limits count only the message. Text reserves three times its length, and a buffer that is just too small doubles.
+ */
+const maxOversize = 8;
+
 /** A pool of write buffers. */
 export class SlabPool {
   readonly #slabs: Writer[] = [];
@@ -52,24 +58,25 @@ export class SlabPool {
     return this.findLong(size) ?? new Writer(size);
   }
 
-  /** Takes a buffer of at least `size` bytes from the pool, if it has one. */
+  /** Takes a buffer of at least `size` bytes, but not many more, from the pool, if it has one. */
   findLong(size: number): Writer | undefined {
-    const kept = takeAtLeast(this.#long, size);
+    const kept = takeFitting(this.#long, size);
     this.#longBytes -= kept?.bytes.length ?? 0;
     // A buffer of up to `maxKeptBytes` returns to the pool as a slab.
-    return kept ?? takeAtLeast(this.#slabs, size);
+    return kept ?? takeFitting(this.#slabs, size);
   }
 
-  /** Returns a buffer from {@link takeLong} to the pool. */
+  /** Returns a buffer from {@link takeLong} to the pool. The oldest buffers are dropped when it is full. */
   giveLong(writer: Writer): void {
-    if (this.#longBytes + writer.bytes.length > keptLongBytes) return;
+    if (writer.bytes.length > keptLongBytes) return;
     writer.pos = 0;
     this.#longBytes += writer.bytes.length;
     this.#long.push(writer);
+    while (this.#longBytes > keptLongBytes) this.#longBytes -= (this.#long.shift() as Writer).bytes.length;
   }
 }
 
-function takeAtLeast(writers: Writer[], size: number): Writer | undefined {
-  const index = writers.findIndex(({ bytes }) => bytes.length >= size);
+function takeFitting(writers: Writer[], size: number): Writer | undefined {
+  const index = writers.findLastIndex(({ bytes }) => bytes.length >= size && bytes.length <= size * maxOversize);
   return index < 0 ? undefined : writers.splice(index, 1)[0];
 }

@@ -1,6 +1,15 @@
 import { jsonCodec } from "@pipit/codec/internal";
 import { parseCount, parseHandled, PipitHeader } from "@pipit/connection/unstable";
-import { type Code, type Handled, isRpcError, Metadata, type Method, RpcError, systemClock } from "@pipit/core";
+import {
+  type Code,
+  type Handled,
+  isRpcError,
+  Metadata,
+  type Method,
+  RpcError,
+  systemClock,
+  systemRandom,
+} from "@pipit/core";
 import {
   assertIdempotencyKey,
   beginDecoding,
@@ -120,7 +129,7 @@ export class FetchCall {
       appendMetadata(headers, new Metadata(metadata));
       if (method.idempotency === "once") {
         // Browsers resend a request if a reused connection fails, so every call needs a key.
-        const key = idempotencyKey ?? toHex(globalThis.crypto.getRandomValues(new Uint8Array(16)));
+        const key = idempotencyKey ?? toHex(systemRandom.bytes(16));
         assertIdempotencyKey(key);
         headers.set(PipitHeader.idempotencyKey, key);
       }
