@@ -45,3 +45,42 @@ test("Huffman reports an unprintable character, and not a printable one with a l
     assert.equal(observer.isPlain, isPlain);
   }
 });
+
+/** Codes from RFC 7541, appendix B, of 5 to 28 bits. */
+const codes: Readonly<Record<string, string>> = {
+  "0": "00000",
+  a: "00011",
+  "-": "010110",
+  B: "1011101",
+  X: "11111100",
+  "!": "1111111000",
+  "#": "111111111010",
+  $: "1111111111001",
+  "\\": "1111111111111110000",
+  "\x7f": "1111111111111111111111111100",
+};
+
+test("Huffman decodes strings of every length up to 300, wherever their long codes are", () => {
+  const symbols = Object.keys(codes);
+  let seed = 1;
+  const below = (limit: number): number => (seed = (seed * 48_271) % 0x7fff_ffff) % limit;
+  for (let round = 0; round < 3000; round++) {
+    const kinds = 1 + below(symbols.length);
+    const pick = (): string => symbols[below(below(20) === 0 ? kinds : Math.min(kinds, 5))] as string;
+    const characters = Array.from({ length: round % 300 }, pick);
+    const bits = characters.map((character) => codes[character]).join("");
+    const encoded = (bits.match(/.{1,8}/g) ?? []).map((byte) => Number.parseInt(byte.padEnd(8, "1"), 2));
+    // The bytes around the string must not be decoded.
+    const bytes = Uint8Array.of(0, 0, 0, ...encoded, ...new Uint8Array(round % 2));
+    const observer = { isPlain: true };
+    assert.equal(decodeHuffman(bytes, 3, 3 + encoded.length, observer), characters.join(""));
+    assert.equal(observer.isPlain, !characters.includes("\x7f"));
+  }
+});
+
+for (const [name, hex] of Object.entries(wrong)) {
+  test(`Huffman refuses ${name} after a long string`, () => {
+    const bytes = Buffer.from("00".repeat(25) + hex, "hex");
+    assert.throws(() => decodeHuffman(bytes, 0, bytes.length), { name: "Http2Fault", code: 9 });
+  });
+}

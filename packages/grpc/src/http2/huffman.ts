@@ -1,4 +1,4 @@
-import { readLatin1 } from "@pipit/codec/internal";
+import { readLatin1, viewOf } from "@pipit/codec/internal";
 import { ErrorCode, Http2Fault } from "./frames.ts";
 
 /*
@@ -24,6 +24,9 @@ const maxPaddingBits = 7;
 /** Input bits per table lookup. Only printable ASCII characters have codes this short, and often two of them fit. */
 const lookupBits = 12;
 const maxCodeBits = 30;
+
+/** From this encoded length on, a string is read in words. */
+const minWordwiseBytes = 16;
 
 interface HuffmanTable {
   /**
@@ -64,6 +67,27 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number, obs
   // The unread input is the low `count` bits of `bits`, and the bytes from `pos` on.
   let bits = 0;
   let count = 0;
+  if (end - start >= minWordwiseBytes) {
+    // Two lookups per 32-bit read, with no branch that depends on code lengths, until a long code or the last bytes.
+    const view = viewOf(bytes);
+    let bit = 0;
+    for (const lastBit = (end - start - 4) * 8; bit < lastBit; ) {
+      const word = view.getInt32(start + (bit >> 3)) << (bit & 7);
+      const first = steps[word >>> (32 - lookupBits)] as number;
+      const second = steps[(word << (first & 0xff)) >>> (32 - lookupBits)] as number;
+      if (second === 0) break;
+      text[length] = first >> 16;
+      text[length + 1] = first >> 24;
+      length += (first >> 8) & 0xff;
+      text[length] = second >> 16;
+      text[length + 1] = second >> 24;
+      length += (second >> 8) & 0xff;
+      bit += (first + second) & 0xff;
+    }
+    pos += bit >> 3;
+    bits = bytes[pos++] as number;
+    count = 8 - (bit & 7);
+  }
   for (;;) {
     while (count <= 16 && pos < end) {
       bits = (bits << 8) | (bytes[pos++] as number);
