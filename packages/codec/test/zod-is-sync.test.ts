@@ -27,7 +27,7 @@ const containers: Readonly<Record<string, Wrap>> = {
     z.discriminatedUnion("k", [z.object({ k: z.literal(1), a: inner })]),
     { k: 1, a: "x" },
   ],
-  wrappers: (inner) => [inner.nullable().optional().default("y"), "x"],
+  wrappers: (inner) => [inner.nullable().optional().nonoptional().default("y").readonly(), "x"],
   "recursive object": (inner) => {
     const tree: z.ZodType = z.object({
       a: inner,
@@ -71,13 +71,34 @@ test("a format with a user's refinement, and Zod Mini, are classified too", () =
   assert.ok(!isSyncZod(mini.object({ a: mini.string().check(mini.refine(later)) })));
 });
 
-test("an endless schema ends the search, and no default is computed", () => {
+test("an endless schema ends the search, and still validates", () => {
   const endless = (): z.ZodType =>
     z.object({
       get next() {
-        return endless().optional();
+        return z.array(endless()).optional();
       },
     });
-  assert.ok(!isSyncZod(endless()));
+  const schema = endless();
+  assert.deepEqual(runSchema(schema, { next: [{}] }), { value: { next: [{}] } });
+  assert.ok(!isSyncZod(schema));
+});
+
+test("a third-party check, and a refinement under a symbol key, may wait", () => {
+  const Check = z.core.$constructor("Check", (check: z.core.$ZodCheck<string>, def: z.core.$ZodCheckDef) => {
+    z.core.$ZodCheck.init(check as never, def);
+    check._zod.check = async () => {};
+  });
+  assert.ok(!isSyncZod(z.string().check(new Check({ check: "unique_email" }))));
+  assert.ok(!isSyncZod(z.object({ [Symbol("key")]: z.string().refine(later) })));
+});
+
+test("the search computes no default, and survives odd names and getters that throw", () => {
   assert.ok(isSyncZod(z.number().default(() => assert.fail("called"))));
+  assert.deepEqual(runSchema(z.enum(["_zod", "b"]), "b"), { value: "b" });
+  const broken = z.object({
+    get b(): z.ZodType {
+      throw new ReferenceError("Not yet initialized");
+    },
+  });
+  assert.deepEqual(runSchema(z.object({ a: broken.optional() }), {}), { value: {} });
 });

@@ -1,6 +1,6 @@
+import { isSyncZod } from "#compiler";
 import { guardZod } from "./guard-zod.ts";
 import type { StandardIssue, StandardResult, StandardSchemaV1 } from "./types.ts";
-import { isSyncZod } from "./zod-is-sync.ts";
 
 /** The result of a validation. If it is asynchronous, it is a native promise, whatever the validator returned. */
 export type Validation = StandardResult<unknown> | Promise<StandardResult<unknown>>;
@@ -24,7 +24,8 @@ export function runSchema(schema: StandardSchemaV1, value: unknown): Validation 
   if (isZod4(schema)) return runZod4(schema, value);
   guardZod(schema);
   const result = schema["~standard"].validate(value);
-  return typeof (result as { readonly then?: unknown }).then === "function" ? Promise.resolve(result) : result;
+  const isThenable = typeof (result as { readonly then?: unknown }).then === "function";
+  return isThenable ? Promise.resolve(result) : result;
 }
 
 /** Returns a synchronous result. @throws AsyncSchemaError for a promise, whose rejection is then ignored */
@@ -48,7 +49,8 @@ interface Zod4 extends StandardSchemaV1 {
 const mayWait = new WeakMap<Zod4, boolean>();
 
 function isZod4(schema: StandardSchemaV1): schema is Zod4 {
-  return typeof (schema as Partial<Zod4>)._zod?.run === "function" && "safeParseAsync" in schema;
+  const { _zod, safeParseAsync } = schema as Partial<Zod4>;
+  return typeof _zod?.run === "function" && typeof safeParseAsync === "function";
 }
 
 /**

@@ -1,26 +1,38 @@
-import { partsOf } from "./guard-zod.ts";
+/** Zod 4's kinds of schemas and checks that never wait for a promise, unless one of their parts does. */
+const syncKinds: ReadonlySet<unknown> = /* @__PURE__ */ new Set(
+  `string number bigint boolean date null undefined any unknown never literal enum object array tuple record map
+  set union optional nullable nonoptional default readonly overwrite less_than greater_than multiple_of
+  number_format bigint_format string_format min_length max_length length_equals min_size max_size size_equals`.split(
+    /\s+/,
+  ),
+);
 
-/**
- * Zod 4's common kinds of schemas and checks that never wait for a promise, unless one of their parts does. The names with an
- * underscore are its comparisons, such as `min_length`.
- */
-const syncKind =
-  /_|^(string|number|bigint|boolean|date|null|any|unknown|never|literal|enum|object|array|tuple|record|map|set|union|optional|nullable|default|overwrite)$/;
+/** Ends the search in an endless schema, before Zod's own recursion over the expanded levels overflows the stack. */
+const maxParts = 1000;
 
-/** Recursive schemas can be endless. */
-const maxParts = 10_000;
-
-interface Part {
-  readonly _zod: { readonly def: Readonly<Record<string, unknown>> };
-}
+type Fields = Readonly<Record<PropertyKey, unknown>>;
 
 /** Whether a Zod 4 schema certainly validates synchronously: it has no refinement, transform or unknown part. */
 export function isSyncZod(schema: object): boolean {
-  const parts = new Set([schema as Part]);
-  for (const { _zod } of parts) {
-    const { def } = _zod;
-    if (parts.size > maxParts || !syncKind.test((def["check"] ?? def["type"]) as string)) return false;
-    for (const part of partsOf(def) as (Part | undefined)[]) if (part?._zod !== undefined) parts.add(part);
+  const definitions = new Set([definitionOf(schema) ?? {}]);
+  try {
+    for (const def of definitions) {
+      if (definitions.size > maxParts || !syncKinds.has(def["check"] ?? def["type"])) return false;
+      const shape = (def["shape"] ?? {}) as Fields;
+      // Reading `defaultValue` would call the user's function.
+      const members = Object.keys(def).flatMap((key) => (key === "defaultValue" ? [] : def[key]));
+      for (const member of [...members, ...Reflect.ownKeys(shape).map((key) => shape[key])]) {
+        const inner = definitionOf(member);
+        if (inner !== undefined) definitions.add(inner);
+      }
+    }
+    return true;
+  } catch {
+    // A getter in a shape has thrown. Zod calls it only for a value that has this field.
+    return false;
   }
-  return true;
+}
+
+function definitionOf(part: unknown): Fields | undefined {
+  return (part as { readonly _zod?: { readonly def?: Fields } } | undefined)?._zod?.def;
 }
