@@ -88,28 +88,20 @@ export function extract(call: Context): Scope {
 /** Whether a propagator may find something in the metadata. Most metadata has only a token and ids. */
 function mayCarryContext(metadata: Metadata): boolean {
   if (metadata.size === 0) return false;
-  return metadata.has("tracestate") || metadata.has("baggage") || !(readsOnlyW3c ??= probeReadsOnlyW3c());
+  return metadata.has("tracestate") || metadata.has("baggage") || !(isStandard ??= hasStandardPropagators());
 }
 
-let readsOnlyW3c: boolean | undefined;
+let isStandard: boolean | undefined;
 
-/** Finds out whether the propagators read only W3C headers. Their `fields()` tell only which headers they write. */
-function probeReadsOnlyW3c(): boolean {
-  const read = new Set<string>();
-  try {
-    for (const traceparent of [undefined, `00-${"1".repeat(32)}-${"1".repeat(16)}-01`]) {
-      propagation.extract(ROOT_CONTEXT, undefined, {
-        keys: () => [...read.add("*")],
-        get(_, name) {
-          read.add(name);
-          return name === "traceparent" ? traceparent : undefined;
-        },
-      });
-    }
-  } catch {
-    return false;
-  }
-  return [...read].every((name) => w3c.has(name));
+/**
+ * Whether the only propagators are the SDK's two for W3C. `fields()` cannot tell, since it names only the headers that
+ * a propagator writes. If these internals of the API or the SDK change, the result is false.
+ */
+function hasStandardPropagators(): boolean {
+  const registered = (propagation as unknown as { _getGlobalPropagator?(): object })._getGlobalPropagator?.() ?? {};
+  const isComposite = registered.constructor.name === "CompositePropagator";
+  const all = (isComposite ? (registered as { _propagators?: object[] })._propagators : undefined) ?? [registered];
+  return all.every((one) => /^W3C(TraceContext|Baggage)Propagator$/.test(one.constructor.name));
 }
 
 /** Whether the context belongs to a valid trace that is neither sampled nor recording. */
