@@ -3,7 +3,7 @@
 // Other package managers, the git URL, test runners and the oldest TypeScript are in `npm run test:toolchains`.
 import { cpSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { type BuildOptions, build } from "esbuild";
+import { build } from "esbuild";
 import {
   emptyProject,
   importsOf,
@@ -93,25 +93,26 @@ async function checkEntryPoints(): Promise<void> {
   await report("pipit: types in ES modules and CommonJS", run("tsc", ["-p", "types"], { cwd: project }));
 }
 
-/** With a custom condition, esbuild omits `module`, and so bundles the copy that is meant for Node. */
+/** With a custom condition, esbuild omits `module`, and bundles the copy for Node, as ncc does. Bun sets `module-sync`. */
 async function checkBundledNodeCopy(): Promise<void> {
-  for (const [format, file] of [
-    ["esm", "bundled/index.mjs"],
-    ["cjs", "bundled/index.cjs"],
-  ] as const) {
-    const outfile = join(folder, file);
-    const stdin = { contents: callingProgram, resolveDir: project };
-    const options: BuildOptions = {
-      stdin,
-      outfile,
-      format,
-      bundle: true,
-      platform: "node",
-      conditions: ["production"],
-    };
-    const { warnings } = await build(options);
-    const result = await run("node", [outfile]);
-    await report(`pipit: bundled as ${format}`, { ...result, ok: result.ok && warnings.length === 0 });
+  for (const condition of ["production", "module-sync"]) {
+    for (const format of ["esm", "cjs"] as const) {
+      const outfile = join(folder, "bundled", format === "esm" ? "index.mjs" : "index.cjs");
+      const stdin = { contents: callingProgram, resolveDir: project };
+      const { warnings } = await build({
+        stdin,
+        outfile,
+        format,
+        bundle: true,
+        platform: "node",
+        conditions: [condition],
+      });
+      const result = await run("node", [outfile]);
+      await report(`pipit: bundled as ${format} for ${condition}`, {
+        ...result,
+        ok: result.ok && warnings.length === 0,
+      });
+    }
   }
 }
 

@@ -46,20 +46,34 @@ function nameOf(node: { name: string } | { value: string }): string {
 
 function requireOf(id: string): string {
   // A user's ES module bundle has no `require` for Node's own modules.
-  return `${id.startsWith("node:") ? "(process.getBuiltinModule ?? require)" : "require"}("${id}")`;
+  return id.startsWith("node:") ? `(process.getBuiltinModule?.("${id}") ?? require("${id}"))` : `require("${id}")`;
 }
 
 /**
- * Returns an ES module that re-exports a CommonJS file. Importing the file would make Node load its export scanner,
- * which adds a twelfth to the startup time. In a user's bundle `createRequire` finds no file, but the bundler has
- * inlined the `require`.
+ * Returns an ES module that re-exports a CommonJS file, for Node itself. Importing the file would make Node load its
+ * export scanner, which adds a twelfth to the startup time.
  */
-export function esModuleOf(file: string, names: readonly string[]): string {
+export function requiringWrapper(file: string, names: readonly string[]): string {
+  // File tracers, such as Vercel's, understand `createRequire` only with a variable. Bun's and Deno's bundlers choose
+  // this module too. In their output `load` finds no file, but they have inlined the `require`.
   return `import { createRequire } from "node:module";
 let all;
-try { all = createRequire(import.meta.url)("${file}"); }
+try { const load = createRequire(import.meta.url); all = load("${file}"); }
 catch (error) { if (typeof require !== "function") throw error; all = require("${file}"); }
-export const { ${names.join(", ")} } = all;`;
+export const { ${names.join(", ")} } = all;
+`;
+}
+
+/**
+ * Returns an ES module that re-exports a CommonJS file, for bundlers, which do not follow `createRequire`.
+ *
+ * @param other the {@link requiringWrapper}. On Node 20, file tracers find this module, but Node loads the other
+ */
+export function importingWrapper(file: string, names: readonly string[], other: string): string {
+  return `import * as all from "${file}";
+export const { ${names.join(", ")} } = all;
+const keepForFileTracers = () => import("${other}");
+`;
 }
 
 /** Removes white space, and shortens the names of local variables. Functions, classes and members keep their names. */

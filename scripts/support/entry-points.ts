@@ -55,7 +55,7 @@ function entryFields(stems: ReadonlyMap<string, string>, base: string, modules: 
       // esbuild omits `module` when it is given any other condition.
       ...(hasNodeCopy ? { "pipit-no-default-transport": forBundlers, "pipit-json-only": forBundlers } : {}),
       require: `${commonJs}/${stem}.cjs`,
-      ...(hasNodeCopy ? { node: `${base}/dist/${stem}.js` } : {}),
+      ...(hasNodeCopy ? { "module-sync": `${base}/dist/${stem}.js`, node: `${commonJs}/${stem}.mjs` } : {}),
       default: forBundlers,
     };
     if (path !== ".") types[path.slice(2)] = [declarations];

@@ -1,9 +1,9 @@
 // Bundles `pipit` for Node, so that a process starts quickly (docs/decisions/0011). The code is CommonJS, because only
-// `require` can load a file on demand and synchronously. Each entry point also has an ES module that re-exports it.
+// `require` can load a file on demand and synchronously. Each entry point also has ES modules that re-export it.
 import { readFileSync } from "node:fs";
 import { posix, resolve } from "node:path";
 import { type OutputChunk, type Plugin, rolldown } from "rolldown";
-import { esModuleOf, minify, toCommonJs } from "./commonjs.ts";
+import { importingWrapper, minify, requiringWrapper, toCommonJs } from "./commonjs.ts";
 
 /**
  * Source files in `packages/` that load when one of their functions is first called. They must export only functions.
@@ -38,9 +38,15 @@ export async function bundleForNode(stems: readonly string[]): Promise<Map<strin
     const path = `${nodeFolder}/${fileName}`;
     files.set(path, minify(toCommonJs(code)));
     if (fileName !== `${name}.cjs`) continue;
-    files.set(`${name}.js`, esModuleOf(`./${posix.relative(posix.dirname(name), path)}`, exports));
+    const [requiring, importing] = [`${name}.js`, `${nodeFolder}/${name}.mjs`];
+    files.set(requiring, requiringWrapper(relative(requiring, path), exports));
+    files.set(importing, importingWrapper(relative(importing, path), exports, relative(importing, requiring)));
   }
   return files;
+}
+
+function relative(from: string, to: string): string {
+  return `./${posix.relative(posix.dirname(from), to)}`;
 }
 
 /** `chunkOf` names the chunk of a source file, or leaves it to the bundler. */

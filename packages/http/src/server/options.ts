@@ -1,6 +1,7 @@
-import type { CallAcceptor, Method, Service, Transport } from "@pipit/core";
+import type { CallAcceptor, Method, Service, Transport, Wire } from "@pipit/core";
 import { assertContract, describeValue, methodPath, type OptionNames } from "@pipit/core/internal";
 import { loadProtos, ProtoFormats, type ProtoSource, type TransportContext } from "@pipit/grpc/internal";
+import { createWire } from "@pipit/protocol/internal";
 import { HttpFormats } from "../formats/http-formats.ts";
 import { OriginPolicy } from "./access/origins.ts";
 import { ProxyPolicy } from "./access/proxies.ts";
@@ -79,6 +80,8 @@ export interface HttpSettings {
   readonly basePath: string | undefined;
   readonly acceptTag: boolean;
   readonly zlib: Pick<TransportContext["options"], "compress" | "decompress">;
+  /** Serves WebSockets. Created with the settings, so that its code is not loaded during a request. */
+  readonly nativeWire: Wire;
   readonly other: HttpProtocol | undefined;
   /** Whether only {@link other} is served. */
   readonly isOtherOnly: boolean;
@@ -114,6 +117,7 @@ export function resolveSettings(where: string, options: HttpHandlerOptions, only
     basePath: basePath?.replace(/\/$/, ""),
     acceptTag: options.acceptTag === true,
     zlib: {},
+    nativeWire: createWire(),
     other,
     isOtherOnly: only !== undefined,
   };

@@ -3,9 +3,15 @@ import type * as Http from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { lingerMs } from "@pipit/connection/unstable";
-import { type Metadata, type ServeOptions, type StreamPeer, systemClock, type WireConnection } from "@pipit/core";
+import {
+  type Metadata,
+  type ServeOptions,
+  type StreamPeer,
+  systemClock,
+  type Wire,
+  type WireConnection,
+} from "@pipit/core";
 import { loadBuiltin } from "@pipit/core/internal";
-import { createWire } from "@pipit/protocol/internal";
 import { TcpStream } from "@pipit/transport-tcp/internal";
 import { withHandshakeMetadata } from "./handshake-metadata.ts";
 import { WebSocketServerStream } from "./server-stream.ts";
@@ -69,6 +75,7 @@ export function rejectUpgrade(socket: Duplex, { status, message, headers }: Reje
 
 /** Accepts a handshake that has passed {@link checkHandshake}, and serves the native protocol on the WebSocket. */
 export function serveWebSocket(
+  wire: Wire,
   { request, socket, head, peer, metadata, acceptTag }: Upgrade,
   options: ServeOptions,
 ): WireConnection {
@@ -85,7 +92,7 @@ export function serveWebSocket(
   const stream = new TcpStream(socket as Socket, peer);
   stream.write(Buffer.from(responseHeaders(101, fields)));
   const acceptor = withHandshakeMetadata(options.acceptor, metadata, new Set(Object.keys(request.headers)), acceptTag);
-  return createWire().serve(new WebSocketServerStream(stream, options.clock), { ...options, acceptor });
+  return wire.serve(new WebSocketServerStream(stream, options.clock), { ...options, acceptor });
 }
 
 function responseHeaders(status: number, fields: Readonly<Record<string, string>>): string {

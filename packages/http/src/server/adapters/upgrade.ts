@@ -21,7 +21,7 @@ export function upgrade(
   connection: Pick<ServeOptions, "caller" | "onGone"> & { readonly peer: StreamPeer },
   refusal: RpcError | undefined,
 ): WireConnection | undefined {
-  const { origins, proxies, basePath, acceptTag } = router.settings;
+  const { origins, proxies, basePath, acceptTag, nativeWire } = router.settings;
   const { caller, onGone } = connection;
   const client = { ...headOf(request), peer: connection.peer };
   proxies.apply(client);
@@ -35,7 +35,7 @@ export function upgrade(
     return undefined;
   }
   const accepted = { request, socket, head, peer: client.peer, metadata: requestMetadata(client.fields), acceptTag };
-  return serveWebSocket(accepted, { ...router.options, caller, onGone });
+  return serveWebSocket(nativeWire, accepted, { ...router.options, caller, onGone });
 }
 
 function hasPath({ settings: { basePath } }: Router, { url = "" }: IncomingMessage): boolean {
