@@ -35,10 +35,10 @@ export class Traffic {
 
   /** Whether output is unsent, or may still be in buffers on the way to the peer. */
   get hasBacklog(): boolean {
-    return this.unsentBytes > 0 || this.mark !== this.acknowledgedMark || this.#isBurst;
+    return this.unsentBytes > 0 || this.mark !== this.acknowledgedMark || this.#isBurst();
   }
 
-  get #isBurst(): boolean {
+  #isBurst(): boolean {
     return this.writtenBytes - this.#writtenAtRead >= burstBytes;
   }
 
@@ -56,7 +56,7 @@ export class Traffic {
 
   /** Increments the burst counter ({@link mark}) if 32 KiB or more were written since the last read or ping. */
   endBurst(): void {
-    if (this.#isBurst) this.mark = (this.mark + 1) & 0xffff;
+    if (this.#isBurst()) this.mark = (this.mark + 1) & 0xffff;
     this.#writtenAtRead = this.writtenBytes;
   }
 }

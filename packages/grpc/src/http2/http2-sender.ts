@@ -184,7 +184,7 @@ export class Http2Sender {
 
   /** Whether the stream may send more data now. If not, its handler's `onWritable` is called later. */
   isWritable(stream: Http2Stream): boolean {
-    if (stream.unsent === undefined && this.#socketBytes < maxSocketBytes) return true;
+    if (stream.unsent === undefined && this.#socketBytes() < maxSocketBytes) return true;
     if (!stream.closed) (this.#blocked ??= new Set()).add(stream);
     return false;
   }
@@ -252,7 +252,7 @@ export class Http2Sender {
     writer.pos += frameHeaderBytes + payload.length;
   }
 
-  get #socketBytes(): number {
+  #socketBytes(): number {
     return this.#output.stream?.unsentBytes ?? 0;
   }
 
@@ -321,7 +321,7 @@ export class Http2Sender {
   }
 
   #wakeAll(blocked: Set<Http2Stream>): void {
-    if (this.#socketBytes >= maxSocketBytes) return;
+    if (this.#socketBytes() >= maxSocketBytes) return;
     for (const stream of Array.from(blocked)) {
       if (stream.unsent !== undefined) continue;
       blocked.delete(stream);

@@ -79,11 +79,11 @@ export class ReceiveWindow {
     this.#limits = limits;
     this.#initialBytes = limits.streamWindowBytes;
     this.#connectionBytes = Math.max(limits.connectionWindowBytes, defaultWindowBytes);
-    this.#inFlightBytes = this.#startBytes;
+    this.#inFlightBytes = this.#startBytes();
   }
 
   /** The size of the connection window before it grows, without memory pressure. */
-  get #startBytes(): number {
+  #startBytes(): number {
     return Math.min(this.#connectionBytes, this.#limits.opensFullWindow === true ? max31 : minConnectionBytes);
   }
 
@@ -103,7 +103,7 @@ export class ReceiveWindow {
     const measuredBytes = this.receivedBytes - this.#measuredFromBytes;
     if (measuredBytes * 2 >= this.#inFlightBytes) {
       const isFast = this.#isFast(measuredBytes, receivedAtMs - this.#measuredFromMs, this.#inFlightBytes / 2);
-      if (isFast && !this.#isReduced) this.#inFlightBytes = Math.min(this.#inFlightBytes * 2, this.#connectionBytes);
+      if (isFast && !this.#isReduced()) this.#inFlightBytes = Math.min(this.#inFlightBytes * 2, this.#connectionBytes);
       this.#measuredFromBytes = this.receivedBytes;
       this.#measuredFromMs = receivedAtMs;
     }
@@ -115,7 +115,7 @@ export class ReceiveWindow {
     stream.creditBytes -= bytes;
     if (stream.neededBytes > 0) stream.neededBytes = Math.max(0, stream.neededBytes - bytes);
     this.charge(stream, bytes);
-    const isEnforced = this.receivedBytes > this.#enforcedFromBytes || (this.#isReduced && this.pressure.isCritical);
+    const isEnforced = this.receivedBytes > this.#enforcedFromBytes || (this.#isReduced() && this.pressure.isCritical);
     const allowedBytes = isEnforced ? this.#initialBytes : Math.max(this.#limits.streamWindowBytes, defaultWindowBytes);
     return bytes === 0 || allowedBytes + stream.creditBytes >= 0;
   }
@@ -158,10 +158,10 @@ export class ReceiveWindow {
   adjust(): void {
     const { receivedAtMs } = this.#host;
     const share = (this.#unreadBytes + this.expansionBytes) / this.#connectionBytes;
-    if (this.#isReduced) {
+    if (this.#isReduced()) {
       if (share > 1 / 4 || this.pressure.isHigh || receivedAtMs - this.#reducedAtMs < minReducedMs) return;
       this.#enforcedFromBytes = Number.POSITIVE_INFINITY;
-      this.#inFlightBytes = this.#startBytes;
+      this.#inFlightBytes = this.#startBytes();
       this.#setInitial(this.#limits.streamWindowBytes);
     } else if ((share > 3 / 4 || this.pressure.isHigh) && this.#initialBytes > minWindowBytes) {
       this.#reducedAtMs = receivedAtMs;
@@ -171,7 +171,7 @@ export class ReceiveWindow {
     }
   }
 
-  get #isReduced(): boolean {
+  #isReduced(): boolean {
     return this.#initialBytes < this.#limits.streamWindowBytes;
   }
 

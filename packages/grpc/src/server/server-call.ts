@@ -109,11 +109,11 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   }
 
   get maxMetadataBytes(): number {
-    return Math.max(maxMetadataBytes, Math.min(this.context.maxMetadataBytes, this.#maxListBytes));
+    return Math.max(maxMetadataBytes, Math.min(this.context.maxMetadataBytes, this.#maxListBytes()));
   }
 
   /** The largest header list that the client is sure to accept, in bytes. */
-  get #maxListBytes(): number {
+  #maxListBytes(): number {
     // Clients that announce no limit, such as grpc-js, accept at least 64 KiB.
     const bytes = this.context.session.peerHeaderListBytes ?? Math.max(60 * 1024, this.context.maxMetadataBytes);
     // gRPC's C core announces 16 KiB, but rejects at random from 8 KiB on.
@@ -403,7 +403,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   }
 
   #failWith(error: RpcError, trailers: Metadata | undefined, others: readonly string[]): void {
-    const fields = errorTrailers(error, this.#route.found.format, trailers, others, this.#maxListBytes);
+    const fields = errorTrailers(error, this.#route.found.format, trailers, others, this.#maxListBytes());
     this.#finish();
     const { sender } = this.context.session;
     if (this.#compressed !== undefined) this.#compressed.end(this.#connection.errorTrailers, fields);
