@@ -14,7 +14,7 @@ import { installH2load } from "./realistic/h2load.ts";
 import { protoPath } from "./realistic/install.ts";
 import { type Measurement, measure, type Setup } from "./realistic/measure.ts";
 import { nodeFolder, setUpFeature, setUpWorkload } from "./realistic/systems.ts";
-import { features, type SystemName, type Workload, workloads } from "./realistic/workloads.ts";
+import { type Feature, features, type SystemName, type Workload, workloads } from "./realistic/workloads.ts";
 import { choose } from "./support/choose.ts";
 import { machineLine } from "./support/machine.ts";
 import { median } from "./support/statistics.ts";
@@ -88,12 +88,26 @@ async function compareFeatures(): Promise<void> {
   const names = ["plain", ...choose(values.only, Object.keys(features))];
   const chosen = Object.entries(features).filter(([name]) => names.includes(name));
   const setups = await Promise.all(chosen.map(([, feature]) => setUpFeature(feature, protocol)));
-  const results = await measure(setups, {}, effort);
+  // After a pause, V8 shrinks its heap and discards optimized code, which makes the first two rounds slow.
+  const results = await measure(setups, {}, values.quick ? effort : { ...effort, rounds: Number(values.rounds ?? 15) });
   const rows = chosen.map(([name, { floor }], i) => {
     const [plain, result] = [results[0], results[i]] as [Measurement, Measurement];
     return [name, ratioText(result.cpuUs / plain.cpuUs, floor), ...cellsOf(result)];
   });
   printTable(["feature", "plain calls", "CPU µs, both ends", "spread", "kernel", "peak MiB", "p99 ms"], rows);
+  const costs = new Map(chosen.map(([name], i) => [name, (results[i]?.cpuUs ?? 0) / (results[0]?.cpuUs ?? 0) - 1]));
+  for (const [name, together] of chosen) {
+    const parts = Object.entries(features).filter(([other, part]) => other !== name && isPartOf(part, together));
+    if (parts.length < 2 || !parts.every(([part]) => costs.has(part))) continue;
+    const sum = parts.reduce((total, [part]) => total + (costs.get(part) ?? 0), 1);
+    console.log(`The parts of "${name}" add up to ${sum.toFixed(1)} plain calls.`);
+  }
+}
+
+/** Whether `part` is a single feature that `together` includes. */
+function isPartOf(part: Feature, together: Feature): boolean {
+  const names = Object.keys(part).filter((name) => name !== "floor" && name !== "warmUp");
+  return names.length === 1 && names.every((name) => name in together);
 }
 
 function compareStartup(): void {
