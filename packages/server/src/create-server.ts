@@ -15,7 +15,6 @@ import {
   emitWarning,
   type OptionNames,
   processWide,
-  toHex,
 } from "@pipit/core/internal";
 import { listenTogether } from "@pipit/connection";
 import { tcp } from "@pipit/transport-tcp";
@@ -30,6 +29,7 @@ import {
   type ServerOptions,
 } from "./options.ts";
 import { registerServices } from "./registration.ts";
+import { createIdentity } from "./identity.ts";
 import { ServerCore } from "./server-core.ts";
 import type { ServerStats } from "./server-stats.ts";
 
@@ -119,10 +119,10 @@ class PipitServer implements Server {
   constructor(options: ServerOptions) {
     this.#options = options;
     const resolved = resolveServerOptions(options);
-    this.id = resolved.id;
+    this.#identity = createIdentity(options.id, resolved.random, options.random === undefined);
+    this.id = this.#identity.id;
     this.#core = new ServerCore(this.#table, options, resolved);
     addBuiltIns(this.#table, options, { isAccepting: () => this.#core.accepting, stats: () => this.stats() });
-    this.#identity = { id: resolved.id, generation: toHex(resolved.random.bytes(8)) };
   }
 
   handle<S extends Service>(contract: S, implementation: Implementation<S>): this {

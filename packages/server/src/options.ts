@@ -18,7 +18,6 @@ import {
   checkOptions,
   describeValue,
   type OptionNames,
-  toHex,
 } from "@pipit/core/internal";
 import type { Authorize, Identify } from "./access/user.ts";
 import type { HandlerFailure } from "./call/handler-error.ts";
@@ -137,7 +136,6 @@ export interface ServerListenOptions {
 
 /** Options with their defaults filled in. */
 export interface ResolvedServerOptions {
-  readonly id: string;
   readonly maxConnections: number;
   readonly maxConcurrentCalls: number;
   readonly maxQueuedCalls: number;
@@ -221,7 +219,6 @@ export function resolveServerOptions(options: ServerOptions): ResolvedServerOpti
     throw new TypeError(`Option overloadProtection: expected true or false, got ${describeValue(overloadProtection)}`);
   }
   return {
-    id: options.id || toHex(random.bytes(8)), // an empty id would be shared by many servers
     maxConnections: checkedInteger("maxConnections", maxConnections, 1),
     maxConcurrentCalls: checkedInteger("maxConcurrentCalls", maxConcurrentCalls, 1),
     maxQueuedCalls: checkedInteger("maxQueuedCalls", maxQueuedCalls, 0),
