@@ -33,7 +33,7 @@ async function connect(t, transport) {
 
 test("the first gRPC reply needs two chunks", async (t) => {
   await (await connect(t, grpc({ proto })))(1);
-  assert.deepEqual(loadedChunks().sort(), ["grpc", "main"]);
+  assert.deepEqual(new Set(loadedChunks()), new Set(["grpc", "main"]));
 });
 
 test("calls succeed while the code generators cannot be loaded, which is tried again later", async (t) => {
@@ -47,7 +47,7 @@ test("calls succeed while the code generators cannot be loaded, which is tried a
   }
   assert.deepEqual(generators(), []);
   for (const call of calls) await call(100);
-  assert.deepEqual(generators().sort(), ["compile", "compile-decoder", "compile-encoder"]);
+  assert.deepEqual(new Set(generators()), new Set(["compile", "compile-decoder", "compile-encoder"]));
 });
 
 test("registries, TLS and reflection load on first use", async () => {

@@ -3,7 +3,7 @@ import { sha256Hex } from "./digest.ts";
 /** When hashing a request, nested objects with a longer text are replaced by their hash, to keep the cost linear. */
 const maxTextLength = 512;
 
-/** Matches printable ASCII without `"` and `\\`, which is quoted much faster without `JSON.stringify`. */
+/** Matches printable ASCII without `"` and `\`, which is quoted much faster without `JSON.stringify`. */
 const needsNoEscapes = /^[ !#-[\]-~]*$/;
 
 /** A cache of the hashes of large objects, since a Hessian2 message can refer to one object many times. */
