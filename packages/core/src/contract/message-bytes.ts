@@ -1,4 +1,5 @@
-import { CodecError, Reader } from "@pipit/codec";
+import { any, CodecError, Reader } from "@pipit/codec";
+import { plainCopy } from "@pipit/codec/internal";
 import type { Method } from "./contract.ts";
 import { RpcError } from "../errors/rpc-error.ts";
 import { decodeMessage, type MessageType, typesOf } from "./message-type.ts";
@@ -31,6 +32,16 @@ export function decodeMessageBytes(method: Method, part: MessagePart, bytes: Uin
   const { codec } = typeOf(method, part);
   const type: MessageType = { codec, schema: undefined, longBytes: 0, validate: undefined };
   return decodeMessage(codec, type, new Reader(bytes), "internal", "Stored message");
+}
+
+/**
+ * Returns a copy of a message as its receiver would decode it from the native format, without validation.
+ *
+ * @throws RpcError `invalid_argument` with the path of the invalid value
+ */
+export function asReceived(method: Method, part: MessagePart, value: unknown): unknown {
+  const copy = typeOf(method, part).codec === any ? plainCopy(value) : undefined;
+  return copy ?? decodeMessageBytes(method, part, encodeMessage(method, part, value));
 }
 
 function typeOf(method: Method, part: MessagePart): MessageType {

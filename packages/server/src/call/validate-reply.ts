@@ -1,5 +1,5 @@
-import { decodeMessageBytes, encodeMessage, type Method, RpcError } from "@pipit/core";
-import { describeIssues, messageOf, type Validator } from "@pipit/core/internal";
+import { type Method, RpcError } from "@pipit/core";
+import { asReceived, describeIssues, messageOf, type Validator } from "@pipit/core/internal";
 import { requireSync } from "@pipit/codec/internal";
 import type { Call } from "./call.ts";
 import { stripFields } from "../validation/strip-fields.ts";
@@ -39,9 +39,7 @@ function messageToSend(
   const { incoming } = call;
   const method = encodedMethod(call);
   const receive = (value: unknown): unknown =>
-    incoming.roundTrip === undefined
-      ? decodeMessageBytes(method, part, encodeMessage(method, part, value))
-      : incoming.roundTrip(part, value);
+    incoming.roundTrip === undefined ? asReceived(method, part, value) : incoming.roundTrip(part, value);
   const validate = (value: unknown): unknown => {
     const result = requireSync(validator.validate(value));
     if (result.issues !== undefined) throw new Error(describeIssues(result.issues));

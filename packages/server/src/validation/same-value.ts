@@ -9,10 +9,12 @@ export interface Rerun {
 /** Whether two values are known to be deeply equal. Objects with hidden state are equal only to themselves. */
 export function isSameValue(a: unknown, b: unknown, rerun?: Rerun): boolean {
   if (Object.is(a, b)) return true;
-  if (!isObject(a) || !isObject(b) || Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)) return false;
-  if (isOpaque(a)) return false;
-  const first = contentOf(a);
-  const second = contentOf(b);
+  if (!isObject(a) || !isObject(b)) return false;
+  const prototype: unknown = Object.getPrototypeOf(a);
+  const isLiteral = prototype === Object.prototype || prototype === Array.prototype;
+  if (prototype !== Object.getPrototypeOf(b) || (!isLiteral && isOpaque(a))) return false;
+  const first = isLiteral ? (a as Fields) : contentOf(a);
+  const second = isLiteral ? (b as Fields) : contentOf(b);
   const again = isObject(rerun?.value) ? { value: contentOf(rerun.value), defaults: rerun.defaults } : undefined;
   if (Array.isArray(first) || ArrayBuffer.isView(first)) {
     const length = first["length"] as number;

@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { decodeMessageBytes, encodeMessage, service, unary } from "@pipit/core";
-import { validatorOf } from "@pipit/core/internal";
+import { service, unary } from "@pipit/core";
+import { asReceived, validatorOf } from "@pipit/core/internal";
 import { requireSync } from "@pipit/codec/internal";
 import * as v from "valibot";
 import { z } from "zod";
 import { stripFields } from "./strip-fields.ts";
 
 const { get } = service("test.Any", { get: unary(z.any(), z.any()) }).methods;
-const receive = (value: unknown): unknown => decodeMessageBytes(get, "response", encodeMessage(get, "response", value));
+const receive = (value: unknown): unknown => asReceived(get, "response", value);
 
 /** Returns what the receiver decodes, and how often the schema ran. */
 function send(schema: object, message: unknown): { readonly sent: unknown; readonly runs: number } {

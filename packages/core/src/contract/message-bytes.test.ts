@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { any, string, struct } from "@pipit/codec";
+import { plainCopy } from "@pipit/codec/internal";
+import * as fc from "fast-check";
+import { service, unary } from "./contract.ts";
+import { asReceived } from "./message-bytes.ts";
+
+const { loose, typed } = service("test.Copies", {
+  loose: unary(any, any),
+  typed: unary(any, struct({ name: string })),
+}).methods;
+const viaCodec = (value: unknown): unknown => any.decode(any.encode(value));
+
+test("a plain copy equals what the codec delivers", () => {
+  const key = fc.oneof({ weight: 9, arbitrary: fc.stringMatching(/^[a-c]{1,3}$/) }, fc.string());
+  const values = [
+    fc.double(),
+    fc.maxSafeInteger(),
+    fc.boolean(),
+    fc.date({ noInvalidDate: true }),
+    fc.string({ unit: fc.constantFrom("a", "é", "字", "\ud83d", "\ude00") }),
+    fc.constantFrom(null, undefined, -0, 2 ** 53, 2 ** 64, 1n, Uint8Array.of(1), new Set([1])),
+  ];
+  let copied = 0;
+  const check = (value: unknown): void => {
+    if (plainCopy(value) !== undefined) copied++;
+    assert.deepEqual(asReceived(loose, "response", value), viaCodec(value));
+  };
+  const anything = fc.anything({ key, values, maxKeys: 3, withNullPrototype: true, withSparseArray: true });
+  fc.assert(fc.property(anything, check), { seed: 1, numRuns: 3000 });
+  assert.ok(copied > 1000, `only ${copied} values took the fast path`);
+});
+
+test("a plain copy shares no object with the original", () => {
+  const value = { list: [{ at: new Date(5) }], missing: undefined };
+  const copy = plainCopy(value) as typeof value;
+  assert.deepEqual(copy, value);
+  assert.notEqual(copy.list, value.list);
+  assert.notEqual(copy.list[0], value.list[0]);
+  assert.notEqual(copy.list[0]?.at, value.list[0]?.at);
+});
+
+test("values that the codec changes or rejects are left to it", () => {
+  const special = [JSON.parse('{"__proto__":{"a":1}}'), { constructor: 1 }, { 4000: 1 }, { a: { toJSON: () => 1 } }];
+  for (const value of special) {
+    assert.equal(plainCopy(value), undefined);
+    assert.deepEqual(asReceived(loose, "response", value), viaCodec(value));
+  }
+  const cycle: Record<string, unknown> = {};
+  cycle["first"] = cycle["second"] = cycle;
+  for (const value of [cycle, { at: new Date(Number.NaN) }, [() => 1], { a: Symbol("a") }]) {
+    assert.throws(() => asReceived(loose, "response", value), { code: "invalid_argument" });
+  }
+});
+
+test("a message with its own codec is encoded, which drops other fields", () => {
+  assert.deepEqual(asReceived(typed, "response", { name: "Ada", secret: 1 }), { name: "Ada" });
+});
