@@ -3,7 +3,7 @@ import type { CallHost } from "./call-host.ts";
 import { changed } from "../../support/changed.ts";
 
 /** Private key in `CallOptions` under which wrappers such as interceptors and fallbacks pass internal options. */
-export const internal: unique symbol = Symbol("pipit.internal");
+const internal: unique symbol = Symbol("pipit.internal");
 
 /** A layer that encloses a call, such as the interceptors or a fallback. */
 export interface LayerAround {
@@ -41,7 +41,7 @@ export function requestNow(core: CallHost, method: Method, request: unknown): Ui
 }
 
 /** Call options plus internal options. Object spread preserves the internal options. */
-export interface WithInternal extends CallOptions {
+interface WithInternal extends CallOptions {
   readonly [internal]?: InternalOptions | undefined;
 }
 
@@ -56,7 +56,13 @@ export function isBare(options: CallOptions): boolean {
   return internalOf(options)?.bare === true;
 }
 
+/** A new copy of call options. Changing it is much cheaper than copying it again. */
+export type CopiedOptions = { -readonly [Name in keyof WithInternal]: WithInternal[Name] };
+
 /** Copies the options, adding internal options. */
-export function withInternal(options: CallOptions | undefined, more: InternalOptions): WithInternal {
-  return changed(options ?? {}, { [internal]: changed(internalOf(options) ?? {}, more) });
+export function withInternal(options: CallOptions | undefined, more: InternalOptions): CopiedOptions {
+  const outer = internalOf(options);
+  const copy: CopiedOptions = options === undefined ? {} : Object.assign({}, options);
+  copy[internal] = outer === undefined ? more : changed(outer, more);
+  return copy;
 }
