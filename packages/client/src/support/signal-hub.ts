@@ -3,6 +3,14 @@ export interface SignalListener {
   onSignal(reason: unknown): void;
 }
 
+/**
+ * Reads a member of a signal without V8's inline caches. On Node 20 each signal has its own hidden class, so that
+ * `signal.aborted` always misses the cache, and then evicts an entry that other code needs.
+ */
+export function memberOf<Name extends keyof AbortSignal>(signal: AbortSignal, name: Name): AbortSignal[Name] {
+  return Reflect.get(signal, name);
+}
+
 /** The event listener of one signal. Most signals belong to one call, which then needs no set. */
 class Subscription {
   readonly #signal: AbortSignal;
@@ -43,7 +51,7 @@ export class SignalHub {
     const known = this.#subscriptions.get(signal);
     if (known !== undefined) return known.add(listener);
     const subscription = new Subscription(signal, listener);
-    signal.addEventListener("abort", subscription);
+    memberOf(signal, "addEventListener").call(signal, "abort", subscription);
     this.#subscriptions.set(signal, subscription);
   }
 
@@ -52,7 +60,7 @@ export class SignalHub {
     if (subscription === undefined || subscription.remove(listener)) return;
     // Entries that are left to the garbage collector make each of its runs slower.
     this.#subscriptions.delete(signal);
-    signal.removeEventListener("abort", subscription);
+    memberOf(signal, "removeEventListener").call(signal, "abort", subscription);
   }
 }
 
