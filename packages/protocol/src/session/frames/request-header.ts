@@ -1,8 +1,7 @@
-import { Reader, type Writer } from "@pipit/codec";
-import { writeUtf8 } from "@pipit/codec/internal";
+import type { Reader, Writer } from "@pipit/codec";
 import { type Metadata, type OutgoingCall, RpcError } from "@pipit/core";
 import { isTraceparent, ProtocolFault, traceparentAt, traceparentBytes } from "@pipit/connection/unstable";
-import { decodeText, encodeText, readBlock, readByte } from "./bytes.ts";
+import { decodeText, encodeText, readBlock, readByte, skipBlock, writeByte, writeText } from "./bytes.ts";
 import { borrowedPairs, readMetadata } from "./metadata-pairs.ts";
 import { endFields, fieldLimit, fieldNumber, maxFieldBytes, writeField, writeNumberField } from "./fields.ts";
 import { defaultRetriesLent, RequestField } from "./constants.ts";
@@ -46,14 +45,15 @@ export function hasRequestFields(call: DescribedCall): boolean {
 /** Writes the optional request header fields that are not at their defaults. @throws RpcError if one is too long */
 export function writeRequestFields(writer: Writer, call: DescribedCall, maxMetadataBytes?: number): void {
   const { metadata, idempotencyKey, attempt, retriesLent, criticality, traceparent, tag } = call;
-  if (idempotencyKey !== undefined) writeText(writer, RequestField.idempotencyKey, idempotencyKey, "Idempotency key");
+  if (idempotencyKey !== undefined)
+    writeTextField(writer, RequestField.idempotencyKey, idempotencyKey, "Idempotency key");
   if (attempt !== 1) writeNumberField(writer, RequestField.attempt, Math.min(attempt, maxAttempts));
   if (retriesLent !== defaultRetriesLent) writeNumberField(writer, RequestField.retriesLent, retriesLent);
   if (criticality !== 1) writeNumberField(writer, RequestField.criticality, criticality);
-  if (traceparent !== undefined) writeText(writer, RequestField.traceparent, traceparent, "Trace context");
+  if (traceparent !== undefined) writeTextField(writer, RequestField.traceparent, traceparent, "Trace context");
   if (metadata !== undefined && metadata.size > 0)
     writeField(writer, RequestField.metadata, borrowedPairs(metadata, maxMetadataBytes));
-  if (tag !== undefined) writeText(writer, RequestField.tag, tag, "Routing tag");
+  if (tag !== undefined) writeTextField(writer, RequestField.tag, tag, "Routing tag");
   endFields(writer);
 }
 
@@ -64,9 +64,20 @@ export function readRequestFields(reader: Reader, maxMetadataBytes?: number): Re
     const traceparent = id === RequestField.traceparent ? readTraceparent(reader) : undefined;
     if (traceparent !== undefined) head.traceparent = traceparent;
     else if (id !== RequestField.metadata) readRequestField(head, id, readBlock(reader, maxFieldBytes));
-    else head.metadata = readMetadata(new Reader(readBlock(reader, fieldLimit(maxMetadataBytes))), maxMetadataBytes);
+    else head.metadata = readMetadataField(reader, maxMetadataBytes);
   }
   return head;
+}
+
+/** Reads the metadata in place, since a second reader would cost as much as a pair. */
+function readMetadataField(reader: Reader, maxBytes: number | undefined): Metadata {
+  const { end } = reader;
+  const start = skipBlock(reader, fieldLimit(maxBytes));
+  reader.end = reader.pos;
+  reader.pos = start;
+  const metadata = readMetadata(reader, maxBytes);
+  reader.end = end;
+  return metadata;
 }
 
 /** Fast path that reads a `traceparent` of standard length. For other values, returns undefined without advancing. */
@@ -105,29 +116,16 @@ function readRequestField(head: RequestHeader, id: number, value: Uint8Array): v
   }
 }
 
-/** Writes a short text field without allocating a buffer. */
-function writeText(writer: Writer, id: number, text: string, what: string): void {
-  if (text.length < 0x80) {
-    // A character takes three bytes at the most. A length below 128 is one byte.
-    writer.reserve(text.length * 3 + 2);
-    const { bytes, pos } = writer;
-    const size = writeUtf8(bytes, pos + 2, text);
-    if (size < 0x80) {
-      bytes[pos] = id;
-      bytes[pos + 1] = size;
-      writer.pos = pos + 2 + size;
-      return;
-    }
+/** Writes a text field. Throws if it is too long, since the peer would close the whole connection. */
+function writeTextField(writer: Writer, id: number, value: string, what: string): void {
+  // A character takes three bytes at the most.
+  const size = value.length * 3 > maxTextBytes ? encodeText(value).length : 0;
+  if (size > maxTextBytes) {
+    const text = `${what} of ${size} bytes: at most ${maxTextBytes} can be sent`;
+    throw new RpcError("invalid_argument", text, { handled: "no" });
   }
-  writeField(writer, id, shortText(text, what));
-}
-
-/** Encodes a text header field. Throws if it is too long, since the peer would close the whole connection. */
-function shortText(value: string, what: string): Uint8Array {
-  const bytes = encodeText(value);
-  if (bytes.length <= maxTextBytes) return bytes;
-  const text = `${what} of ${bytes.length} bytes: at most ${maxTextBytes} can be sent`;
-  throw new RpcError("invalid_argument", text, { handled: "no" });
+  writeByte(writer, id);
+  writeText(writer, value);
 }
 
 function text(value: Uint8Array, what: string): string {
