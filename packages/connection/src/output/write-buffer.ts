@@ -63,7 +63,7 @@ export class WriteBuffer {
   readonly #nested: Writer[] = [];
   /** Nesting depth of message encoding. Above 1 if a getter on a message being encoded sends another message. */
   #depth = 0;
-  /** Size of the last message of {@link finishFrame}, if it was long. The next one is likely to be long too. */
+  /** Size of the last message of {@link finishFrame} or {@link takeFrom}, if it was long; otherwise 0. */
   #longBytes = 0;
   #isScheduled = false;
   #isClosed = false;
@@ -120,7 +120,7 @@ export class WriteBuffer {
   /** Begins a frame, skipping `headerBytes` for the caller to fill in. Returns the position of the frame. */
   beginFrame(headerBytes: number): number {
     this.flushFullBatch();
-    if (this.#longBytes > 0) this.expectLong(this.#longBytes);
+    this.expectLikeLast();
     const writer = this.reserve(headerBytes);
     const start = writer.pos;
     writer.pos = start + headerBytes;
@@ -137,7 +137,7 @@ export class WriteBuffer {
     try {
       this.encode(codec, message, writer);
       const size = writer.pos - start - headerBytes;
-      this.#longBytes = size > maxCopiedBytes ? size : 0;
+      if (size > maxCopiedBytes) this.#longBytes = size;
       if (size <= maxBytes) return size;
       throw tooLongToSend(size, maxBytes);
     } catch (error) {
@@ -173,6 +173,7 @@ export class WriteBuffer {
   takeFrom(start: number): Uint8Array {
     const { writer } = this;
     const { bytes, pos } = writer;
+    if (pos - start > maxCopiedBytes) this.#longBytes = pos - start;
     if (this.#depth > 0 || pos - start < Math.max(maxCopiedBytes, bytes.length / 4)) {
       writer.pos = start;
       return copyBytes(bytes, start, pos - start);
@@ -181,14 +182,9 @@ export class WriteBuffer {
     return bytes.subarray(start, pos);
   }
 
-  /** Continues in a pooled buffer with room for a long message, so that the current one need not grow. */
-  expectLong(bytes: number): void {
-    const { writer } = this;
-    if (this.#depth > 0 || writer.bytes.length - writer.pos >= bytes) return;
-    const long = this.#pool.findLong(writer.pos + bytes);
-    if (long === undefined) return;
-    appendBytes(this.#use(long), writer.bytes.subarray(0, writer.pos));
-    if (writer !== noSlab) this.#pool.give(writer);
+  /** Makes room for another long message if the last one was long, since that is likely. Call it before encoding. */
+  expectLikeLast(): void {
+    if (this.#longBytes > 0) this.#expectLong(this.#longBytes);
   }
 
   /** Writes the buffered frames to the socket if they reach the flush threshold. Call it before each message. */
@@ -259,6 +255,17 @@ export class WriteBuffer {
     this.#isClosed = true;
     this.stream = undefined;
     return unsent;
+  }
+
+  /** Continues in a pooled buffer with room for a long message, so that the current one need not grow. */
+  #expectLong(bytes: number): void {
+    this.#longBytes = 0;
+    const { writer } = this;
+    if (this.#depth > 0 || writer.bytes.length - writer.pos >= bytes) return;
+    const long = this.#pool.findLong(writer.pos + bytes);
+    if (long === undefined) return;
+    appendBytes(this.#use(long), writer.bytes.subarray(0, writer.pos));
+    if (writer !== noSlab) this.#pool.give(writer);
   }
 
   #endFullBatch(): boolean {

@@ -1,6 +1,6 @@
 import type { Writer } from "@pipit/codec";
 import type { ByteStream } from "@pipit/core";
-import { maxCopiedBytes, type MessageEncoder, slabBytes, WriteBuffer } from "@pipit/connection/unstable";
+import { type MessageEncoder, slabBytes, WriteBuffer } from "@pipit/connection/unstable";
 import { DataQueue } from "./data-queue.ts";
 import { defaultMaxFrameBytes, Flag, frameHeaderBytes, FrameType, putFrameHeader, writeNumberFrame } from "./frames.ts";
 import type { HeaderFields } from "./hpack-decoder.ts";
@@ -40,8 +40,6 @@ export class Http2Sender {
   #blocked: Set<Http2Stream> | undefined = undefined;
   /** Number of DATA frames written directly to the write buffer, without waiting in the flow-control queue. */
   #sentFrames = 0;
-  /** The size of the last message if it was long, since the next is often as long; otherwise 0. */
-  #longBytes = 0;
 
   constructor(end: "client" | "server", host: SenderHost) {
     this.#host = host;
@@ -131,8 +129,7 @@ export class Http2Sender {
 
   /** Encodes a message into the DATA frame being written. If the codec throws, call {@link dropData}. */
   encode(codec: MessageEncoder, message: unknown): void {
-    if (this.#longBytes > 0) this.#output.expectLong(this.#longBytes);
-    this.#longBytes = 0;
+    this.#output.expectLikeLast();
     this.#output.encode(codec, message, this.#output.writer);
   }
 
@@ -153,7 +150,6 @@ export class Http2Sender {
       const data = this.#output.takeFrom(start + frameHeaderBytes);
       this.#output.writer.pos = start;
       const isView = this.#output.writer !== writer;
-      if (length > maxCopiedBytes) this.#longBytes = length;
       if (data.length > 0) this.queue.add(stream, data, isView ? writer : undefined);
       if (isLast) this.endBody(stream);
     }
