@@ -15,12 +15,11 @@ interface CallOwner {
 
 /** A Thrift call on the client. Thrift has no cancellation: the handler keeps running, and its reply is dropped. */
 export class ThriftClientCall extends UnaryClientCall implements MessageOwner, ReplyTarget {
-  readonly #connection: CallOwner;
+  declare protected readonly owner: CallOwner;
   readonly format: MethodFormat;
 
   constructor(connection: CallOwner, id: number, call: OutgoingCall, format: MethodFormat) {
     super(connection, id, call);
-    this.#connection = connection;
     this.format = format;
   }
 
@@ -33,7 +32,7 @@ export class ThriftClientCall extends UnaryClientCall implements MessageOwner, R
   }
 
   onServerDraining(): void {
-    this.#connection.onServerDraining();
+    this.owner.onServerDraining();
   }
 }
 
