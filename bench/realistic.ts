@@ -1,18 +1,19 @@
 // CPU time per gRPC call with tokens, request ids and deadlines, beside grpc-js, grpc-go and tonic. Needs Linux, Go and Rust.
 // `npm run bench -- realistic [features | startup] [--only ROW,…] [--systems NAME,…] [--rounds N] [--quick]`
 // `--runs N` takes the median ratio of N runs in fresh processes. `--save` updates docs/benchmarks.md and the README's chart.
-// `features` has Pipit on both ends, and takes `--protocol native|grpc|triple`. `--quick` needs only Node.js: it runs three
-// rows beside grpc-js, which also makes the load. PIPIT_BENCH_NODE_FLAGS passes flags to Node.js, such as `--cpu-prof`.
+// `features` has Pipit on both ends, and takes `--protocol native|grpc|triple`. With `--against CHECKOUT`, it compares each
+// row with another built checkout. `--quick` needs only Node.js: it runs three rows beside grpc-js, which also makes the load.
+// PIPIT_BENCH_NODE_FLAGS passes flags to Node.js, such as `--cpu-prof`.
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { loadavg } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { benchmarkFiles, type ResultRow, type Results, resultsPath } from "../scripts/support/benchmark-results.ts";
 import { root } from "../scripts/support/repository.ts";
 import { installH2load } from "./realistic/h2load.ts";
-import { protoPath } from "./realistic/install.ts";
-import { type Measurement, measure, type Setup } from "./realistic/measure.ts";
+import { nodePrograms, protoPath } from "./realistic/install.ts";
+import { type Effort, type Measurement, measure, type Setup } from "./realistic/measure.ts";
 import { nodeFolder, setUpFeature, setUpWorkload } from "./realistic/systems.ts";
 import { type Feature, features, type SystemName, type Workload, workloads } from "./realistic/workloads.ts";
 import { choose } from "./support/choose.ts";
@@ -23,6 +24,7 @@ import { printTable, ratioText, short } from "./support/table.ts";
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
+    against: { type: "string" },
     only: { type: "string" },
     systems: { type: "string" },
     rounds: { type: "string" },
@@ -87,14 +89,16 @@ async function compareFeatures(): Promise<void> {
   const [protocol] = choose(values.protocol, ["native", "grpc", "triple"]) as ["native" | "grpc" | "triple"];
   const names = ["plain", ...choose(values.only, Object.keys(features))];
   const chosen = Object.entries(features).filter(([name]) => names.includes(name));
-  const setups = await Promise.all(chosen.map(([, feature]) => setUpFeature(feature, protocol)));
   // After a pause, V8 shrinks its heap and discards optimized code, which makes the first two rounds slow.
-  const results = await measure(setups, {}, values.quick ? effort : { ...effort, rounds: Number(values.rounds ?? 15) });
+  const longer = values.quick ? effort : { ...effort, rounds: Number(values.rounds ?? 15) };
+  if (values.against !== undefined) return compareCheckouts(chosen, protocol, values.against, longer);
+  const setups = await Promise.all(chosen.map(([, feature]) => setUpFeature(feature, protocol, nodeFolder)));
+  const results = await measure(setups, {}, longer);
   const rows = chosen.map(([name, { floor }], i) => {
     const [plain, result] = [results[0], results[i]] as [Measurement, Measurement];
-    return [name, ratioText(result.cpuUs / plain.cpuUs, floor), ...cellsOf(result)];
+    return [name, ratioText(result.cpuUs / plain.cpuUs, floor), result.writes.toFixed(2), ...cellsOf(result)];
   });
-  printTable(["feature", "plain calls", "CPU µs, both ends", "spread", "kernel", "peak MiB", "p99 ms"], rows);
+  printTable(["feature", "plain calls", "writes", "CPU µs, both ends", "spread", "kernel", "peak MiB", "p99 ms"], rows);
   const costs = new Map(chosen.map(([name], i) => [name, (results[i]?.cpuUs ?? 0) / (results[0]?.cpuUs ?? 0) - 1]));
   for (const [name, together] of chosen) {
     const parts = Object.entries(features).filter(([other, part]) => other !== name && isPartOf(part, together));
@@ -102,6 +106,23 @@ async function compareFeatures(): Promise<void> {
     const sum = parts.reduce((total, [part]) => total + (costs.get(part) ?? 0), 1);
     console.log(`The parts of "${name}" add up to ${sum.toFixed(1)} plain calls.`);
   }
+}
+
+/** Runs both checkouts at the same time, since turns differ by more than the builds do. */
+async function compareCheckouts(
+  chosen: readonly (readonly [string, Feature])[],
+  protocol: NonNullable<Feature["protocol"]>,
+  checkout: string,
+  effort: Effort,
+): Promise<void> {
+  const folders = [nodeFolder, await nodePrograms(resolve(checkout))];
+  const rows: string[][] = [];
+  for (const [name, feature] of chosen) {
+    const setups = await Promise.all(folders.map((folder) => setUpFeature(feature, protocol, folder)));
+    const [ours, theirs] = (await measure(setups, {}, { ...effort, together: true })) as [Measurement, Measurement];
+    rows.push([name, short(ours.cpuUs), short(theirs.cpuUs), (ours.cpuUs / theirs.cpuUs).toFixed(2)]);
+  }
+  printTable(["feature", "this checkout, CPU µs", "the other", "ratio"], rows);
 }
 
 /** Whether `part` is a single feature that `together` includes. */

@@ -13,9 +13,13 @@ const here = (path: string): string => fileURLToPath(new URL(path, import.meta.u
 /** The path of the service definition. */
 export const protoPath = here("bench.proto");
 
-/** Compiles the programs for Node.js and returns their folder. A TypeScript loader would add to their memory and startup time. */
-export async function nodePrograms(): Promise<string> {
-  const outdir = here("../node_modules/.cache/realistic");
+/**
+ * Compiles the programs for Node.js and returns their folder. A TypeScript loader would add to their memory and startup time.
+ *
+ * @param checkout the programs import the packages that are installed in this folder
+ */
+export async function nodePrograms(checkout: string = here("..")): Promise<string> {
+  const outdir = join(checkout, "node_modules/.cache/realistic");
   const entryPoints = ["pipit.ts", "grpc-js.ts", "first-reply.ts"].map(here);
   const output = { format: "esm", splitting: true, outdir, outExtension: { ".js": ".mjs" } } as const;
   await build({ entryPoints, bundle: true, packages: "external", platform: "node", ...output });

@@ -29,6 +29,8 @@ export interface Measurement {
   readonly spread: number;
   readonly kernelShare: number;
   readonly peakMiB: number;
+  /** `write` system calls of all measured processes per call. */
+  readonly writes: number;
   readonly p99Ms: number;
 }
 
@@ -52,7 +54,7 @@ export async function measure(setups: readonly Setup[], pace: Pace, effort: Effo
         ({ busiestUs } = await sample(setup, warmUpCalls));
       }
       const calls = Math.ceil(effort.roundMs * (rate === undefined ? 1000 / busiestUs : rate / 1000));
-      return { setup, calls, ticks: setup.measured[0].ticks(), samples: [] as Sample[] };
+      return { setup, calls, ticks: setup.measured[0].ticks(), writes: writesOf(setup), samples: [] as Sample[] };
     }),
   );
   for (let i = 0; i < effort.rounds; i++) {
@@ -64,7 +66,8 @@ export async function measure(setups: readonly Setup[], pace: Pace, effort: Effo
     if (effort.together) await Promise.all(turns.map((turn) => turn()));
     else for (const turn of turns) await turn();
   }
-  return runs.map(({ setup: { caller, measured, others }, ticks, samples }) => {
+  return runs.map(({ setup, calls, ticks, writes, samples }) => {
+    const { caller, measured, others } = setup;
     const times = samples.map(({ cpuUs }) => cpuUs / messages);
     const [user, kernel] = measured[0].ticks();
     const result = {
@@ -72,11 +75,16 @@ export async function measure(setups: readonly Setup[], pace: Pace, effort: Effo
       spread: (Math.max(...times) - Math.min(...times)) / median(times) / 2,
       kernelShare: (kernel - ticks[1]) / (user + kernel - ticks[0] - ticks[1]),
       peakMiB: measured[0].peakMiB(),
+      writes: (writesOf(setup) - writes) / (calls * samples.length),
       p99Ms: median(samples.map(({ p99Ms }) => p99Ms)),
     };
     for (const each of new Set([caller, ...measured, ...others])) each.stop();
     return result;
   });
+}
+
+function writesOf({ measured }: Setup): number {
+  return measured.reduce((sum, each) => sum + each.writes(), 0);
 }
 
 async function sample({ caller, measured, others }: Setup, calls: number, rate?: number): Promise<Sample> {

@@ -1,6 +1,6 @@
 /** Starts programs on one core each, and reads their use of CPU and memory from Linux's /proc. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { createInterface } from "node:readline";
 import type { Round, RoundResult } from "./program.ts";
@@ -20,6 +20,8 @@ export interface Program extends Caller {
   /** The clock ticks spent so far in user space and in the kernel. */
   ticks(): readonly [user: number, kernel: number];
   peakMiB(): number;
+  /** The `write` system calls so far; NaN if the kernel does not count them. */
+  writes(): number;
 }
 
 const running = new Set<ChildProcess>();
@@ -62,6 +64,7 @@ export async function startProgram(side: "server" | "client", command: readonly 
       return [Number(fields[11]), Number(fields[12])];
     },
     peakMiB: () => Number(/VmHWM:\s*(\d+)/.exec(read("status"))?.[1]) / 1024,
+    writes: () => (existsSync("/proc/self/io") ? Number(/syscw: (\d+)/.exec(read("io"))?.[1]) : Number.NaN),
     stop() {
       running.delete(child);
       child.kill();

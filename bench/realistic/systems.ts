@@ -13,15 +13,15 @@ type JobOptions = Omit<Job, "proto" | "certificate" | "key">;
 export const nodeFolder = await nodePrograms();
 const files = { proto: protoPath, ...(await certificateFiles()) };
 
-async function commandOf(system: SystemName, job: Job): Promise<string[]> {
+async function commandOf(system: SystemName, job: Job, folder: string): Promise<string[]> {
   if (system === "tonic") return [await tonicProgram(), ...(job.tls ? [job.certificate, job.key] : [])];
   if (system === "grpc-go") return [await goProgram(), JSON.stringify(job)];
   const flags = process.env["PIPIT_BENCH_NODE_FLAGS"]?.split(" ") ?? [];
-  return [process.execPath, ...flags, join(nodeFolder, `${system.toLowerCase()}.mjs`), JSON.stringify(job)];
+  return [process.execPath, ...flags, join(folder, `${system.toLowerCase()}.mjs`), JSON.stringify(job)];
 }
 
-async function start(system: SystemName, job: JobOptions, side?: "server" | "client"): Promise<Program> {
-  const command = await commandOf(system, { ...job, ...files });
+async function start(system: SystemName, job: JobOptions, folder = nodeFolder, side?: "client"): Promise<Program> {
+  const command = await commandOf(system, { ...job, ...files }, folder);
   return startProgram(side ?? (job.ports === undefined ? "server" : "client"), command);
 }
 
@@ -39,13 +39,17 @@ export async function setUpWorkload(workload: Workload, system: SystemName, part
   return { caller, measured: [server], others: [], warmUp };
 }
 
-/** Starts Pipit on both ends, with 64 calls in flight. */
-export async function setUpFeature(feature: Feature, protocol: NonNullable<Load["protocol"]>): Promise<Setup> {
+/** Starts Pipit on both ends, with 64 calls in flight. `folder` has the compiled programs. */
+export async function setUpFeature(
+  feature: Feature,
+  protocol: NonNullable<Load["protocol"]>,
+  folder: string,
+): Promise<Setup> {
   const plain = { method: "Echo", inFlight: 64, protocol } as const;
   const { tls = false, zod = false, servers: count = 1, warmUp = 1 } = feature;
-  const others = feature.nested ? [await start("Pipit", { ...plain, tls, zod }, "client")] : [];
+  const others = feature.nested ? [await start("Pipit", { ...plain, tls, zod }, folder, "client")] : [];
   const job = { ...plain, ...feature, ...(others[0] && { backend: others[0].port }) };
-  const servers = await Promise.all(Array.from({ length: count }, () => start("Pipit", job)));
-  const caller = await start("Pipit", { ...job, ports: servers.map(({ port }) => port) });
+  const servers = await Promise.all(Array.from({ length: count }, () => start("Pipit", job, folder)));
+  const caller = await start("Pipit", { ...job, ports: servers.map(({ port }) => port) }, folder);
   return { caller, measured: [caller, ...servers], others, warmUp };
 }

@@ -147,5 +147,6 @@ export const features: Readonly<Record<string, Feature>> = {
   zod: { zod: true },
   errors: { errors: true },
   "one hop": { ...together, warmUp: 4 },
+  "two hops": { ...together, nested: true, warmUp: 5 },
   all: { ...together, servers: 3, nested: true, warmUp: 10 },
 };
