@@ -20,7 +20,7 @@ import { handledWhenLost, RequestWriter } from "./request-writer.ts";
 import { Session, type SessionOptions } from "./session.ts";
 import type { Waiting } from "./messages/stream-state.ts";
 import { StreamIds } from "./stream-table.ts";
-import { Flag, FrameType, initialLimits } from "./frames/constants.ts";
+import { Flag, FrameType, initialLimits, knownFlags } from "./frames/constants.ts";
 
 /** Connection-level events of a client session. */
 export interface ClientSessionEvents {
@@ -257,7 +257,7 @@ export class ClientSession extends Session<StreamAtClient> {
     const arriving = stream.state?.arriving;
     if (arriving !== undefined) return this.#onReplyLater(arriving, stream);
     this.flood.countWork(1);
-    const flags = readFlags(reader, "reply");
+    const flags = readFlags(reader, "reply", knownFlags.reply);
     // Fast path: most replies are a message without fields.
     const isCommon = flags === Flag.message && stream.binding.hasOneReply;
     if (isCommon && !this.exceedsLimit(reader)) this.#decodeReply(stream, reader);

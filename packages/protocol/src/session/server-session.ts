@@ -16,7 +16,7 @@ import { type ServerBinding, ServerBindings } from "./bindings/server-bindings.t
 import { EarlyCalls } from "./early-calls.ts";
 import { StreamAtServer } from "./stream-at-server.ts";
 import { Session, type SessionOptions } from "./session.ts";
-import { Flag, FrameType, frameHeadBytes, initialLimits, slotMask } from "./frames/constants.ts";
+import { Flag, FrameType, frameHeadBytes, initialLimits, slotMask, knownFlags } from "./frames/constants.ts";
 
 /** Connection-level events of a server session. */
 export interface ServerSessionEvents {
@@ -284,7 +284,7 @@ export class ServerSession extends Session<StreamAtServer> {
     if ((streamId & slotMask) >= maxStreams || this.streams.isTaken(streamId)) throw badSlot(streamId, maxStreams);
     this.#openedCount++;
     const bound = this.#bindings.of(readVarint(reader));
-    const flags = readFlags(reader, "request");
+    const flags = readFlags(reader, "request", knownFlags.request);
     const leftMs = (flags & Flag.deadline) === 0 ? Number.POSITIVE_INFINITY : readVarint(reader);
     const refusal = bound.refusal ?? this.#bindings.refusalOf(bound.method);
     if (refusal !== undefined) return this.#refuseRequest(streamId, refusal, flags, reader);

@@ -37,6 +37,7 @@ import {
   keepalivePing,
   magic,
   measuringPing,
+  knownFlags,
 } from "./frames/constants.ts";
 
 /*
@@ -400,7 +401,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   protected readItem(stream: S): void {
     this.flood.countWork(1);
     const { reader } = this;
-    const flags = readFlags(reader, "item");
+    const flags = readFlags(reader, "item", knownFlags.item);
     const charge = wholeBytes(reader, flags) + frameHeadBytes;
     this.#flow.take(this.stateOf(stream), charge);
     if (this.#flow.holdsTooMuch) {
@@ -414,7 +415,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   /** Discards a message for a stream that has ended, and returns its bytes to the connection's receive window. */
   protected dropItem(): void {
     const { reader } = this;
-    const flags = readFlags(reader, "item");
+    const flags = readFlags(reader, "item", knownFlags.item);
     this.#giveConnectionCredit(this.#flow.takeLate(wholeBytes(reader, flags) + frameHeadBytes));
   }
 

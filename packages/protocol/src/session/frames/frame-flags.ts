@@ -3,10 +3,14 @@ import { ProtocolFault } from "@pipit/connection/unstable";
 import { readByte } from "./bytes.ts";
 import { Flag, knownFlags } from "./constants.ts";
 
-/** Reads a frame's flags. @throws ProtocolFault for an unknown flag, since the data it announces cannot be skipped */
-export function readFlags(reader: Reader, frame: keyof typeof knownFlags): number {
+/**
+ * Reads a frame's flags. `known` is `knownFlags[frame]`, which would be a slow lookup here.
+ *
+ * @throws ProtocolFault for an unknown flag, since the data it announces cannot be skipped
+ */
+export function readFlags(reader: Reader, frame: keyof typeof knownFlags, known: number): number {
   const flags = readByte(reader);
-  if ((flags & ~knownFlags[frame]) !== 0) throw unknownFlags(flags, frame);
+  if ((flags & ~known) !== 0) throw unknownFlags(flags, frame);
   return flags;
 }
 
