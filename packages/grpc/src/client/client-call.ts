@@ -6,6 +6,7 @@ import {
   Metadata,
   type OutgoingCall,
   type OutgoingStream,
+  isRpcError,
   RpcError,
   streamsOutput,
 } from "@pipit/core";
@@ -260,7 +261,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
 
   #onOnlyReply(reply: unknown, fields: EndFields): void {
     if (this.#isOver) return; // decoding failed, or has ended the call
-    if (reply instanceof RpcError) return this.#failAs(reply, fields);
+    if (isRpcError(reply)) return this.#failAs(reply, fields);
     this.#end();
     this.#call.onReply(reply, undefined, this.#call.retriesLent);
   }
@@ -330,7 +331,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
       return this.#fail(new RpcError("internal", "The response ended in the middle of a message"), "yes", false);
     const reply = this.isStream ? undefined : this.#reply;
     if (reply === nothing) return this.#fail(new RpcError("unimplemented", "The server sent no reply"), "yes", false);
-    if (reply instanceof RpcError) return this.#failAs(reply, fields);
+    if (isRpcError(reply)) return this.#failAs(reply, fields);
     this.#end();
     this.#call.onReply(reply, ownCopy(fields.metadata), this.#call.retriesLent - fields.retriesUsed);
   }

@@ -5,7 +5,7 @@ import {
   type Splitter,
   UnaryServerConnection,
 } from "@pipit/connection/unstable";
-import { type ByteStream, type Method, RpcError, type ServeOptions } from "@pipit/core";
+import { type ByteStream, type Method, isRpcError, RpcError, type ServeOptions } from "@pipit/core";
 import { BufferedSplitter } from "../protocol/buffered-splitter.ts";
 import { HeadReader, MessageType } from "../protocol/message-head.ts";
 import { recogniseStyle, type Style } from "../protocol/recognise.ts";
@@ -65,7 +65,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     // One-way calls are accepted in the grace period, because their client would not learn of a refusal.
     const ignoresDrain = head.type === MessageType.oneway && this.isInGrace;
     const route = this.refusal(ignoresDrain) ?? this.#routeOf(bytes);
-    if (route instanceof RpcError) {
+    if (isRpcError(route)) {
       this.#refuse(route, bytes);
       return this.reportIfUnknown(route, "thrift");
     }
