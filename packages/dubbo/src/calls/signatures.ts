@@ -38,7 +38,7 @@ export class Signatures {
       if (!isHere || signature.name !== name) continue;
       if (types === undefined || signature.types?.join() === types.join()) found.push(key.slice(key.indexOf("/") + 1));
     }
-    return [...found, name].flatMap((one) => lookup(service, one) ?? []);
+    return [...found, name].map((one) => lookup(service, one)).filter((method) => method !== undefined);
   }
 }
 

@@ -60,7 +60,9 @@ function readResult(
     maxMetadataBytes,
   );
   if (result === Result.exception) return { ...facts, error: toRpcError(value, facts, types, messageBytes) };
-  return { ...facts, error: undefined, reply: types.toReply(value, messageBytes) };
+  // Not a spread, which with further properties would take a fifteenth of the call's time.
+  const { metadata, trailers, retriesUsed, isRefused } = facts;
+  return { metadata, trailers, retriesUsed, isRefused, error: undefined, reply: types.toReply(value, messageBytes) };
 }
 
 /** Maps a Dubbo error status to an error code and whether the handler ran. Only the framework sets these statuses. */
