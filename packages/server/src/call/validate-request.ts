@@ -1,5 +1,5 @@
 import { isRpcError, RpcError } from "@pipit/core";
-import { describeIssues, type ItemStream, runInContext, type Validator } from "@pipit/core/internal";
+import { describeIssues, type ItemStream, type Validator } from "@pipit/core/internal";
 import type { Validation } from "@pipit/codec/internal";
 import type { Call } from "./call.ts";
 
@@ -9,7 +9,7 @@ export interface ValidRequest {
 }
 
 /**
- * Validates a request. Must run in `call.scope`. If the call is cancelled, a returned promise rejects when the
+ * Validates a request in the context of its call. If the call is cancelled, a returned promise rejects when the
  * validator settles, or after `hookGraceMs`. Until then the call keeps its concurrency slot, as in `awaitHook`.
  *
  * @throws RpcError for the caller, and rejects with nothing else
@@ -21,7 +21,7 @@ export function validateRequest(
 ): ValidRequest | Promise<ValidRequest> {
   let result: Validation;
   try {
-    result = runInContext(call, () => validator.validate(request));
+    result = call.run(() => validator.validate(request));
   } catch (thrown) {
     throw validatorFailure(call, thrown);
   }
@@ -100,7 +100,7 @@ export class ValidatedRequests implements AsyncIterableIterator<unknown> {
     const step = await this.#items.next();
     if (step.done === true) return step;
     try {
-      const { value } = await this.#call.run(() => validateRequest(this.#call, this.#validator, step.value));
+      const { value } = await validateRequest(this.#call, this.#validator, step.value);
       return { value, done: false };
     } catch (thrown) {
       const error = RpcError.from(thrown);
