@@ -43,14 +43,30 @@ test("a plain copy shares no object with the original", () => {
 
 test("values that the codec changes or rejects are left to it", () => {
   const special = [JSON.parse('{"__proto__":{"a":1}}'), { constructor: 1 }, { 4000: 1 }, { a: { toJSON: () => 1 } }];
+  special.push(Object.assign(new Date(5), { getTime: () => 5000 }));
   for (const value of special) {
     assert.equal(plainCopy(value), undefined);
     assert.deepEqual(asReceived(loose, "response", value), viaCodec(value));
   }
   const cycle: Record<string, unknown> = {};
   cycle["first"] = cycle["second"] = cycle;
-  for (const value of [cycle, { at: new Date(Number.NaN) }, [() => 1], { a: Symbol("a") }]) {
+  for (const value of [cycle, { at: new Date(Number.NaN) }, [() => 1], { a: Symbol("a") }, { "a\ud83d": 1 }]) {
     assert.throws(() => asReceived(loose, "response", value), { code: "invalid_argument" });
+  }
+});
+
+test("a getter that throws is reported with its path", () => {
+  const row = {
+    get owner() {
+      throw new Error("not loaded");
+    },
+  };
+  assert.throws(() => asReceived(loose, "response", { row }), /\$\.row\.owner/);
+});
+
+test("many references to one object are left to the codec, which limits their memory", () => {
+  for (const shared of [Array.from({ length: 200 }, () => 1), { a: undefined, b: undefined }]) {
+    assert.equal(plainCopy(Array.from({ length: 4000 }, () => shared)), undefined);
   }
 });
 
