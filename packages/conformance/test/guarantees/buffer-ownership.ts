@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { inspect } from "node:util";
 import { bytes, type ServerOptions, service, struct, unary } from "pipit";
 import { memoryReplyStore, type ReplyStore } from "@pipit/server";
 import type { Guarantee } from "../support/suite.ts";
@@ -27,6 +28,13 @@ const waits: Readonly<Record<string, (world: World) => ServerOptions>> = {
 
 /** A message keeps its bytes after the transport has reused the buffer that it was read into. */
 export const bufferOwnership: Guarantee = (it) => {
+  it("printing a call does not print the read buffer, which holds other calls", async (world) => {
+    const printed: string[] = [];
+    await echoing(world, { observer: { serverCall: (call) => void printed.push(inspect(call)) } });
+    assert.ok(printed.length > 0);
+    for (const text of printed) assert.doesNotMatch(text, /Buffer|Uint8Array/);
+  });
+
   for (const [label, size] of sizes) {
     const needs = size > 64_000 ? (["large messages"] as const) : [];
     for (const [wait, optionsOf] of Object.entries(waits)) {
