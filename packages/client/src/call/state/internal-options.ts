@@ -62,7 +62,7 @@ export type CopiedOptions = { -readonly [Name in keyof WithInternal]: WithIntern
 /** Copies the options, adding internal options. */
 export function withInternal(options: CallOptions | undefined, more: InternalOptions): CopiedOptions {
   const outer = internalOf(options);
-  const copy: CopiedOptions = options === undefined ? {} : Object.assign({}, options);
+  const copy: CopiedOptions = options === undefined ? {} : changed(options);
   copy[internal] = outer === undefined ? more : changed(outer, more);
   return copy;
 }
