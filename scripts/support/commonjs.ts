@@ -6,7 +6,7 @@ import { minifySync, Visitor } from "rolldown/utils";
 const lineLength = 120;
 
 /**
- * Converts a chunk to CommonJS. Imports become plain variables, which V8 optimizes better than the getters that
+ * Converts a chunk to CommonJS. Imports become constants, which V8 optimizes better than the getters that
  * bundlers generate. `import()` and `loadChunk()` of another chunk in the same folder become `require()`.
  *
  * @throws Error if the chunk exports a `let` variable, whose changes other chunks would not see
@@ -19,7 +19,7 @@ export function toCommonJs(code: string): string {
       const named = node.specifiers.filter((one) => one.type === "ImportSpecifier");
       const pattern = `{ ${named.map((one) => `${nameOf(one.imported)}: ${one.local.name}`).join(", ")} }`;
       const whole = node.specifiers.filter((one) => one.type !== "ImportSpecifier").map((one) => one.local.name);
-      return `var ${[pattern, ...whole].map((target) => `${target} = ${requireOf(node.source.value)}`).join(", ")};`;
+      return `const ${[pattern, ...whole].map((target) => `${target} = ${requireOf(node.source.value)}`).join(", ")};`;
     }
     if (node.type === "ExportNamedDeclaration") {
       const [load, from] = node.source === null ? ["", ""] : [`const from = ${requireOf(node.source.value)};`, "from."];
@@ -31,8 +31,10 @@ export function toCommonJs(code: string): string {
     }
     if (node.type !== "VariableDeclaration") return code.slice(node.start, node.end);
     for (const { id } of node.declarations) if (node.kind === "let" && id.type === "Identifier") mutable.add(id.name);
-    // V8 checks a captured `let` or `const` for initialization on each use.
-    return `var${code.slice(node.start + node.kind.length, node.end)}`;
+    // V8 folds constants into optimized code, but checks a captured `let` for initialization on each use. The bundler
+    // has turned class declarations into `var`.
+    const isConstant = node.kind === "const" || node.declarations.every(({ init }) => init?.type === "ClassExpression");
+    return `${isConstant ? "const" : "var"}${code.slice(node.start + node.kind.length, node.end)}`;
   });
   return ['"use strict";', ...statements, ...exported]
     .join("\n")
