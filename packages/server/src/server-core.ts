@@ -191,7 +191,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   #begin(call: ServerCall): void {
     const observer = this.#observers.current;
     if (observer === undefined) this.#enter(call);
-    else beginObserving(call, observer, () => this.#enter(call));
+    else beginObserving(call, observer, this.#enter.bind(this, call));
   }
 
   #enter(call: ServerCall): void {

@@ -26,17 +26,9 @@ export class MethodLimiters {
     const limiter = this.#of(call);
     if (limiter === undefined) return;
     limiter.running--;
-    const { arrivedAtMs, deadlineMs } = call;
-    const wasCancelled = call.cancelled !== undefined;
-    if (arrivedAtMs === undefined) {
-      if (!wasCancelled) limiter.inTime++;
-      return;
-    }
-    const nowMs = call.core.clock.now();
-    if (!wasCancelled && nowMs <= deadlineMs) limiter.inTime++;
-    limiter.sampled(nowMs, arrivedAtMs, deadlineMs, wasCancelled);
-    // A busy event loop delays the deadline timer.
-    if (!wasCancelled && nowMs > deadlineMs) limiter.cancelled(nowMs, deadlineMs);
+    const { arrivedAtMs } = call;
+    if (arrivedAtMs !== undefined) recordTimed(limiter, call, arrivedAtMs);
+    else if (call.cancelled === undefined) limiter.inTime++;
   }
 
   cancelled(call: Call): void {
@@ -51,4 +43,13 @@ export class MethodLimiters {
     this.#lastMethod = method;
     return (this.#last = limiter);
   }
+}
+
+function recordTimed(limiter: MethodLimiter, { cancelled, core, deadlineMs }: Call, arrivedAtMs: number): void {
+  const nowMs = core.clock.now();
+  const wasCancelled = cancelled !== undefined;
+  if (!wasCancelled && nowMs <= deadlineMs) limiter.inTime++;
+  limiter.sampled(nowMs, arrivedAtMs, deadlineMs, wasCancelled);
+  // A busy event loop delays the deadline timer.
+  if (!wasCancelled && nowMs > deadlineMs) limiter.cancelled(nowMs, deadlineMs);
 }
