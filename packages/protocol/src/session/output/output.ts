@@ -40,6 +40,8 @@ export class Output {
   readonly #buffer: WriteBuffer;
   readonly #pool: SlabPool;
   readonly #host: OutputHost;
+  /** A server writes small output without a copy. A client keeps the copy, to retry its requests. */
+  readonly #isServer: boolean;
   /** Long messages with unsent chunks. */
   readonly #bulk: BulkSend[] = [];
   /** Round-robin index of the long message whose chunk is sent next. */
@@ -56,6 +58,7 @@ export class Output {
     this.#buffer = new WriteBuffer(() => host.scheduleFlush(), { firstBatchBytes: firstBatchBytes[end], pool });
     this.#pool = pool;
     this.#host = host;
+    this.#isServer = end === "server";
   }
 
   /** The buffer to write the frame's payload to after {@link begin}. Do not cache it: encoding may replace it. */
@@ -295,7 +298,7 @@ export class Output {
 
   /** Writes the buffered frames to the socket. */
   #flushSlab(stream: ByteStream): void {
-    const bytes = this.#buffer.take();
+    const bytes = this.#buffer.take(this.#isServer);
     if (bytes === undefined) return;
     const slab = this.#buffer.claimViewedSlab();
     const isKept = this.#host.onFlush(bytes);
