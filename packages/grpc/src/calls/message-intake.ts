@@ -12,6 +12,9 @@ import type { AwaitedMessage } from "./stalled-messages.ts";
 /** Largest message, in bytes, that fits the smallest flow-control window and therefore needs no reservation. */
 const maxUnreservedBytes = minWindowBytes / 2;
 
+/** While a stream has unread messages, consumed ones are released in batches of this many bytes. */
+const minReleasedBytes = minWindowBytes / 8;
+
 /** The output limit of the first attempt to decompress a short message, which needs only this much memory. */
 const firstOutputBytes = 64 * 1024;
 
@@ -61,6 +64,8 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   #queuedBytes = 0;
   /** Bytes of stream messages that are delivered but not consumed, after decompression. */
   #unreadBytes = 0;
+  /** The part of {@link #unreadBytes} that is consumed, but too small to release yet. */
+  #consumedBytes = 0;
   /** Estimated heap bytes that the unread messages take beyond {@link #unreadBytes}, as decoded values. */
   #decodedBytes = 0;
   /** Total decompressed size, in bytes, that the call's still compressed stream messages declare. */
@@ -181,6 +186,12 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
 
   /** Returns flow-control credit for consumed messages. */
   release(bytes: number): void {
+    const total = (this.#consumedBytes += bytes);
+    if (total >= minReleasedBytes || total >= this.#unreadBytes) this.#release(total);
+  }
+
+  #release(bytes: number): void {
+    this.#consumedBytes = 0;
     if (this.#isDropped) return;
     const decodedBytes =
       bytes >= this.#unreadBytes ? this.#decodedBytes : Math.floor((this.#decodedBytes * bytes) / this.#unreadBytes);

@@ -114,7 +114,9 @@ export class ReceiveWindow {
   takeFor(stream: Http2Stream, bytes: number): boolean {
     stream.creditBytes -= bytes;
     if (stream.neededBytes > 0) stream.neededBytes = Math.max(0, stream.neededBytes - bytes);
-    this.charge(stream, bytes);
+    // Not `charge`, since `adjust` reports the total once per read.
+    stream.unreadBytes += bytes;
+    this.#unreadBytes += bytes;
     const isEnforced = this.receivedBytes > this.#enforcedFromBytes || (this.#isReduced() && this.pressure.isCritical);
     const allowedBytes = isEnforced ? this.#initialBytes : Math.max(this.#limits.streamWindowBytes, defaultWindowBytes);
     return bytes === 0 || allowedBytes + stream.creditBytes >= 0;
@@ -157,6 +159,7 @@ export class ReceiveWindow {
   /** Reduces or restores the initial window of all streams, according to the memory in use. Call after each read. */
   adjust(): void {
     const { receivedAtMs } = this.#host;
+    this.pressure.onUnread(this.#unreadBytes);
     const share = (this.#unreadBytes + this.expansionBytes) / this.#connectionBytes;
     if (this.#isReduced()) {
       if (share > 1 / 4 || this.pressure.isHigh || receivedAtMs - this.#reducedAtMs < minReducedMs) return;
