@@ -29,6 +29,8 @@ export class TcpStream implements ByteStream {
   #handler: ByteStreamHandler | undefined;
   /** Whether `write` has returned false, so that `onDrain` must be called. */
   #needsDrain = false;
+  /** False if the socket was empty after the last write. Streams ask for each message, and Node's getter is slow. */
+  #mayHaveUnsent = true;
   /** Set once the socket is half-closed, destroyed or broken. Later writes are dropped. */
   #writesDropped = false;
   #isClosed = false;
@@ -53,7 +55,10 @@ export class TcpStream implements ByteStream {
   }
 
   get unsentBytes(): number {
-    return this.#socket.writableLength;
+    if (!this.#mayHaveUnsent) return 0;
+    const bytes = this.#socket.writableLength;
+    this.#mayHaveUnsent = bytes > 0;
+    return bytes;
   }
 
   /** Node reports a write only when all of it is sent, so this reads libuv's counters. Undefined in other runtimes. */
@@ -84,13 +89,14 @@ export class TcpStream implements ByteStream {
 
   write(bytes: Uint8Array): boolean {
     if (this.#writesDropped || this.#socket.destroyed) return true;
+    this.#mayHaveUnsent = true;
     return this.#socket.write(bytes) || this.#isBelowHighWaterMark();
   }
 
   writeAll(parts: readonly Uint8Array[]): boolean {
     const socket = this.#socket;
     if (this.#writesDropped || socket.destroyed) return true;
-    let accepted = true;
+    let accepted = (this.#mayHaveUnsent = true);
     socket.cork();
     for (const part of parts) accepted = socket.write(part);
     socket.uncork();
