@@ -88,12 +88,3 @@ test("cheap deferred calls start in groups from one connection, so that their re
   const switches = ran.filter((connection, i) => connection !== ran[i - 1]).length;
   assert.ok(switches < 100, `${switches} switches between connections`);
 });
-
-test("slow handlers yield, although a cheap call's iteration was measured just before", async () => {
-  const { time, transport, ran } = await busyServer({}, (name) => (name === "first" ? 0 : 30));
-  await time.advance(1);
-  for (const name of ["a", "b", "c", "d"]) transport.call(run, name);
-  assert.deepEqual(ran, ["a", "b"]);
-  await time.advance(1);
-  assert.deepEqual(ran, ["a", "b", "c", "d"]);
-});

@@ -15,8 +15,6 @@ import { WaitingLane } from "./waiting-lane.ts";
 
 /** Time slice: how many milliseconds the server may keep starting calls before it yields to the event loop. */
 const sliceMs = 25;
-/** Least time between the starts of measured event loop iterations, in ms. Measuring costs as much as several calls. */
-const measureEveryMs = 5;
 /** Period, in ms, in which the scheduler reads the clock for the first `denseReads` calls, then once per `stride`. */
 const windowMs = 250;
 const denseReads = 256;
@@ -59,7 +57,7 @@ export class CallScheduler {
   #bytes = 0;
   /** `measuring`: a callback at the end of this event loop iteration is pending. `slicing`: new calls are deferred. */
   #state: "idle" | "measuring" | "slicing" = "idle";
-  #sliceStartMs = Number.NEGATIVE_INFINITY;
+  #sliceStartMs = 0;
   #callsPerStep = 1;
   #windowStartMs = Number.NEGATIVE_INFINITY;
   #reads = 0;
@@ -86,14 +84,11 @@ export class CallScheduler {
       this.#reads = 0;
     }
     this.#untilRead = ++this.#reads < denseReads ? 1 : stride;
-    const elapsedMs = nowMs - this.#sliceStartMs;
-    if (this.#state !== "idle") {
-      if (elapsedMs > sliceMs) this.#state = "slicing";
-    } else if (elapsedMs >= measureEveryMs) {
+    if (this.#state === "idle") {
       this.#state = "measuring";
       this.#sliceStartMs = nowMs;
       this.#options.clock.after(0, this.#onIterationEnd, background);
-    }
+    } else if (nowMs - this.#sliceStartMs > sliceMs) this.#state = "slicing";
     return nowMs;
   }
 
