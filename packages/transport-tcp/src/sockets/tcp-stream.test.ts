@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { type AddressInfo, connect, createServer, Socket } from "node:net";
+import { PassThrough } from "node:stream";
 import { test } from "node:test";
 import type { StreamPeer } from "@pipit/core";
 import { isNode } from "../support/builtin.ts";
@@ -24,4 +25,14 @@ test("sentBytes shows the progress of a long write", { skip: !isNode }, async ()
     reader.destroy();
     server.close();
   }
+});
+
+test("written buffers are reused only with a plain socket, since other streams may keep them", () => {
+  class Tunnel extends Socket {}
+  const copies = [new Socket(), new Tunnel(), new PassThrough() as unknown as Socket].map((socket) => {
+    const stream = new TcpStream(socket, { address: "test" } as StreamPeer);
+    stream.destroy();
+    return stream.copiesWrites;
+  });
+  assert.deepEqual(copies, [true, false, false]);
 });

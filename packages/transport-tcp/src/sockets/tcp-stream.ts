@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { type ByteStream, type ByteStreamHandler, RpcError, type StreamPeer, systemClock } from "@pipit/core";
 import { warn } from "@pipit/core/internal";
-import { isNode } from "../support/builtin.ts";
+import { builtin, isNode } from "../support/builtin.ts";
 import { freeMemory } from "./free-memory.ts";
 import { streamError } from "../support/node-error.ts";
 import type { SharedReads } from "./shared-reads.ts";
@@ -22,7 +22,7 @@ interface SocketHandle {
 /** A connected socket (TCP, TLS or Unix) as a {@link ByteStream}. The stream owns the socket. */
 export class TcpStream implements ByteStream {
   readonly peer: StreamPeer;
-  /** Whether written buffers may be reused once sent. True for plaintext sockets; TLS may read them later. */
+  /** Whether written buffers may be reused once sent. TLS, or any stream but a plain socket, may read them later. */
   readonly copiesWrites: boolean;
   readonly #socket: Socket;
   readonly #reads: SharedReads | undefined;
@@ -44,7 +44,7 @@ export class TcpStream implements ByteStream {
     this.#socket = socket;
     this.#reads = reads;
     this.peer = peer;
-    this.copiesWrites = !("encrypted" in socket);
+    this.copiesWrites = socket.constructor === builtin("node:net").Socket;
     // `onClose` reports the error. A TLS socket stays open after an alert, so destroy it here.
     socket.on("error", (error) => {
       this.#socketError ??= error;
