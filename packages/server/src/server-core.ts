@@ -190,6 +190,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 
   #begin(call: ServerCall): void {
     const observer = this.#observers.current;
+    // `bind`, since a closure would make every call allocate its context, even without an observer.
     if (observer === undefined) this.#enter(call);
     else beginObserving(call, observer, this.#enter.bind(this, call));
   }

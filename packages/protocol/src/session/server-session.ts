@@ -16,7 +16,7 @@ import { type ServerBinding, ServerBindings } from "./bindings/server-bindings.t
 import { EarlyCalls } from "./early-calls.ts";
 import { StreamAtServer } from "./stream-at-server.ts";
 import { Session, type SessionOptions } from "./session.ts";
-import { Flag, FrameType, frameHeadBytes, initialLimits, slotMask, knownFlags } from "./frames/constants.ts";
+import { Flag, FrameType, frameHeadBytes, initialLimits, knownFlags, slotMask } from "./frames/constants.ts";
 
 /** Connection-level events of a server session. */
 export interface ServerSessionEvents {

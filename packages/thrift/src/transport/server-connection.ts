@@ -5,7 +5,7 @@ import {
   type Splitter,
   UnaryServerConnection,
 } from "@pipit/connection/unstable";
-import { type ByteStream, type Method, isRpcError, RpcError, type ServeOptions } from "@pipit/core";
+import { type ByteStream, isRpcError, type Method, RpcError, type ServeOptions } from "@pipit/core";
 import { BufferedSplitter } from "../protocol/buffered-splitter.ts";
 import { HeadReader, MessageType } from "../protocol/message-head.ts";
 import { recogniseStyle, type Style } from "../protocol/recognise.ts";
