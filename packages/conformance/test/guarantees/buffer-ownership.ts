@@ -32,7 +32,8 @@ export const bufferOwnership: Guarantee = (it) => {
     const printed: string[] = [];
     await echoing(world, { observer: { serverCall: (call) => void printed.push(inspect(call)) } });
     assert.ok(printed.length > 0);
-    for (const text of printed) assert.doesNotMatch(text, /Buffer|Uint8Array/);
+    // `requestBytes` is the call's own message.
+    for (const text of printed) assert.doesNotMatch(text, /(?<!requestBytes: )(<Buffer|Uint8Array)/);
   });
 
   for (const [label, size] of sizes) {
