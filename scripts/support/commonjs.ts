@@ -9,11 +9,13 @@ const lineLength = 120;
  * Converts a chunk to CommonJS. Imports become constants, which V8 optimizes better than the getters that
  * bundlers generate. `import()` and `loadChunk()` of another chunk in the same folder become `require()`.
  *
+ * @param eager the functions that V8 should compile at once, instead of on their first call
  * @throws Error if the chunk exports a `let` variable, whose changes other chunks would not see
  */
-export function toCommonJs(code: string): string {
+export function toCommonJs(code: string, eager: ReadonlySet<string>): string {
   const mutable = new Set<string>();
   const exported = ['Object.defineProperty(exports, "__esModule", { value: true });'];
+  const hoisted: string[] = [];
   const statements = parseAst(code).body.map((node) => {
     if (node.type === "ImportDeclaration") {
       const named = node.specifiers.filter((one) => one.type === "ImportSpecifier");
@@ -29,6 +31,12 @@ export function toCommonJs(code: string): string {
       exported.push(`{ ${load} ${pairs.map(([name, local]) => `exports.${name} = ${local};`).join(" ")} }`);
       return "";
     }
+    if (node.type === "FunctionDeclaration" && node.id !== null && eager.has(node.id.name)) {
+      // V8 expects a function in parentheses to be called soon.
+      const anonymous = code.slice(node.start, node.id.start) + code.slice(node.id.end, node.end);
+      hoisted.push(`const ${node.id.name} = (${anonymous});`);
+      return "";
+    }
     if (node.type !== "VariableDeclaration") return code.slice(node.start, node.end);
     for (const { id } of node.declarations) if (node.kind === "let" && id.type === "Identifier") mutable.add(id.name);
     // V8 folds constants into optimized code, but checks a captured `let` for initialization on each use. The bundler
@@ -36,7 +44,7 @@ export function toCommonJs(code: string): string {
     const isConstant = node.kind === "const" || node.declarations.every(({ init }) => init?.type === "ClassExpression");
     return `${isConstant ? "const" : "var"}${code.slice(node.start + node.kind.length, node.end)}`;
   });
-  return ['"use strict";', ...statements, ...exported]
+  return ['"use strict";', ...hoisted, ...statements, ...exported]
     .join("\n")
     .replaceAll(/loadChunk\(new URL\("([^"]+)", import\.meta\.url\)\.href\)/g, 'require("./$1")')
     .replaceAll(/\bimport\(("\.[^"]+\.cjs")\)/g, "require($1)");

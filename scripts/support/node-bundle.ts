@@ -3,13 +3,21 @@
 import { readFileSync } from "node:fs";
 import { posix, resolve } from "node:path";
 import { type OutputChunk, type Plugin, rolldown } from "rolldown";
+import { parseSync } from "rolldown/utils";
 import { importingWrapper, minify, requiringWrapper, toCommonJs } from "./commonjs.ts";
+import { startupFunctions } from "./startup-profile.ts";
 
 /**
  * Source files in `packages/` that load when one of their functions is first called. They must export only functions.
  * Loading can fail (no free file descriptor, say), so callers run during setup or have a fallback.
  */
 const lazyFiles = [
+  "client/src/index.ts",
+  "server/src/create-server.ts",
+  "server/src/shutdown-on-signals.ts",
+  "server/src/registration.ts",
+  "grpc/src/load-proto.ts",
+  "transport-tcp/src/sockets/unix-socket.ts",
   "protocol/src/create-transport.ts",
   "registry/src/dns/dns-registry.ts",
   "registry/src/gossip-shell/gossip-registry.ts",
@@ -25,6 +33,14 @@ const lazyFiles = [
 /** Marks the id of a lazy file's own code. Under its plain path, importers find stubs. */
 const original = "?original";
 
+/** The modules that a gRPC client and server load, by the name of the chunk that has them and their imports. */
+const startupParts = {
+  main: resolve("src/index.ts"),
+  grpc: resolve("src/grpc.ts"),
+  client: resolve("../client/src/index.ts") + original,
+  server: resolve("../server/src/create-server.ts") + original,
+};
+
 /** The folder of the CommonJS files. A user's bundle must not find a folder of this name beside it. */
 export const nodeFolder = "pipit-node";
 
@@ -36,7 +52,7 @@ export async function bundleForNode(stems: readonly string[]): Promise<Map<strin
     const { name, fileName, code, exports } = chunk;
     if (loadedWith(chunk.imports, chunks).has(chunk)) throw new Error(`The chunk ${fileName} is in an import cycle`);
     const path = `${nodeFolder}/${fileName}`;
-    files.set(path, minify(toCommonJs(code)));
+    files.set(path, minify(toCommonJs(code, startupFunctions(name))));
     if (fileName !== `${name}.cjs`) continue;
     const [requiring, importing] = [`${name}.js`, `${nodeFolder}/${name}.mjs`];
     files.set(requiring, requiringWrapper(relative(requiring, path), exports));
@@ -70,18 +86,20 @@ async function bundle(stems: readonly string[], chunkOf: (id: string) => string 
 }
 
 /**
- * Merges the dozens of small chunks that `pipit` and `pipit/grpc` would load, since each file costs as much time as
+ * Merges the dozens of small chunks that a gRPC client and server would load, since each file costs as much time as
  * 8 kB of code. What gRPC needs of the general packages joins the main chunk, because other protocols share it.
  */
 function chunkNames(chunks: readonly OutputChunk[]): (id: string) => string | undefined {
-  const [main, grpc] = ["index.cjs", "grpc.cjs"].map(
-    (entry) => new Set([...loadedWith([entry], chunks)].flatMap(({ moduleIds }) => moduleIds)),
-  );
+  const modulesOf = (entry: string): Set<string> => {
+    const fileNames = chunks.filter(({ facadeModuleId }) => facadeModuleId === entry).map(({ fileName }) => fileName);
+    return new Set([...loadedWith(fileNames, chunks)].flatMap(({ moduleIds }) => moduleIds));
+  };
+  const parts = Object.entries(startupParts).map(([name, entry]) => ({ name, modules: modulesOf(entry) }));
   return (id) => {
     if (id.startsWith(resolve("src"))) return undefined;
-    if (main?.has(id)) return "main";
-    if (!grpc?.has(id)) return undefined;
-    return /[/\\](grpc|protobuf)[/\\]src[/\\]/.test(id) ? "grpc" : "main";
+    const [part, other] = parts.filter(({ modules }) => modules.has(id));
+    const isGeneral = part?.name === "grpc" && !/[/\\](grpc|protobuf)[/\\]src[/\\]/.test(id);
+    return other !== undefined || isGeneral ? "main" : part?.name;
   };
 }
 
@@ -100,13 +118,18 @@ function lazyLoading(): Plugin {
     load(id) {
       if (id.endsWith(original)) return { code: readFileSync(id.slice(0, -original.length), "utf8"), moduleType: "ts" };
       if (!lazyFiles.includes(id)) return undefined;
-      const chunk = this.emitFile({ type: "chunk", id: id + original, preserveSignature: "strict" });
+      const chunk = this.emitFile({ type: "chunk", id: id + original, preserveSignature: "allow-extension" });
       const loaded = `(loaded ??= loadChunk(import.meta.ROLLUP_FILE_URL_${chunk}))`;
-      const stubs = Array.from(
-        readFileSync(id, "utf8").matchAll(/^export (?:async )?function (\w+)/gm),
-        ([, name]) => `export function ${name}(...args) { return ${loaded}.${name}(...args); }`,
+      const stubs = exportedNames(id).map(
+        (name) => `export function ${name}(...args) { return ${loaded}.${name}(...args); }`,
       );
       return `let loaded;\n${stubs.join("\n")}`;
     },
   };
+}
+
+function exportedNames(path: string): string[] {
+  const entries = parseSync(path, readFileSync(path, "utf8")).module.staticExports.flatMap(({ entries }) => entries);
+  // The overloads of a function repeat its name.
+  return [...new Set(entries.filter(({ isType }) => !isType).map(({ exportName }) => exportName.name as string))];
 }
