@@ -31,9 +31,12 @@ async function connect(t, transport) {
   };
 }
 
-test("the first gRPC reply needs two chunks", async (t) => {
-  await (await connect(t, grpc({ proto })))(1);
+test("the client and the server load on first use, and the first gRPC reply needs nothing else", async (t) => {
   assert.deepEqual(new Set(loadedChunks()), new Set(["grpc", "main"]));
+  await p.createServer().close();
+  assert.deepEqual(new Set(loadedChunks()), new Set(["grpc", "main", "server"]));
+  await (await connect(t, grpc({ proto })))(1);
+  assert.deepEqual(new Set(loadedChunks()), new Set(["client", "grpc", "main", "server"]));
 });
 
 test("calls succeed while the code generators cannot be loaded, which is tried again later", async (t) => {

@@ -87,7 +87,7 @@ async function bundle(stems: readonly string[], chunkOf: (id: string) => string 
 
 /**
  * Merges the dozens of small chunks that a gRPC client and server would load, since each file costs as much time as
- * 8 kB of code. What gRPC needs of the general packages joins the main chunk, because other protocols share it.
+ * 10 kB of code. What gRPC needs of the general packages joins the main chunk, because other protocols share it.
  */
 function chunkNames(chunks: readonly OutputChunk[]): (id: string) => string | undefined {
   const modulesOf = (entry: string): Set<string> => {
