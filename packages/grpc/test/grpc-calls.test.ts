@@ -69,10 +69,17 @@ function answers(stranger: RawHttp2, streamId: number): unknown[] {
       const pairs = fields.flatMap((name, index) => (index % 2 === 0 ? [[name, fields[index + 1]]] : []));
       if (id === streamId) seen.push(Object.fromEntries(pairs));
     } else if (id !== streamId) continue;
-    else if (type === FrameType.data) seen.push(Shop.methods.greet.response?.decode(payload.subarray(5)));
+    else if (type === FrameType.data) seen.push(...textsIn(payload));
     else if (type === FrameType.rstStream) seen.push(payload.readUInt32BE());
   }
   return seen;
+}
+
+/** Decodes the whole messages of a DATA frame. */
+function textsIn(payload: Buffer): string[] {
+  if (payload.length === 0) return [];
+  const end = 5 + payload.readUInt32BE(1);
+  return [string.decode(payload.subarray(5, end)), ...textsIn(payload.subarray(end))];
 }
 
 const accepts = {

@@ -50,6 +50,8 @@ export class WriteBuffer {
   stream: ByteStream | undefined = undefined;
   /** Whether to take a large buffer from the pool next, because the connection carries only bulk transfers. */
   usesLargeSlabs = false;
+  /** A position in the main buffer that the protocol wants to remember. Becomes -1 when the buffer is flushed. */
+  mark = -1;
   readonly #pool: SlabPool;
   readonly #scheduleFlush: () => void;
   readonly #firstBatchBytes: number;
@@ -221,6 +223,7 @@ export class WriteBuffer {
     const { writer } = this;
     if (writer === noSlab) return undefined;
     this.#use(noSlab);
+    this.mark = -1;
     const isTakenAtOnce = isWrittenAlone && this.stream?.copiesWrites === true && this.stream.unsentBytes === 0;
     if (writer.pos > (isTakenAtOnce ? 0 : maxCopiedBytes) && this.#viewed === undefined) {
       this.#viewed = writer;
@@ -252,6 +255,7 @@ export class WriteBuffer {
     // A message that is being encoded still writes into the slab.
     if (slab !== noSlab && this.#depth === 0) this.#pool.give(slab);
     this.#use(noSlab);
+    this.mark = -1;
     this.#isClosed = true;
     this.stream = undefined;
     return unsent;

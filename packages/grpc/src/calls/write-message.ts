@@ -20,7 +20,7 @@ export function writeMessage(
   code: "invalid_argument" | "internal",
 ): void {
   const { sender } = context.session;
-  const frame = sender.beginData(messagePrefixBytes);
+  const frame = sender.extendData(stream, messagePrefixBytes);
   encodeFramed(context, frame, format, message, code);
   sender.endData(stream, frame, isLast);
 }

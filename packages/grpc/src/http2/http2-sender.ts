@@ -10,6 +10,9 @@ import type { BodyEnd, Http2Stream } from "./http2-stream.ts";
 /** Largest DATA payload, in bytes, that goes straight to the write buffer. Longer DATA is queued and interleaved. */
 const maxDirectDataBytes = 32 * 1024;
 
+/** A DATA frame shorter than this, in bytes, also takes the next message of its stream. Few then overflow it. */
+const maxExtendedBytes = defaultMaxFrameBytes / 2;
+
 const firstBatchBytes = { client: 32 * 1024, server: 4 * 1024 } as const;
 
 /** Unsent bytes in the socket at which writing of queued DATA pauses, so that small frames never wait long. */
@@ -38,8 +41,11 @@ export class Http2Sender {
   readonly #host: SenderHost;
   /** Streams under backpressure. Created on first use, so that an idle connection needs no set. */
   #blocked: Set<Http2Stream> | undefined = undefined;
-  /** Number of DATA frames written directly to the write buffer, without waiting in the flow-control queue. */
+  /** Number of DATA frames written or extended directly in the write buffer, without waiting in the flow-control queue. */
   #sentFrames = 0;
+  /** The stream id and the position of the last DATA frame in the write buffer. It ends at the buffer's `mark`. */
+  #lastDataId = 0;
+  #lastDataStart = 0;
 
   constructor(end: "client" | "server", host: SenderHost) {
     this.#host = host;
@@ -103,9 +109,27 @@ export class Http2Sender {
     return this.#output.beginFrame(frameHeaderBytes + skippedBytes);
   }
 
+  /**
+   * Like {@link beginData}, but extends the stream's last DATA frame if it is short and nothing follows it. Receivers
+   * read a burst of messages faster from one frame. The returned position is then within that frame.
+   */
+  extendData(stream: Http2Stream, skippedBytes: number): number {
+    const start = this.beginData(skippedBytes);
+    const isLastFrame = start === this.#mark() && stream.id === this.#lastDataId;
+    if (!isLastFrame || start - this.#lastDataStart >= maxExtendedBytes) return start;
+    this.writer.pos -= frameHeaderBytes;
+    return start - frameHeaderBytes;
+  }
+
+  /** The end of the last DATA frame, if it is in the buffer that is being written to. Otherwise -1. */
+  #mark(): number {
+    return this.encoding ? -1 : this.#output.mark;
+  }
+
   /** Writes a stream's first HEADERS frame and starts a DATA frame. Returns the DATA frame's write buffer offset. */
   beginWhole(stream: Http2Stream, headers: HeaderBlock, skippedBytes: number): number {
     this.#output.flushFullBatch();
+    this.#output.expectLikeLast();
     const encoded = this.encoder.encode(headers);
     const { length } = encoded;
     if (length > defaultMaxFrameBytes) {
@@ -129,36 +153,49 @@ export class Http2Sender {
 
   /** Encodes a message into the DATA frame being written. If the codec throws, call {@link dropData}. */
   encode(codec: MessageEncoder, message: unknown): void {
-    this.#output.expectLikeLast();
     this.#output.encode(codec, message, this.#output.writer);
   }
 
   /** Sends the DATA frame that `beginData` began at `start`, or queues it if it is long or flow control blocks it. */
   endData(stream: Http2Stream, start: number, isLast: boolean): void {
-    const { writer } = this.#output;
+    const output = this.#output;
+    const { writer } = output;
     const length = writer.pos - start - frameHeaderBytes;
-    if (stream.closed || stream.localEnded) {
-      writer.pos = start;
-      if (isLast) this.endBody(stream);
-    } else if (stream.unsent === undefined && this.#fits(stream, length)) {
-      putFrameHeader(writer.view, start, length, FrameType.data, isLast ? Flag.endStream : 0, stream.id);
+    const frame = start < this.#mark() ? this.#lastDataStart : start;
+    const frameLength = length + start - frame;
+    if (
+      !stream.closed &&
+      !stream.localEnded &&
+      stream.unsent === undefined &&
+      this.#fits(stream, length, frameLength)
+    ) {
+      putFrameHeader(writer.view, frame, frameLength, FrameType.data, isLast ? Flag.endStream : 0, stream.id);
       stream.sendWindow -= length;
       this.queue.connectionWindow -= length;
       this.#sentFrames++;
       if (isLast) this.#host.onLocalEnd(stream);
-    } else {
+      else if (!output.isEncoding) {
+        this.#lastDataId = stream.id;
+        this.#lastDataStart = frame;
+        output.mark = writer.pos;
+      }
+      output.appendNested();
+    } else this.#queueData(stream, start, isLast);
+  }
+
+  #queueData(stream: Http2Stream, start: number, isLast: boolean): void {
+    const { writer } = this;
+    if (!stream.closed && !stream.localEnded) {
       const data = this.#output.takeFrom(start + frameHeaderBytes);
-      this.#output.writer.pos = start;
-      const isView = this.#output.writer !== writer;
-      if (data.length > 0) this.queue.add(stream, data, isView ? writer : undefined);
-      if (isLast) this.endBody(stream);
+      if (data.length > 0) this.queue.add(stream, data, this.writer === writer ? undefined : writer);
     }
-    this.#output.appendNested();
+    this.dropData(start);
+    if (isLast) this.endBody(stream);
   }
 
   /** Discards the DATA frame that `beginData` began at `start`. */
   dropData(start: number): void {
-    this.#output.writer.pos = start;
+    this.writer.pos = Math.max(start, this.#mark());
     this.#output.appendNested();
   }
 
@@ -277,12 +314,12 @@ export class Http2Sender {
     if (frames !== undefined) parts.push(frames);
   }
 
-  #fits(stream: Http2Stream, length: number): boolean {
+  #fits(stream: Http2Stream, length: number, frameLength: number): boolean {
     const { connectionWindow, maxFrameBytes } = this.queue;
     return (
       length <= stream.sendWindow &&
       length <= connectionWindow &&
-      length <= maxFrameBytes &&
+      frameLength <= maxFrameBytes &&
       length <= maxDirectDataBytes
     );
   }
