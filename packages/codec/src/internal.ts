@@ -25,7 +25,7 @@ export { keyChecker, unknownKey } from "./engine/unknown-keys.ts";
 export { checkTimestamp, toTimestamp } from "./kinds/message.ts";
 export { plainCopy } from "./cbor/cbor-copy.ts";
 export { Slabs } from "./bytes/slabs.ts";
-export { allocate, appendBytes } from "./bytes/writer.ts";
+export { allocate, appendBytes, concatBytes } from "./bytes/writer.ts";
 export { readLatin1, readUtf8, writeUtf8 } from "./bytes/text-encodings.ts";
 export { readUuid, toUuid, writeUuid } from "./kinds/uuid.ts";
 export {

@@ -127,10 +127,11 @@ export function rejectLoneSurrogatesUtf16(view: DataView, start: number, end: nu
 
 /** Decodes `bytes[start..end]` as UTF-8. Throws if it is invalid. */
 export function readUtf8(bytes: Uint8Array, start: number, end: number): string {
-  // The native method is fast for ASCII in all Node versions. Sample about 16 bytes to guess if long text is ASCII.
-  const step = (end - start) >> 4;
-  let sampleBits = step < 16 ? 0x80 : 0;
-  if (sampleBits === 0) for (let i = start; i < end; i += step) sampleBits |= bytes[i] as number;
+  // The native method is fast for ASCII in all Node versions. Short text is checked fully, and long text is sampled.
+  const step = end - start < 256 ? 1 : (end - start) >> 4;
+  let sampleBits = 0;
+  for (let i = start; i < end && sampleBits < 0x80; i += step) sampleBits |= bytes[i] as number;
+  if (step === 1 && sampleBits < 0x80) return readLatin1(bytes, start, end);
   if (native !== undefined && (sampleBits < 0x80 || end - start > maxLoopBytes)) {
     const text = native.utf8Slice.call(bytes, start, end);
     // Node replaces invalid bytes with U+FFFD, which is also a valid character, so the loop has to decide.

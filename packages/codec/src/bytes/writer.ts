@@ -64,3 +64,11 @@ function setBuffer(writer: Writer, bytes: Uint8Array): void {
   writer.buffer = bytes.buffer;
   writer.view = new DataView(writer.buffer);
 }
+
+/** Returns a new array with the bytes of `a`, then those of `b`. */
+export function concatBytes(a: Uint8Array, b: Uint8Array): Uint8Array {
+  const joined = new Uint8Array(a.length + b.length);
+  joined.set(a);
+  joined.set(b, a.length);
+  return joined;
+}

@@ -23,6 +23,10 @@ const sizes = [
 /** Ways in which a request waits between its arrival and its handler. */
 const waits: Readonly<Record<string, (world: World) => ServerOptions>> = {
   "an async authorize": (world) => ({ authorize: () => pause(world).then(() => true) }),
+  "an authorize that is async only sometimes": (world) => {
+    let count = 0;
+    return { authorize: () => ++count % 2 === 1 || pause(world).then(() => true) };
+  },
   "the queue": () => ({ maxConcurrentCalls: 1, maxQueueWaitMs: 60_000 }),
 };
 

@@ -1,4 +1,4 @@
-import { copyBytes } from "@pipit/codec/internal";
+import { concatBytes, copyBytes } from "@pipit/codec/internal";
 import type { ByteStream, ByteStreamHandler, StreamPeer } from "@pipit/core";
 
 /** Callbacks that inspect the first bytes of a connection, to choose the protocol that will handle it. */
@@ -95,11 +95,8 @@ export class PeekedStream implements ByteStream, ByteStreamHandler {
 
   onData(chunk: Uint8Array): void {
     if (this.#owner !== undefined) return this.#owner.onData(chunk);
-    const first = new Uint8Array(this.#first.length + chunk.length);
-    first.set(this.#first);
-    first.set(chunk, this.#first.length);
-    this.#first = first;
-    this.#peek.onFirst(first);
+    this.#first = concatBytes(this.#first, chunk);
+    this.#peek.onFirst(this.#first);
   }
 
   onBorrowed(chunk: Uint8Array): void {

@@ -12,7 +12,7 @@ import { StreamAtClient, unwritten } from "./stream-at-client.ts";
 import { errorOf } from "./bindings/declared-error.ts";
 import { readFailure } from "./frames/failure-frame.ts";
 import { foreignAnswer } from "./frames/foreign-answer.ts";
-import { readFlags } from "./frames/frame-flags.ts";
+import { readFlags, replyFlags } from "./frames/frame-flags.ts";
 import { bulkOf } from "./messages/outgoing-messages.ts";
 import type { Preface } from "./frames/preface.ts";
 import { readReplyFields } from "./frames/reply-header.ts";
@@ -20,7 +20,7 @@ import { handledWhenLost, RequestWriter } from "./request-writer.ts";
 import { Session, type SessionOptions } from "./session.ts";
 import type { Waiting } from "./messages/stream-state.ts";
 import { StreamIds } from "./stream-table.ts";
-import { Flag, FrameType, initialLimits, knownFlags } from "./frames/constants.ts";
+import { Flag, FrameType, initialLimits } from "./frames/constants.ts";
 
 /** Connection-level events of a client session. */
 export interface ClientSessionEvents {
@@ -41,6 +41,7 @@ export interface ClientSessionEvents {
 
 /** The client side of the native protocol: starts calls, and ends each call exactly once. */
 export class ClientSession extends Session<StreamAtClient> {
+  readonly inPlaceType: number = FrameType.reply;
   readonly #events: ClientSessionEvents;
   readonly #bindings: ClientBindings;
   readonly #ids = new StreamIds();
@@ -257,7 +258,7 @@ export class ClientSession extends Session<StreamAtClient> {
     const arriving = stream.state?.arriving;
     if (arriving !== undefined) return this.#onReplyLater(arriving, stream);
     this.flood.countWork(1);
-    const flags = readFlags(reader, "reply", knownFlags.reply);
+    const flags = readFlags(reader, replyFlags);
     // Fast path: most replies are a message without fields.
     const isCommon = flags === Flag.message && stream.binding.hasOneReply;
     if (isCommon && !this.exceedsLimit(reader)) this.#decodeReply(stream, reader);

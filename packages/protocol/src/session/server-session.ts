@@ -1,4 +1,5 @@
 import type { Reader } from "@pipit/codec";
+import { copyBytes } from "@pipit/codec/internal";
 import { type CallAcceptor, type CallSource, isTemporary, type Metadata, RpcError, type StreamPeer } from "@pipit/core";
 import { decodeMessage, DeferredItem, shouldStayEncoded } from "@pipit/core/internal";
 import { ProtocolFault } from "@pipit/connection/unstable";
@@ -7,7 +8,8 @@ import { metadataBytes } from "./frames/metadata-pairs.ts";
 import { misplaced } from "./bindings/call-shape.ts";
 import { encodeErrorData } from "./bindings/declared-error.ts";
 import { writeFailure } from "./frames/failure-frame.ts";
-import { readFlags } from "./frames/frame-flags.ts";
+import { readFlags, requestFlags } from "./frames/frame-flags.ts";
+import { minSeparateCopyBytes } from "./frames/frame-parser.ts";
 import { type FrameStart, isSending } from "./messages/outgoing-messages.ts";
 import type { Preface } from "./frames/preface.ts";
 import { writeReplyFields } from "./frames/reply-header.ts";
@@ -16,7 +18,7 @@ import { type ServerBinding, ServerBindings } from "./bindings/server-bindings.t
 import { EarlyCalls } from "./early-calls.ts";
 import { StreamAtServer } from "./stream-at-server.ts";
 import { Session, type SessionOptions } from "./session.ts";
-import { Flag, FrameType, frameHeadBytes, initialLimits, knownFlags, slotMask } from "./frames/constants.ts";
+import { Flag, FrameType, frameHeadBytes, initialLimits, slotMask } from "./frames/constants.ts";
 
 /** Connection-level events of a server session. */
 export interface ServerSessionEvents {
@@ -41,6 +43,8 @@ export class ServerSession extends Session<StreamAtServer> {
   readonly source: CallSource = { running: 0, memory: this.memory };
   /** The client's identity, as returned by the server's `authenticate` hook. */
   identity: unknown;
+  /** Requests are read in place as long as their calls start at once. */
+  inPlaceType: number | undefined;
   readonly #acceptor: CallAcceptor;
   readonly #events: ServerSessionEvents;
   readonly #bindings: ServerBindings;
@@ -284,7 +288,7 @@ export class ServerSession extends Session<StreamAtServer> {
     if ((streamId & slotMask) >= maxStreams || this.streams.isTaken(streamId)) throw badSlot(streamId, maxStreams);
     this.#openedCount++;
     const bound = this.#bindings.of(readVarint(reader));
-    const flags = readFlags(reader, "request", knownFlags.request);
+    const flags = readFlags(reader, requestFlags);
     const leftMs = (flags & Flag.deadline) === 0 ? Number.POSITIVE_INFINITY : readVarint(reader);
     const refusal = bound.refusal ?? this.#bindings.refusalOf(bound.method);
     if (refusal !== undefined) return this.#refuseRequest(streamId, refusal, flags, reader);
@@ -321,8 +325,12 @@ export class ServerSession extends Session<StreamAtServer> {
 
   /** Passes a call to the server once its request has arrived. The request is decoded only if the call is admitted. */
   #dispatch(stream: StreamAtServer, { bytes, pos, end }: Reader): void {
+    const mayBeBorrowed = this.inPlaceType !== undefined && end - pos < minSeparateCopyBytes;
     stream.setRequest(bytes, pos, end);
     this.#start(stream);
+    // While calls have to wait, one copy of a whole read is cheaper than a copy of each request.
+    this.inPlaceType = stream.isEncoded ? undefined : FrameType.request;
+    if (mayBeBorrowed && stream.isEncoded) stream.setRequest(copyBytes(stream.requestBytes), 0, end - pos);
   }
 
   #start(stream: StreamAtServer): void {

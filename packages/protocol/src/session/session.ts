@@ -1,4 +1,5 @@
 import { Reader } from "@pipit/codec";
+import { concatBytes, copyBytes } from "@pipit/codec/internal";
 import { maxMetadataBytes, type ByteStream, RpcError, type SessionLimits } from "@pipit/core";
 import type { MessageType } from "@pipit/core/internal";
 import {
@@ -10,10 +11,10 @@ import {
   type SlabPool,
 } from "@pipit/connection/unstable";
 import type { Compression } from "../system/compression.ts";
-import { concat, readVarint, writeVarint } from "./frames/bytes.ts";
+import { readVarint, writeVarint } from "./frames/bytes.ts";
 import { writeGoAway } from "./frames/failure-frame.ts";
 import { FlowControl } from "./flow/flow-control.ts";
-import { isPlain, readFlags } from "./frames/frame-flags.ts";
+import { isPlain, itemFlags, readFlags } from "./frames/frame-flags.ts";
 import { FrameParser, type FrameSink } from "./frames/frame-parser.ts";
 import { IncomingMessages, type MessageSink, wholeBytes } from "./messages/incoming-messages.ts";
 import {
@@ -37,7 +38,6 @@ import {
   keepalivePing,
   magic,
   measuringPing,
-  knownFlags,
 } from "./frames/constants.ts";
 
 /*
@@ -394,14 +394,15 @@ export abstract class Session<S extends SessionStream = SessionStream>
   /** Defers the current frame until the earlier messages of its stream are complete and decompressed. */
   protected readLater(arriving: Waiting[], read: (reader: Reader) => void): void {
     const { bytes, pos, end } = this.reader;
-    arriving.push({ heldBytes: 0, read: () => read(this.readerAt(bytes, pos, end)) });
+    const copy = copyBytes(bytes, pos, end - pos);
+    arriving.push({ heldBytes: 0, read: () => read(this.readerAt(copy, 0, copy.length)) });
   }
 
   /** Reads a stream message from the current frame, after deducting its size from the flow-control windows. */
   protected readItem(stream: S): void {
     this.flood.countWork(1);
     const { reader } = this;
-    const flags = readFlags(reader, "item", knownFlags.item);
+    const flags = readFlags(reader, itemFlags);
     const charge = wholeBytes(reader, flags) + frameHeadBytes;
     this.#flow.take(this.stateOf(stream), charge);
     if (this.#flow.holdsTooMuch) {
@@ -415,7 +416,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   /** Discards a message for a stream that has ended, and returns its bytes to the connection's receive window. */
   protected dropItem(): void {
     const { reader } = this;
-    const flags = readFlags(reader, "item", knownFlags.item);
+    const flags = readFlags(reader, itemFlags);
     this.#giveConnectionCredit(this.#flow.takeLate(wholeBytes(reader, flags) + frameHeadBytes));
   }
 
@@ -452,7 +453,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   #readMagic(chunk: Uint8Array): Uint8Array {
     const count = matchMagic(chunk, this.#magicRead);
     if (count === undefined) {
-      this.onForeign(concat(magic.subarray(0, this.#magicRead), chunk));
+      this.onForeign(concatBytes(magic.subarray(0, this.#magicRead), chunk));
       return chunk.subarray(chunk.length);
     }
     this.#magicRead += count;

@@ -18,11 +18,10 @@ export class StreamAtServer implements SessionStream, IncomingCall {
   ended = false;
   requestSize = 0;
   head: RequestHeader = defaultHeader;
-  /** The offset of the encoded request in `#bytes`. Public, since V8 writes a private field more slowly. */
-  start = 0;
   readonly #session: ServerSession;
   /** Must stay private, because it has other calls' requests too, and loggers print what a call refers to. */
   #bytes: Uint8Array = noBytes;
+  #start = 0;
 
   constructor(session: ServerSession, id: number, binding: ServerBinding, deadlineMs: number) {
     this.#session = session;
@@ -91,20 +90,25 @@ export class StreamAtServer implements SessionStream, IncomingCall {
     return !this.ended && this.#session.canSend(this);
   }
 
+  /** Whether the call holds a request that is not decoded yet. */
+  get isEncoded(): boolean {
+    return this.#bytes !== noBytes;
+  }
+
   get requestBytes(): Uint8Array {
-    return this.#bytes.subarray(this.start, this.start + this.requestSize);
+    return this.#bytes.subarray(this.#start, this.#start + this.requestSize);
   }
 
   /** Stores the location of the encoded request, `bytes[start … end)`, so that it can be decoded later. */
   setRequest(bytes: Uint8Array, start: number, end: number): void {
     this.#bytes = bytes;
-    this.start = start;
+    this.#start = start;
     this.requestSize = end - start;
   }
 
   decodeRequest(): unknown {
     const { requestDecoder, types } = this.binding;
-    const message = this.#session.readerAt(this.#bytes, this.start, this.start + this.requestSize);
+    const message = this.#session.readerAt(this.#bytes, this.#start, this.#start + this.requestSize);
     // Releases the received bytes: they may contain much else, and the call may last long.
     this.#bytes = noBytes;
     return decodeMessage(requestDecoder, types.request, message, "invalid_argument", "Request");

@@ -1,3 +1,4 @@
+import { concatBytes } from "@pipit/codec/internal";
 import {
   BaseServerConnection,
   detectForeignProtocol,
@@ -10,7 +11,6 @@ import {
   unreadTimeoutMs,
 } from "@pipit/connection/unstable";
 import { type ByteStream, RpcError, type ServeOptions } from "@pipit/core";
-import { concat } from "../frames/bytes.ts";
 import { ownPreface } from "../frames/preface.ts";
 import { featuresOf } from "../messages/compression.ts";
 import { ServerSession, type ServerSessionEvents } from "../server-session.ts";
@@ -142,7 +142,7 @@ export class SessionServerConnection
   }
 
   protected receive(chunk: Uint8Array, isBorrowed: boolean): void {
-    if (this.#foreign !== undefined) return this.onForeign(concat(this.#foreign, chunk));
+    if (this.#foreign !== undefined) return this.onForeign(concatBytes(this.#foreign, chunk));
     this.session.receive(chunk, this.options.clock.now(), isBorrowed);
     if (this.busy) this.keepalive.start();
     if (!this.closed) this.gate.onRead(chunk.length);

@@ -1,5 +1,5 @@
 import type { Reader, Writer } from "@pipit/codec";
-import { appendBytes, writeUtf8 } from "@pipit/codec/internal";
+import { appendBytes, readUtf8, writeUtf8 } from "@pipit/codec/internal";
 import { ProtocolFault } from "@pipit/connection/unstable";
 
 /*
@@ -8,7 +8,6 @@ import { ProtocolFault } from "@pipit/connection/unstable";
  */
 
 const utf8Encoder = new TextEncoder();
-const utf8Decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** The maximum size of a varint in bytes: 53 bits at seven bits per byte. */
 const maxVarintBytes = 8;
@@ -139,7 +138,7 @@ export function encodeText(text: string): Uint8Array {
 
 export function decodeText(block: Uint8Array): string {
   try {
-    return utf8Decoder.decode(block);
+    return readUtf8(block, 0, block.length);
   } catch {
     throw new ProtocolFault("String field in a frame is not UTF-8");
   }
@@ -152,11 +151,4 @@ export function cutText(text: string, maxBytes: number): Uint8Array {
   let end = maxBytes;
   while (end > 0 && ((block[end] ?? 0) & 0xc0) === 0x80) end--;
   return block.subarray(0, end);
-}
-
-export function concat(a: Uint8Array, b: Uint8Array): Uint8Array {
-  const joined = new Uint8Array(a.length + b.length);
-  joined.set(a);
-  joined.set(b, a.length);
-  return joined;
 }

@@ -84,13 +84,6 @@ export const Flag = {
   compressed: 0x10,
 } as const;
 
-/** The flags allowed for each frame type. Any other flag is a protocol error. */
-export const knownFlags: Readonly<Record<"request" | "item" | "reply", number>> = {
-  request: Flag.message | Flag.chunked | Flag.fields | Flag.deadline | Flag.compressed,
-  item: Flag.message | Flag.chunked | Flag.compressed,
-  reply: Flag.message | Flag.chunked | Flag.fields | Flag.compressed,
-};
-
 /** Ids of the optional fields in a request's header. */
 export const RequestField = {
   idempotencyKey: 1,

@@ -1,22 +1,28 @@
 import type { Reader } from "@pipit/codec";
 import { ProtocolFault } from "@pipit/connection/unstable";
 import { readByte } from "./bytes.ts";
-import { Flag, knownFlags } from "./constants.ts";
+import { Flag } from "./constants.ts";
 
-/**
- * Reads a frame's flags. `known` is `knownFlags[frame]`, which would be a slow lookup here.
- *
- * @throws ProtocolFault for an unknown flag, since the data it announces cannot be skipped
- */
-export function readFlags(reader: Reader, frame: keyof typeof knownFlags, known: number): number {
+/** The flags that a type of frame may have. */
+interface KnownFlags {
+  readonly frame: string;
+  readonly mask: number;
+}
+
+export const itemFlags: KnownFlags = { frame: "item", mask: Flag.message | Flag.chunked | Flag.compressed };
+export const replyFlags: KnownFlags = { frame: "reply", mask: itemFlags.mask | Flag.fields };
+export const requestFlags: KnownFlags = { frame: "request", mask: replyFlags.mask | Flag.deadline };
+
+/** Reads a frame's flags. @throws ProtocolFault for an unknown flag, since the data it announces cannot be skipped */
+export function readFlags(reader: Reader, known: KnownFlags): number {
   const flags = readByte(reader);
-  if ((flags & ~known) !== 0) throw unknownFlags(flags, frame);
+  if ((flags & ~known.mask) !== 0) throw unknownFlags(flags, known);
   return flags;
 }
 
-function unknownFlags(flags: number, frame: keyof typeof knownFlags): ProtocolFault {
-  const known = knownFlags[frame].toString(16);
-  return new ProtocolFault(`Invalid flags 0x${flags.toString(16)} in ${frame} frame: the allowed mask is 0x${known}`);
+function unknownFlags(flags: number, { frame, mask }: KnownFlags): ProtocolFault {
+  const allowed = mask.toString(16);
+  return new ProtocolFault(`Invalid flags 0x${flags.toString(16)} in ${frame} frame: the allowed mask is 0x${allowed}`);
 }
 
 /** Whether a frame with these flags contains its complete, uncompressed message. */

@@ -74,6 +74,20 @@ test("frames from borrowed bytes do not change when the memory is overwritten", 
   );
 });
 
+test("of borrowed bytes, only small frames of the sink's `inPlaceType` are not copied", () => {
+  const isCopied = (type: number, size: number): boolean => {
+    const read = encode({ type, streamId: 1, payload: new Uint8Array(size) });
+    let buffer: unknown;
+    const onFrame: FrameSink["onFrame"] = (_type, _id, bytes) => (buffer = bytes.buffer);
+    new FrameParser().push(read, { closed: false, inPlaceType: FrameType.reply, onFrame }, true);
+    return buffer !== read.buffer;
+  };
+  assert.deepEqual(
+    [isCopied(FrameType.reply, 4086), isCopied(FrameType.reply, 4087), isCopied(FrameType.error, 1)],
+    [false, true, true],
+  );
+});
+
 test("whole frames of borrowed bytes are passed on before an invalid length after them is a fault", () => {
   const good = encode({ type: 1, streamId: 7, payload: new Uint8Array(20) });
   const sink = collector();

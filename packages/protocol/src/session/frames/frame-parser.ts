@@ -2,15 +2,17 @@ import { allocate } from "@pipit/codec/internal";
 import { FrameAssembler, type FrameLayout, ProtocolFault } from "@pipit/connection/unstable";
 import { countedHeadBytes, FrameType, frameHeadBytes, maxFrameBytes } from "./constants.ts";
 
-/** Receives whole frames. The payload is `bytes[start … end)`, which may be kept. */
+/** Receives whole frames. The payload is `bytes[start … end)`, which may be kept unless it is read in place. */
 export interface FrameSink {
   onFrame(type: number, streamId: number, bytes: Uint8Array, start: number, end: number): void;
   /** Whether to stop parsing, since a frame has ended the connection. */
   readonly closed: boolean;
+  /** Frames of this type are read in place if they are below {@link minSeparateCopyBytes}. They must not be kept. */
+  readonly inPlaceType?: number | undefined;
 }
 
 /** Frames this large get their own copy out of a reused read buffer, so that decoded values can refer to the copy. */
-const minSeparateCopyBytes = 4096;
+export const minSeparateCopyBytes = 4096;
 
 /** The frame format of the native protocol, as needed to reassemble a frame that spans several socket reads. */
 const layout: FrameLayout<FrameSink> = {
@@ -18,7 +20,7 @@ const layout: FrameLayout<FrameSink> = {
   frameBytes: (bytes, start) => 4 + frameLength(bytes, start),
   readFrames(bytes, start, end, sink) {
     if (start + 4 + frameLength(bytes, start) > end) return start;
-    sink.onFrame(bytes[start + 4] ?? 0, readU32(bytes, start + 5), bytes, start + frameHeadBytes, end);
+    sink.onFrame(bytes[start + 4] as number, readU32(bytes, start + 5), bytes, start + frameHeadBytes, end);
     return end;
   },
 };
@@ -40,24 +42,30 @@ export class FrameParser {
 
   /**
    * Parses received bytes into frames. If `borrowed`, the memory is reused after this method returns, so the sink gets
-   * copies of the frames, except for chunks of large messages, whose bytes it must not keep.
+   * copies of the frames, except for chunks of large messages and small frames of its `inPlaceType`.
    *
    * @throws ProtocolFault for a frame length outside 5 … {@link maxFrameBytes}; the connection must then close
    */
   push(bytes: Uint8Array, sink: FrameSink, borrowed = false): void {
     const end = bytes.length;
     let pos = 0;
-    if (this.#chunkLeft > 0) pos = this.#continueChunk(bytes, sink);
+    if (this.#chunkLeft > 0) pos = this.#continueChunk(bytes, 0, sink);
     else if (this.#assembler.isPartial) pos = this.#assembler.resume(bytes, 0, end, sink);
     while (end - pos >= frameHeadBytes && !sink.closed) {
       const next = pos + 4 + frameLength(bytes, pos);
-      const type = bytes[pos + 4] ?? 0;
+      const type = bytes[pos + 4] as number;
+      const isChunk = type === FrameType.chunk;
+      const isInPlace = isChunk || (type === sink.inPlaceType && next - pos < minSeparateCopyBytes);
       if (next > end) {
-        if (type !== FrameType.chunk) break;
-        return this.#beginChunk(bytes, pos, next, sink);
-      }
-      if (borrowed && type !== FrameType.chunk) pos = deliverCopies(bytes, pos, sink);
-      else {
+        if (!isChunk) break;
+        this.#chunkId = readU32(bytes, pos + 5);
+        this.#chunkLeft = next - pos - frameHeadBytes;
+        pos = this.#continueChunk(bytes, pos + frameHeadBytes, sink);
+      } else if (borrowed && !isInPlace) {
+        const copy = copyFrames(bytes, pos);
+        this.push(copy, sink);
+        pos += copy.length;
+      } else {
         sink.onFrame(type, readU32(bytes, pos + 5), bytes, pos + frameHeadBytes, next);
         pos = next;
       }
@@ -65,23 +73,17 @@ export class FrameParser {
     if (pos < end && !sink.closed) this.#assembler.hold(bytes, pos, end, sink);
   }
 
-  #beginChunk(bytes: Uint8Array, pos: number, next: number, sink: FrameSink): void {
-    this.#chunkId = readU32(bytes, pos + 5);
-    this.#chunkLeft = next - bytes.length;
-    const start = pos + frameHeadBytes;
-    if (start < bytes.length) sink.onFrame(FrameType.chunk, this.#chunkId, bytes, start, bytes.length);
-  }
-
-  #continueChunk(bytes: Uint8Array, sink: FrameSink): number {
-    const count = Math.min(this.#chunkLeft, bytes.length);
-    this.#chunkLeft -= count;
-    if (count > 0) sink.onFrame(FrameType.chunk, this.#chunkId, bytes, 0, count);
-    return count;
+  /** Passes on the part of a chunk frame's payload that begins at `start`. Returns the offset after that part. */
+  #continueChunk(bytes: Uint8Array, start: number, sink: FrameSink): number {
+    const end = Math.min(start + this.#chunkLeft, bytes.length);
+    this.#chunkLeft -= end - start;
+    if (end > start) sink.onFrame(FrameType.chunk, this.#chunkId, bytes, start, end);
+    return end;
   }
 }
 
-/** Copies complete frames out of a reused read buffer, and delivers them. Returns the offset after the last. */
-function deliverCopies(bytes: Uint8Array, start: number, sink: FrameSink): number {
+/** Copies complete frames out of a reused read buffer: one large frame, or consecutive small ones. */
+function copyFrames(bytes: Uint8Array, start: number): Uint8Array {
   let end = start;
   while (bytes.length - end >= frameHeadBytes) {
     const size = 4 + readU32(bytes, end);
@@ -92,12 +94,7 @@ function deliverCopies(bytes: Uint8Array, start: number, sink: FrameSink): numbe
   }
   const copy = allocate(end - start);
   copy.set(bytes.subarray(start, end));
-  for (let pos = 0; pos < copy.length && !sink.closed; ) {
-    const next = pos + 4 + readU32(copy, pos);
-    sink.onFrame(copy[pos + 4] ?? 0, readU32(copy, pos + 5), copy, pos + frameHeadBytes, next);
-    pos = next;
-  }
-  return end;
+  return copy;
 }
 
 function frameLength(bytes: Uint8Array, pos: number): number {
@@ -112,10 +109,10 @@ function badLength(length: number): ProtocolFault {
 
 function readU32(bytes: Uint8Array, pos: number): number {
   return (
-    ((bytes[pos] ?? 0) |
-      ((bytes[pos + 1] ?? 0) << 8) |
-      ((bytes[pos + 2] ?? 0) << 16) |
-      ((bytes[pos + 3] ?? 0) << 24)) >>>
+    ((bytes[pos] as number) |
+      ((bytes[pos + 1] as number) << 8) |
+      ((bytes[pos + 2] as number) << 16) |
+      ((bytes[pos + 3] as number) << 24)) >>>
     0
   );
 }

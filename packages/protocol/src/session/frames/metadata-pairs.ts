@@ -87,7 +87,7 @@ function readPairs(reader: Reader, maxBytes: number): Metadata {
     const start = skipBlock(reader, maxBytes);
     const end = reader.pos;
     const isText = kind === Kind.text || kind === Kind.laterText;
-    const value = isText ? readValue(bytes, start, end) : copyBytes(bytes, start, end - start);
+    const value = isText ? readUtf8(bytes, start, end) : copyBytes(bytes, start, end - start);
     if (kind === Kind.textLengths) lengths = new Reader(bytes, start, end);
     else if (kind === Kind.laterText || kind === Kind.laterBytes) (later ??= []).push(value);
     else {
@@ -98,13 +98,6 @@ function readPairs(reader: Reader, maxBytes: number): Metadata {
     }
   }
   return metadata;
-}
-
-/** Reads a text value. Most short ones are ASCII ids, for which `readUtf8` takes twice as long. */
-function readValue(bytes: Uint8Array, start: number, end: number): string {
-  let bits = end - start < 256 ? 0 : 0x80;
-  for (let at = start; at < end && bits < 0x80; at++) bits |= bytes[at] as number;
-  return bits < 0x80 ? readLatin1(bytes, start, end) : readUtf8(bytes, start, end);
 }
 
 /** Splits joined text values, whose separator is `; ` for `cookie` and otherwise a comma. */

@@ -69,7 +69,7 @@ export function readRequestFields(reader: Reader, maxMetadataBytes?: number): Re
   return head;
 }
 
-/** Reads the metadata in place, since a second reader would cost as much as a pair. */
+/** Reads the metadata in place, without allocating a second reader. */
 function readMetadataField(reader: Reader, maxBytes: number | undefined): Metadata {
   const { end } = reader;
   const start = skipBlock(reader, fieldLimit(maxBytes));

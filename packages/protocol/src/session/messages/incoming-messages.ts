@@ -3,7 +3,7 @@ import { RpcError, type SessionLimits } from "@pipit/core";
 import { warn } from "@pipit/core/internal";
 import { type MemoryAccount, ProtocolFault, ReassemblyBuffer } from "@pipit/connection/unstable";
 import type { Compression } from "../../system/compression.ts";
-import { allocate } from "@pipit/codec/internal";
+import { allocate, copyBytes } from "@pipit/codec/internal";
 import { readByte, readU32 } from "../frames/bytes.ts";
 import { isPlain } from "../frames/frame-flags.ts";
 import { algorithmOf, type CompressionHeader } from "./compression.ts";
@@ -114,7 +114,7 @@ export class IncomingMessages<S extends SessionStream> {
       state.assembly = { buffer: new ReassemblyBuffer(allocate), totalBytes: size, charge, packed };
       this.#begunBytes += size;
     } else if (packed !== undefined) {
-      this.#decompress(stream, state, reader.bytes.subarray(reader.pos, reader.end), packed, charge);
+      this.#decompress(stream, state, copyBytes(reader.bytes, reader.pos, size), packed, charge);
     }
   }
 
