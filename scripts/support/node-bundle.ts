@@ -1,7 +1,7 @@
 // Bundles `pipit` for Node, so that a process starts quickly (docs/decisions/0011). The code is CommonJS, because only
 // `require` can load a file on demand and synchronously. Each entry point also has ES modules that re-export it.
 import { readFileSync } from "node:fs";
-import { posix, resolve } from "node:path";
+import { posix, relative as relativePath, resolve, sep } from "node:path";
 import { type OutputChunk, type Plugin, rolldown } from "rolldown";
 import { parseSync } from "rolldown/utils";
 import { importingWrapper, minify, requiringWrapper, toCommonJs } from "./commonjs.ts";
@@ -14,7 +14,6 @@ import { startupFunctions } from "./startup-profile.ts";
 const lazyFiles = [
   "client/src/index.ts",
   "server/src/create-server.ts",
-  "server/src/shutdown-on-signals.ts",
   "server/src/registration.ts",
   "grpc/src/load-proto.ts",
   "transport-tcp/src/sockets/unix-socket.ts",
@@ -33,13 +32,13 @@ const lazyFiles = [
 /** Marks the id of a lazy file's own code. Under its plain path, importers find stubs. */
 const original = "?original";
 
-/** The modules that a gRPC client and server load, by the name of the chunk that has them and their imports. */
-const startupParts = {
-  main: resolve("src/index.ts"),
-  grpc: resolve("src/grpc.ts"),
-  client: resolve("../client/src/index.ts") + original,
-  server: resolve("../server/src/create-server.ts") + original,
-};
+/** The chunks of a gRPC client and server. Each has the modules of its `packages` that only its `entry` loads. */
+const startupParts = [
+  { name: "main", entry: resolve("src/index.ts"), packages: [] },
+  { name: "grpc", entry: resolve("src/grpc.ts"), packages: ["grpc", "protobuf"] },
+  { name: "client", entry: resolve("../client/src/index.ts") + original, packages: ["client", "balancer"] },
+  { name: "server", entry: resolve("../server/src/create-server.ts") + original, packages: ["server"] },
+];
 
 /** The folder of the CommonJS files. A user's bundle must not find a folder of this name beside it. */
 export const nodeFolder = "pipit-node";
@@ -87,20 +86,24 @@ async function bundle(stems: readonly string[], chunkOf: (id: string) => string 
 
 /**
  * Merges the dozens of small chunks that a gRPC client and server would load, since each file costs as much time as
- * 10 kB of code. What gRPC needs of the general packages joins the main chunk, because other protocols share it.
+ * 10 kB of code. What they need of the general packages joins the main chunk, because other entry points share it.
  */
 function chunkNames(chunks: readonly OutputChunk[]): (id: string) => string | undefined {
   const modulesOf = (entry: string): Set<string> => {
     const fileNames = chunks.filter(({ facadeModuleId }) => facadeModuleId === entry).map(({ fileName }) => fileName);
     return new Set([...loadedWith(fileNames, chunks)].flatMap(({ moduleIds }) => moduleIds));
   };
-  const parts = Object.entries(startupParts).map(([name, entry]) => ({ name, modules: modulesOf(entry) }));
+  const parts = startupParts.map((part) => ({ ...part, modules: modulesOf(part.entry) }));
   return (id) => {
     if (id.startsWith(resolve("src"))) return undefined;
     const [part, other] = parts.filter(({ modules }) => modules.has(id));
-    const isGeneral = part?.name === "grpc" && !/[/\\](grpc|protobuf)[/\\]src[/\\]/.test(id);
-    return other !== undefined || isGeneral ? "main" : part?.name;
+    if (part === undefined) return undefined;
+    return other === undefined && part.packages.includes(packageOf(id)) ? part.name : "main";
   };
+}
+
+function packageOf(id: string): string {
+  return relativePath(resolve(".."), id).split(sep)[0] as string;
 }
 
 /** The chunks with these file names, and all chunks that they import, directly or not. */
