@@ -5,8 +5,10 @@ import * as fc from "fast-check";
 import { array, string, struct, u32 } from "@pipit/codec";
 import { serverStream, service } from "@pipit/protocol";
 import { defaultMaxFrameBytes, Flag, FrameType } from "../src/http2/frames.ts";
+import { HeaderBlock } from "../src/http2/hpack-encoder.ts";
 import { Setting } from "../src/http2/settings.ts";
 import { grpcWorld } from "./support/grpc-world.ts";
+import { http2World } from "./support/http2-world.ts";
 import { frame, number32 } from "./support/raw-http2.ts";
 
 const Item = struct({ text: string });
@@ -52,6 +54,22 @@ async function payloadsOf(streams: readonly number[][], windowBytes: number): Pr
 test("a burst of 2,000 small messages takes few DATA frames", async () => {
   const [payloads = []] = await payloadsOf([Array.from({ length: 2000 }, () => 10)], 65_535);
   assert.ok(payloads.length > 0 && payloads.length < 20, `${payloads.length} frames`);
+});
+
+test("a message that overflows the last frame gets a frame of its own, and does not block its stream", async () => {
+  let isWritable: boolean | undefined;
+  const { clock, stranger } = await http2World({
+    serve({ session: { sender }, stream }) {
+      sender.sendHeaders(stream, new HeaderBlock([":status", "200"]), [], false);
+      for (const size of [1000, 1000, 16_000]) sender.endData(stream, sender.extendData(stream, size), false);
+      isWritable = sender.isWritable(stream);
+    },
+  });
+  const client = await stranger();
+  client.send(client.request(1));
+  await clock.advance(20);
+  const lengths = client.frames().flatMap(({ type, payload }) => (type === FrameType.data ? [payload.length] : []));
+  assert.deepEqual({ isWritable, lengths }, { isWritable: true, lengths: [2000, 16_000] });
 });
 
 test("messages arrive intact and in order, whatever their sizes, the window, or an item that fails", async () => {

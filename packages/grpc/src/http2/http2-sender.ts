@@ -10,9 +10,6 @@ import type { BodyEnd, Http2Stream } from "./http2-stream.ts";
 /** Largest DATA payload, in bytes, that goes straight to the write buffer. Longer DATA is queued and interleaved. */
 const maxDirectDataBytes = 32 * 1024;
 
-/** A DATA frame shorter than this, in bytes, also takes the next message of its stream. Few then overflow it. */
-const maxExtendedBytes = defaultMaxFrameBytes / 2;
-
 const firstBatchBytes = { client: 32 * 1024, server: 4 * 1024 } as const;
 
 /** Unsent bytes in the socket at which writing of queued DATA pauses, so that small frames never wait long. */
@@ -110,13 +107,12 @@ export class Http2Sender {
   }
 
   /**
-   * Like {@link beginData}, but extends the stream's last DATA frame if it is short and nothing follows it. Receivers
+   * Like {@link beginData}, but extends the stream's last DATA frame if nothing follows it. Receivers
    * read a burst of messages faster from one frame. The returned position is then within that frame.
    */
   extendData(stream: Http2Stream, skippedBytes: number): number {
     const start = this.beginData(skippedBytes);
-    const isLastFrame = start === this.#mark() && stream.id === this.#lastDataId;
-    if (!isLastFrame || start - this.#lastDataStart >= maxExtendedBytes) return start;
+    if (start !== this.#mark() || stream.id !== this.#lastDataId) return start;
     this.writer.pos -= frameHeaderBytes;
     return start - frameHeaderBytes;
   }
@@ -161,15 +157,11 @@ export class Http2Sender {
     const output = this.#output;
     const { writer } = output;
     const length = writer.pos - start - frameHeaderBytes;
-    const frame = start < this.#mark() ? this.#lastDataStart : start;
-    const frameLength = length + start - frame;
-    if (
-      !stream.closed &&
-      !stream.localEnded &&
-      stream.unsent === undefined &&
-      this.#fits(stream, length, frameLength)
-    ) {
-      putFrameHeader(writer.view, frame, frameLength, FrameType.data, isLast ? Flag.endStream : 0, stream.id);
+    const isOpen = !stream.closed && !stream.localEnded;
+    if (isOpen && stream.unsent === undefined && this.#fits(stream, length)) {
+      const frame = start < this.#mark() ? this.#extendedFrame(writer) : start;
+      const flags = isLast ? Flag.endStream : 0;
+      putFrameHeader(writer.view, frame, writer.pos - frame - frameHeaderBytes, FrameType.data, flags, stream.id);
       stream.sendWindow -= length;
       this.queue.connectionWindow -= length;
       this.#sentFrames++;
@@ -179,18 +171,24 @@ export class Http2Sender {
         this.#lastDataStart = frame;
         output.mark = writer.pos;
       }
-      output.appendNested();
-    } else this.#queueData(stream, start, isLast);
-  }
-
-  #queueData(stream: Http2Stream, start: number, isLast: boolean): void {
-    const { writer } = this;
-    if (!stream.closed && !stream.localEnded) {
-      const data = this.#output.takeFrom(start + frameHeaderBytes);
-      if (data.length > 0) this.queue.add(stream, data, this.writer === writer ? undefined : writer);
+      return output.appendNested();
+    }
+    if (isOpen && length > 0) {
+      const data = output.takeFrom(start + frameHeaderBytes);
+      this.queue.add(stream, data, output.writer === writer ? undefined : writer);
     }
     this.dropData(start);
     if (isLast) this.endBody(stream);
+  }
+
+  /** Returns the position of the frame that was extended. If it has overflowed, moves the new data to a new frame. */
+  #extendedFrame(writer: Writer): number {
+    if (writer.pos - this.#lastDataStart - frameHeaderBytes <= this.queue.maxFrameBytes) return this.#lastDataStart;
+    const { mark } = this.#output;
+    writer.reserve(frameHeaderBytes);
+    writer.bytes.copyWithin(mark + frameHeaderBytes, mark, writer.pos);
+    writer.pos += frameHeaderBytes;
+    return mark;
   }
 
   /** Discards the DATA frame that `beginData` began at `start`. */
@@ -314,12 +312,12 @@ export class Http2Sender {
     if (frames !== undefined) parts.push(frames);
   }
 
-  #fits(stream: Http2Stream, length: number, frameLength: number): boolean {
+  #fits(stream: Http2Stream, length: number): boolean {
     const { connectionWindow, maxFrameBytes } = this.queue;
     return (
       length <= stream.sendWindow &&
       length <= connectionWindow &&
-      frameLength <= maxFrameBytes &&
+      length <= maxFrameBytes &&
       length <= maxDirectDataBytes
     );
   }
