@@ -39,6 +39,7 @@ export {
   toDate,
   toMs,
 } from "./engine/values.ts";
+export { readerFor } from "./engine/reader-for.ts";
 export { childrenOf, type TypeGraph, typeGraphOf } from "./engine/schema.ts";
 export { AsyncSchemaError, requireSync, runSchema, runSchemas, type Validation } from "./engine/run-schema.ts";
 export { type Checks, issuePath } from "./kinds/checked.ts";

@@ -67,7 +67,7 @@ function countInterpreted(engine: Engine, size: number): void {
 }
 
 /** The class behind every codec, except those from `checked()`. Its methods use `this`: do not pass them unbound. */
-class SchemaCodec {
+export class SchemaCodec {
   declare readonly "~def": Declaration;
   readonly #compiling: Compiling;
   #engine: Engine | undefined;

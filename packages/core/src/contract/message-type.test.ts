@@ -18,3 +18,12 @@ test("received bytes share their buffer with no other message, since a program m
   assert.deepEqual([first.length, first.at(-1)], [60_000, 7]);
   assert.notEqual(first.buffer, read.buffer);
 });
+
+test("a user's own codec that returns a view does not get the read buffer, which other calls reuse", () => {
+  const decodeFrom = (reader: Reader): Uint8Array => reader.bytes.subarray(reader.pos, reader.end);
+  const codec = Object.assign(Object.create(bytes) as typeof bytes, { decodeFrom });
+  const buffer = Uint8Array.of(9, 1, 2, 9);
+  const message = decodeMessage(codec, { ...type, codec }, new Reader(buffer, 1, 3), "internal", "Reply");
+  buffer.fill(0);
+  assert.deepEqual(message, Uint8Array.of(1, 2));
+});

@@ -8,7 +8,7 @@ import {
   type Schema,
   type StandardSchemaV1,
 } from "@pipit/codec";
-import { AsyncSchemaError, requireSync, runSchema, unknownKey } from "@pipit/codec/internal";
+import { AsyncSchemaError, readerFor, requireSync, runSchema, unknownKey } from "@pipit/codec/internal";
 import type { MessageSource, Method } from "./contract.ts";
 import { beginDecoding, endDecoding, tooLargeError } from "./decoded-size.ts";
 import { RpcError } from "../errors/rpc-error.ts";
@@ -138,7 +138,7 @@ export function decodeMessage(
   const outer = beginDecoding();
   try {
     const isView = ownsBuffer(reader, 0) && type.schema === "bytes";
-    const value = decoder.decodeFrom(reader, isView ? asView : undefined);
+    const value = decoder.decodeFrom(readerFor(type.codec, reader), isView ? asView : undefined);
     return type.validate === undefined ? value : type.validate(value);
   } catch (error) {
     throw notDecoded(error, code, what);
