@@ -8,7 +8,7 @@ export {
 } from "./match/inferred-schema.ts";
 export { embeddedProto } from "./proto/embedded-proto.ts";
 export { builtInFile, parseAll } from "./proto/parse-proto.ts";
-export { readProtos } from "./proto/read-proto.ts";
+export { readProtoFile, readProtos } from "./proto/read-proto.ts";
 export { declaredNames } from "./proto/link/declared-names.ts";
 export { maxFieldNumber } from "./proto/parse/parse-message.ts";
 export { type Int64Form, losslessCodecs, losslessLeaf } from "./match/lossless-codec.ts";

@@ -89,7 +89,7 @@ export function writeEncoded(
 ): void {
   const { sender } = context.session;
   if (stream.closed) return;
-  const frame = sender.beginData(messagePrefixBytes);
+  const frame = sender.extendData(stream, messagePrefixBytes);
   const prefix = sender.writer.pos - messagePrefixBytes;
   rawMessages.encodeTo(sender.writer, bytes);
   const { view } = sender.writer;

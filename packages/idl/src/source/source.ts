@@ -3,6 +3,8 @@ export interface Source {
   /** The path by which other files import this file. Empty for text that was passed without a path. */
   readonly path: string;
   readonly text: string;
+  /** Whether to leave the `doc` of all declarations empty, which saves time. */
+  readonly skipsDocs?: boolean | undefined;
 }
 
 /** A range in the text of a file: the offset of its first character, and the offset after its last. */

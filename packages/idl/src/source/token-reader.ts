@@ -15,7 +15,8 @@ export class TokenReader {
   }
 
   get token(): Token {
-    return this.tokenAt(0);
+    // This runs several times per token, and `tokenAt` alone takes longer.
+    return this.#tokens[this.position] ?? this.tokenAt(0);
   }
 
   /** Looks ahead without consuming: returns the next token for a `count` of 0, the token after it for 1, and so on. */
@@ -71,7 +72,8 @@ export class TokenReader {
    */
   docAndSpan(first: number, headerEnd: number): { readonly doc: string; readonly span: Span } {
     const { start } = this.#tokens[first] as Token;
-    const doc = commentOf(this.source.text, this.#tokens[first - 1]?.end ?? 0, start, headerEnd);
+    const { text, skipsDocs } = this.source;
+    const doc = skipsDocs === true ? "" : commentOf(text, this.#tokens[first - 1]?.end ?? 0, start, headerEnd);
     return { doc, span: { start, end: this.end } };
   }
 

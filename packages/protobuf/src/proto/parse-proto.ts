@@ -38,6 +38,7 @@ export function parseFiles(
   text: string,
   read: ReadImport,
   nameOf: (path: string, importer: string) => string = (imported) => imported,
+  skipsDocs = false,
 ): Proto {
   const files = new Map<string, ParsedFile>();
   const pending: [path: string, text: string][] = [[path, text]];
@@ -46,7 +47,7 @@ export function parseFiles(
     if (files.has(name)) continue;
     chars += content.length;
     assertSize(chars, path || "The .proto");
-    const parsed = parseFile({ path: name, text: content });
+    const parsed = parseFile({ path: name, text: content, skipsDocs });
     files.set(name, parsed);
     for (const one of parsed.file.imports as readonly Draft<ProtoImport>[]) {
       if (builtInFile(one.path) === undefined) one.path = nameOf(one.path, name);

@@ -12,6 +12,17 @@ import type { Proto } from "./model/proto.ts";
  * @throws SyntaxError as {@link parseProto}, Error if the file does not exist
  */
 export function readProto(path: string, read: ReadFile, cwd = "", includePaths: readonly string[] = []): Proto {
+  return readProtoFile(path, read, cwd, includePaths, false);
+}
+
+/** Like {@link readProto}. By default it leaves out the doc comments, which only tools need. */
+export function readProtoFile(
+  path: string,
+  read: ReadFile,
+  cwd: string,
+  includePaths: readonly string[] = [],
+  skipsDocs = true,
+): Proto {
   const text = readText(path, read, "parseProto");
   const imports = new Imports([path], read, cwd, includePaths);
   return parseFiles(
@@ -19,6 +30,7 @@ export function readProto(path: string, read: ReadFile, cwd = "", includePaths: 
     text,
     (name) => imports.textOf(name),
     (name, importer) => imports.nameOf(name, importer),
+    skipsDocs,
   );
 }
 
