@@ -1,6 +1,6 @@
 // `npm run bench -- protocols [--against CHECKOUT] [--rounds N]`: CPU time per call of every protocol, with all of them in one
 // process. Code that protocols share can be slower there than with one protocol, because V8 then sees several classes.
-// `--against` measures another built checkout in turns with this one, and prints the ratio.
+// `--against` runs another built checkout on the same core at the same time, since turns differ by more than builds do.
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -14,6 +14,7 @@ const { values } = parseArgs({ options: { against: { type: "string" }, rounds: {
 const here = fileURLToPath(new URL("../", import.meta.url));
 const program = fileURLToPath(new URL("protocols/both-ends.ts", import.meta.url));
 const checkouts = values.against === undefined ? [here] : [here, resolve(values.against)];
+const warmUpTurns = 2;
 const turnsPerRound = 5;
 
 /** Microseconds of CPU time per call, by workload and then by checkout. */
@@ -22,14 +23,13 @@ const samples = new Map<string, number[][]>();
 for (let round = 0; round < Number(values.rounds); round++) {
   const children = checkouts.map((checkout) => startPinned(program, [checkout], { core: 0 }));
   const [workloads = []] = await Promise.all(children.map((child) => next<string[]>(child)));
-  for (let turn = -1; turn < turnsPerRound; turn++) {
+  for (let turn = -warmUpTurns; turn < turnsPerRound; turn++) {
     for (const workload of workloads) {
       const byCheckout = samples.get(workload) ?? checkouts.map(() => []);
       samples.set(workload, byCheckout);
-      for (const [index, child] of children.entries()) {
-        const us = await ask<number>(child, workload);
-        if (turn >= 0) byCheckout[index]?.push(us); // the first turn warms up
-      }
+      const results = await Promise.all(children.map((child) => ask<number>(child, workload)));
+      // The first turns warm up.
+      if (turn >= 0) for (const [index, us] of results.entries()) byCheckout[index]?.push(us);
     }
   }
   for (const child of children) child.kill();

@@ -9,10 +9,11 @@ import type * as Protobuf from "@pipit/protobuf";
 import type * as Thrift from "@pipit/thrift";
 import type * as Pipit from "pipit";
 
-const sampleMs = 200;
+const sampleMs = 400;
 const checkout = createRequire(join(process.argv[2] ?? "", "package.json"));
 const load = <T>(name: string): Promise<T> => import(pathToFileURL(checkout.resolve(name)).href) as Promise<T>;
-const { createClient, createServer, service, string, struct, tcp, unary } = await load<typeof Pipit>("pipit");
+const { createClient, createServer, serverStream, service, string, struct, tcp, unary } =
+  await load<typeof Pipit>("pipit");
 const { dubbo } = await load<typeof Dubbo>("pipit/dubbo");
 const { grpc } = await load<typeof Grpc>("pipit/grpc");
 const { parseProto } = await load<typeof Protobuf>("pipit/protobuf");
@@ -20,8 +21,11 @@ const { parseThrift, thrift } = await load<typeof Thrift>("pipit/thrift");
 
 const Text = struct({ text: string });
 const Echo = service("Echo", { echo: unary(Text, Text) });
+const Feed = service("Feed", { read: serverStream(Text, Text) });
 const proto = parseProto(
-  `syntax = "proto3"; message T { string text = 1; } service Echo { rpc Echo (T) returns (T); }`,
+  `syntax = "proto3"; message T { string text = 1; }
+  service Echo { rpc Echo (T) returns (T); }
+  service Feed { rpc Read (T) returns (stream T); }`,
 );
 const idl = parseThrift("struct T { 1: string text } service Echo { T echo(1: string text) }");
 const transports = {
@@ -44,6 +48,21 @@ for (const [protocol, transport] of Object.entries(transports)) {
   for (const { title, text, inFlight } of loads) {
     workloads.set(`${protocol}, ${title}`, () => measure(() => echo({ text }), inFlight));
   }
+}
+const itemsPerStream = 10_000;
+const feed = createServer().handle(Feed, {
+  // oxlint-disable-next-line typescript/require-await -- most handlers are async generators
+  async *read(request) {
+    for (let i = 0; i < itemsPerStream; i++) yield request;
+  },
+});
+const feedAt = await feed.listen({ transport: [transports.native, transports.gRPC] });
+for (const protocol of ["native", "gRPC"] as const) {
+  const { read } = createClient({ target: `127.0.0.1:${feedAt.port}`, transport: transports[protocol] }).service(Feed);
+  const readAll = async (): Promise<void> => {
+    for await (const _ of read({ text: "hello" }));
+  };
+  workloads.set(`${protocol}, stream, per tiny message`, async () => (await measure(readAll, 1)) / itemsPerStream);
 }
 process.on(
   "message",
