@@ -67,7 +67,7 @@ function countInterpreted(engine: Engine, size: number): void {
 }
 
 /** The class behind every codec, except those from `checked()`. Its methods use `this`: do not pass them unbound. */
-export class SchemaCodec {
+class SchemaCodec {
   declare readonly "~def": Declaration;
   readonly #compiling: Compiling;
   #engine: Engine | undefined;
@@ -218,4 +218,9 @@ export function compiledAtOnce<C extends { readonly "~def": Declaration }>(codec
 export function withCompiledCode<C>(def: Declaration, plan: Plan, code: Compiled): C {
   const compiled = plan.node.wholeMessage === undefined ? code : undefined;
   return new SchemaCodec(def, "never", { plan, compiled, left: Number.POSITIVE_INFINITY }) as C;
+}
+
+/** Whether `codec` decodes with this package's own code, and not with a method that a user has written. */
+export function hasOwnDecoder(codec: { readonly decodeFrom: unknown }): boolean {
+  return codec.decodeFrom === SchemaCodec.prototype.decodeFrom;
 }

@@ -1,5 +1,5 @@
 import { Reader } from "../bytes/reader.ts";
-import { SchemaCodec } from "./codec.ts";
+import { hasOwnDecoder } from "./codec.ts";
 import type { Decoder } from "./types.ts";
 import { copyBytes } from "./values.ts";
 
@@ -10,6 +10,6 @@ type MaybeChecked = Decoder<unknown> & { readonly "~checks"?: { readonly codec: 
  * they return. A user's own codec may return a view, so it gets a copy of the message.
  */
 export function readerFor(codec: MaybeChecked, reader: Reader): Reader {
-  const isOwn = (codec["~checks"]?.codec ?? codec).decodeFrom === SchemaCodec.prototype.decodeFrom;
+  const isOwn = hasOwnDecoder(codec["~checks"]?.codec ?? codec);
   return isOwn ? reader : new Reader(copyBytes(reader.bytes, reader.pos, reader.end - reader.pos));
 }
