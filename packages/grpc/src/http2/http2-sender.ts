@@ -38,7 +38,7 @@ export class Http2Sender {
   readonly #host: SenderHost;
   /** Streams under backpressure. Created on first use, so that an idle connection needs no set. */
   #blocked: Set<Http2Stream> | undefined = undefined;
-  /** Number of DATA frames written or extended directly in the write buffer, without waiting in the flow-control queue. */
+  /** Number of DATA frames written or extended in the write buffer, without waiting in the flow-control queue. */
   #sentFrames = 0;
   /** The stream id and the position of the last DATA frame in the write buffer. It ends at the buffer's `mark`. */
   #lastDataId = 0;
@@ -107,8 +107,8 @@ export class Http2Sender {
   }
 
   /**
-   * Like {@link beginData}, but extends the stream's last DATA frame if nothing follows it. Receivers
-   * read a burst of messages faster from one frame. The returned position is then within that frame.
+   * Like {@link beginData}, but extends the stream's last DATA frame if nothing follows it, since receivers read a
+   * burst of messages faster from one frame. The returned position is then inside that frame, and has no header.
    */
   extendData(stream: Http2Stream, skippedBytes: number): number {
     const start = this.beginData(skippedBytes);
