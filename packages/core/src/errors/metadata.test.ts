@@ -57,3 +57,11 @@ test("a name has several values in any case, and copies do not share them", () =
   // The Kelvin sign, whose lower case is an ASCII letter.
   for (const name of ["\u212a", "a/b", "", "a".repeat(129)]) assert.throws(() => copy.append(name, ""), TypeError);
 });
+
+test("Headers of the Fetch API become metadata, with every value of set-cookie", () => {
+  const headers = new Headers({ Authorization: "Bearer t", "set-cookie": "a=1" });
+  headers.append("set-cookie", "b=2");
+  for (const metadata of [new Metadata(headers), new Metadata({ "set-cookie": "old" }).setAll(headers)]) {
+    assert.deepEqual([metadata.get("authorization"), metadata.getAll("set-cookie")], ["Bearer t", ["a=1", "b=2"]]);
+  }
+});

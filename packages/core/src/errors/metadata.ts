@@ -1,8 +1,14 @@
 /** A metadata value: text or bytes. */
 type Value = string | Uint8Array;
 
-/** Initial entries of {@link Metadata}. */
-export type MetadataInit = Metadata | Readonly<Record<string, string | Uint8Array>>;
+/** Initial entries of {@link Metadata}: other metadata, a plain object, or the `Headers` of the Fetch API. */
+export type MetadataInit = Metadata | Readonly<Record<string, string | Uint8Array>> | FetchHeaders;
+
+/** The Fetch API's `Headers`, described by shape, so that these declarations need neither DOM nor Node.js types. */
+interface FetchHeaders {
+  get(name: string): string | null;
+  forEach(callback: (value: string, name: string) => void): void;
+}
 
 /** The metadata size, in bytes, that every Pipit peer accepts. `limits.maxMetadataBytes` allows more. */
 export const maxMetadataBytes = 8192;
@@ -96,12 +102,14 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   /** Sets every name of `from` to its values there, and keeps the other names. @throws TypeError as {@link set} does */
   setAll(from: MetadataInit | undefined): this {
     if (from === undefined) return this;
-    if (!isMetadata(from)) for (const name of Object.keys(from)) this.set(name, from[name] as Value);
+    if (!isIterable(from)) for (const name of Object.keys(from)) this.set(name, from[name] as Value);
     else if (from !== this) {
-      for (const [name, value] of from) {
-        const list = listsOf(from)?.get(name);
-        this.set(name, list?.[0] ?? value);
-        if (list !== undefined) for (const other of list.slice(1)) this.append(name, other);
+      let previous: string | undefined;
+      // The values of one name are adjacent, also those of `set-cookie` in `Headers`.
+      for (const [name, value] of eachValue(from as Metadata)) {
+        if (name === previous) this.append(name, value);
+        else this.set(name, value);
+        previous = name;
       }
     }
     return this;
@@ -231,6 +239,6 @@ function withLength(bytes: number): number {
   return bytes + (bytes < 128 ? 1 : 2);
 }
 
-function isMetadata(value: MetadataInit): value is Metadata {
+function isIterable(value: MetadataInit): value is Metadata | FetchHeaders {
   return typeof (value as Metadata)[Symbol.iterator] === "function";
 }
