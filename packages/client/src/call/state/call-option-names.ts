@@ -1,5 +1,5 @@
-import type { CallOptions } from "@pipit/core";
-import { checkOptions, type OptionNames } from "@pipit/core/internal";
+import type { CallOptions, Method } from "@pipit/core";
+import { checkOptions, emitWarning, type OptionNames } from "@pipit/core/internal";
 
 /** Every name of `CallOptions`. */
 export const callOptionNames: OptionNames<CallOptions> = {
@@ -26,4 +26,28 @@ export function checkCallOptions(where: string, options: CallOptions): void {
   if (typeof options === "function")
     throw new TypeError(`${where}: expected an object of options, got function: ${noCallbacks}`);
   checkOptions(where, options, callOptionNames);
+}
+
+/** The unknown option names that were warned of. Bounded, since a program may spread any object into its options. */
+const warnedNames = new Set<string>();
+const maxWarnedNames = 100;
+
+/**
+ * Checks the option names of one call. Beside `metadata`, `signal`, `timeoutMs` or `hashKey`, an unknown name is only
+ * a process warning, once per name: programs rely on such calls to succeed.
+ *
+ * @throws TypeError for an unknown option without any of those four
+ */
+export function checkOptionsOfCall(method: Method, options: CallOptions): void {
+  const { metadata, signal, timeoutMs, hashKey } = options;
+  const isLenient = metadata !== undefined || signal !== undefined || timeoutMs !== undefined || hashKey !== undefined;
+  if (!isLenient && typeof options !== "object") checkCallOptions(`A call of ${method.name}`, options);
+  for (const name of Object.keys(options)) {
+    if (Object.hasOwn(callOptionNames, name) || options[name as keyof CallOptions] === undefined) continue;
+    if (!isLenient) checkCallOptions(`A call of ${method.name}`, options);
+    if (warnedNames.has(name) || warnedNames.size >= maxWarnedNames) continue;
+    warnedNames.add(name);
+    const known = Object.keys(callOptionNames).join(", ");
+    emitWarning(new TypeError(`A call of ${method.name} has no option "${name}", and ignores it; it has ${known}`));
+  }
 }

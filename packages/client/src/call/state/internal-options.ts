@@ -23,8 +23,6 @@ export interface InternalOptions {
   /** The request, encoded by {@link requestNow} when the caller made the call. */
   readonly requestBytes?: Uint8Array | undefined;
   readonly layer?: LayerAround | undefined;
-  /** Whether the user passed no call options, so that the check for unknown option names can be skipped. */
-  readonly bare?: boolean | undefined;
 }
 
 /**
@@ -49,11 +47,6 @@ interface WithInternal extends CallOptions {
 export function internalOf(options: CallOptions | undefined): InternalOptions | undefined {
   const internals: WithInternal | undefined = options;
   return internals?.[internal];
-}
-
-/** Whether `options` holds only internal options, because the user passed none. */
-export function isBare(options: CallOptions): boolean {
-  return internalOf(options)?.bare === true;
 }
 
 /** A new copy of call options. Changing it is much cheaper than copying it again. */
