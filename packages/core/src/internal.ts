@@ -77,5 +77,5 @@ export { backoffMs, type BackoffOptions, defaultBackoff, retryDelayMs } from "./
 export { DeadlineHeap, type HeapEntry } from "./system/deadline-heap.ts";
 export { DeadlineWheel, type DeadlineWheelOptions, type WheelEntry, type WheelSlot } from "./system/deadline-wheel.ts";
 export { uniform } from "./system/random.ts";
-export type { BuiltInMethod } from "./transport/transport.ts";
+export type { BuiltInMethod, CallEnvironment } from "./transport/transport.ts";
 export { hasExplicitKeepalive } from "./transport/limits.ts";

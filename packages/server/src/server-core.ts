@@ -15,6 +15,7 @@ import {
   type UnknownCall,
 } from "@pipit/core";
 import {
+  type CallEnvironment,
   callListener,
   DeadlineWheel,
   keepScope,
@@ -76,7 +77,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly replyStore: ReplyStore;
   readonly callerOf: (call: Call) => string;
   readonly resolved: ResolvedServerOptions;
-  readonly #access: AccessControl | undefined;
+  readonly #access: AccessControl;
   readonly #admission: Admission<QueuedCall>;
   /** Defers calls while the event loop is busy. Undefined, like the method limiters, if `overloadProtection` is off. */
   readonly #scheduler: CallScheduler | undefined;
@@ -86,8 +87,8 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly #observers: Observers;
   readonly #refusals = new Map<string, { readonly error: RpcError; readonly untilMs: number }>();
   /**
-   * The async context in which the server was created. Shared connection code runs in it. Each call starts in a child
-   * scope, so that a store entered by one handler does not leak to the next call.
+   * The async context in which the server was created. Shared connection code runs in it. A call without a
+   * {@link CallEnvironment} starts in a child scope, so that a store entered by one handler does not leak to the next.
    */
   readonly home: AsyncScope = detached(keepScope);
   readonly #newScope = scopesFrom(this.home);
@@ -102,12 +103,10 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     this.resolved = resolved;
     this.replyStore = options.replyStore ?? memoryReplyStore({ clock: resolved.clock });
     this.callerOf = callerScope(options.callerKey);
-    if (options.identify !== undefined || options.authorize !== undefined) {
-      this.#access = new AccessControl(options.identify, options.authorize, (call) => {
-        this.#expireIfLate(call);
-        runCall(call, this);
-      });
-    }
+    this.#access = new AccessControl(options.identify, options.authorize, (call) => {
+      this.#expireIfLate(call);
+      runCall(call, this);
+    });
     this.#observers = new Observers(options.observer);
     this.clock = resolved.clock;
     this.wheel = new DeadlineWheel({ clock: resolved.clock });
@@ -171,20 +170,22 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     if (connectionRefused.hasSubscribers) this.home.runInAsyncScope(() => connectionRefused.publish({ peer, error }));
   }
 
-  onUnknownMethod(call: UnknownCall): void {
+  onUnknownMethod(call: UnknownCall, environment?: CallEnvironment): void {
     const observer = this.#observers.current;
-    if (observer !== undefined) this.home.runInAsyncScope(() => callListener(() => observer.unknownMethod?.(call)));
+    const scope = environment?.scope ?? this.home;
+    if (observer !== undefined) scope.runInAsyncScope(() => callListener(() => observer.unknownMethod?.(call)));
   }
 
   load(): LoadReport {
     return { eventLoopDelayMs: this.#delay.meanMs(), inFlight: this.inFlight + this.queued };
   }
 
-  onCall(incoming: IncomingCall): void {
+  onCall(incoming: IncomingCall, environment?: CallEnvironment): void {
     this.counts.started++;
     const entry = this.table.entryOf(incoming.method) ?? builtInEntry(incoming);
     if (entry === undefined) return failUnknown(incoming);
-    const call = new ServerCall(this, incoming, entry, this.#newScope());
+    const call = new ServerCall(this, incoming, entry, environment?.scope ?? this.#newScope());
+    if (environment !== undefined) call.environment = environment;
     call.scope.runInAsyncScope(this.#begin, this, call);
   }
 
@@ -284,8 +285,8 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 
   #admit(call: Call): void {
     this.#limiters?.started(call);
-    if (this.#access === undefined) runCall(call, this);
-    else this.#access.check(call);
+    if (this.#access.appliesTo(call)) this.#access.check(call);
+    else runCall(call, this);
   }
 
   #queue(call: Call): void {

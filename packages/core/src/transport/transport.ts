@@ -280,14 +280,26 @@ export interface CallAcceptor {
   authenticate?(peer: StreamPeer): unknown;
   /** Called when {@link authenticate} threw `error` or timed out. The reason is not sent to the peer. */
   onTurnedAway?(peer: StreamPeer, error: unknown): void;
-  /** A call arrived. Its message is not decoded yet. End it exactly once, by `reply`, `end`, `fail` or `refuse`. */
-  onCall(call: IncomingCall): void;
+  /**
+   * A call arrived. Its message is not decoded yet. End it exactly once, by `reply`, `end`, `fail` or `refuse`.
+   *
+   * @param environment default: the call runs in the async context in which the server was created
+   */
+  onCall(call: IncomingCall, environment?: CallEnvironment): void;
   /** Reports a call that the protocol has rejected because the server does not have its method. */
-  onUnknownMethod?(call: UnknownCall): void;
+  onUnknownMethod?(call: UnknownCall, environment?: CallEnvironment): void;
   /** Whether `GET /readyz` answers 200. */
   ready(): boolean;
   /** The load to report to a client now; undefined to send none. */
   load(): LoadReport | undefined;
+}
+
+/** Where a call runs if the application passes it to the server, as a mounted HTTP handler does. */
+export interface CallEnvironment {
+  /** The async context of the call's hooks, interceptors and handler. Calls must not share one. */
+  readonly scope: AsyncScope;
+  /** Runs after admission and before `identify`, and may return a promise. An error rejects the call. */
+  readonly prepare?: (() => unknown) | undefined;
 }
 
 /** A listening server socket and its connections. */

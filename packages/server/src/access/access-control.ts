@@ -1,5 +1,5 @@
 import { isRpcError, type Method, RpcError } from "@pipit/core";
-import { isThenable, methodPath, printWarning } from "@pipit/core/internal";
+import { type CallEnvironment, isThenable, methodPath, printWarning } from "@pipit/core/internal";
 import { awaitHook } from "../call/await-hook.ts";
 import type { Call } from "../call/call.ts";
 import { endWith } from "../call/end-call.ts";
@@ -15,7 +15,10 @@ interface Check {
   toError(call: Call, thrown: unknown): RpcError;
 }
 
-/** Runs `identify` and then `authorize` for each admitted call. The call proceeds only if both accept it. */
+/**
+ * Runs the `prepare` hook of an admitted call's environment, then `identify`, then `authorize`. The call proceeds only
+ * if all accept it.
+ */
 export class AccessControl {
   readonly #checks: readonly Check[];
   /** The access checks for public built-in methods: `identify` applies to them, but `authorize` does not. */
@@ -29,10 +32,20 @@ export class AccessControl {
     this.#run = run;
   }
 
-  /** Applies the access checks, then runs or rejects the call. Synchronous if `identify` and `authorize` are. */
-  check(call: Call, index: number = 0): void {
+  /** Whether the call needs {@link check}. */
+  appliesTo(call: Call): boolean {
+    return this.#checks.length > 0 || call.environment?.prepare !== undefined;
+  }
+
+  /** Applies the access checks, then runs or rejects the call. Synchronous if the hooks are. */
+  check(call: Call): void {
+    const checks = call.entry.builtIn?.isPublic === true ? this.#publicChecks : this.#checks;
+    this.#apply(call, call.environment?.prepare === undefined ? checks : [prepareCheck, ...checks], 0);
+  }
+
+  #apply(call: Call, checks: readonly Check[], index: number): void {
     const { builtIn, method: own } = call.entry;
-    const check = (builtIn?.isPublic === true ? this.#publicChecks : this.#checks)[index];
+    const check = checks[index];
     if (check === undefined || !call.open) return this.#run(call);
     const method = builtIn?.authorizeAs ?? own;
     const reject = (thrown: unknown): void => endWith(call, asUnhandled(check.toError(call, thrown)));
@@ -42,7 +55,7 @@ export class AccessControl {
       } catch (thrown) {
         return reject(thrown);
       }
-      this.check(call, index + 1);
+      this.#apply(call, checks, index + 1);
     };
     let result: unknown;
     try {
@@ -54,6 +67,12 @@ export class AccessControl {
     else proceed(result);
   }
 }
+
+const prepareCheck: Check = {
+  ask: (call) => call.environment?.prepare?.(),
+  accept: () => undefined,
+  toError: (call, thrown) => call.core.judge(call, thrown),
+};
 
 function identifyCheck(identify: Identify<unknown>): Check {
   return {
@@ -109,5 +128,10 @@ class CallToIdentify implements IdentifyRequest {
 
   get signal(): AbortSignal {
     return this.#call.signal;
+  }
+
+  /** For `Locals.get`. */
+  get environment(): CallEnvironment | undefined {
+    return this.#call.environment;
   }
 }

@@ -1,7 +1,7 @@
 // State that most calls never need, in three groups that a `ServerCall` allocates on first use. As its own fields, each
 // would cost every call 8 bytes and 1.5 ns.
 import type { Metadata, Peer, RpcError } from "@pipit/core";
-import type { CallDependent, ItemStream, RetryPurse } from "@pipit/core/internal";
+import type { CallDependent, CallEnvironment, ItemStream, RetryPurse } from "@pipit/core/internal";
 import type { ClaimedCall } from "./claimed-call.ts";
 
 /** The lazily created members of a handler's `Context`, such as metadata and trailers, which most calls never use. */
@@ -28,8 +28,9 @@ export class CancelState {
   handlerEnded = false;
 }
 
-/** Server-side state needed only by streaming, queued, deduplicated (`once`) or timed calls. Allocated on demand. */
+/** State needed only by streaming, queued, deduplicated (`once`), timed or mounted calls. Allocated on demand. */
 export class RunState {
+  environment: CallEnvironment | undefined = undefined;
   requests: ItemStream<unknown> | undefined = undefined;
   wake: (() => void) | undefined = undefined;
   whenEnded: (() => void) | undefined = undefined;

@@ -9,7 +9,7 @@ import type {
   RpcError,
   ServerCallWatch,
 } from "@pipit/core";
-import type { CallDependent, ItemStream, WheelEntry } from "@pipit/core/internal";
+import type { CallDependent, CallEnvironment, ItemStream, WheelEntry } from "@pipit/core/internal";
 import type { CallHost } from "./call-host.ts";
 import type { ClaimedCall } from "./claimed-call.ts";
 import type { HandlerEntry } from "./handler-table.ts";
@@ -21,6 +21,8 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
   readonly entry: HandlerEntry;
   /** The call's async context. Once the handler starts, it includes the stores that interceptors have set. */
   scope: AsyncScope;
+  /** Set if the application passed the call in. `Locals.get` reads it from a handler's context. */
+  readonly environment: CallEnvironment | undefined;
   /** Whether the caller still awaits the call's result. */
   readonly open: boolean;
   /** Why the call was cancelled; undefined if it was not. */

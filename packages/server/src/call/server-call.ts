@@ -12,6 +12,7 @@ import {
 } from "@pipit/core";
 import {
   type CallDependent,
+  type CallEnvironment,
   isSealed,
   ItemStream,
   parseTag,
@@ -233,6 +234,14 @@ export class ServerCall implements Call {
     const state = this.#useContext();
     state.user = user;
     state.userId = id;
+  }
+
+  get environment(): CallEnvironment | undefined {
+    return this.#run?.environment;
+  }
+
+  set environment(environment: CallEnvironment) {
+    this.#useRun().environment = environment;
   }
 
   get holdsSlot(): boolean {
