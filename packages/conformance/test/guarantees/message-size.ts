@@ -46,6 +46,14 @@ export const messageSize: Guarantee = (it) => {
     });
   }
 
+  it("maxMessageBytes limits received messages of any size", { needs: ["size limits"] }, async (world) => {
+    const limits = { maxMessageBytes: 1000 };
+    const [atServer, atClient] = [await connect(world, { server: limits }), await connect(world, { client: limits })];
+    assert.equal((await world.run(failure(atServer.get(1001, 0)))).code, "resource_exhausted");
+    assert.equal((await world.run(failure(atClient.get(0, 1001)))).code, "resource_exhausted");
+    for (const { get } of [atServer, atClient]) assert.equal((await world.run(get(500, 500))).text.length, 500);
+  });
+
   it("the limits of one direction may be higher than maxMessageBytes", {
     needs: ["large messages", "size limits"],
   }, async (world) => {
@@ -55,7 +63,8 @@ export const messageSize: Guarantee = (it) => {
   });
 
   it("the limits apply to each message of a stream", { needs: ["streams", "size limits"] }, async (world) => {
-    for (const limits of [{ server: { maxSendMessageBytes: 2000 } }, { client: { maxReceiveMessageBytes: 2000 } }]) {
+    const clients = [{ maxReceiveMessageBytes: 2000 }, { maxMessageBytes: 2000 }].map((client) => ({ client }));
+    for (const limits of [{ server: { maxSendMessageBytes: 2000 } }, ...clients]) {
       const { sizes } = await connect(world, limits);
       const { items, error } = await world.run(collect(sizes.list({ text: "", replyLength: 2001 })));
       assert.deepEqual([items, error?.code], [[{ text: "first" }], "resource_exhausted"]);

@@ -7,6 +7,7 @@ import {
   FloodGuard,
   MemoryAccount,
   ProtocolFault,
+  receiveLimitOf,
   setReader,
   type SlabPool,
 } from "@pipit/connection/unstable";
@@ -385,10 +386,9 @@ export abstract class Session<S extends SessionStream = SessionStream>
     else this.#incoming.arrive(stream, reader, charge);
   }
 
-  /** Whether a message in a single frame exceeds `maxReceiveMessageBytes`. `maxMessageBytes` does not apply to it. */
+  /** Whether a message in a single frame exceeds the size limit for received messages. */
   protected exceedsLimit({ pos, end }: Reader): boolean {
-    const maxBytes = this.limits.maxReceiveMessageBytes;
-    return maxBytes !== undefined && end - pos > maxBytes;
+    return end - pos > receiveLimitOf(this.limits);
   }
 
   /** Defers the current frame until the earlier messages of its stream are complete and decompressed. */
