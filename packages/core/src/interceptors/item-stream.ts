@@ -6,7 +6,7 @@ import { rejectCall } from "../errors/reject-call.ts";
 export interface ItemStreamOwner {
   /** Called when the stream's reader asks for the first item. */
   onStarted?(): void;
-  /** Called when the stream's reader asks for an item while the queue is empty. */
+  /** Called when the stream's reader asks for an item while the queue is empty, and again if it still waits after one. */
   onWanted?(): void;
   /** An item was read or dropped, so its bytes can be returned to the flow control window. */
   onConsumed(bytes: number): void;
@@ -75,6 +75,7 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
       return;
     }
     this.#owner.onConsumed(bytes);
+    if (this.wanted) this.#owner.onWanted?.();
     taker(item instanceof DeferredItem ? this.#decode(item) : { value: item, done: false });
   }
 

@@ -248,6 +248,11 @@ export interface OutgoingStream {
   endInput(): void;
   /** Returns the bytes of consumed reply items to the flow control window. */
   release(bytes: number): void;
+  /**
+   * Reports that the caller waits for the next reply item, which must arrive even if unread items of other streams have
+   * used up the memory limits. The caller waits for the first item from the start, without a report.
+   */
+  demand?(): void;
   /** Cancels the call at the server. No more events are delivered for it. Safe to call more than once. */
   cancel(): void;
   /** The encoded request, for another attempt; undefined if it is no longer kept. */
@@ -417,6 +422,11 @@ export interface IncomingCall {
   send(item: unknown): void;
   /** Returns the bytes of consumed request items to the flow control window. */
   release(bytes: number): void;
+  /**
+   * Reports that the handler waits for the next request item, which must arrive even if unread items of other streams
+   * have used up the memory limits.
+   */
+  demand?(): void;
   /** Ends the call with a single reply. @throws RpcError `internal` if encoding fails; the call then stays open */
   reply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void;
   /** Ends a stream of replies. */

@@ -52,6 +52,9 @@ export interface Call extends Context, CallContext, IncomingHandler, WheelEntry 
   /** Sets the callback for when flow control allows more reply items. */
   set wake(callback: () => void);
 
+  /** Whether the call waits for nested calls, or for other work that would be cancelled with it. */
+  readonly hasDependents: boolean;
+
   // Steps.
 
   addDependent(dependent: CallDependent): void;

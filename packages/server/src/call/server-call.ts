@@ -209,6 +209,10 @@ export class ServerCall implements Call {
 
   // For the server.
 
+  get hasDependents(): boolean {
+    return (this.#cancel?.dependents?.size ?? 0) > 0;
+  }
+
   get open(): boolean {
     return !this.#ended;
   }
@@ -302,6 +306,7 @@ export class ServerCall implements Call {
   openRequests(): ItemStream<unknown> {
     const { incoming } = this;
     const requests = new ItemStream<unknown>({
+      onWanted: () => incoming.demand?.(),
       onConsumed: (bytes) => incoming.release(bytes),
       onLeft: () => undefined,
     });
