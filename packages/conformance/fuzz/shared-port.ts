@@ -11,7 +11,7 @@ import { dubbo } from "@pipit/dubbo";
 import { grpc } from "@pipit/grpc";
 import { createClient, type Method, type Random, type ServerOptions, type Transport } from "pipit";
 import { envelope, grpcRequest } from "../test/support/grpc-requests.ts";
-import { Dice } from "./support/dice.ts";
+import { RandomChoices } from "./support/random-choices.ts";
 import { Echo, echoOverloads, type RecordedCall, recordCalls, requestOf } from "./support/recorded-calls.ts";
 import { item, Java, maxMessageBytes, proto, serveEverything, Shop } from "./support/shared-port-server.ts";
 
@@ -62,17 +62,17 @@ let recorded: Promise<RecordedCall[]> | undefined;
 /** One damaged call of every method. */
 export async function round(random: Random): Promise<void> {
   const calls = await (recorded ??= recordCalls());
-  const dice = new Dice(random);
+  const choose = new RandomChoices(random);
   const faults: unknown[] = [];
   const onFault = (error: unknown): void => void faults.push(error);
   const onWarning = (warning: Error): void => void (warning.name === "PipitWarning" || faults.push(warning));
   process.on("uncaughtException", onFault).on("unhandledRejection", onFault).on("warning", onWarning);
-  const options = dice.of(serverOptions);
+  const options = choose.of(serverOptions);
   const { server, port } = await serveEverything(options);
-  if (dice.chance(0.3)) server.use((request, next) => next(request));
+  if (choose.chance(0.3)) server.use((request, next) => next(request));
   const client = createClient({ target: `127.0.0.1:${port}` });
   try {
-    await Promise.all([sendOverHttp2(port, dice), ...calls.map((call) => sendRaw(port, damagedCall(call, dice)))]);
+    await Promise.all([sendOverHttp2(port, choose), ...calls.map((call) => sendRaw(port, damagedCall(call, choose)))]);
     for (let waitedMs = 0; server.stats().inFlight + server.stats().queued > 0 && waitedMs < 30_000; waitedMs++)
       await sleep(1);
     assert.deepEqual(faults, []);
@@ -91,34 +91,41 @@ export async function round(random: Random): Promise<void> {
 }
 
 /** A message that is cut off, has other bytes, or is near or beyond the size limit. Sometimes the valid one. */
-function damaged(message: Uint8Array, dice: Dice): Buffer {
+function damaged(message: Uint8Array, choose: RandomChoices): Buffer {
   const bytes = Buffer.from(message);
-  const at = dice.below(bytes.length + 1);
+  const at = choose.below(bytes.length + 1);
   const filler = (length: number): Buffer =>
-    Buffer.alloc(length, dice.chance(0.5) ? dice.below(256) : Buffer.concat([bytes, Buffer.of(0)]));
+    Buffer.alloc(length, choose.chance(0.5) ? choose.below(256) : Buffer.concat([bytes, Buffer.of(0)]));
   const changes = [
     () => bytes,
     () => bytes.subarray(0, at),
     () =>
-      bytes.fill(dice.of([0, 0x7f, 0x80, 0xff, dice.below(256)]), at, Math.min(bytes.length, at + 1 + dice.below(5))),
-    () => Buffer.concat([bytes.subarray(0, at), filler(dice.below(20)), bytes.subarray(at)]),
-    () => Buffer.concat([bytes.subarray(0, at), filler(Math.max(0, maxMessageBytes - at - 40 + dice.below(80)))]),
+      bytes.fill(
+        choose.of([0, 0x7f, 0x80, 0xff, choose.below(256)]),
+        at,
+        Math.min(bytes.length, at + 1 + choose.below(5)),
+      ),
+    () => Buffer.concat([bytes.subarray(0, at), filler(choose.below(20)), bytes.subarray(at)]),
+    () => Buffer.concat([bytes.subarray(0, at), filler(Math.max(0, maxMessageBytes - at - 40 + choose.below(80)))]),
     () => Buffer.concat([bytes, filler(4 * maxMessageBytes)]),
   ];
-  return dice.of(changes)();
+  return choose.of(changes)();
 }
 
 /** Damages the payload of one frame, and usually corrects its length, so that the damage gets past the framing. */
-function damagedCall({ bytes, framing }: RecordedCall, dice: Dice): Buffer {
-  if (framing === undefined || dice.chance(0.1)) return damaged(bytes, dice);
+function damagedCall({ bytes, framing }: RecordedCall, choose: RandomChoices): Buffer {
+  if (framing === undefined || choose.chance(0.1)) return damaged(bytes, choose);
   const { magicBytes, headerBytes } = framing;
   const frames: Buffer[] = [];
   for (let at = magicBytes; at < bytes.length; at += frames.at(-1)?.length ?? 0) {
     frames.push(bytes.subarray(at, at + headerBytes + framing.readLength(bytes.subarray(at))));
   }
-  const chosen = dice.of(frames.filter(({ length }) => length > headerBytes));
-  const [header, payload] = [Buffer.from(chosen.subarray(0, headerBytes)), damaged(chosen.subarray(headerBytes), dice)];
-  if (dice.chance(0.9)) framing.writeLength(header, payload.length);
+  const chosen = choose.of(frames.filter(({ length }) => length > headerBytes));
+  const [header, payload] = [
+    Buffer.from(chosen.subarray(0, headerBytes)),
+    damaged(chosen.subarray(headerBytes), choose),
+  ];
+  if (choose.chance(0.9)) framing.writeLength(header, payload.length);
   return Buffer.concat([
     bytes.subarray(0, magicBytes),
     ...frames.flatMap((frame) => (frame === chosen ? [header, payload] : frame)),
@@ -134,14 +141,14 @@ async function sendRaw(port: number, bytes: Buffer): Promise<void> {
   socket.destroy();
 }
 
-async function sendOverHttp2(port: number, dice: Dice): Promise<void> {
+async function sendOverHttp2(port: number, choose: RandomChoices): Promise<void> {
   const requests = paths.map(([path, message]) => {
-    const encoding = dice.of(["gzip", "gzip", "deflate", "identity", "br"]);
-    const count = dice.of([1, 1, 1, 0, 2, 5]);
-    const body = Buffer.concat(Array.from({ length: count }, () => damagedEnvelope(message, encoding, dice)));
+    const encoding = choose.of(["gzip", "gzip", "deflate", "identity", "br"]);
+    const count = choose.of([1, 1, 1, 0, 2, 5]);
+    const body = Buffer.concat(Array.from({ length: count }, () => damagedEnvelope(message, encoding, choose)));
     const headers = {
       "grpc-encoding": encoding,
-      ...dice.of([{}, {}, { "grpc-timeout": "1m" }, { "grpc-accept-encoding": "gzip" }]),
+      ...choose.of([{}, {}, { "grpc-timeout": "1m" }, { "grpc-accept-encoding": "gzip" }]),
     };
     return { path, body, headers };
   });
@@ -152,11 +159,11 @@ async function sendOverHttp2(port: number, dice: Dice): Promise<void> {
   session.destroy();
 }
 
-function damagedEnvelope(message: Uint8Array, encoding: string, dice: Dice): Buffer {
-  const payload = damaged(message, dice);
-  if (dice.chance(0.1))
-    return envelope(payload, dice.of([0, 1, 2, 0x80]), dice.of([payload.length + 1, 2 ** 31, 2 ** 32 - 1]));
-  if (dice.chance(0.5)) return envelope(payload);
+function damagedEnvelope(message: Uint8Array, encoding: string, choose: RandomChoices): Buffer {
+  const payload = damaged(message, choose);
+  if (choose.chance(0.1))
+    return envelope(payload, choose.of([0, 1, 2, 0x80]), choose.of([payload.length + 1, 2 ** 31, 2 ** 32 - 1]));
+  if (choose.chance(0.5)) return envelope(payload);
   const compressed = (encoding === "deflate" ? deflateSync : gzipSync)(payload);
-  return envelope(dice.chance(0.25) ? damaged(compressed, dice) : compressed, 1);
+  return envelope(choose.chance(0.25) ? damaged(compressed, choose) : compressed, 1);
 }

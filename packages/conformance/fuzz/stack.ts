@@ -3,15 +3,15 @@
 // Whatever happens: each call settles once and is told what it was, no handler runs that an error says did not, none runs more often
 // than its method allows, and when all is over nothing is left: no call, no place, no connection and no timer.
 import type { Random } from "@pipit/protocol";
-import { Dice } from "./support/dice.ts";
+import { RandomChoices } from "./support/random-choices.ts";
 import { StackScene } from "./support/stack-scene.ts";
 
 /** One scene; throws when a guarantee is broken. */
 export async function round(random: Random): Promise<void> {
-  const dice = new Dice(random);
-  const scene = new StackScene(dice);
+  const choose = new RandomChoices(random);
+  const scene = new StackScene(choose);
   await scene.begin();
-  const steps = 20 + dice.below(60);
+  const steps = 20 + choose.below(60);
   for (let step = 0; step < steps; step++) await scene.step();
   await scene.end();
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Clock } from "@pipit/protocol";
 import { isRpcError, type PipitClient, type RpcError } from "pipit";
-import type { Dice } from "./dice.ts";
+import type { RandomChoices } from "./random-choices.ts";
 import { passes } from "./passes.ts";
 import { type Ask, Fuzz, type MethodName, methodNames, repeatable } from "./stack-contract.ts";
 
@@ -28,20 +28,20 @@ export class ModelledCall {
   #produced = 0;
   #stopped = 0;
 
-  constructor(id: number, dice: Dice, clock: Clock) {
+  constructor(id: number, choose: RandomChoices, clock: Clock) {
     this.#id = id;
     this.#clock = clock;
-    this.#name = dice.of(methodNames);
-    const does = dice.of(["answer", "answer", "wait", "hang", "throw", "refuse", "leave"]);
-    const count = dice.of([0, 1, 3, 20]);
-    this.#request = { id, does, count, padding: new Uint8Array(dice.of([0, 10, 1500, 9000, 30_000])).fill(id) };
-    this.#abortsAfterMs = dice.chance(0.2) ? dice.below(40) : Number.POSITIVE_INFINITY;
-    this.#timeoutMs = dice.of([3, 30, 200, 2000]);
-    this.#waitForReady = dice.chance(0.2);
-    this.#withSignal = dice.chance(0.5);
-    this.#pauseMs = dice.of([0, 0, 1, 10]);
-    this.#leavesAfter = dice.chance(0.2) ? dice.below(3) : Number.POSITIVE_INFINITY;
-    this.#throwsAt = dice.chance(0.1) ? dice.below(3) : -1;
+    this.#name = choose.of(methodNames);
+    const does = choose.of(["answer", "answer", "wait", "hang", "throw", "refuse", "leave"]);
+    const count = choose.of([0, 1, 3, 20]);
+    this.#request = { id, does, count, padding: new Uint8Array(choose.of([0, 10, 1500, 9000, 30_000])).fill(id) };
+    this.#abortsAfterMs = choose.chance(0.2) ? choose.below(40) : Number.POSITIVE_INFINITY;
+    this.#timeoutMs = choose.of([3, 30, 200, 2000]);
+    this.#waitForReady = choose.chance(0.2);
+    this.#withSignal = choose.chance(0.5);
+    this.#pauseMs = choose.of([0, 0, 1, 10]);
+    this.#leavesAfter = choose.chance(0.2) ? choose.below(3) : Number.POSITIVE_INFINITY;
+    this.#throwsAt = choose.chance(0.1) ? choose.below(3) : -1;
   }
 
   /** Resolves when it has settled, and what its caller gave to be iterated has been let go. */

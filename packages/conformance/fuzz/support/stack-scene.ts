@@ -18,15 +18,15 @@ import {
   type Server,
 } from "pipit";
 import { simulatedCompression } from "../../../protocol/test/support/simulated-compression.ts";
-import type { Dice } from "./dice.ts";
+import type { RandomChoices } from "./random-choices.ts";
 import { ModelledCall } from "./modelled-call.ts";
 import { passes } from "./passes.ts";
 import { scriptedHandlers } from "./scripted-handlers.ts";
 import { Fuzz } from "./stack-contract.ts";
 
-/** Servers, clients, the network between them and what becomes of all three, as the dice fall. */
+/** Servers, clients, the network between them and what becomes of all three, as the choose fall. */
 export class StackScene {
-  readonly #dice: Dice;
+  readonly #choose: RandomChoices;
   readonly #clock: VirtualClock = virtualClock();
   readonly #network: SimulatedNetwork;
   readonly #limits: object;
@@ -40,62 +40,62 @@ export class StackScene {
   readonly #settling: Promise<void>[] = [];
   readonly #closing: Promise<unknown>[] = [];
 
-  constructor(dice: Dice) {
-    this.#dice = dice;
+  constructor(choose: RandomChoices) {
+    this.#choose = choose;
     this.#network = simulatedNetwork({
       clock: this.#clock,
-      random: seededRandom(dice.seed()),
-      latencyMs: dice.of([0, 1, 5]),
-      jitterMs: dice.of([0, 3]),
-      bytesPerSecond: dice.of([Number.POSITIVE_INFINITY, 2_000_000]),
-      windowBytes: dice.of([undefined, 4096]),
-      pieceBytes: dice.of([65_536, "random"] as const),
-      copiesWrites: dice.chance(0.5),
+      random: seededRandom(choose.seed()),
+      latencyMs: choose.of([0, 1, 5]),
+      jitterMs: choose.of([0, 3]),
+      bytesPerSecond: choose.of([Number.POSITIVE_INFINITY, 2_000_000]),
+      windowBytes: choose.of([undefined, 4096]),
+      pieceBytes: choose.of([65_536, "random"] as const),
+      copiesWrites: choose.chance(0.5),
     });
     this.#limits = {
-      ...(dice.chance(0.5) ? { streamWindowBytes: 4096, connectionWindowBytes: 16_384 } : {}),
-      ...(dice.chance(0.3) ? { maxMessageBytes: 20_000 } : {}),
-      ...(dice.chance(0.3) ? { maxStreams: 8 } : {}),
-      ...(dice.chance(0.3) ? { maxReassemblyBytes: 40_000 } : {}),
-      ...(dice.chance(0.3) ? { maxUnsentBytes: 10_000 } : {}),
-      ...(dice.chance(0.5) ? { keepaliveMs: 50, keepaliveTimeoutMs: 20 } : {}),
+      ...(choose.chance(0.5) ? { streamWindowBytes: 4096, connectionWindowBytes: 16_384 } : {}),
+      ...(choose.chance(0.3) ? { maxMessageBytes: 20_000 } : {}),
+      ...(choose.chance(0.3) ? { maxStreams: 8 } : {}),
+      ...(choose.chance(0.3) ? { maxReassemblyBytes: 40_000 } : {}),
+      ...(choose.chance(0.3) ? { maxUnsentBytes: 10_000 } : {}),
+      ...(choose.chance(0.5) ? { keepaliveMs: 50, keepaliveTimeoutMs: 20 } : {}),
     };
-    this.#compression = dice.chance(0.7) ? simulatedCompression(this.#clock, dice.of([0, 1, 4])) : undefined;
-    this.#hosts = ["s1", "s2", "s3"].slice(0, 1 + dice.below(3));
+    this.#compression = choose.chance(0.7) ? simulatedCompression(this.#clock, choose.of([0, 1, 4])) : undefined;
+    this.#hosts = ["s1", "s2", "s3"].slice(0, 1 + choose.below(3));
   }
 
   async begin(): Promise<void> {
     for (const host of this.#hosts) await this.#clock.runUntil(this.#serve(host));
-    const count = 1 + this.#dice.below(2);
+    const count = 1 + this.#choose.below(2);
     for (let index = 0; index < count; index++) this.#clients.push(this.#newClient());
   }
 
   /** Calls are made, or something happens to those who make and answer them. */
   async step(): Promise<void> {
-    const dice = this.#dice;
-    const draw = dice.below(100);
+    const choose = this.#choose;
+    const draw = choose.below(100);
     if (draw < 70) {
-      for (let burst = 1 + dice.below(4); burst > 0; burst--) this.#call();
+      for (let burst = 1 + choose.below(4); burst > 0; burst--) this.#call();
     } else if (draw < 81) {
       const { links } = this.#network;
-      const link = links.length === 0 ? undefined : dice.of(links);
+      const link = links.length === 0 ? undefined : choose.of(links);
       if (draw < 75) link?.reset();
       else if (draw < 78) link?.silence();
-      else link?.cutAfterBytes(dice.of(["toServer", "toClient"] as const), dice.below(3000));
+      else link?.cutAfterBytes(choose.of(["toServer", "toClient"] as const), choose.below(3000));
     } else if (draw < 84) {
-      const server = dice.of(this.#servers);
-      this.#closing.push(server.close({ graceMs: dice.of([0, 20, 1000]) }));
-    } else if (draw < 86) this.#closing.push(dice.of(this.#servers).drain());
-    else if (draw < 90) await this.#clock.runUntil(this.#serve(dice.of(this.#hosts)));
+      const server = choose.of(this.#servers);
+      this.#closing.push(server.close({ graceMs: choose.of([0, 20, 1000]) }));
+    } else if (draw < 86) this.#closing.push(choose.of(this.#servers).drain());
+    else if (draw < 90) await this.#clock.runUntil(this.#serve(choose.of(this.#hosts)));
     else if (draw < 92) {
-      const host = this.#network.host(dice.of(this.#hosts));
+      const host = this.#network.host(choose.of(this.#hosts));
       host.freeze();
-      this.#clock.after(dice.below(100), () => host.thaw());
+      this.#clock.after(choose.below(100), () => host.thaw());
     } else if (draw < 94) {
-      this.#network.partition(["client"], [dice.of(this.#hosts)]);
-      this.#clock.after(dice.below(80), () => this.#network.heal());
+      this.#network.partition(["client"], [choose.of(this.#hosts)]);
+      this.#clock.after(choose.below(80), () => this.#network.heal());
     }
-    if (dice.chance(0.6)) await this.#clock.advance(dice.below(20));
+    if (choose.chance(0.6)) await this.#clock.advance(choose.below(20));
   }
 
   /**
@@ -135,52 +135,52 @@ export class StackScene {
   }
 
   async #serve(name: string): Promise<void> {
-    const dice = this.#dice;
+    const choose = this.#choose;
     const machine = this.#network.host(name);
     const server = createServer({
       id: `${name}-${this.#servers.length}`,
       clock: machine.clock,
-      random: seededRandom(dice.seed()),
+      random: seededRandom(choose.seed()),
       registry: this.#registry,
       limits: this.#limits,
       onError: () => undefined,
-      ...(dice.chance(0.4) ? { maxConcurrentCalls: 2, maxQueuedCalls: 3, maxQueueWaitMs: 20 } : {}),
-      ...(dice.chance(0.2) ? { authorize: async () => passes(machine.clock, 1).then(() => true) } : {}),
+      ...(choose.chance(0.4) ? { maxConcurrentCalls: 2, maxQueuedCalls: 3, maxQueueWaitMs: 20 } : {}),
+      ...(choose.chance(0.2) ? { authorize: async () => passes(machine.clock, 1).then(() => true) } : {}),
     }).handle(Fuzz, scriptedHandlers(this.#calls, this.#handlersOpen, machine.clock) as never);
-    if (dice.chance(0.2)) server.use(async (request, next) => next(request));
+    if (choose.chance(0.2)) server.use(async (request, next) => next(request));
     this.#servers.push(server);
     const transport = createTransport(machine, { compression: this.#compression });
     await server.listen({ port: 0, transport }).catch(() => undefined);
   }
 
   #newClient(): PipitClient {
-    const dice = this.#dice;
+    const choose = this.#choose;
     const host = this.#network.host("client");
     const client = createClient({
       target: { registry: this.#registry },
       transport: createTransport(host, { compression: this.#compression }),
       clock: host.clock,
-      random: seededRandom(dice.seed()),
+      random: seededRandom(choose.seed()),
       limits: this.#limits,
       connection: {
-        connectionsPerEndpoint: 1 + dice.below(3),
+        connectionsPerEndpoint: 1 + choose.below(3),
         connectTimeoutMs: 60,
-        idleTimeoutMs: dice.of([30, 300_000]),
-        maxAgeMs: dice.of([Number.POSITIVE_INFINITY, 100]),
+        idleTimeoutMs: choose.of([30, 300_000]),
+        maxAgeMs: choose.of([Number.POSITIVE_INFINITY, 100]),
         backoff: { baseMs: 10, maxMs: 50 },
-        ...(dice.chance(0.2) ? { maxWaitingCalls: 4 } : {}),
+        ...(choose.chance(0.2) ? { maxWaitingCalls: 4 } : {}),
       },
-      ...(dice.chance(0.3) ? { hedge: { initialDelayMs: 5 } } : {}),
-      ...(dice.chance(0.3) ? { concurrency: { max: 4, maxQueued: 4, maxWaitMs: 30 } } : {}),
+      ...(choose.chance(0.3) ? { hedge: { initialDelayMs: 5 } } : {}),
+      ...(choose.chance(0.3) ? { concurrency: { max: 4, maxQueued: 4, maxWaitMs: 30 } } : {}),
     });
-    if (dice.chance(0.3)) client.use(sendAgain);
+    if (choose.chance(0.3)) client.use(sendAgain);
     return client;
   }
 
   #call(): void {
-    const client = this.#dice.of(this.#clients);
+    const client = this.#choose.of(this.#clients);
     const id = this.#calls.size + 1;
-    const call = new ModelledCall(id, this.#dice, this.#network.host("client").clock);
+    const call = new ModelledCall(id, this.#choose, this.#network.host("client").clock);
     this.#calls.set(id, call);
     const made = call.make(client);
     // What breaks a guarantee before the end is told at the end.

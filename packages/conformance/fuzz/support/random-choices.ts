@@ -1,7 +1,7 @@
 import type { Random } from "@pipit/protocol";
 
-/** Draws of one round. */
-export class Dice {
+/** Random choices from a seeded generator. */
+export class RandomChoices {
   readonly #random: Random;
   constructor(random: Random) {
     this.#random = random;
