@@ -1,0 +1,24 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { protocols } from "../support/protocols.ts";
+import { scenarioOf } from "./scenario.ts";
+import { simulate, simulateSmallHeap } from "./simulation.ts";
+
+/** Runs the seeds from 1 to a protocol's count. `SEEDS=7,42` runs those instead, and prints their scenarios. */
+export function testLiveness(seedCounts: Readonly<Record<keyof typeof protocols, number>>): void {
+  simulateSmallHeap();
+  const chosen = process.env["SEEDS"]?.split(",").map(Number);
+  for (const [name, protocol] of Object.entries(protocols)) {
+    test(`${name}: honest traffic always makes progress`, async () => {
+      const length = seedCounts[name as keyof typeof protocols];
+      const faults: string[] = [];
+      for (const seed of chosen ?? Array.from({ length }, (_, index) => index + 1)) {
+        const scenario = scenarioOf(seed, { hasStreams: !protocol.cannot.includes("streams") });
+        if (chosen !== undefined) console.log(JSON.stringify(scenario));
+        const found = await simulate(scenario, protocol);
+        if (found.length > 0) faults.push(`seed ${seed}: ${found.join("; ")}`);
+      }
+      assert.deepEqual(faults, []);
+    });
+  }
+}
