@@ -2,7 +2,7 @@ import { type InterceptorReply, RpcError, streamsOutput } from "@pipit/core";
 import { contextEnabled, isThenable, orEmptyStruct, runInContext, type Validator } from "@pipit/core/internal";
 import { decodeAndCharge, mustWaitToDecode, waitToDecode } from "./call/decoded-requests.ts";
 import { endStream, endWithReply, endWith } from "./call/end-call.ts";
-import { intercept, resultOf } from "./call/interceptor-chain.ts";
+import { hasInterceptors, intercept, resultOf } from "./call/interceptor-chain.ts";
 import { ReplyPump } from "./call/reply-pump.ts";
 import { beginHandler } from "./call/claimed-call.ts";
 import { asUnhandled } from "./call/handler-error.ts";
@@ -158,13 +158,9 @@ function endWithError(call: Call, once: OnceEnd | undefined, error: RpcError, th
 }
 
 function invoke(call: Call, input: unknown): unknown {
-  if (hasInterceptors(call)) return intercept(call.core.interceptors, call, input);
+  if (hasInterceptors(call)) return intercept(call, input);
   if (call.claimed !== undefined) beginHandler(call.claimed);
   return call.entry.handler(input, call);
-}
-
-function hasInterceptors({ core, entry }: Call): boolean {
-  return core.interceptors.length > 0 && entry.builtIn?.isPublic !== true;
 }
 
 function pump(call: Call, items: unknown): void {

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Pool, type PoolClient, type PoolConfig } from "pg";
-import { createClient, createServer, isRpcError, type Server } from "pipit";
+import { createClient, createServer, isRpcError, RpcError, type Server } from "pipit";
 import { postgresReplyStore } from "pipit/server/postgres";
 import { startDatabase } from "./database.ts";
 import { Shop } from "./shop.ts";
@@ -94,6 +94,39 @@ test("an error is the reply of all sendings, and nothing that its handler wrote 
   letThem(async () => {});
   for (const shop of [atA, atB]) assert.equal(await outcome(shop.buy("cup", { idempotencyKey: "cup" })), "soldOut");
   assert.deepEqual([runs, await paidFor("cup")], [1, 0]);
+});
+
+test("a replay passes through interceptors, as stored and outside any transaction", async () => {
+  letThem(async () => {});
+  const seen: unknown[] = [];
+  await using server = openShop("e");
+  const pool = pools.at(-1) as Pool;
+  server.use(async (request, next) => {
+    const key = request.metadata.text("x-key");
+    seen.push([request.replay, pool.totalCount - pool.idleCount]);
+    if (key === undefined) throw new RpcError("permission_denied", "No key");
+    const reply = await next(request);
+    if (key === "revoked") throw new RpcError("permission_denied", "Revoked");
+    return reply.streaming ? reply : { ...reply, message: `${String(reply.message)}!` };
+  });
+  await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
+  const buy = (item: string, key?: string): Promise<string> =>
+    outcome(
+      client.service(Shop).buy(item, { idempotencyKey: item, metadata: key === undefined ? {} : { "x-key": key } }),
+    );
+  const denied = "permission_denied, handled yes";
+  const replies = [await buy("jam"), await buy("jam", "right"), await buy("jam"), await buy("jam", "right")];
+  assert.deepEqual(replies, [denied, "jam from e!", denied, "jam from e!"]);
+  assert.deepEqual(seen, [
+    [undefined, 1],
+    [undefined, 1],
+    [true, 0],
+    [true, 0],
+  ]);
+  assert.deepEqual([runs, await paidFor("jam")], [1, 1]);
+  // After the handler has started, a rejection is stored, and the handler's writes are rolled back.
+  assert.deepEqual([await buy("quince", "revoked"), await buy("quince", "right")], [denied, denied]);
+  assert.deepEqual([runs, await paidFor("quince")], [2, 0]);
 });
 
 test("a call that loses its connection to the database has not happened, and is sent again", async () => {

@@ -200,7 +200,7 @@ export const onceGuarantee: Guarantee = (it) => {
   it("an error of an interceptor before the handler is not stored, but the same error of the handler is", {
     needs: ["once"],
   }, async (world) => {
-    for (const code of ["unavailable", "resource_exhausted"] as const) {
+    for (const code of ["unavailable", "resource_exhausted", "permission_denied"] as const) {
       const runs: string[] = [];
       let turnedAway = 0;
       const server = world

@@ -9,6 +9,7 @@ import { deadlineGuarantee } from "./2-deadlines.ts";
 import { cancellationGuarantee } from "./3-cancellation.ts";
 import { retryGuarantee } from "./4-retries.ts";
 import { onceGuarantee } from "./5-once.ts";
+import { onceReplayGuarantee } from "./5-once-replays.ts";
 import { backpressureGuarantee } from "./6-backpressure.ts";
 import { drainGuarantee } from "./7-drain.ts";
 import { errorDetailsGuarantee } from "./8-error-details.ts";
@@ -21,6 +22,7 @@ export const guarantees: readonly Guarantee[] = [
   cancellationGuarantee,
   retryGuarantee,
   onceGuarantee,
+  onceReplayGuarantee,
   backpressureGuarantee,
   drainGuarantee,
   errorDetailsGuarantee,

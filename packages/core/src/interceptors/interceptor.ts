@@ -13,6 +13,11 @@ interface RequestBase {
   readonly signal: AbortSignal;
   /** On a server with `identify`: the authenticated user. Replacing it does not change `context.user`. */
   readonly user?: unknown;
+  /**
+   * On a server: true for a duplicate of a `once` call. `next` then yields the stored reply or error instead of running
+   * the handler, and changes to that result are ignored. The request's `message` is decoded, but not validated.
+   */
+  readonly replay?: boolean | undefined;
 }
 
 /** The request that an interceptor gets for a call with a single request message. */

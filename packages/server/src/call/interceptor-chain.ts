@@ -1,5 +1,4 @@
 import {
-  type Interceptor,
   type InterceptorReply,
   type InterceptorRequest,
   type Metadata,
@@ -20,12 +19,27 @@ import { toAsyncIterable } from "./items.ts";
 import { beginHandler } from "./claimed-call.ts";
 import type { Call } from "./call.ts";
 
+/** Whether interceptors apply to a call. Only a protocol's public built-in methods are exempt. */
+export function hasInterceptors({ core, entry }: Call): boolean {
+  return core.interceptors.length > 0 && entry.builtIn?.isPublic !== true;
+}
+
 /** Runs a call through the interceptors, first outermost, and the handler. {@link resultOf} unwraps the result. */
-export function intercept(interceptors: readonly Interceptor[], call: Call, input: unknown): Promise<InterceptorReply> {
+export function intercept(call: Call, input: unknown): Promise<InterceptorReply> {
   const streams = call.requests !== undefined || streamsOutput(call.method);
   const request = new CallRequest(call, input, () => call.signal);
   const next: Next = (passed) => (runsForOther(call) ? callInContext(call, passed) : callHandler(call, passed));
-  return runInterceptors(interceptors, request as InterceptorRequest, next, streams);
+  return runInterceptors(call.core.interceptors, request as InterceptorRequest, next, streams);
+}
+
+/** Runs a duplicate of a `once` call through the interceptors, with `answer` in place of the handler. */
+export function interceptReplay(call: Call, input: unknown, answer: () => Promise<unknown>): Promise<InterceptorReply> {
+  const request = Object.assign(new CallRequest(call, input, () => call.signal), { replay: true });
+  const next: Next = async (passed) => {
+    assertInterceptor("request", passed);
+    return replyOf(call, await answer());
+  };
+  return runInterceptors(call.core.interceptors, request as InterceptorRequest, next, false);
 }
 
 /**

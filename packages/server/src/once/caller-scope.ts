@@ -2,6 +2,9 @@ import { type Peer, RpcError } from "@pipit/core";
 import { describeValue, ignoreRejection, methodPath, printWarning } from "@pipit/core/internal";
 import type { Call } from "../call/call.ts";
 
+/** Metadata names that usually carry a user's credentials. */
+const credentialName = /^(authorization|cookie)$|api-?key|(auth|access|session|api)-?token/;
+
 /**
  * Returns the function that names the caller of a `once` call. Idempotency keys are scoped by this name, so callers
  * with different names never get each other's replies. Reply stores persist it: it must not change between releases.
@@ -28,7 +31,8 @@ export function callerScope(callerKey: ((peer: Peer) => string) | undefined): (c
 
 /** The name of the metadata that probably identifies a call's user. */
 function credentialOf({ metadata }: Call): string | undefined {
-  return ["authorization", "cookie"].find((name) => metadata.has(name));
+  for (const [name] of metadata) if (credentialName.test(name)) return name;
+  return undefined;
 }
 
 /**

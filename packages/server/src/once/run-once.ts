@@ -1,4 +1,4 @@
-import { decodeMessageBytes, encodeMessage, type IncomingCall, isRpcError, isTemporary, RpcError } from "@pipit/core";
+import { encodeMessage, type IncomingCall, isRpcError, RpcError } from "@pipit/core";
 import { assertIdempotencyKey, describeValue, isThenable, methodPath } from "@pipit/core/internal";
 import { decodeAndCharge } from "../call/decoded-requests.ts";
 import { awaitHook } from "../call/await-hook.ts";
@@ -7,7 +7,8 @@ import { sha256Hex } from "./digest.ts";
 import { valueDigest } from "./value-digest.ts";
 import { endWith, endWithReply, endWithThrown, reportUnsent } from "../call/end-call.ts";
 import { unsendable } from "../call/handler-error.ts";
-import { encodedMethod, errorToSend, replyToSend } from "../call/validate-reply.ts";
+import { errorToSend, replyToSend } from "../call/validate-reply.ts";
+import { replay } from "./replay.ts";
 import type { ReplyClaim, ReplyStore, StoredReply } from "./reply-store.ts";
 import type { ClaimedCall } from "../call/claimed-call.ts";
 import type { Call } from "../call/call.ts";
@@ -61,15 +62,14 @@ export function runOnce(call: Call, host: OnceHost, runHandler: RunHandler): voi
     endWithThrown(call, error);
     return;
   }
-  const run = (end: OnceEnd): void => runHandler(end, request.take);
   if (!isThenable(claim)) {
-    followClaim(call, claim, run);
+    followClaim(call, claim, request.take, runHandler);
     return;
   }
   awaitHook(
     call,
     claim,
-    (answer) => followClaim(call, answer, run),
+    (answer) => followClaim(call, answer, request.take, runHandler),
     (error: unknown) => endWithStoreError(call, error),
   );
 }
@@ -102,22 +102,20 @@ function endWithStoreError(call: Call, error: unknown): void {
 }
 
 /** Acts on the reply store's answer for a `once` call: runs the handler, replays or awaits a reply, or fails. */
-function followClaim(call: Call, claim: ReplyClaim, run: (end: OnceEnd) => void): void {
+function followClaim(call: Call, claim: ReplyClaim, takeRequest: () => unknown, runHandler: RunHandler): void {
   if (!isObject(claim)) return endWithThrown(call, noClaim(claim));
   switch (claim.type) {
     case "claimed": {
       call.claimed = { transaction: claim.transaction, state: "new" };
       const end = committing(call, claim, call.claimed);
       // The call may have ended during the claim. Release it then, so that a retry can claim it.
-      if (call.open || claim.release === undefined) run(end);
+      if (call.open || claim.release === undefined) runHandler(end, takeRequest);
       else end.fail(new RpcError("unavailable", "The call ended before its idempotency key was claimed"));
       return;
     }
     case "replied":
-      replay(call, claim.reply);
-      return;
     case "running":
-      awaitReply(call, claim.reply);
+      replay(call, claim.reply, takeRequest);
       return;
     case "mismatch":
       // Not "no", which invites the caller to send the request again under a new key: the earlier call may have been
@@ -177,12 +175,10 @@ function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>,
     settle(() => claim.commit(stored, thrown), give);
   const fail = (error: RpcError, thrown: unknown = error): void => {
     const give = (): void => endWith(call, error);
-    // A retryable error must not be stored, or the retry would get it too. Nor must the error of a cancelled handler
-    // whose transaction can be rolled back.
+    // A rejection before the handler is not stored: its cause may pass, or concern only this caller. Nor is the error
+    // of a cancelled handler whose transaction can be rolled back.
     const mayRunAgain =
-      claimed.state === "handled"
-        ? call.cancelled !== undefined && claim.transaction !== undefined
-        : isTemporary(error.code);
+      claimed.state !== "handled" || (call.cancelled !== undefined && claim.transaction !== undefined);
     if (claim.release === undefined || !mayRunAgain) {
       let stored: StoredReply;
       try {
@@ -215,39 +211,4 @@ function storedError(call: Call, { code, message, error, data }: RpcError): Stor
   // An error that is not declared is sent without its name and data, so they need not be stored.
   if (error === undefined || !Object.hasOwn(call.method.errors, error)) return { type: "error", code, message };
   return { type: "error", code, message, error, data: encodeMessage(call.method, { error }, data) };
-}
-
-/** Answers a retry with the reply of the attempt that is still running. The retry holds a slot until it ends. */
-function awaitReply(call: Call, reply: PromiseLike<StoredReply>): void {
-  awaitHook(
-    call,
-    reply,
-    (stored) => replay(call, stored),
-    (error: unknown) => endWithThrown(call, error),
-    0,
-  );
-}
-
-/** Answers a retried call with the reply or error from the reply store, without running the handler. */
-function replay(call: Call, stored: StoredReply): void {
-  answer(call, stored);
-  call.core.release(call);
-}
-
-function answer(call: Call, stored: StoredReply): void {
-  try {
-    if (stored.type === "reply") {
-      // An earlier release may have stored fields that the schema strips.
-      call.reply(replyToSend(call, decodeMessageBytes(encodedMethod(call), "response", stored.bytes)));
-      return;
-    }
-    const { code, message, error, data } = stored;
-    const declared =
-      error === undefined || data === undefined
-        ? {}
-        : { error, data: decodeMessageBytes(encodedMethod(call), { error }, data) };
-    call.fail(new RpcError(code, message, declared));
-  } catch (failure) {
-    call.fail(call.core.judge(call, failure));
-  }
 }

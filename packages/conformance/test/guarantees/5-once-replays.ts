@@ -1,0 +1,175 @@
+import assert from "node:assert/strict";
+import { checked, type Interceptor, RpcError, type Server, service, string, struct, unary } from "pipit";
+import { z } from "zod";
+import { Probe } from "../support/contracts.ts";
+import { deferred, failure, outcome } from "../support/outcome.ts";
+import type { Guarantee } from "../support/suite.ts";
+import type { World } from "../support/world.ts";
+
+const needs = { needs: ["once"] } as const;
+
+/** A duplicate of a `once` call passes through the interceptors, which can reject it but not change its reply. */
+export const onceReplayGuarantee: Guarantee = (it) => {
+  it("an interceptor withholds a stored reply from a caller whom it rejects", needs, async (world) => {
+    const { send, runs } = await serve(world, requireKey);
+    assert.equal(await send(), "unauthenticated: No key");
+    assert.equal(await send("right"), "receipt 1", "the rejection was not stored");
+    assert.equal(await send(), "unauthenticated: No key");
+    assert.deepEqual([await send("right"), runs()], ["receipt 1", 1]);
+  });
+
+  it("an interceptor rejects a duplicate without waiting for the running call", needs, async (world) => {
+    const gate = deferred<string>();
+    const { send, start, runs, server } = await serve(world, requireKey, () => gate.promise);
+    const first = start("right");
+    await world.until(() => runs() === 1);
+    assert.equal(await send(), "unauthenticated: No key");
+    const second = start("right");
+    await world.until(() => server.stats().inFlight === 2);
+    gate.resolve("receipt");
+    assert.deepEqual([await world.run(first), await world.run(second), runs()], ["receipt", "receipt", 1]);
+  });
+
+  it("interceptors see a replay as such, and do not transform it again", needs, async (world) => {
+    const seen: unknown[] = [];
+    const exclaim: Interceptor = async (request, next) => {
+      const reply = await next(request);
+      assert.ok(!request.streaming && !reply.streaming);
+      const message = reply.message as { text: string };
+      seen.push([request.replay, request.message, message.text]);
+      message.text += "!";
+      return { ...reply, message: { text: `${message.text}?` } };
+    };
+    const { send } = await serve(world, exclaim);
+    assert.deepEqual([await send(), await send(), await send()], Array(3).fill("receipt 1!?"));
+    const replay = [true, { text: "a" }, "receipt 1!?"];
+    assert.deepEqual(seen, [[undefined, { text: "a" }, "receipt 1"], replay, replay]);
+  });
+
+  it("a stored error is not mapped again, but access to it can be denied", needs, async (world) => {
+    const wrap: Interceptor = (request, next) =>
+      next(request).catch(({ code, message }: RpcError) => {
+        if (!request.metadata.has("x-key")) throw new RpcError("permission_denied", "Not yours");
+        throw new RpcError(code === "not_found" ? "aborted" : "internal", `Wrapped ${message}`);
+      });
+    const { send, runs } = await serve(world, wrap, () => Promise.reject(new RpcError("not_found", "none")));
+    assert.deepEqual([await send("right"), await send("right")], Array(2).fill("aborted: Wrapped none"));
+    assert.deepEqual([await send(), runs()], ["permission_denied: Not yours", 1]);
+  });
+
+  it("an interceptor that answers a replay without next does not reveal the stored reply", needs, async (world) => {
+    const stub: Interceptor = async (request, next) =>
+      request.metadata.has("x-key")
+        ? next(request)
+        : { streaming: false, message: { text: "log in" }, metadata: request.metadata, trailers: request.metadata };
+    const { send } = await serve(world, stub);
+    assert.deepEqual([await send("right"), await send(), await send("right")], ["receipt 1", "log in", "receipt 1"]);
+  });
+
+  it("a rejection after next is stored if the handler ran, and not if the call was a replay", needs, async (world) => {
+    const checkLater: Interceptor = async (request, next) => {
+      const reply = await next(request);
+      return requireKey(request, async () => reply);
+    };
+    const stored = await serve(world, checkLater);
+    assert.deepEqual([await stored.send(), await stored.send("right")], Array(2).fill("unauthenticated: No key"));
+    const { send } = await serve(world, checkLater);
+    const replies = [await send("right"), await send(), await send("right")];
+    assert.deepEqual([...replies, stored.runs()], ["receipt 1", "unauthenticated: No key", "receipt 1", 1]);
+  });
+
+  it("a rejected replay never says that the call was not handled", needs, async (world) => {
+    const server = world.server().handle(Probe, { once: () => ({ text: "" }) } as never);
+    server.use((request, next) => {
+      if (request.replay === true) throw new RpcError("permission_denied", "Revoked", { handled: "no" });
+      return next(request);
+    });
+    const client = world.client(await world.listen(server));
+    const send = (): Promise<unknown> => client.call(Probe.methods.once, { text: "a" }, { idempotencyKey: "k" });
+    await world.run(send());
+    const { code, handled } = await world.run(failure(send()));
+    assert.deepEqual([code, handled], ["permission_denied", "maybe"]);
+  });
+
+  it("a replay is not validated again, and an invalid request is never replayed", needs, async (world) => {
+    const taken = new Set(["root"]);
+    const seen: unknown[] = [];
+    const Text = struct({ text: string });
+    const Free = z.object({ text: z.string().refine((name) => !taken.has(name)) });
+    const Names = service(Probe.name, { once: unary(checked(Text, Free), Text, { idempotency: "once" }) });
+    const server = world.server().handle(Names, { once: ({ text }) => (taken.add(text), { text }) });
+    server.use((request, next) => (seen.push(!request.streaming && request.message), next(request)));
+    const client = world.client(await world.listen(server));
+    const take = (text: string): Promise<unknown> =>
+      client.call(Probe.methods.once, { text }, { idempotencyKey: text });
+    for (let attempt = 0; attempt < 2; attempt++) {
+      assert.deepEqual(await world.run(take("ada")), { text: "ada" });
+      assert.equal((await world.run(failure(take("root")))).code, "invalid_argument");
+    }
+    assert.deepEqual(seen, [{ text: "ada" }, { text: "ada" }]);
+  });
+
+  it("a replay carries the trailers that an interceptor sets", { needs: ["once", "metadata"] }, async (world) => {
+    const server = world.server().handle(Probe, { once: () => ({ text: "" }) } as never);
+    server.use(async (request, next) => {
+      const reply = await next(request);
+      reply.trailers.set("x-replay", String(request.replay === true));
+      return reply;
+    });
+    const client = world.client(await world.listen(server));
+    const flags: unknown[] = [];
+    for (let attempt = 0; attempt < 2; attempt++) {
+      await world.run(
+        client.call(
+          Probe.methods.once,
+          { text: "a" },
+          { idempotencyKey: "k", onEnd: ({ trailers }) => void flags.push(trailers?.text("x-replay")) },
+        ),
+      );
+    }
+    assert.deepEqual(flags, ["false", "true"]);
+  });
+
+  it("a waiting duplicate that times out unwinds its interceptors, and frees its slot", needs, async (world) => {
+    const gate = deferred<string>();
+    let unwound = 0;
+    const count: Interceptor = (request, next) => next(request).finally(() => unwound++);
+    const { send, start, runs, server } = await serve(world, count, () => gate.promise);
+    const first = start();
+    await world.until(() => runs() === 1);
+    assert.match(await send(undefined, world.span(50)), /^deadline_exceeded/);
+    await world.until(() => unwound === 1 && server.stats().inFlight === 1);
+    gate.resolve("receipt");
+    assert.equal(await world.run(first), "receipt");
+  });
+};
+
+const requireKey: Interceptor = (request, next) => {
+  if (request.metadata.text("x-key") !== "right") throw new RpcError("unauthenticated", "No key");
+  return next(request);
+};
+
+interface Served {
+  readonly server: Server;
+  /** Makes the same `once` call again. Resolves with its text, or with its error's code and message. */
+  readonly start: (key?: string, timeoutMs?: number) => Promise<string>;
+  /** Like `start`, and lets time pass until the call ends. */
+  readonly send: Served["start"];
+  readonly runs: () => number;
+}
+
+async function serve(world: World, interceptor: Interceptor, handler?: () => Promise<string>): Promise<Served> {
+  let runs = 0;
+  const once = async (): Promise<unknown> => ({ text: (runs++, (await handler?.()) ?? `receipt ${runs}`) });
+  const server = world
+    .server()
+    .use(interceptor)
+    .handle(Probe, { once } as never);
+  const client = world.client(await world.listen(server));
+  const start: Served["start"] = async (key, timeoutMs) => {
+    const options = { idempotencyKey: "k", timeoutMs, metadata: key === undefined ? {} : { "x-key": key } };
+    const end = await outcome(client.call(Probe.methods.once, { text: "a" }, options));
+    return "value" in end ? end.value.text : `${end.error.code}: ${end.error.serverMessage}`;
+  };
+  return { server, start, send: (...args) => world.run(start(...args)), runs: () => runs };
+}

@@ -1,0 +1,102 @@
+import {
+  type Awaitable,
+  decodeMessageBytes,
+  type InterceptorReply,
+  isRpcError,
+  isTemporary,
+  RpcError,
+} from "@pipit/core";
+import { ignoreRejection, isThenable } from "@pipit/core/internal";
+import { awaitHook } from "../call/await-hook.ts";
+import type { Call } from "../call/call.ts";
+import { endWith } from "../call/end-call.ts";
+import { hasInterceptors, interceptReplay, resultOf } from "../call/interceptor-chain.ts";
+import { encodedMethod, replyToSend } from "../call/validate-reply.ts";
+import type { StoredReply } from "./reply-store.ts";
+
+/**
+ * Answers a duplicate of a `once` call with the stored reply or error, without running validators or the handler.
+ *
+ * @param stored a promise while the first attempt is still running. The duplicate holds a concurrency slot meanwhile
+ * @param takeRequest returns the decoded request, or throws the decoding error
+ */
+export function replay(call: Call, stored: Awaitable<StoredReply>, takeRequest: () => unknown): void {
+  const fail = (thrown: unknown): void => endWithThrown(call, thrown);
+  if (call.open && hasInterceptors(call)) replayIntercepted(call, stored, takeRequest).catch(fail);
+  else if (isThenable(stored)) awaitHook(call, stored, (reply) => endWithStored(call, reply), fail, 0);
+  else endWithStored(call, stored);
+}
+
+/**
+ * Runs the interceptors, whose last `next` yields the stored result. They decide whether the caller gets that result,
+ * but cannot change it: it already contains their changes from the first attempt.
+ */
+async function replayIntercepted(
+  call: Call,
+  stored: Awaitable<StoredReply>,
+  takeRequest: () => unknown,
+): Promise<void> {
+  // Nothing awaits the reply if an interceptor rejects the call.
+  ignoreRejection(stored);
+  const ended = new Promise<never>((_, reject) => (call.whenEnded = () => reject(RpcError.from(call.cancelled))));
+  ignoreRejection(ended);
+  call.watch();
+  /** Stays undefined unless every interceptor has let the call pass. */
+  let passed: StoredReply | undefined;
+  const answer = async (): Promise<unknown> => {
+    passed = await Promise.race([stored, ended]);
+    return decodeStored(call, passed);
+  };
+  let reply: InterceptorReply;
+  try {
+    reply = await call.run(() => interceptReplay(call, decodedRequest(takeRequest), answer));
+  } catch (thrown) {
+    if (passed?.type !== "error" || isDenial(thrown, passed.code)) throw thrown;
+    return endWithStored(call, passed);
+  }
+  const ownReply = resultOf(call, reply);
+  if (passed !== undefined) return endWithStored(call, passed);
+  if (call.open) call.reply(replyToSend(call, ownReply));
+  call.core.release(call);
+}
+
+/** The request for the interceptors; undefined if its codec rejects it, which must not cost a retry its reply. */
+function decodedRequest(takeRequest: () => unknown): unknown {
+  try {
+    return takeRequest();
+  } catch (error) {
+    if (isRpcError(error) && isTemporary(error.code)) throw error;
+    return undefined;
+  }
+}
+
+/** Whether an interceptor denied access after `next` rejected with a stored error, rather than mapping that error. */
+function isDenial(thrown: unknown, storedCode: string): boolean {
+  if (!isRpcError(thrown) || thrown.code === storedCode) return false;
+  return thrown.code === "unauthenticated" || thrown.code === "permission_denied";
+}
+
+/** Returns a new copy of the stored reply message. @throws RpcError the stored error, or if decoding fails */
+function decodeStored(call: Call, stored: StoredReply): unknown {
+  const method = encodedMethod(call);
+  if (stored.type === "reply") return decodeMessageBytes(method, "response", stored.bytes);
+  const { code, message, error, data } = stored;
+  if (error === undefined || data === undefined) throw new RpcError(code, message);
+  throw new RpcError(code, message, { error, data: decodeMessageBytes(method, { error }, data) });
+}
+
+function endWithStored(call: Call, stored: StoredReply): void {
+  try {
+    // An earlier release may have stored fields that the schema strips.
+    call.reply(replyToSend(call, decodeStored(call, stored)));
+  } catch (thrown) {
+    return endWithThrown(call, thrown);
+  }
+  call.core.release(call);
+}
+
+/** Fails a duplicate. Never with `handled: "no"`, which invites the caller to repeat the operation under a new key. */
+function endWithThrown(call: Call, thrown: unknown): void {
+  const error = call.core.judge(call, thrown);
+  endWith(call, error.handled === "no" ? RpcError.with(error, error.message, { handled: "maybe" }) : error);
+}
