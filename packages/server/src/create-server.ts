@@ -65,7 +65,7 @@ export interface Server<X = unknown> extends AsyncDisposable {
   /**
    * Starts listening, and registers the services if there is a registry. May be called several times.
    *
-   * @throws RpcError if the address cannot be bound, or the registry does not answer within 30 s
+   * @throws RpcError if the address cannot be bound, or the registry drops the `tag` or does not answer within 30 s
    * @throws TypeError for an unknown option, or if the server is closing; also any error of the registry
    */
   listen(options?: ServerListenOptions): Promise<ServerAddress>;

@@ -1,9 +1,12 @@
-import { type Clock, type Lease, type Listener, type Registry, RpcError } from "@pipit/core";
+import { type Clock, type Instance, type Lease, type Listener, type Registry, RpcError } from "@pipit/core";
 import { emitWarning } from "@pipit/core/internal";
 import { portNumber, type ServerListenOptions, type ServerOptions } from "./options.ts";
 
 /** Timeout for registering one service, in milliseconds. Far longer than joining a gossip cluster (3 s by default). */
 const registerTimeoutMs = 30_000;
+
+/** How long a tagged instance may take to appear in the registry, in milliseconds. After it, the lease is trusted. */
+const readBackTimeoutMs = 2000;
 
 /** Arguments of {@link registerServices}. */
 export interface RegistrationRequest {
@@ -25,7 +28,7 @@ export interface RegistrationRequest {
  * restarts. The server's monotonic clock has an unknown origin, so it could make a restarted process look older.
  *
  * @param leases receives each lease; if a registration fails, the caller must release the earlier leases
- * @throws the registry's error, or an `RpcError` if it does not answer
+ * @throws the registry's error, or an `RpcError` if it does not answer or loses the tag
  */
 export async function registerServices(request: RegistrationRequest, leases: Lease[]): Promise<void> {
   const { registry, clock, serverId, listener, advertise, options, protocols, index } = request;
@@ -33,8 +36,9 @@ export async function registerServices(request: RegistrationRequest, leases: Lea
     const { host, port } = listener.address.startsWith("unix:")
       ? { host: listener.address, port: 0 }
       : { host: advertise?.host ?? listener.host, port: portOf(advertise) ?? listener.port };
+    const id = index === 0 ? serverId : `${serverId}-${index}`;
     const registered = registry.register({
-      id: index === 0 ? serverId : `${serverId}-${index}`,
+      id,
       service,
       host,
       port,
@@ -45,8 +49,42 @@ export async function registerServices(request: RegistrationRequest, leases: Lea
       protocols,
       ...(options.tag && { tag: options.tag }),
     });
-    leases.push(await inTime(Promise.resolve(registered), clock, service));
+    const lease = await inTime(Promise.resolve(registered), clock, service);
+    leases.push(lease);
+    // One service shows whether the registry stores tags.
+    if (options.tag && service === request.services[0]) await assertTagged(request, service, id, lease);
   }
+}
+
+/**
+ * Checks that clients see an instance's tag. A registry that knows no tags drops the field, and the instance would get
+ * untagged calls. Its lease may only echo the registration, so the instance is read back.
+ */
+async function assertTagged(request: RegistrationRequest, service: string, id: string, lease: Lease): Promise<void> {
+  const { registry, clock, options } = request;
+  const leased = lease.instance as Instance | undefined;
+  const stop = new AbortController();
+  const readBack = async (): Promise<Instance | undefined> => {
+    for await (const { instances } of registry.watch(service, { signal: stop.signal })) {
+      // An earlier process with the same id may still be listed.
+      const own = instances.find((each) => each.id === id && !(each.generation < (leased?.generation ?? 0)));
+      if (own !== undefined || stop.signal.aborted) return own;
+    }
+    return undefined;
+  };
+  const listed = await new Promise<Instance | undefined>((resolve) => {
+    const cancel = clock.after(readBackTimeoutMs, () => resolve(undefined));
+    readBack()
+      .then(resolve, () => resolve(undefined))
+      .finally(cancel);
+  });
+  stop.abort();
+  if ((listed ?? leased)?.tag === options.tag) return;
+  throw new RpcError(
+    "failed_precondition",
+    `Cannot announce ${service}: the registry dropped the tag "${options.tag}", so this server would get untagged ` +
+      "calls. A registry must return the tag of a registration in its lease and its snapshots",
+  );
 }
 
 /** The advertised port. Ignores an empty environment variable, and the 0 that `Number` makes of it. */

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { virtualClock } from "@pipit/simulation";
-import type { Registration } from "@pipit/registry";
+import type { Lease, Registration } from "@pipit/registry";
 import { createClient, createServer, memoryRegistry, type Registry, service, unary } from "pipit";
 import { memory } from "pipit/testing";
 import { Probe } from "../support/contracts.ts";
-import { deferred, failure } from "../support/outcome.ts";
+import { deferred, failure, outcome } from "../support/outcome.ts";
 
 test("the registry gets the address at which the server can be reached, not the one on which it listens", async () => {
   const registry = memoryRegistry();
@@ -38,6 +38,40 @@ test("a server that listens twice is registered with both addresses, and with no
   assert.deepEqual(instances.map(({ id, port }) => `${id}:${port}`).sort(), ["one-1:2", "one:1"]);
   await server.close();
   assert.deepEqual((await registry.list(Probe.name)).instances, []);
+});
+
+for (const leaseTag of [undefined, "canary"]) {
+  test(`a tagged server does not listen if the registry drops the tag, and its lease has ${leaseTag}`, async () => {
+    const inner = memoryRegistry();
+    const registry: Registry = {
+      ...inner,
+      watch: (name, options) => inner.watch(name, options),
+      async register(registration) {
+        const lease = await inner.register({ ...registration, tag: undefined });
+        return { instance: { ...lease.instance, tag: leaseTag }, release: () => lease.release() } as Lease;
+      },
+    };
+    await using canary = createServer({ registry, tag: "canary" }).handle(Probe, {} as never);
+    await assert.rejects(canary.listen({ transport: memory() }), /the registry dropped the tag "canary"/);
+    assert.deepEqual([canary.stats().addresses, (await inner.list(Probe.name)).instances], [[], []]);
+    await using stable = createServer({ registry }).handle(Probe, {} as never);
+    await stable.listen({ transport: memory() });
+  });
+}
+
+test("if the registry does not list a tagged instance, its lease decides whether the server listens", async () => {
+  const clock = virtualClock();
+  const silent = (): AsyncIterable<never> => ({ [Symbol.asyncIterator]: () => ({ next: never }) });
+  for (const watch of [silent, () => assert.fail("Write-only")]) {
+    for (const tag of [undefined, "canary"]) {
+      const inner = memoryRegistry();
+      const registry: Registry = { ...inner, watch, register: (instance) => inner.register({ ...instance, tag }) };
+      const server = createServer({ registry, clock, tag: "canary" }).handle(Probe, {} as never);
+      const end = await clock.runUntil(outcome(server.listen({ transport: memory() })), { withinMs: 3000 });
+      assert.equal("error" in end && end.error.code, tag === undefined && "failed_precondition");
+      await clock.runUntil(server.close());
+    }
+  }
 });
 
 const never = (): Promise<never> => new Promise(() => undefined);
