@@ -32,7 +32,8 @@ import { Admission, type Decision } from "./admission/admission.ts";
 import { CallScheduler } from "./admission/call-scheduler.ts";
 import { MethodLimiters } from "./admission/method-limiters.ts";
 import { callEnd, callStart, connectionRefused } from "./diagnostics.ts";
-import { judgeHandlerError, printHandlerError } from "./call/handler-error.ts";
+import { judgeHandlerError } from "./call/handler-error.ts";
+import { ErrorLog } from "./error-log.ts";
 import { Health, userServices } from "./built-in.ts";
 import { builtInEntry, type HandlerTable } from "./call/handler-table.ts";
 import { LoopDelayMeter } from "./admission/loop-delay-meter.ts";
@@ -85,6 +86,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly #delay: LoopDelayMeter;
   readonly #overload = new OverloadDetector();
   readonly #observers: Observers;
+  readonly #errorLog: ErrorLog;
   readonly #refusals = new Map<string, { readonly error: RpcError; readonly untilMs: number }>();
   /**
    * The async context in which the server was created. Shared connection code runs in it. A call without a
@@ -108,6 +110,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
       runCall(call, this);
     });
     this.#observers = new Observers(options.observer);
+    this.#errorLog = new ErrorLog(resolved.clock);
     this.clock = resolved.clock;
     this.wheel = new DeadlineWheel({ clock: resolved.clock });
     this.#delay = new LoopDelayMeter(resolved.clock);
@@ -273,7 +276,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   reportError(call: Call, error: unknown, id: string): void {
     const { onError } = this.options;
     if (call.observed !== undefined) reportToObserver(call, error, id);
-    if (onError === undefined) printHandlerError(error, methodPath(call.method), id);
+    if (onError === undefined) this.#errorLog.print(error, methodPath(call.method), id);
     else call.run(() => callListener(() => onError(error, { method: call.method, id, peer: call.peer })));
   }
 

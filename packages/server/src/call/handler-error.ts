@@ -1,5 +1,5 @@
 import { isRpcError, type Method, type Peer, RpcError } from "@pipit/core";
-import { isFromCall, isPrintableError, printWarning, messageOf, untraced } from "@pipit/core/internal";
+import { isFromCall, messageOf, untraced } from "@pipit/core/internal";
 
 /** Details of a failed call that the server's `onError` hook gets beside the error. */
 export interface HandlerFailure {
@@ -47,12 +47,4 @@ export function asUnhandled(error: RpcError): RpcError {
 /** The error to log when the data of a declared error cannot be encoded, which is a handler bug. */
 export function unsendable({ error }: RpcError, cause: unknown): Error {
   return new Error(`Data of the declared error "${error}" cannot be encoded: ${messageOf(cause)}`, { cause });
-}
-
-/** The default `onError`: prints a line with method and id, and the stack, to stderr. */
-export function printHandlerError(error: unknown, method: string, id: string): void {
-  const stack = (isPrintableError(error) ? error.stack : undefined) ?? messageOf(error);
-  const text = `Handler of ${method} failed, id ${id}\n${stack}\n`;
-  if (globalThis.process?.stderr === undefined) printWarning(text);
-  else process.stderr.write(text);
 }
