@@ -26,13 +26,34 @@ for (const [version, z] of Object.entries({ "Zod 4": zod4, "Zod 3": zod3 as unkn
     "a field that throws after an async one": [z.object({ a: failing(rejects), b: z.any().transform(throws) }), pair],
     "the values of a record": [z.record(z.string(), failing(rejects).superRefine(rejects)), pair],
     "a lazy schema in an array": [z.array(z.lazy(() => failing(rejects).refine(rejects)).optional()), ["x", "y"]],
+    ...(z === zod4 && {
+      "z.property()": [z.any().check(z.property("a", failing(rejectsLater).refine(rejects))), pair],
+    }),
   };
   for (const [what, [schema, value]] of Object.entries(cases)) {
     test(`${version}: a failure in ${what} leaves no unhandled rejection`, async () => {
-      for (let use = 0; use < 2; use++) await assert.rejects(async () => runSchema(schema, value), failure);
+      for (const canWait of [true, false]) await assert.rejects(async () => runSchema(schema, value, canWait), failure);
       await nextTurn();
     });
   }
+
+  test(`${version}: a refinement runs once, whether it is async or not, and the value valid or not`, async () => {
+    for (const wrap of [(isValid: boolean) => isValid, (isValid: boolean) => Promise.resolve(isValid)]) {
+      const codes = new Set(["a", "b"]);
+      const redeem = z.string().refine((code) => wrap(codes.delete(code)), "Unknown code");
+      const schema = z.object({ code: redeem, name: z.string().min(1, "No name") });
+      const problems = async (code: string, name: string): Promise<unknown> =>
+        (await runSchema(schema, { code, name }, true)).issues?.map(({ path, message }) => [path, message]);
+      assert.equal(await problems("a", "Ada"), undefined);
+      assert.deepEqual(await problems("b", ""), [[["name"], "No name"]]);
+      assert.deepEqual(await problems("a", "Ada"), [[["code"], "Unknown code"]]);
+    }
+  });
+
+  test(`${version}: a schema without refinements does not delay a request`, () => {
+    const schema = z.object({ tags: z.array(z.string().min(1)).optional() });
+    assert.deepEqual(runSchema(schema, { tags: ["a"], more: 1 }, true), { value: { tags: ["a"] } });
+  });
 
   test(`${version}: a schema that has been run parses as before`, async () => {
     let ids = 0;

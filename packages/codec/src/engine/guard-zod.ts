@@ -16,8 +16,9 @@ export function guardZod(schema: unknown): void {
   const { _zod: internals, _def: def } = schema;
   if (isObject(internals)) {
     guarded.add(schema);
-    wrap(internals, "check");
-    wrap(internals, "run", () => guardParts(internals["def"], internals["innerType"]));
+    // A check may hold schemas too, as `z.property()` does.
+    for (const name of ["check", "run"])
+      wrap(internals, name, () => guardParts(internals["def"], internals["innerType"]));
   } else if (isObject(def) && typeof schema["_parseSync"] === "function") {
     guarded.add(schema);
     wrap(schema, "_parse", () => guardZod3Parts(def));

@@ -8,24 +8,46 @@ export type Validation = StandardResult<unknown> | Promise<StandardResult<unknow
 /** Thrown when a schema validates asynchronously and the caller cannot wait. */
 export class AsyncSchemaError extends TypeError {}
 
-/** Validates with each schema in turn, passing the output of one to the next. @throws what a validator throws */
-export function runSchemas(schemas: readonly StandardSchemaV1[], value: unknown): Validation {
+/**
+ * Validates with each schema in turn, passing the output of one to the next.
+ *
+ * @param canWait whether the caller accepts a promise
+ * @throws what a validator throws
+ */
+export function runSchemas(schemas: readonly StandardSchemaV1[], value: unknown, canWait = false): Validation {
   let result: Validation = { value };
   for (const schema of schemas) {
     const proceed = (last: StandardResult<unknown>): Validation =>
-      last.issues === undefined ? runSchema(schema, last.value) : last;
+      last.issues === undefined ? runSchema(schema, last.value, canWait) : last;
     result = result instanceof Promise ? result.then(proceed) : proceed(result);
   }
   return result;
 }
 
-/** Validates with one schema. @throws what the validator throws */
-export function runSchema(schema: StandardSchemaV1, value: unknown): Validation {
-  if (isZod4(schema)) return runZod4(schema, value);
-  guardZod(schema);
-  const result = schema["~standard"].validate(value);
-  const isThenable = typeof (result as { readonly then?: unknown }).then === "function";
-  return isThenable ? Promise.resolve(result) : result;
+/** Validates with one schema, as {@link runSchemas} does. */
+export function runSchema(schema: StandardSchemaV1, value: unknown, canWait = false): Validation {
+  // Zod's `~standard.validate` tries a synchronous run first, and starts again when it meets an async refinement.
+  if (isZod(schema)) {
+    const async = mayWait(schema);
+    if (schema._zod !== undefined) return runZod4(schema, schema._zod, value, async);
+    if (async && canWait)
+      return schema
+        .safeParseAsync(value)
+        .then(({ data, error }) => (error ? { issues: error.issues } : { value: data }));
+  }
+  const standard = schema["~standard"];
+  const given = standard.validate(value);
+  const isThenable = typeof (given as { readonly then?: unknown }).then === "function";
+  const result = isThenable ? Promise.resolve(given) : given;
+  if (standard.vendor !== "effect") return result;
+  return result instanceof Promise ? result.then(throwDefect) : throwDefect(result);
+}
+
+/** Effect reports an exception as an issue that quotes its stack. Only such an issue has no path. */
+function throwDefect(result: StandardResult<unknown>): StandardResult<unknown> {
+  const [issue] = result.issues ?? [];
+  if (issue !== undefined && issue.path === undefined) throw new Error(issue.message);
+  return result;
 }
 
 /** Returns a synchronous result. @throws AsyncSchemaError for a promise, whose rejection is then ignored */
@@ -40,37 +62,48 @@ interface ZodPayload {
   readonly issues: readonly unknown[];
 }
 
-interface Zod4 extends StandardSchemaV1 {
-  readonly _zod: { run(payload: ZodPayload, context: { async: boolean }): ZodPayload | Promise<ZodPayload> };
+interface Zod4Core {
+  run: (payload: ZodPayload, context: { async: boolean }) => ZodPayload | Promise<ZodPayload>;
+}
+
+interface Zod extends StandardSchemaV1 {
+  /** Absent in Zod 3. */
+  readonly _zod?: Zod4Core;
   safeParseAsync(value: unknown): Promise<{ data?: unknown; error?: { issues: readonly StandardIssue[] } }>;
 }
 
-/** Whether each Zod 4 schema must run asynchronously. Zod uses its compiled validators only in a synchronous run. */
-const mayWait = new WeakMap<Zod4, boolean>();
+const waitingSchemas = new WeakMap<Zod, boolean>();
 
-function isZod4(schema: StandardSchemaV1): schema is Zod4 {
-  const { _zod, safeParseAsync } = schema as Partial<Zod4>;
-  return typeof _zod?.run === "function" && typeof safeParseAsync === "function";
+function isZod(schema: StandardSchemaV1): schema is Zod {
+  return typeof (schema as Partial<Zod>).safeParseAsync === "function";
+}
+
+/** Whether a Zod schema may be asynchronous. Other schemas run synchronously, which is several times as fast. */
+function mayWait(schema: Zod): boolean {
+  let async = waitingSchemas.get(schema);
+  if (async === undefined) {
+    waitingSchemas.set(schema, (async = !isSyncZod(schema)));
+    if (async) guardZod(schema);
+  }
+  return async;
 }
 
 /**
- * Validates a value with a Zod 4 schema through Zod's internal API, which avoids unhandled rejections. Returns a
- * promise only if the schema is asynchronous.
+ * Validates a value with a Zod 4 schema, and returns a promise only if a refinement has returned one. `safeParseAsync`
+ * always does, so that later calls would overtake a call whose schema has a synchronous refinement or transform.
  */
-function runZod4(schema: Zod4, value: unknown): Validation {
-  let async = mayWait.get(schema);
-  if (async === undefined) mayWait.set(schema, (async = !isSyncZod(schema)));
-  if (async) guardZod(schema);
-  // `~standard.validate` first tries a synchronous run and abandons the promise of an async refinement: if that promise
-  // rejects, the process exits. `safeParseAsync` has no such flaw, but would delay every call. The issues of `run` have
-  // no messages yet, so an invalid value is validated again by the public API.
-  const payload = schema._zod.run({ value, issues: [] }, { async });
-  if (!(payload instanceof Promise)) {
-    return payload.issues.length === 0 ? { value: payload.value } : schema["~standard"].validate(value);
-  }
-  return payload.then(async (settled) => {
-    if (settled.issues.length === 0) return { value: settled.value };
-    const { data, error } = await schema.safeParseAsync(value);
-    return error === undefined ? { value: data } : { issues: error.issues };
-  });
+function runZod4(schema: Zod, core: Zod4Core, value: unknown, async: boolean): Validation {
+  const finish = (payload: ZodPayload): Validation => {
+    if (payload.issues.length === 0) return { value: payload.value };
+    // Only the public API gives issues their messages. It gets the finished run, so that no refinement runs twice.
+    const { run } = core;
+    core.run = () => ((core.run = run), payload);
+    try {
+      return schema["~standard"].validate(value);
+    } finally {
+      core.run = run;
+    }
+  };
+  const payload = core.run({ value, issues: [] }, { async });
+  return payload instanceof Promise ? payload.then(finish) : finish(payload);
 }

@@ -1,10 +1,9 @@
-/** Zod 4's kinds of schemas and checks that never wait for a promise, unless one of their parts does. */
+/** Zod's kinds of schemas and checks that never wait for a promise, unless one of their parts does. */
 const syncKinds: ReadonlySet<unknown> = /* @__PURE__ */ new Set(
   `string number bigint boolean date null undefined any unknown never literal enum object array tuple record map
   set union optional nullable nonoptional default readonly overwrite less_than greater_than multiple_of
-  number_format bigint_format string_format min_length max_length length_equals min_size max_size size_equals`.split(
-    /\s+/,
-  ),
+  number_format bigint_format string_format min_length max_length length_equals min_size max_size size_equals
+  discriminatedunion nativeenum branded`.split(/\s+/),
 );
 
 /** Ends the search in an endless schema, before Zod's own recursion over the expanded levels overflows the stack. */
@@ -12,13 +11,16 @@ const maxParts = 1000;
 
 type Fields = Readonly<Record<PropertyKey, unknown>>;
 
-/** Whether a Zod 4 schema certainly validates synchronously: it has no refinement, transform or unknown part. */
+/** Whether a Zod schema certainly validates synchronously: it has no refinement, transform or unknown part. */
 export function isSyncZod(schema: object): boolean {
   const definitions = new Set([definitionOf(schema) ?? {}]);
   try {
     for (const def of definitions) {
-      if (definitions.size > maxParts || !syncKinds.has(def["check"] ?? def["type"])) return false;
-      const shape = (def["shape"] ?? {}) as Fields;
+      // Zod 3 has names such as `ZodString`, and a function that returns the shape.
+      const kind =
+        (def["typeName"] as string | undefined)?.replace("Zod", "").toLowerCase() ?? def["check"] ?? def["type"];
+      if (definitions.size > maxParts || !syncKinds.has(kind)) return false;
+      const shape = (typeof def["shape"] === "function" ? def["shape"]() : (def["shape"] ?? {})) as Fields;
       // Reading `defaultValue` would call the user's function.
       const members = Object.keys(def).flatMap((key) => (key === "defaultValue" ? [] : def[key]));
       for (const member of [...members, ...Reflect.ownKeys(shape).map((key) => shape[key])]) {
@@ -34,5 +36,6 @@ export function isSyncZod(schema: object): boolean {
 }
 
 function definitionOf(part: unknown): Fields | undefined {
-  return (part as { readonly _zod?: { readonly def?: Fields } } | undefined)?._zod?.def;
+  const schema = part as { readonly _zod?: { readonly def?: Fields }; readonly _def?: Fields } | undefined;
+  return schema?._zod?.def ?? schema?._def;
 }

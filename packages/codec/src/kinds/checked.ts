@@ -11,6 +11,7 @@ import type {
   StandardSchemaV1,
   Types,
 } from "../engine/types.ts";
+import { missingFields } from "./missing-fields.ts";
 
 /** The types of a checked codec: the input type of the codec, and the output type of the validator. */
 export interface CheckedTypes<X extends Types, S> {
@@ -42,6 +43,7 @@ interface Inner extends Codec<unknown, unknown> {
  * Validates decoded values with a Standard Schema (Zod, Valibot, ArkType). The codec defines the bytes and the schema;
  * decoding returns the validator's output. `encode` does not validate. A checked codec cannot be nested in another
  * codec: check the whole value instead. The schema may be asynchronous only if the codec is a method's request.
+ * Fields that only the schema has are never sent, and a warning names them.
  *
  * @throws CodecError `invalid` when validation fails, with the first issue and its path, and all issues as `cause`
  * @throws TypeError from `decode` and `is` when the validator returns a promise
@@ -64,7 +66,30 @@ export function checked<X extends Types, S extends StandardSchemaV1>(codec: Code
     "~checks": { codec: checks.codec, schemas: [...checks.schemas, schema] },
     "~wrapDecoder": (decoder) => checkedDecoder(inner["~wrapDecoder"]?.(decoder) ?? decoder, schema),
   };
+  // The comparison waits because `lazy` may refer to a later declaration. A validator that it cannot read is no error.
+  Promise.resolve()
+    .then(() => warnOfMissingFields(inner, schema))
+    .catch(() => undefined);
   return checkedCodec as unknown as CheckedCodec<X, S>;
+}
+
+interface Host {
+  readonly process?: { emitWarning?(text: string): void };
+  readonly console: { warn(text: string): void };
+}
+
+const warned = /* @__PURE__ */ new Set<string>();
+
+function warnOfMissingFields(codec: Inner, schema: StandardSchemaV1): void {
+  // The outer schema of two gets the output of the inner schema, which may have any fields.
+  if (codec["~checks"] !== undefined) return;
+  const paths = missingFields(codec, schema).join(", ");
+  if (paths === "" || warned.has(paths)) return;
+  warned.add(paths);
+  const text = `checked(): the codec lacks ${paths}, which the schema declares. Such a field is never sent: add it to the codec`;
+  const { process, console } = globalThis as unknown as Host;
+  if (process?.emitWarning === undefined) console.warn(text);
+  else process.emitWarning(text);
 }
 
 /** Returns a decoder that validates the values of `decoder`, and throws as {@link checked} does. */

@@ -6,8 +6,13 @@ import type { MessageSource } from "./contract.ts";
 export interface Validator {
   /** A message type with the same wire format as the contract's, which encodes and decodes without validating. */
   readonly unvalidated: MessageSource;
-  /** Runs the user's schema on `value`, and returns its output or its issues. @throws what the schema throws */
-  validate(value: unknown): Validation;
+  /**
+   * Runs the user's schema on `value`, and returns its output or its issues.
+   *
+   * @param canWait whether the caller accepts a promise
+   * @throws what the schema throws
+   */
+  validate(value: unknown, canWait?: boolean): Validation;
 }
 
 const acceptsAll: StandardSchemaV1 = {
@@ -21,7 +26,10 @@ export function validatorOf(source: unknown): Validator | undefined {
     ? (source as { readonly "~checks"?: Checks })["~checks"]
     : { codec: acceptsAll, schemas: [source as StandardSchemaV1] };
   if (checks === undefined) return undefined;
-  return { unvalidated: checks.codec as MessageSource, validate: (value) => runSchemas(checks.schemas, value) };
+  return {
+    unvalidated: checks.codec as MessageSource,
+    validate: (value, canWait) => runSchemas(checks.schemas, value, canWait),
+  };
 }
 
 /** Whether a message type is a codec with its own encoding, rather than a Standard Schema, which is sent as CBOR. */

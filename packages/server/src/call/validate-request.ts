@@ -21,7 +21,7 @@ export function validateRequest(
 ): ValidRequest | Promise<ValidRequest> {
   let result: Validation;
   try {
-    result = call.run(() => validator.validate(request));
+    result = call.run(() => validator.validate(request, true));
   } catch (thrown) {
     throw validatorFailure(call, thrown);
   }

@@ -1,0 +1,65 @@
+/*
+ * Finds the fields that a validator declares and a codec lacks. Standard Schema cannot list fields, so this reads the
+ * documented properties of Zod's and Valibot's schemas, or else the Standard JSON Schema, which ArkType has.
+ */
+import { fieldSegment } from "../bytes/codec-error.ts";
+import { type Schema, typeGraphOf } from "../engine/schema.ts";
+import type { StandardSchemaV1 } from "../engine/types.ts";
+
+type Members = Readonly<Record<string, unknown>>;
+
+/** The properties in which a validator has an object's fields, a collection's items, and schemas of the same value. */
+const fieldNames = ["shape", "entries", "properties"];
+const itemNames = ["element", "item", "items", "valueType", "valueSchema", "value", "additionalProperties"];
+const innerNames = ["innerType", "in", "unwrap", "removeDefault", "wrapped", "options", "anyOf", "left", "right"];
+
+/** Ends the search in a validator that is endless. */
+const maxSteps = 2000;
+
+/** Returns the paths, such as `$.lines[].note`, of the fields that `validator` has and `codec` lacks. */
+export function missingFields(codec: object, validator: StandardSchemaV1): string[] {
+  const schema = typeGraphOf(codec)?.schema ?? "any";
+  const compared = new Map<Schema, Set<unknown>>();
+  const missing = new Set<string>();
+  const pending: [Schema, unknown, string][] = [[schema, describe(validator), "$"]];
+  for (let step = 0; step < Math.min(pending.length, maxSteps); step++) {
+    const [type, part, path] = pending[step] as (typeof pending)[number];
+    if (typeof type === "string" || compared.get(type)?.has(part)) continue;
+    compared.set(type, (compared.get(type) ?? new Set()).add(part));
+    if (type.type === "nullable") {
+      pending.push([type.of, part, path]);
+      continue;
+    }
+    const [fields] = membersOf(part, fieldNames);
+    const [item] = membersOf(part, itemNames);
+    if (type.type === "struct" && fields !== undefined) {
+      for (const [name, member] of Object.entries(fields as Members)) {
+        const field = type.fields.find((one) => one.name === name);
+        if (field === undefined) missing.add(path + fieldSegment(name));
+        else pending.push([field.of, member, path + fieldSegment(name)]);
+      }
+    } else if (item !== undefined && /^(?:array|set|map|record)$/.test(type.type)) {
+      pending.push([(type as { readonly of: Schema }).of, item, `${path}[]`]);
+    } else for (const inner of new Set(membersOf(part, innerNames).flat())) pending.push([type, inner, path]);
+  }
+  return [...missing];
+}
+
+function describe(validator: StandardSchemaV1): unknown {
+  const { vendor, jsonSchema } = validator["~standard"] as { vendor: string; jsonSchema?: Members };
+  if (vendor === "zod" || jsonSchema === undefined) return validator;
+  // ArkType otherwise throws for a type that JSON lacks.
+  const libraryOptions = { fallback: ({ base }: Members) => base };
+  return (jsonSchema["input"] as (options: object) => unknown)({ target: "draft-2020-12", libraryOptions });
+}
+
+/** The objects that a part of a validator has under these names, as properties or as the results of methods. */
+function membersOf(part: unknown, names: readonly string[]): unknown[] {
+  if (typeof part !== "object" || part === null) return [];
+  return names
+    .map((name): unknown => {
+      const member = ((part as Members)["def"] as Members | undefined)?.[name] ?? (part as Members)[name];
+      return typeof member === "function" ? member.call(part) : member;
+    })
+    .filter((member) => typeof member === "object" && member !== null);
+}
