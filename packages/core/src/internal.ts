@@ -76,6 +76,7 @@ export { callListener, emitWarning, ignoreRejection, isPrintableError, syncResul
 export { backoffMs, type BackoffOptions, defaultBackoff, retryDelayMs } from "./system/backoff.ts";
 export { DeadlineHeap, type HeapEntry } from "./system/deadline-heap.ts";
 export { DeadlineWheel, type DeadlineWheelOptions, type WheelEntry, type WheelSlot } from "./system/deadline-wheel.ts";
+export { afterReads, startPeerTimeout } from "./system/peer-timeout.ts";
 export { uniform } from "./system/random.ts";
 export type { BuiltInMethod, CallEnvironment } from "./transport/transport.ts";
 export { hasExplicitKeepalive } from "./transport/limits.ts";

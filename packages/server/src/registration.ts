@@ -1,5 +1,5 @@
 import { type Clock, type Instance, type Lease, type Listener, type Registry, RpcError } from "@pipit/core";
-import { emitWarning } from "@pipit/core/internal";
+import { emitWarning, startPeerTimeout } from "@pipit/core/internal";
 import { portNumber, type ServerListenOptions, type ServerOptions } from "./options.ts";
 
 /** Timeout for registering one service, in milliseconds. Far longer than joining a gossip cluster (3 s by default). */
@@ -96,11 +96,12 @@ function portOf(advertise: ServerListenOptions["advertise"]): number | undefined
 /** Awaits a service's registration, or rejects after {@link registerTimeoutMs}. A late registration is undone. */
 function inTime(answer: Promise<Lease>, clock: Clock, service: string): Promise<Lease> {
   return new Promise((resolve, reject) => {
-    const cancel = clock.after(registerTimeoutMs, () => {
+    const onTimeout = (): void => {
       const text = `Cannot announce ${service}: registry.register() timed out after ${registerTimeoutMs} ms`;
       reject(new RpcError("unavailable", `${text}; check that the registry is reachable, then listen again`));
       answer.then((lease) => lease.release()).catch(emitWarning);
-    });
+    };
+    const cancel = startPeerTimeout(clock, registerTimeoutMs, onTimeout, { background: false });
     answer.then(resolve, reject).finally(cancel);
   });
 }

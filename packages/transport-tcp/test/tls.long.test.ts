@@ -198,6 +198,23 @@ describe("a TLS server", () => {
     assert.equal(station.waitingCount, 0);
   });
 
+  test("does not count a stall of its own process against a handshake", async () => {
+    const clock = virtualClock();
+    const events: TlsErrorEvent[] = [];
+    const tls = { ...server, handshakeTimeoutMs: 100, onTlsError: (event: TlsErrorEvent) => void events.push(event) };
+    await using station = await Station.open(tcpStreams({ tls, clock }));
+    const port = Number(station.address.split(":")[1]);
+    // The client verifies the certificate before the server has read the end of the handshake.
+    const stall = (): undefined => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150);
+    const socket = openTls({ host: "127.0.0.1", port, ca: pem("authority.pem"), checkServerIdentity: stall });
+    socket.write(Uint8Array.of(1));
+    const far = await station.accepted();
+    await clock.advance(1000);
+    socket.end(Uint8Array.of(2));
+    await far.received(2);
+    assert.deepEqual(events, []);
+  });
+
   test("waits for the first byte of a handshake by the clock that it is given", async () => {
     const clock = virtualClock();
     await using station = await Station.open(tcpStreams({ tls: { ...server, handshakeTimeoutMs: 60_000 }, clock }));

@@ -6,6 +6,7 @@ import {
   RpcError,
   type StreamPeer,
 } from "@pipit/core";
+import { startPeerTimeout } from "@pipit/core/internal";
 import { Connection } from "./connection.ts";
 import { lingerMs } from "../liveness/close-timer.ts";
 import { keepaliveTimeout } from "../liveness/keepalive.ts";
@@ -142,7 +143,7 @@ export abstract class BaseClientConnection extends Connection<ConnectOptions> {
     const { stream, options } = this;
     this.state = "closed";
     if (stream !== undefined) {
-      this.#stopLinger = options.clock.after(lingerMs, () => stream.destroy(), { background: true });
+      this.#stopLinger = startPeerTimeout(options.clock, lingerMs, () => stream.destroy());
     }
     this.release(reason);
     options.handler.onClosed(error);

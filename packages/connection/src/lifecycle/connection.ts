@@ -63,8 +63,8 @@ export abstract class Connection<O extends Pick<EndOptions, "clock" | "limits">>
   /** Starts the stall timeout if the rest of a handshake, frame or message has yet to arrive from the peer. */
   protected checkStall(): void {
     const { clock, limits } = this.options;
-    this.#stallDetector ??= new StallDetector(clock, limits.handshakeTimeoutMs, this.session, this.traffic);
-    this.#stallDetector.check();
+    this.#stallDetector ??= new StallDetector(clock, this.traffic);
+    this.#stallDetector.check(this.session, limits.handshakeTimeoutMs);
   }
 
   protected stopStallTimer(): void {

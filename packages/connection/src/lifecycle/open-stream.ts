@@ -1,5 +1,5 @@
 import { type ByteStream, type ByteTransport, type ConnectOptions, RpcError } from "@pipit/core";
-import { isPrintableError, messageOf } from "@pipit/core/internal";
+import { isPrintableError, messageOf, startPeerTimeout } from "@pipit/core/internal";
 
 /** How long a transport gets to react to the abort signal before its attempt is abandoned, in milliseconds. */
 const abortGraceMs = 1000;
@@ -18,12 +18,13 @@ export async function openStream(
 ): Promise<ByteStream> {
   let stopTimer: (() => void) | undefined;
   const abandoned = new Promise<never>((_, reject) => {
-    stopTimer = clock.after(connectTimeoutMs, () => {
+    const onTimeout = (): void => {
       const text = `No connection to ${address} within ${connectTimeoutMs} ms`;
       const timeout = new RpcError("unavailable", text, { handled: "no" });
       stopTimer = clock.after(abortGraceMs, () => reject(timeout));
       connecting.abort(timeout);
-    });
+    };
+    stopTimer = startPeerTimeout(clock, connectTimeoutMs, onTimeout, { background: false });
   });
   const opening = (async () => streams.connect(address, { signal: connecting.signal, clock, serverName, proxy }))();
   try {

@@ -1,5 +1,6 @@
 import type { ByteStream, Clock } from "@pipit/core";
-import type { Traffic } from "./traffic.ts";
+import { PeerTimer } from "./peer-timer.ts";
+import { Traffic } from "./traffic.ts";
 
 /** How long a half-closed connection waits for the peer to close its half, in milliseconds. */
 export const lingerMs = 2000;
@@ -11,18 +12,17 @@ export const unreadTimeoutMs = 30_000;
  * The single timer that can close a server connection: while replies stay unread, while the connection lingers after
  * a half-close, or while the protocol waits for the client.
  */
-export class CloseTimer {
+export class CloseTimer extends PeerTimer {
   /** Whether reading is paused because the client does not read its replies. */
   isPaused = false;
   readonly #stream: ByteStream;
-  readonly #clock: Clock;
-  readonly #traffic: Traffic | undefined;
-  #cancel: (() => void) | undefined;
+  readonly #traffic: Traffic;
 
-  constructor(stream: ByteStream, clock: Clock, traffic?: Traffic) {
+  /** Creates a stopped timer. @param traffic the counters of `stream`, if it has any */
+  constructor(stream: ByteStream, clock: Clock, traffic: Traffic = new Traffic()) {
+    super(clock, traffic);
     this.#traffic = traffic;
     this.#stream = stream;
-    this.#clock = clock;
   }
 
   /** Pauses reading. Until {@link resume}, the stream is destroyed if it sends nothing for {@link unreadTimeoutMs}. */
@@ -30,7 +30,7 @@ export class CloseTimer {
     if (this.isPaused) return;
     this.isPaused = true;
     this.#stream.pause();
-    this.#destroyWhenStalled(unreadTimeoutMs);
+    this.#destroyWhenStalled();
   }
 
   /** Resumes reading. Returns false if reading was not paused. */
@@ -51,34 +51,24 @@ export class CloseTimer {
   end(timeoutMs?: number): void {
     this.#stream.end();
     this.resume();
-    const hasBacklog = this.#traffic?.hasBacklog ?? this.#stream.unsentBytes > 0;
-    if (timeoutMs === undefined && hasBacklog) this.#destroyWhenStalled(unreadTimeoutMs);
+    if (timeoutMs === undefined && this.#traffic.hasBacklog) this.#destroyWhenStalled();
     else this.destroyAfter(timeoutMs ?? lingerMs);
   }
 
   /** Replaces the running timer with one that destroys the stream. */
   destroyAfter(delayMs: number): void {
-    this.stop();
-    this.wait(delayMs, () => this.#stream.destroy());
+    this.start(delayMs, () => this.#stream.destroy());
   }
 
   /** Runs `callback` after the delay, unless the timer is already in use. */
   wait(delayMs: number, callback: () => void): void {
-    this.#cancel ??= this.#clock.after(delayMs, callback, { background: true });
-  }
-
-  stop(): void {
-    this.#cancel?.();
-    this.#cancel = undefined;
+    if (!this.isRunning) this.start(delayMs, callback);
   }
 
   /** Replaces the running timer with one that destroys the stream after a period in which it has sent nothing. */
-  #destroyWhenStalled(periodMs: number): void {
-    const sentBytes = this.#traffic?.sentBytes ?? 0;
-    const hadUnsent = this.#stream.unsentBytes > 0;
-    this.stop();
-    this.wait(periodMs, () => {
-      if (hadUnsent && (this.#traffic?.sentBytes ?? 0) > sentBytes) this.#destroyWhenStalled(periodMs);
+  #destroyWhenStalled(): void {
+    this.start(unreadTimeoutMs, ({ hasSentBacklog }) => {
+      if (hasSentBacklog) this.#destroyWhenStalled();
       else this.#stream.destroy();
     });
   }

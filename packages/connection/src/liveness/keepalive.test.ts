@@ -47,7 +47,7 @@ test("a partly received frame does not time out while reading is paused", async 
   const { clock, traffic, stream } = silentPeer();
   const faults: string[] = [];
   const session = { closed: false, partial: true, unfinished: false, frames: 0, chunks: 0 };
-  new StallDetector(clock, 10_000, { ...session, fault: (text) => void faults.push(text) }, traffic).check();
+  new StallDetector(clock, traffic).check({ ...session, fault: (text) => void faults.push(text) }, 10_000);
   stream.pause();
   await clock.advance(95_000);
   stream.resume();

@@ -19,7 +19,7 @@ function guarded(): { session: { partial: boolean; frames: number }; runTimer: (
     },
     fault: (text: string) => void faults.push(text),
   };
-  new StallDetector(clock, 10_000, session, new Traffic()).check();
+  new StallDetector(clock, new Traffic()).check(session, 10);
   return { session, runTimer: () => timers.shift()?.(), faults };
 }
 
@@ -37,5 +37,5 @@ test("a frame that is never completed ends the connection", () => {
   runTimer();
   assert.deepEqual(faults, []);
   runTimer();
-  assert.deepEqual(faults, ["Peer stalled: no complete frame received for 10000 ms"]);
+  assert.deepEqual(faults, ["Peer stalled: no complete frame received for 10 ms"]);
 });

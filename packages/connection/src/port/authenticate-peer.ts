@@ -1,4 +1,5 @@
 import { type ListenOptions, RpcError, type StreamPeer } from "@pipit/core";
+import { startPeerTimeout } from "@pipit/core/internal";
 
 /**
  * Runs the server's `authenticate` hook with a timeout, and returns the peer's identity.
@@ -10,7 +11,7 @@ export async function authenticatePeer(peer: StreamPeer, { acceptor, clock, limi
   try {
     const late = new Promise((_resolve, reject) => {
       const giveUp = (): void => reject(new RpcError("deadline_exceeded", "authenticate() timed out"));
-      stopTimer = clock.after(limits.handshakeTimeoutMs, giveUp, { background: true });
+      stopTimer = startPeerTimeout(clock, limits.handshakeTimeoutMs, giveUp);
     });
     return await Promise.race([acceptor.authenticate?.(peer), late]);
   } catch (error) {

@@ -9,6 +9,7 @@ import {
   streamsInput,
   streamsOutput,
 } from "@pipit/core";
+import { startPeerTimeout } from "@pipit/core/internal";
 import type { DubboContext } from "../calls/dubbo-context.ts";
 import { ClassicClientCall } from "./client-call.ts";
 import { cancelEvent, drainedEvent, readOnlyEvent, receiveEvent, sendEvent, sendHeartbeat } from "./events.ts";
@@ -109,7 +110,7 @@ export class ClassicClientConnection
     this.output.attach(stream);
     sendHeartbeat(this);
     const onTimeout = (): void => this.fault("Handshake timeout: the server sent nothing; check the port");
-    this.#stopTimer = clock.after(limits.handshakeTimeoutMs, onTimeout);
+    this.#stopTimer = startPeerTimeout(clock, limits.handshakeTimeoutMs, onTimeout, { background: false });
   }
 
   protected override endCalls(reason: RpcError): void {

@@ -10,6 +10,7 @@ import {
   type Transport,
   unary,
 } from "@pipit/core";
+import { startPeerTimeout } from "@pipit/core/internal";
 import { dubbo } from "../transport/dubbo.ts";
 import type { ApplicationInstance } from "./application-instance.ts";
 
@@ -81,6 +82,6 @@ function callOnce(transport: Transport, address: string, method: Method, request
       },
     });
     const late = new RpcError("deadline_exceeded", `Metadata request to ${address} timed out after ${timeoutMs} ms`);
-    const cancel = systemClock.after(timeoutMs, () => connection.destroy(late), { background: true });
+    const cancel = startPeerTimeout(systemClock, timeoutMs, () => connection.destroy(late));
   });
 }

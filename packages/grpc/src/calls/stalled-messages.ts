@@ -1,4 +1,5 @@
 import type { Clock } from "@pipit/core";
+import { afterReads } from "@pipit/core/internal";
 
 /**
  * Bytes per second on the connection that excuse a stream's silence. Its DATA may be queued behind other streams, and
@@ -47,7 +48,7 @@ export class StalledMessages {
 
   #schedule(): void {
     const bytes = this.#transferredBytes();
-    this.#cancel = this.#clock.after(this.#intervalMs, () => this.#check(bytes), { background: true });
+    this.#cancel = afterReads(this.#clock, this.#intervalMs, () => this.#check(bytes));
   }
 
   #check(earlierBytes: number): void {

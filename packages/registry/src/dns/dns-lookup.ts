@@ -1,4 +1,4 @@
-import { syncResult } from "@pipit/core/internal";
+import { startPeerTimeout, syncResult } from "@pipit/core/internal";
 import { ipVersion, joinHostPort, parseAddress } from "../support/address.ts";
 import type { Clock } from "../system/clock.ts";
 import { type CachedAnswer, type DnsOutcome, nothingCached, updateCachedAnswer } from "./dns-cached-answer.ts";
@@ -190,7 +190,7 @@ export class DnsLookup {
   async #withTimeout<T extends object>(name: string, ask: () => Promise<readonly T[]>): Promise<DnsOutcome<T>> {
     let cancel: (() => void) | undefined;
     const timeout = new Promise<DnsOutcome<T>>((resolve) => {
-      cancel = this.#clock.after(this.#timeoutMs, () => {
+      cancel = startPeerTimeout(this.#clock, this.#timeoutMs, () => {
         resolve({ type: "failure", error: new Error(`DNS query for "${name}" timed out after ${this.#timeoutMs} ms`) });
       });
     });

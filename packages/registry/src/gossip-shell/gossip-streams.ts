@@ -1,4 +1,5 @@
 import type { Server, Socket } from "node:net";
+import { startPeerTimeout } from "@pipit/core/internal";
 import { joinHostPort, parseIpPort } from "../support/address.ts";
 import type { FrameReader } from "../support/frame-reader.ts";
 import { builtin } from "../system/builtin.ts";
@@ -133,7 +134,9 @@ export class GossipStreams {
     const connection = this.#add(to, socket, false);
     this.#outgoingCount += 1;
     if (!this.#kept.has(to)) this.#kept.set(to, connection);
-    const cancelTimeout = this.#options.clock.after(connectTimeoutMs, () => this.#fail(connection, "unreachable"));
+    const cancelTimeout = startPeerTimeout(this.#options.clock, connectTimeoutMs, () =>
+      this.#fail(connection, "unreachable"),
+    );
     socket.once("close", cancelTimeout);
     socket.once("connect", () => {
       cancelTimeout();

@@ -1,3 +1,4 @@
+import { startPeerTimeout } from "@pipit/core/internal";
 import type { Clock } from "../system/clock.ts";
 
 /** Delay between joining the cluster and publishing the first instance lists, so that peers' instances can arrive. */
@@ -65,6 +66,6 @@ export class JoinWait {
 
   #arm(ms: number, run: () => void): void {
     this.#cancelTimer?.();
-    this.#cancelTimer = this.#options.clock.after(ms, run);
+    this.#cancelTimer = startPeerTimeout(this.#options.clock, ms, run);
   }
 }

@@ -1,4 +1,5 @@
 import type { Random } from "@pipit/core";
+import { startPeerTimeout } from "@pipit/core/internal";
 import type { Clock } from "../system/clock.ts";
 import { backoffMs } from "./backoff.ts";
 import { type EntrySession, type RegistryDriver, RegistryRefusal, type RemoteEntry } from "./driver.ts";
@@ -57,7 +58,7 @@ export class EntryReconciler {
         if (this.#slots.get(key)?.wanted === entry) void this.set(key, undefined);
         reject(error);
       };
-      const cancel = this.#options.clock.after(timeoutMs, () => giveUp(lastError));
+      const cancel = startPeerTimeout(this.#options.clock, timeoutMs, () => giveUp(lastError));
       const afterTry = (error?: unknown): void => {
         if (error === undefined) {
           cancel();

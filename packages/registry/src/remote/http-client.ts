@@ -1,4 +1,4 @@
-import { rejectNacos } from "@pipit/core/internal";
+import { rejectNacos, startPeerTimeout } from "@pipit/core/internal";
 import type { Agent, IncomingMessage } from "node:http";
 import { builtin } from "../system/builtin.ts";
 import type { Clock } from "../system/clock.ts";
@@ -101,7 +101,7 @@ export class HttpClient {
     done();
     const tooLong = (): void =>
       void response.destroy(new Error(`Timed out waiting for ${endpoint.host} to end its streaming response`));
-    const cancelLimit = limitMs === undefined ? undefined : this.#options.clock.after(limitMs, tooLong);
+    const cancelLimit = limitMs === undefined ? undefined : startPeerTimeout(this.#options.clock, limitMs, tooLong);
     const end = (): void => void response.destroy();
     signal.addEventListener("abort", end);
     if (signal.aborted) end();
@@ -168,7 +168,7 @@ export class HttpClient {
     return new Promise((resolve, reject) => {
       const options = { method, headers, lookup: sharedLookup, agent, ...tls };
       const request = module.request(new URL(endpoint.pathname.replace(/\/$/, "") + path, endpoint), options);
-      const cancel = clock.after(timeoutMs, () =>
+      const cancel = startPeerTimeout(clock, timeoutMs, () =>
         request.destroy(new Error(`No answer from ${endpoint.host} within ${timeoutMs / 1000} s`)),
       );
       request.on("response", (response) => {

@@ -1,4 +1,4 @@
-import { callListener, isPrintableError, messageOf } from "@pipit/core/internal";
+import { callListener, isPrintableError, messageOf, startPeerTimeout } from "@pipit/core/internal";
 import type { Clock } from "../system/clock.ts";
 import { bindContext } from "./bind-context.ts";
 
@@ -18,7 +18,9 @@ export function guardListener<E>(listen: ((event: E) => unknown) | undefined): (
 /** Calls a user-supplied function. Rejects if it throws, rejects or does not settle in time, so it can be retried. */
 export function callWithTimeout<T>(name: string, call: () => T | PromiseLike<T>, clock: Clock): Promise<T> {
   return new Promise((resolve, reject) => {
-    const cancel = clock.after(timeoutMs, () => reject(new Error(`${name} timed out after ${timeoutMs} ms`)));
+    const cancel = startPeerTimeout(clock, timeoutMs, () =>
+      reject(new Error(`${name} timed out after ${timeoutMs} ms`)),
+    );
     const fail = (cause: unknown): void =>
       reject(isPrintableError(cause) ? cause : new Error(messageOf(cause), { cause }));
     (async () => call())().then(resolve, fail).finally(cancel);

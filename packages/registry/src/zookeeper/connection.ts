@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { startPeerTimeout } from "@pipit/core/internal";
 import { builtin } from "../system/builtin.ts";
 import type { Clock } from "../system/clock.ts";
 import { RegistryRefusal } from "../remote/driver.ts";
@@ -88,17 +89,17 @@ export class ZooKeeperConnection {
   readonly #clock: Clock;
   readonly #onClosed: (error: Error) => void;
   readonly #waiting = new Map<number, Waiting>();
-  #lastReceivedMs: number;
   #lastXid = 0;
   #error: Error | undefined;
   #cancelPing: (() => void) | undefined;
+  /** Cancels the timeout of the oldest unanswered ping. */
+  #cancelPingTimeout: (() => void) | undefined;
 
   constructor(socket: Socket, session: ZooKeeperSession, { clock, onClosed }: ConnectionOptions) {
     this.#socket = socket;
     this.session = session;
     this.#clock = clock;
     this.#onClosed = onClosed;
-    this.#lastReceivedMs = clock.now();
     this.#schedulePing();
   }
 
@@ -118,7 +119,8 @@ export class ZooKeeperConnection {
 
   /** @internal Handles a received frame. */
   receive(frame: Buffer, onEvent: (path: string) => void): void {
-    this.#lastReceivedMs = this.#clock.now();
+    this.#cancelPingTimeout?.();
+    this.#cancelPingTimeout = undefined;
     const reader = new JuteReader(frame);
     const xid = reader.int();
     reader.long(); // the server's last transaction
@@ -149,23 +151,20 @@ export class ZooKeeperConnection {
     if (this.#error !== undefined) return;
     this.#error = error;
     this.#cancelPing?.();
+    this.#cancelPingTimeout?.();
     this.#socket.destroy();
     for (const { reject } of this.#waiting.values()) reject(error);
     this.#waiting.clear();
     this.#onClosed(error);
   }
 
-  /** Keepalive: closes the connection if nothing was received for more than half the session timeout. */
+  /** Keepalive: pings three times per session timeout, and closes the connection if nothing arrives in between. */
   #schedulePing(): void {
-    const { timeoutMs } = this.session;
-    this.#cancelPing = this.#clock.after(timeoutMs / 3, () => {
-      if (this.#clock.now() - this.#lastReceivedMs > timeoutMs / 2) {
-        return this.end(
-          new Error(
-            `ZooKeeper keepalive timeout: no response for ${Math.round(this.#clock.now() - this.#lastReceivedMs)} ms`,
-          ),
-        );
-      }
+    const periodMs = this.session.timeoutMs / 3;
+    this.#cancelPing = this.#clock.after(periodMs, () => {
+      this.#cancelPingTimeout ??= startPeerTimeout(this.#clock, periodMs, () =>
+        this.end(new Error(`ZooKeeper keepalive timeout: no response for ${Math.round(periodMs)} ms`)),
+      );
       this.#socket.write(new JuteWriter().int(xids.ping).int(operations.ping).frame());
       this.#schedulePing();
     });
@@ -190,7 +189,9 @@ export function connectZooKeeper(options: ConnectionOptions): Promise<ZooKeeperC
       reject(error);
       connection?.end(error);
     };
-    const cancel = clock.after(connectTimeoutMs, () => fail(new Error(`No answer from ${host}:${port} within 5 s`)));
+    const cancel = startPeerTimeout(clock, connectTimeoutMs, () =>
+      fail(new Error(`No answer from ${host}:${port} within 5 s`)),
+    );
     socket.setNoDelay(true);
     socket.on("error", fail);
     socket.on("close", () => fail(new Error(`ZooKeeper at ${host}:${port} has closed the connection`)));

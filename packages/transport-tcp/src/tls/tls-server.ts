@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import type { Server as TlsServer, TlsOptions as TlsServerOptions, TLSSocket } from "node:tls";
 import type { Clock } from "@pipit/core";
+import { startPeerTimeout } from "@pipit/core/internal";
 import { formatAddress, plainIp } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
 import { certificateHost } from "../support/host-name.ts";
@@ -47,6 +48,8 @@ export class TlsAcceptor {
   readonly #clock: Clock;
   readonly #handshakeTimeoutMs: number;
   readonly #report: ReportTlsError;
+  /** Sockets in the second half of their handshake timeout, each with the function that cancels it. */
+  readonly #slowHandshakes = new WeakMap<TLSSocket, () => void>();
   #named: ReadonlyMap<string, TlsMaterial> = new Map();
   #main: TlsMaterial;
 
@@ -72,19 +75,30 @@ export class TlsAcceptor {
       ...main.options,
       requestCert: requestClientCert !== false,
       rejectUnauthorized: requestClientCert === true,
-      // Use Node's timer, because only Node has access to the TLS socket during the handshake.
-      handshakeTimeout: Math.min(handshakeTimeoutMs, maxTimerMs),
+      // Node's timer counts stalls of this process, but only its event reveals the TLS socket during the handshake.
+      // So it measures the first half of the timeout, and a peer timeout measures the second half.
+      handshakeTimeout: Math.min(handshakeTimeoutMs / 2, maxTimerMs),
       SNICallback: (name, callback) => callback(null, this.#named.get(certificateHost(name))?.context),
       ...alpnOptions(alpn, portAlpn),
     });
     this.#server.on("secureConnection", (socket) => {
+      this.#slowHandshakes.get(socket)?.();
       this.#reportIgnored(socket);
       onSecured(socket);
     });
-    this.#server.on("tlsClientError", (error, socket) => {
-      const fault = certificateFaultOf(socket);
-      this.#reportFailure(fault === undefined ? error : certificateError(fault), addressOf(socket), fault);
-      socket.destroy(); // Node leaves it open after a handshake timeout
+    this.#server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => {
+      const fail = (): void => {
+        const fault = certificateFaultOf(socket);
+        this.#reportFailure(fault === undefined ? error : certificateError(fault), addressOf(socket), fault);
+        socket.destroy();
+      };
+      if (error.code !== "ERR_TLS_HANDSHAKE_TIMEOUT" || socket.destroyed) return fail();
+      // Node leaves the socket open, and emits no further `tlsClientError` for it.
+      const cancel = this.#destroyAfter(handshakeTimeoutMs / 2, socket.once("close", fail));
+      this.#slowHandshakes.set(socket, () => {
+        cancel();
+        socket.off("close", fail);
+      });
     });
   }
 
@@ -124,7 +138,7 @@ export class TlsAcceptor {
 
   /** Destroys the socket after `delayMs`. Returns a function that cancels the timer. */
   #destroyAfter(delayMs: number, socket: Socket): () => void {
-    const cancel = this.#clock.after(delayMs, () => void socket.destroy(), { background: true });
+    const cancel = startPeerTimeout(this.#clock, delayMs, () => void socket.destroy());
     socket.once("close", cancel);
     return cancel;
   }

@@ -1,4 +1,5 @@
 import { type ClientConnection, type ConnectOptions, RpcError, type StreamPeer } from "@pipit/core";
+import { startPeerTimeout } from "@pipit/core/internal";
 import { connectError } from "@pipit/transport-tcp/internal";
 import { type DatagramHandler, type DatagramSocket, type DatagramSockets, peerAt } from "../sockets/sockets.ts";
 
@@ -16,9 +17,9 @@ export abstract class DatagramConnection implements DatagramHandler {
   constructor(sockets: DatagramSockets, address: string, options: ConnectOptions, isSecure: boolean) {
     this.address = address;
     this.options = options;
-    this.#stopTimer = options.clock.after(options.connectTimeoutMs, () => {
+    const onTimeout = (): void =>
       this.destroy(new RpcError("unavailable", `Cannot connect to ${address}: timed out`, { handled: "no" }));
-    });
+    this.#stopTimer = startPeerTimeout(options.clock, options.connectTimeoutMs, onTimeout, { background: false });
     sockets.connect(address, this).then(
       (socket) => {
         if (this.state !== "connecting") return socket.close();

@@ -2,7 +2,7 @@ import type * as Http from "node:http";
 import type { Duplex } from "node:stream";
 import { lingerMs, unreadTimeoutMs } from "@pipit/connection/unstable";
 import { type ByteStream, type Method, RpcError, type ServeOptions, type WireConnection } from "@pipit/core";
-import { loadBuiltin } from "@pipit/core/internal";
+import { afterReads, loadBuiltin, startPeerTimeout } from "@pipit/core/internal";
 import { toSocket } from "../../support/to-socket.ts";
 import { rejectUpgrade } from "../../websocket/upgrade.ts";
 import type { Router } from "../router.ts";
@@ -138,15 +138,15 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
     );
   }
 
-  #after(delayMs: number, callback: () => void): void {
+  #after(delayMs: number, callback: () => void, startTimer = startPeerTimeout): void {
     this.#stopTimer?.();
-    if (!this.#socket.destroyed) this.#stopTimer = this.#options.clock.after(delayMs, callback, { background: true });
+    if (!this.#socket.destroyed) this.#stopTimer = startTimer(this.#options.clock, delayMs, callback);
   }
 
   #checkLater(): void {
-    this.#after(this.#options.limits.handshakeTimeoutMs, () =>
-      this.#isStalled() ? this.destroy() : this.#checkLater(),
-    );
+    const check = (): void => (this.#isStalled() ? this.destroy() : this.#checkLater());
+    // Without an incomplete request, only several checks in a row close the connection.
+    this.#after(this.#options.limits.handshakeTimeoutMs, check, this.#hadPartial ? startPeerTimeout : afterReads);
   }
 
   /** Whether the client is too slow to send headers or to read a response, or has been idle for too long. */

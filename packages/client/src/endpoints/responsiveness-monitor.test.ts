@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isStalled, type StallState, applyCheck } from "./stall-detector.ts";
+import { isStalled, type StallState, applyCheck } from "./responsiveness-monitor.ts";
 
 /** Looks at a connection: `.` nothing came, `!` something came, `-` no call is open. Returns the number of the look at which it was silent first. */
 function silentAt(checks: string, ping: () => boolean = () => true): number | undefined {

@@ -1,5 +1,5 @@
 import type { AsyncScope, ClientConnection, Clock } from "@pipit/core";
-import { getOrInsert } from "@pipit/core/internal";
+import { afterReads, getOrInsert } from "@pipit/core/internal";
 
 /** Interval between stall checks of the connections that have open calls, in milliseconds. */
 const checkEveryMs = 500;
@@ -54,7 +54,7 @@ export function isStalled({ isPinged, quietChecks }: StallState): boolean {
   return isPinged && quietChecks >= checksUntilStalled;
 }
 
-/** The endpoint whose connections a {@link StallDetector} monitors. */
+/** The endpoint whose connections a {@link ResponsivenessMonitor} monitors. */
 export interface MonitoredEndpoint {
   /** @internal Active and draining connections. */
   readonly openConnections: readonly ClientConnection[];
@@ -62,7 +62,7 @@ export interface MonitoredEndpoint {
   readonly callCount: number;
   /** @internal Total attempts that the endpoint answered successfully. */
   readonly answerCount: number;
-  /** @internal Called when the detector's `isUnresponsive` changes. */
+  /** @internal Called when the monitor's `isUnresponsive` changes. */
   onResponsivenessChange(): void;
   /**
    * @internal Called at each check while this connection is stalled.
@@ -75,7 +75,7 @@ export interface MonitoredEndpoint {
   onRecovered(connection: ClientConnection): void;
 }
 
-/** An empty map of connection states, shared by all stopped stall detectors since most endpoints are idle. */
+/** An empty map of connection states, shared by all stopped monitors since most endpoints are idle. */
 const noConnections: Map<ClientConnection, StallState> = new Map();
 
 /**
@@ -84,7 +84,7 @@ const noConnections: Map<ClientConnection, StallState> = new Map();
  *
  * One timer checks all connections of an endpoint, and runs only while calls are open, so there is no cost per call.
  */
-export class StallDetector {
+export class ResponsivenessMonitor {
   /** Whether a connection is stalled, and the server has not responded on any other connection. */
   isUnresponsive = false;
   isRunning = false;
@@ -144,15 +144,8 @@ export class StallDetector {
 
   #checkAfter(delayMs: number): void {
     this.#cancelCheck();
-    // Timers run before socket reads, so after a local stall a response may be unread. Check one turn later.
-    this.#setTimer(delayMs, () => this.#setTimer(0, () => this.#check()));
-  }
-
-  /** Sets the timer in the client's async context, so that it does not retain the context of a call. */
-  #setTimer(delayMs: number, fn: () => void): void {
-    this.#home.runInAsyncScope(() => {
-      this.#cancelCheck = this.#clock.after(delayMs, fn, { background: true });
-    });
+    // In the client's async context, so that the timer does not retain the context of a call.
+    this.#cancelCheck = this.#home.runInAsyncScope(() => afterReads(this.#clock, delayMs, () => this.#check()));
   }
 
   #check(): void {
