@@ -15,6 +15,7 @@ import {
   emitWarning,
   type OptionNames,
   processWide,
+  toHex,
 } from "@pipit/core/internal";
 import { listenTogether } from "@pipit/connection";
 import { tcp } from "@pipit/transport-tcp";
@@ -29,7 +30,6 @@ import {
   type ServerOptions,
 } from "./options.ts";
 import { registerServices } from "./registration.ts";
-import { createIdentity } from "./identity.ts";
 import { ServerCore } from "./server-core.ts";
 import type { ServerStats } from "./server-stats.ts";
 
@@ -119,7 +119,9 @@ class PipitServer implements Server {
   constructor(options: ServerOptions) {
     this.#options = options;
     const resolved = resolveServerOptions(options);
-    this.#identity = createIdentity(options.id, resolved.random, options.random === undefined);
+    const randomId = (): string => toHex(resolved.random.bytes(8));
+    // An empty id would be shared by many servers. The generation tells the restarts of one id apart.
+    this.#identity = { id: options.id || randomId(), generation: randomId() };
     this.id = this.#identity.id;
     this.#core = new ServerCore(this.#table, options, resolved);
     addBuiltIns(this.#table, options, { isAccepting: () => this.#core.accepting, stats: () => this.stats() });
