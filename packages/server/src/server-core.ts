@@ -42,7 +42,6 @@ import { callerScope } from "./once/caller-scope.ts";
 import { memoryReplyStore } from "./once/memory-reply-store.ts";
 import type { ReplyStore } from "./once/reply-store.ts";
 import type { OnceHost } from "./once/run-once.ts";
-import { type Overload, OverloadDetector } from "./admission/overload-detector.ts";
 import { QueuedCall } from "./admission/queued-call.ts";
 import { runCall } from "./run-call.ts";
 import type { CallHost } from "./call/call-host.ts";
@@ -60,8 +59,8 @@ export interface ServerCounts {
   deadlinesExceeded: number;
 }
 
-/** One call in this many is timed, for {@link OverloadDetector}. A power of two. */
-const timedEvery = 64;
+/** The server warns of overload when this many calls have timed out in their handlers, and fewer ended otherwise. */
+const timeoutsToWarn = 200;
 
 /** How long one load shedding error object is reused for other rejected calls, in milliseconds. */
 const refusalLifeMs = 100;
@@ -84,7 +83,6 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly #scheduler: CallScheduler | undefined;
   readonly #limiters: MethodLimiters | undefined;
   readonly #delay: LoopDelayMeter;
-  readonly #overload = new OverloadDetector();
   readonly #observers: Observers;
   readonly #errorLog: ErrorLog;
   readonly #refusals = new Map<string, { readonly error: RpcError; readonly untilMs: number }>();
@@ -98,6 +96,8 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly serviceListeners: Set<() => void> = new Set();
   /** Whether the server accepts calls. `/readyz` and the health service report it. */
   accepting = true;
+  /** The timeouts since `endedBefore` calls had ended. Undefined once the server has warned of overload. */
+  #timeouts: { count: number; readonly endedBefore: number } | undefined = { count: 0, endedBefore: 0 };
 
   constructor(table: HandlerTable, options: ServerOptions, resolved: ResolvedServerOptions) {
     this.table = table;
@@ -205,7 +205,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     if (callStart.hasSubscribers) publishStart(call);
     const nowMs = this.#scheduler?.sample();
     if (nowMs !== undefined) call.arrivedAtMs = nowMs;
-    else if (callEnd.hasSubscribers || this.counts.started % timedEvery === 0) call.arrivedAtMs = this.clock.now();
+    else if (callEnd.hasSubscribers) call.arrivedAtMs = this.clock.now();
     if (!entry.isPlain && streamsInput(entry.method)) {
       // Items may arrive before the handler starts. The stream's flow control window limits them.
       call.openRequests();
@@ -227,8 +227,6 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     call.onHandlerEnd();
     reportEnd(call);
     if (call.failedWith !== undefined) this.counts.failed++;
-    const { arrivedAtMs, entry } = call;
-    if (arrivedAtMs !== undefined && entry.isPlain) this.#overload.ended(this.clock.now() - arrivedAtMs);
     this.#limiters?.ended(call);
     if (call.holdsSlot) this.#admission.free(call.incoming.source);
   }
@@ -244,10 +242,11 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 
   countDeadline(): void {
     this.counts.deadlinesExceeded++;
-    const endedCount = this.counts.started - this.counts.refused - this.inFlight - this.queued;
-    const overload = this.#overload.expired(this.clock.now(), this.inFlight, endedCount);
-    if (overload === undefined) return;
-    printWarning(overloadText(overload, this.resolved.maxConcurrentCalls), "PipitWarning");
+    if (this.#timeouts === undefined || ++this.#timeouts.count < timeoutsToWarn) return;
+    const ended = this.counts.started - this.counts.refused - this.inFlight - this.queued;
+    const isOverloaded = ended - this.#timeouts.endedBefore < 2 * timeoutsToWarn;
+    this.#timeouts = isOverloaded ? undefined : { count: 0, endedBefore: ended };
+    if (isOverloaded) warnOfOverload(this.resolved.maxConcurrentCalls);
   }
 
   /** Cancels the calls that still run without a connection after the server has closed. */
@@ -379,11 +378,11 @@ function failUnknown(incoming: IncomingCall): void {
   incoming.refuse(new RpcError("unimplemented", `No method ${methodPath(incoming.method)} here`));
 }
 
-function overloadText({ expired, slots }: Overload, limit: number): string {
-  return (
-    `Most calls time out while their handlers run: ${expired} in the last seconds. If the handlers queue for a ` +
-    `scarce resource, such as database connections, lower the concurrency limit from ${limit}: ` +
-    `createServer({ maxConcurrentCalls: ${slots} }) would be about right`
+function warnOfOverload(limit: number): void {
+  printWarning(
+    "Most calls time out while their handlers run. If the handlers queue for a scarce resource, such as database " +
+      `connections, lower maxConcurrentCalls from ${limit} to one or two times the size of that resource`,
+    "PipitWarning",
   );
 }
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { test } from "node:test";
 import { createClient, createServer, type ServerOptions, service, string, unary } from "pipit";
 import { fakeClock, memory } from "pipit/testing";
 import { outcome } from "../support/outcome.ts";
+import { warningsOf } from "../support/warnings.ts";
 
 const Orders = service("overload.Orders", { find: unary(string, string) });
 /** Database connections that the handlers share, and how long each query takes, in milliseconds. */
@@ -43,14 +43,27 @@ async function answered(options: ServerOptions): Promise<number> {
   return good / (20 * perSecond);
 }
 
-test("an overloaded server logs the number to set, and with that number it answers as many calls as it can", async () => {
-  const warned = once(process, "warning") as Promise<[Error]>;
-  assert.ok(
-    (await answered({ overloadProtection: false })) < 0.2,
-    "without a limit hardly any call is answered in time",
-  );
-  const [{ message }] = await warned;
-  const places = Number(/maxConcurrentCalls: (\d+) }/.exec(message)?.[1]);
-  assert.equal(places, connections, message);
-  assert.ok((await answered({ maxConcurrentCalls: places })) > 0.9);
+test("an overloaded server warns once, and with the advised limit it answers as many calls as it can", async () => {
+  const warnings = await warningsOf(async () => {
+    assert.ok((await answered({ overloadProtection: false })) < 0.2, "without a limit hardly any call is in time");
+  });
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0] ?? "", /lower maxConcurrentCalls from 8192 to one or two times the size/);
+  const limited = async (): Promise<void> => assert.ok((await answered({ maxConcurrentCalls: connections })) > 0.9);
+  assert.deepEqual(await warningsOf(limited), []);
+});
+
+test("a server on which a third of the calls time out does not warn of overload", async () => {
+  const clock = fakeClock();
+  const link = memory();
+  const server = createServer({ clock }).handle(Orders, { find: (id) => id || new Promise<never>(() => {}) });
+  await clock.runUntil(server.listen({ transport: link }));
+  const client = createClient({ target: link.address, transport: link, clock, defaults: { timeoutMs: 100 } });
+  const { find } = client.service(Orders);
+  const warnings = await warningsOf(async () => {
+    for (let round = 0; round < 500; round++)
+      await clock.runUntil(Promise.all(["a", "b", ""].map((id) => outcome(find(id)))));
+  });
+  assert.deepEqual([warnings, server.stats().calls.deadlinesExceeded >= 499], [[], true]);
+  await clock.runUntil(Promise.all([client.close(), server.close({ graceMs: 0 })]));
 });

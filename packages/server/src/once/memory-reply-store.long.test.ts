@@ -10,8 +10,8 @@ import type { ReplyClaim } from "./reply-store.ts";
 function loadedStore(t: TestContext, options: MemoryReplyStoreOptions = {}, keyLength = 36) {
   let nowMs = 0;
   let calls = 0;
-  const warnings: { atMs: number; text: string }[] = [];
-  t.mock.method(process, "emitWarning", (text: string) => void warnings.push({ atMs: nowMs, text }));
+  const warnings: string[] = [];
+  t.mock.method(process, "emitWarning", (text: string) => void warnings.push(text));
   const store = memoryReplyStore({ ...options, clock: { ...virtualClock(), now: () => nowMs } });
   const claim = (call: number): ReplyClaim => {
     const key = String(call).padStart(keyLength, "0");
@@ -44,21 +44,17 @@ test("by default 200 calls a second with replies of 4 kB are not refused, and th
   const { warnings, run } = loadedStore(t);
   run(200, 650, 4000);
   assert.equal(warnings.length, 1);
-  assert.match(warnings[0]?.text ?? "", /raise maxBytes from 167772160 to \d+, or lower ttlMs/);
+  assert.match(warnings[0] ?? "", /raise maxBytes from 167772160, or lower ttlMs/);
 });
 
-test("a rate that would fill the store is reported once, within seconds, with a limit that is enough", (t) => {
-  const { warnings, run } = loadedStore(t);
-  run(230, 60, 10);
+test("a store that fills up warns once, before it refuses a call", (t) => {
+  const { warnings, call, run } = loadedStore(t);
+  run(240, 560, 10);
   assert.equal(warnings.length, 0);
-  run(240, 60, 10);
+  run(240, 10, 10);
+  assert.match(warnings[0] ?? "", /nearly full.*raise maxEntries from 150000, or lower ttlMs from 600000/);
+  while (call(new Uint8Array(10)));
   assert.equal(warnings.length, 1);
-  const { atMs, text } = warnings[0] ?? assert.fail();
-  assert.ok(atMs < 81_000, `${atMs}`);
-  const [, maxEntries] = /rate of 240 once calls a second.*maxEntries from 150000 to (\d+),/.exec(text) ?? [];
-  const larger = loadedStore(t, { maxEntries: Number(maxEntries) });
-  larger.run(240, 650, 10);
-  assert.deepEqual(larger.warnings, []);
 });
 
 /** Bytes in use after garbage collection. */

@@ -1,6 +1,6 @@
 import { type Clock, RpcError, systemClock } from "@pipit/core";
+import { printWarning } from "@pipit/core/internal";
 import { ExpiryQueue } from "./expiry-queue.ts";
-import { FillForecast } from "./fill-forecast.ts";
 import { mayTake } from "../admission/fair-share.ts";
 import {
   isSameRequest,
@@ -39,6 +39,8 @@ const entryOverheadBytes = 560;
 const replyOverheadBytes = 280;
 /** Milliseconds that a stored reply is kept past its call's deadline, to allow for network delay. */
 const deadlineMarginMs = 60_000;
+/** The store warns at this fraction of a limit, shortly before a single caller reaches its fair share. */
+const warnAtFraction = 0.9;
 
 /** Most retries that wait for one running call. Needed because the store does not learn when a retry is cancelled. */
 const maxWaiting = 64;
@@ -92,7 +94,7 @@ interface Waiting {
 /**
  * A {@link ReplyStore} in the memory of one process, so clients retry a `once` call only on the same process. Keys are
  * never evicted early: new calls are rejected if the store is full or the caller exceeds its fair share. Emits one
- * process warning as soon as the current call rate would fill it.
+ * process warning when it is 90 % full.
  */
 export function memoryReplyStore(options: MemoryReplyStoreOptions = {}): ReplyStore {
   return new MemoryReplyStore(options);
@@ -109,10 +111,10 @@ class MemoryReplyStore implements ReplyStore {
   readonly #expiring = new ExpiryQueue<Finished>();
   /** The stored replies, ordered by their call's deadline, after which they may be evicted to free memory. */
   readonly #replies = new ExpiryQueue<Unread>();
-  readonly #forecast: FillForecast;
   /** How many entries and bytes each caller holds in the reply store. Callers without entries are removed. */
   readonly #shares = new Map<string, Share>();
   #bytes = 0;
+  #hasWarned = false;
 
   constructor(options: MemoryReplyStoreOptions) {
     const ttlMs: unknown = options.ttlMs ?? defaultTtlMs;
@@ -125,7 +127,6 @@ class MemoryReplyStore implements ReplyStore {
     for (const [name, value] of Object.entries(given)) {
       if (!(value > 0)) throw new RangeError(`Option ${name}: expected more than 0, got ${value}`);
     }
-    this.#forecast = new FillForecast(given);
   }
 
   claim(request: ReplyClaimRequest): ReplyClaim {
@@ -173,8 +174,20 @@ class MemoryReplyStore implements ReplyStore {
     this.#expiring.add(finished);
     this.#replies.add({ finished, expiresAtMs: Math.min(deadlineMs, finished.expiresAtMs) });
     this.#charge(share, 0, replyBytes);
-    this.#forecast.add(now, finished.expiresAtMs - now, weightBytes + replyBytes);
+    if (!this.#hasWarned) this.#warnIfNearlyFull();
     for (const { resolve } of waiting.splice(0)) resolve(reply);
+  }
+
+  #warnIfNearlyFull(): void {
+    const hasManyEntries = this.#running.size + this.#finished.size >= warnAtFraction * this.#maxEntries;
+    this.#hasWarned = hasManyEntries || this.#bytes >= warnAtFraction * this.#maxBytes;
+    if (!this.#hasWarned) return;
+    const limit = hasManyEntries ? `maxEntries from ${this.#maxEntries}` : `maxBytes from ${this.#maxBytes}`;
+    printWarning(
+      "The memory reply store is nearly full, and will then drop replies or refuse once calls. In the server option " +
+        `replyStore: memoryReplyStore({ … }), raise ${limit}, or lower ttlMs from ${this.#ttlMs}`,
+      "PipitWarning",
+    );
   }
 
   #release(key: string, { share, weightBytes, waiting }: Running): void {
