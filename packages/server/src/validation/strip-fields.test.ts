@@ -168,3 +168,48 @@ test("the number of validations does not grow with the message", () => {
   assert.deepEqual(sent, record(name, 1000));
   assert.ok(runs <= 3 + 2 * 32, `${runs} runs`);
 });
+
+/** An entity as ORMs make them: its posts refer back to it, and it has members that are not data. */
+function entity(): object {
+  const user = Object.assign(new Row(), {
+    posts: [] as object[],
+    team: Promise.resolve(),
+    save() {},
+    at: new Date(NaN),
+  });
+  user.posts.push({ title: "a", author: user }, { title: "b", author: user });
+  return user;
+}
+
+const Posts = z.array(z.object({ title: z.string(), author: Name }));
+const posts = ["a", "b"].map((title) => ({ title, author: name }));
+const unsendable: Readonly<Record<string, readonly [schema: object, message: unknown, sent: unknown]>> = {
+  "an entity": [Name, entity(), name],
+  "an entity in Valibot": [VName, entity(), name],
+  "a back reference that the schema reads": [Name.extend({ posts: Posts }), entity(), { ...name, posts }],
+  "a renamed field": [z.object({ posts: Posts }).transform((user) => ({ items: user.posts })), entity(), { posts }],
+  "a union whose other member reads a secret": [z.union([Admin, Name]), entity(), name],
+  "a schema that copies its input": [z.preprocess((user) => ({ ...(user as object) }), Name), entity(), name],
+  "a random default": [Name.extend({ id: z.string().default(randomUUID) }), entity(), name],
+  "a toJSON": [z.object({ user: Name }), { user: { toJSON: entity } }, { user: name }],
+  collections: [cases["collections of Zod"]?.[0] as object, nested(entity()), nested(name)],
+  "a getter that throws": [
+    Name,
+    Object.defineProperty({ ...row }, "team", { enumerable: true, get: assert.fail }),
+    name,
+  ],
+};
+
+for (const [what, [schema, message, sent]] of Object.entries(unsendable)) {
+  test(`a stripped field need not be encodable: ${what}`, () => assert.deepEqual(send(schema, message).sent, sent));
+}
+
+test("a field that the schema keeps and that cannot be encoded is an error, even if it is optional", () => {
+  assert.throws(() => send(Name.extend({ posts: z.unknown().optional() }), entity()), /contains itself/);
+  assert.throws(
+    () => send(Name.extend({ save: z.unknown().optional() }), entity()),
+    /\$\.save: expected a serializable/,
+  );
+  assert.throws(() => send(z.looseObject({}), entity()), /contains itself/);
+  assert.throws(() => send(Admin, entity()), /invalid/);
+});

@@ -1,4 +1,5 @@
 import { contentOf, type Fields, isObject, isPlainObject, isSameValue } from "./same-value.ts";
+import { fieldsReadBy, plainGraph } from "./sendable-part.ts";
 import { isSentAsFields, type Part, readAll, TrackedMessage, without } from "./tracked-message.ts";
 
 /** Simulates the receiver of a message. Both functions throw if the message is invalid. */
@@ -15,13 +16,20 @@ const searchValues = 32_768;
 
 /**
  * Removes the fields of a message that make no difference to its validated result. The schema's output cannot be sent
- * instead, since the receiver would transform it a second time. Does not change `message`.
+ * instead, since the receiver would transform it a second time. Does not change `given`.
  *
- * @throws what the receiver throws for `message`
+ * @throws what the receiver throws for the message
  */
-export function stripFields(message: unknown, receiver: Receiver): unknown {
+export function stripFields(given: unknown, receiver: Receiver): unknown {
   const accept = (value: unknown): unknown => receiver.validate(receiver.receive(value));
-  const output = accept(message);
+  let message = given;
+  let received: unknown;
+  try {
+    received = receiver.receive(message);
+  } catch (error) {
+    [message, received] = sendablePart(given, receiver, error);
+  }
+  const output = receiver.validate(received);
   if (!isObject(message) || isSameValue(message, output)) return message;
   // Most schemas only omit fields, and then their output shows which.
   const projected = project(message, output);
@@ -31,6 +39,31 @@ export function stripFields(message: unknown, receiver: Receiver): unknown {
     // The schema or the format requires one of the omitted fields.
   }
   return searchFields(message, output, receiver);
+}
+
+/**
+ * Reduces a message that cannot be encoded, such as an ORM's entity with a back reference or a promise, to the part that
+ * its schema uses. Returns that part, and the receiver's copy of it.
+ *
+ * @throws `failure`, the encoder's error, unless there is a more precise one
+ */
+function sendablePart(message: unknown, receiver: Receiver, failure: unknown): [sent: unknown, received: unknown] {
+  let error: unknown;
+  try {
+    const part = fieldsReadBy((view) => receiver.validate(view), message);
+    return [part, receiver.receive(part)];
+  } catch (thrown) {
+    error = thrown instanceof RangeError ? failure : thrown;
+  }
+  // A validator that copies its input, as ArkType does, reads every field. Its output shows which it keeps.
+  try {
+    const output = receiver.validate(plainGraph(message));
+    const part = project(plainGraph(message), output);
+    if (isSameValue(receiver.validate(receiver.receive(part)), output)) return [part, receiver.receive(part)];
+  } catch {
+    // The schema keeps a value that cannot be encoded, or rejects the message.
+  }
+  throw error;
 }
 
 /** Deep-copies the message `sent`, leaving out every key that is missing from `output`, its validated form. */

@@ -1,0 +1,45 @@
+import { tcpStreams } from "@pipit/transport-tcp";
+import { createClient, createServer, type ServerOptions, type Service, tcp } from "pipit";
+import { http } from "pipit/http";
+import { createFetchClient } from "pipit/http/client";
+import { udp } from "pipit/transport-udp";
+import { webSocketOver } from "./web-socket-client.ts";
+
+/** A service, and how it is served. */
+export interface Setup {
+  readonly contract: Service;
+  /** Default: `contract`. */
+  readonly clientContract?: Service;
+  readonly handlers: object;
+  readonly options?: ServerOptions;
+}
+
+/** The methods of a contract that is made at run time. */
+export type Caller = Readonly<Record<string, (request?: unknown, options?: object) => never>>;
+
+const host = "127.0.0.1";
+
+/** Serves a contract on real sockets, and runs `use` with each of Pipit's clients that carry JavaScript values. */
+export async function overEveryTransport(
+  { contract, clientContract = contract, handlers, options }: Setup,
+  use: (client: Caller, transport: string, url: string) => Promise<void>,
+): Promise<void> {
+  const server = createServer({ onError() {}, ...options }).handle(contract, handlers as never);
+  const datagrams = { maxDatagramBytes: 16_000 };
+  const target = `${host}:${(await server.listen({ host, transport: [tcp(), http({ webSocket: true })] })).port}`;
+  const udpTarget = `${host}:${(await server.listen({ host, transport: udp(datagrams) })).port}`;
+  const url = `http://${target}`;
+  const clients = {
+    native: createClient({ target }),
+    UDP: createClient({ target: udpTarget, transport: udp(datagrams) }),
+    WebSocket: createClient({ target: `ws://${target}`, transport: webSocketOver(tcpStreams()) }),
+    "http()": createClient({ target: url, transport: http() }),
+  };
+  try {
+    for (const [name, client] of Object.entries(clients)) await use(client.service(clientContract) as never, name, url);
+    await use(createFetchClient(clientContract, { url }) as never, "fetch", url);
+  } finally {
+    await Promise.all(Object.values(clients).map((client) => client.close()));
+    await server.close();
+  }
+}
