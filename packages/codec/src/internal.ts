@@ -40,7 +40,7 @@ export {
   toMs,
 } from "./engine/values.ts";
 export { readerFor } from "./engine/reader-for.ts";
-export { childrenOf, type TypeGraph, typeGraphOf } from "./engine/schema.ts";
+export { childrenOf, isNullAbsent, type TypeGraph, typeGraphOf } from "./engine/schema.ts";
 export { AsyncSchemaError, requireSync, runSchema, runSchemas, type Validation } from "./engine/run-schema.ts";
 export { type Checks, issuePath } from "./kinds/checked.ts";
 

@@ -160,7 +160,7 @@ const refused: readonly (readonly [string, AnyCodec, unknown, string, RegExp])[]
   ["a cycle", Chain, loop, "cycle", /the value contains itself/],
   ["a deep value", Chain, deep(600), "depth", /nested deeper than 512/],
   ["undefined for nullable", nullable(string), undefined, "missing", /expected string, got undefined/],
-  ["null for optional", struct({ a: optional(string) }), { a: null }, "type", /^\$\.a: expected string, got null$/],
+  ["null for a required field", struct({ a: string }), { a: null }, "type", /^\$\.a: expected string, got null$/],
 ];
 
 /** A message whose default is taken from another one. */

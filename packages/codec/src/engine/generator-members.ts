@@ -1,7 +1,7 @@
 /** Generates the code for structs and tuples. generator.ts lists the variables. */
 import { boxedWords, objectWords } from "../bytes/decoded-size.ts";
 import type { Generator } from "./generator.ts";
-import { type Field, headBitsOf } from "./members.ts";
+import { type Field, headBitsOf, skipsNull } from "./members.ts";
 import { defineOwn, getOwn } from "./own-properties.ts";
 
 /** Emits code that writes a struct or tuple: a bitmap of flags, then the data of the variables in `values`. */
@@ -53,9 +53,11 @@ export function genStructEncode(
   check: (value: unknown) => void,
 ): void {
   g.line(`if(typeof ${v}!=="object"||${v}===null)bad();`);
-  const values = fields.map(({ name, inherited }) =>
-    g.bind(inherited ? `${g.external(getOwn)}(${v},${g.quote(name)})` : `${v}[${g.quote(name)}]`),
-  );
+  const values = fields.map((field) => {
+    const name = g.quote(field.name);
+    const member = field.inherited ? `${g.external(getOwn)}(${v},${name})` : `${v}[${name}]`;
+    return g.bind(skipsNull(field) ? `${member}??undefined` : member);
+  });
   if (mayBeEmpty(fields)) g.line(`if(!(${[...values, 0].join("||")}))${g.external(check)}(${v});`);
   genEncodeMembers(g, fields, values);
 }

@@ -31,6 +31,11 @@ export function fieldOf(
   return { name, segment, node, optional, makeDefault, inherited: name in Object.prototype };
 }
 
+/** Whether `null` counts as absent: the field is optional, and `null` is no value of its type. */
+export function skipsNull({ optional, node }: Field): boolean {
+  return optional && node.kind !== "nullable" && node.kind !== "any";
+}
+
 /** The bits that a member takes in its struct's or tuple's bitmap of flags, including an optional's presence bit. */
 export function headBitsOf({ node, optional }: Field): number {
   return node.headBits + (optional ? 1 : 0);
@@ -131,7 +136,8 @@ function encodeMembers(out: EncodeState, { steps, bits }: Members, value: Record
       const item = field.inherited ? getOwn(value, name) : value[name];
       let head = 0;
       if (width > 0) {
-        if (optional && item === undefined) {
+        // `is` accepts only what decoding returns.
+        if (optional && (item === undefined || (item === null && skipsNull(field) && !out.requiresDefaults))) {
           if (out.requiresDefaults && field.makeDefault !== undefined)
             expected("a value (decoding fills in defaults)", item);
           continue;

@@ -40,6 +40,11 @@ export interface FieldSchema {
   readonly aliases?: readonly string[];
 }
 
+/** Whether `null` counts as absent: the field is optional, and `null` is no value of its type. Needs a type graph. */
+export function isNullAbsent({ optional, of }: FieldSchema): boolean {
+  return optional === true && (typeof of === "string" ? of !== "any" : of.type !== "nullable");
+}
+
 /** One case in the schema of a union. */
 export interface CaseSchema {
   readonly tag: string;

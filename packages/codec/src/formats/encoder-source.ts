@@ -64,9 +64,10 @@ export class EncoderSource extends Source {
     }
     this.line('if(typeof v!=="object"||v===null)bad();');
     if (isStrict) this.line(`${this.external(keyChecker(members.map(({ name }) => name)))}(v);`);
-    const values = members.map(({ name }) =>
-      this.bind(isPlainName(name) ? `v.${name}` : `${this.external(getOwn)}(v,${this.external(name)})`),
-    );
+    const values = members.map(({ name, skipsNull }) => {
+      const member = isPlainName(name) ? `v.${name}` : `${this.external(getOwn)}(v,${this.external(name)})`;
+      return this.bind(skipsNull === true ? `${member}??undefined` : member);
+    });
     if (members.every(mayBeUndefined))
       this.line(`if(!(${[...values, 0].join("||")}))${this.external(assertPlainObject)}(v);`);
     return values;

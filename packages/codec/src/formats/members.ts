@@ -22,6 +22,8 @@ export interface MemberBase {
   readonly makeDefault?: (() => unknown) | undefined;
   /** Whether `undefined` and `null` both leave the field unset. True if no TypeScript contract declares the field. */
   readonly mayBeOmitted?: boolean | undefined;
+  /** Whether a property that is `null` counts as `undefined`. True for an optional field whose type lacks `null`. */
+  readonly skipsNull?: boolean | undefined;
 }
 
 /** Whether `value` is an `undefined` or `null` that this field accepts as meaning "not set". */
@@ -107,8 +109,9 @@ export class MemberLayout {
     const parts: unknown[] = [];
     let isEmpty = true;
     for (let i = 0; i < members.length; i++) {
-      const { name } = members[i] as MemberBase;
-      const part = this.#inherited[i] ? getOwn(object, name) : object[name];
+      const { name, skipsNull } = members[i] as MemberBase;
+      let part = this.#inherited[i] ? getOwn(object, name) : object[name];
+      if (skipsNull === true) part ??= undefined;
       if (part !== undefined) isEmpty = false;
       parts.push(part);
     }

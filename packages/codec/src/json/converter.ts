@@ -7,7 +7,7 @@ import { boxedWords, chargeMemory, objectWords, propertyWords } from "../bytes/d
 import { expected, fail, withSegment } from "../bytes/fault.ts";
 import { rejectLoneSurrogates } from "../bytes/text-encodings.ts";
 import { defineOwn, getOwn, setOwn } from "../engine/own-properties.ts";
-import type { LeafType, Schema, TypeGraph } from "../engine/schema.ts";
+import { isNullAbsent, type LeafType, type Schema, type TypeGraph } from "../engine/schema.ts";
 import { maxDepth } from "../engine/state.ts";
 import { recordPairs } from "../engine/values.ts";
 import { itemsOf, toContainer, type TypedArrayName } from "../formats/containers.ts";
@@ -120,6 +120,7 @@ export function jsonConverter(graph: TypeGraph, isRead: boolean, typed?: TypedIn
       name: field.name,
       isInherited: field.name in Object.prototype,
       isOptional: field.optional === true,
+      skipsNull: isNullAbsent(field),
       convert: converterOf(field.of),
       aliases: evolves ? field.aliases?.filter((alias) => !names.includes(alias)) : undefined,
       oneof: evolves && schema.strict && field.optional ? tagsOf(field.of) : undefined,
@@ -149,13 +150,14 @@ export function jsonConverter(graph: TypeGraph, isRead: boolean, typed?: TypedIn
       if (typeof value !== "object" || value === null || Array.isArray(value)) expected("object", value);
       checkKeys?.(value, names);
       if (isRead) chargeMemory(words);
-      if (isSimple && hasExactly(value, names)) return convertExact(value, depth);
+      if (isSimple && hasExactly(value, fields)) return convertExact(value, depth);
       const result: Members = {};
       let isEmpty = true;
-      for (const { name, isInherited, isOptional, convert, aliases, oneof, makeDefault } of fields) {
+      for (const { name, isInherited, isOptional, skipsNull, convert, aliases, oneof, makeDefault } of fields) {
         try {
           let member = isInherited ? getOwn(value, name) : value[name];
           if (aliases) for (const alias of aliases) if (member === undefined) member = getOwn(value, alias);
+          if (skipsNull) member ??= undefined;
           // As in Protobuf, an optional union of a `message` is absent if its case is unknown.
           const tag = oneof && (member as Members | undefined)?.["type"];
           if (typeof tag === "string" && !oneof?.includes(tag)) member = undefined;
@@ -232,9 +234,16 @@ function oneOf(names: readonly string[]): string {
   return `one of ${JSON.stringify(names.slice(0, 12)).slice(1, -1)}${names.length > 12 ? ", …" : ""}`;
 }
 
-/** Whether a plain object has values for exactly these names, in this order. */
-function hasExactly(value: Members, names: readonly string[]): boolean {
+/** Whether a plain object has values for exactly these fields, in this order. */
+function hasExactly(
+  value: Members,
+  fields: readonly { readonly name: string; readonly skipsNull: boolean }[],
+): boolean {
   let count = 0;
-  for (const name in value) if (name !== names[count++] || value[name] === undefined) return false;
-  return count === names.length && Object.getPrototypeOf(value) === Object.prototype;
+  for (const name in value) {
+    const field = fields[count++];
+    const member = value[name];
+    if (name !== field?.name || member === undefined || (member === null && field.skipsNull)) return false;
+  }
+  return count === fields.length && Object.getPrototypeOf(value) === Object.prototype;
 }

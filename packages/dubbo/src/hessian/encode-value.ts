@@ -1,5 +1,6 @@
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
 import {
+  isNullAbsent,
   classNameOf,
   enterValue,
   expected,
@@ -252,6 +253,7 @@ export class ValueEncoder {
         const field = fields[i] as FieldSchema;
         const { name, of, optional } = field;
         let member = getOwn(object, name);
+        if (member === null && isNullAbsent(field)) member = undefined;
         if (member === undefined && this.#isLossless) member = this.#graph.defaults.get(field)?.();
         const isAbsent = member === undefined && optional === true;
         if (isMap && isAbsent) continue;

@@ -1,5 +1,5 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
-import { type MemberBase, typeGraphOf } from "@pipit/codec/internal";
+import { isNullAbsent, type MemberBase, typeGraphOf } from "@pipit/codec/internal";
 import { describeSchema, type Mismatches } from "./mismatches.ts";
 import { ambiguous, type AnyEnum, findByName, findValues, type Named } from "./names.ts";
 import type { EnumPlan, ScalarPlan } from "./plan.ts";
@@ -115,7 +115,8 @@ export abstract class TypeMatcher<Type, Plan> {
       this.mismatches.add(path, `${this.mismatches.language.name} ${text}`);
     }
     const absent = isNullable ? "null" : optional === true ? "undefined" : "refused";
-    return { base: { name, absent, makeDefault: this.#defaults.get(given) }, of: isNullable ? of.of : of };
+    const base = { name, absent, makeDefault: this.#defaults.get(given), skipsNull: isNullAbsent(given) } as const;
+    return { base, of: isNullable ? of.of : of };
   }
 
   /** Calls `match` for each field of a contract's struct and the field of the same name in the IDL type `owner`. */

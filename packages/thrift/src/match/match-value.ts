@@ -92,10 +92,10 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
 
   field(given: FieldSchema, field: Field, path: string): MemberPlan {
     const { base, of } = this.unwrapField(given, path);
-    const { name, absent } = base;
+    const { absent } = base;
     const value = this.value(of, field.type, path);
     const makeDefault = base.makeDefault ?? (absent === "refused" ? defaultMaker(field, value) : undefined);
-    return { name, id: field.id, value, absent, isRequired: field.requiredness === "required", makeDefault };
+    return { ...base, id: field.id, value, isRequired: field.requiredness === "required", makeDefault };
   }
 
   #map(schema: Schema, type: ThriftMap, path: string): ValuePlan {
