@@ -54,3 +54,14 @@ test("Pipit calls Java: all kinds, declared errors, a deadline that travels", as
   await client.close();
   server.stop();
 });
+
+test("a burst on a new connection succeeds although Java allows few concurrent streams", async () => {
+  using server = await startPeer("java", [...java, "server", "8"]);
+  for (let round = 0; round < 3; round++) {
+    const client = createClient({ target: server.address, transport: grpc({ proto: protoFile }) });
+    const { sayHello } = client.service(Greeter);
+    const calls = Array.from({ length: 60 }, (_, index) => sayHello({ name: String(index) }, { timeoutMs: 60_000 }));
+    assert.equal(new Set((await Promise.all(calls)).map(({ message }) => message)).size, 60);
+    await client.close();
+  }
+});

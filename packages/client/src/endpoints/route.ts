@@ -177,7 +177,9 @@ export class Route implements WaitQueue {
       if (channel.failing) this.#failingCount++;
       else usable++;
     }
-    if (usable > 0) this.#waiters.resume();
+    if (usable === 0) return;
+    this.#waiters.resume();
+    if (this.#failingCount > 0) for (const { channel } of this.#endpoints) channel.failOver();
   }
 
   /** Reports an attempt's result to the circuit breaker. Returns whether the breaker opened. */

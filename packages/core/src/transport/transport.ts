@@ -120,6 +120,8 @@ export interface ClientConnection {
   readonly peer: StreamPeer | undefined;
   /** Whether the server has sent any data on this connection. Needed only if servers send no id in the handshake. */
   readonly heard?: boolean | undefined;
+  /** Whether further calls must wait for the server's handshake. They fail over if it never arrives. */
+  readonly awaitsHandshake?: boolean | undefined;
   /** When data last arrived, on the clock of {@link ConnectOptions}. Default: only replies count as activity. */
   readonly receivedAtMs?: number | undefined;
   /**

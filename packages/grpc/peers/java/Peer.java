@@ -13,7 +13,6 @@ import io.grpc.Deadline;
 import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -21,6 +20,7 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ClientCalls;
@@ -41,7 +41,7 @@ import peers.GreeterOuterClass.HelloRequest;
 import peers.GreeterOuterClass.NameMissing;
 
 /**
- * A server and a client of greeter.proto with grpc-java. `server` prints its port; `client PORT` prints what it got, a line each; `silent ADDRESS
+ * A server and a client of greeter.proto with grpc-java. `server [MAX_STREAMS]` prints its port; `client PORT` prints what it got, a line each; `silent ADDRESS
  * SECONDS` sends a request before a silence and one after it, and prints the replies.
  */
 final class Peer {
@@ -63,12 +63,12 @@ final class Peer {
   }
 
   public static void main(String[] args) throws Exception {
-    if (args[0].equals("server")) serve();
+    if (args[0].equals("server")) serve(args.length > 1 ? Integer.parseInt(args[1]) : Integer.MAX_VALUE);
     else if (args[0].equals("silent")) callWithSilence(args[1], Integer.parseInt(args[2]));
     else call("127.0.0.1:" + args[1]);
   }
 
-  static void serve() throws Exception {
+  static void serve(int maxStreams) throws Exception {
     ServerServiceDefinition greeter =
         ServerServiceDefinition.builder("peers.Greeter")
             .addMethod(SAY_HELLO, ServerCalls.asyncUnaryCall(Peer::sayHello))
@@ -77,7 +77,7 @@ final class Peer {
             .addMethod(CHAT, ServerCalls.asyncBidiStreamingCall(Peer::chat))
             .addMethod(SLEEP, ServerCalls.asyncUnaryCall(Peer::sleep))
             .build();
-    Server server = Grpc.newServerBuilderForPort(0, InsecureServerCredentials.create()).addService(greeter).build().start();
+    Server server = NettyServerBuilder.forPort(0).maxConcurrentCallsPerConnection(maxStreams).addService(greeter).build().start();
     System.out.println(server.getPort());
     while (System.in.read() >= 0) {}
     server.shutdownNow();

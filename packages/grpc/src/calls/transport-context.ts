@@ -43,8 +43,6 @@ export class TransportContext {
   readonly formats: Formats;
   readonly scheme: "http" | "https";
   readonly options: GrpcTransportOptions;
-  /** Client: the low max concurrent streams of connected servers, by address. Further connections start with it. */
-  readonly lowMaxStreams: Map<string, number> = new Map();
   readonly #found = new WeakMap<CallAcceptor, Map<string, FoundMethod>>();
 
   constructor(formats: Formats, options: GrpcTransportOptions) {

@@ -62,7 +62,6 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     this.#context = context;
     this.#target = requestTarget(streams, address, options, context.scheme);
     this.#messages = context.messages(this.session, "client", options, this.traffic);
-    this.session.assumeMaxStreams(context.lowMaxStreams.get(address) ?? Number.POSITIVE_INFINITY);
   }
 
   get heard(): boolean {
@@ -82,12 +81,6 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
     if (this.#acceptsGzip) return;
     this.#acceptsGzip = true;
     this.#blocks.clear(); // the headers of methods with `compress` change
-  }
-
-  override onReady(): void {
-    const { lowMaxStreams } = this.session;
-    if (lowMaxStreams !== undefined) this.#context.lowMaxStreams.set(this.address, lowMaxStreams);
-    if (this.isNarrow) this.onRoom();
   }
 
   override onSettingsAck(): void {
@@ -137,7 +130,6 @@ export class GrpcClientConnection extends Http2ClientConnection implements Clien
   }
 
   protected override endCalls(reason: RpcError): void {
-    this.#context.lowMaxStreams.delete(this.address);
     super.endCalls(reason);
     // The memory account stays open: complete responses may still wait to be decompressed. Each call frees its part.
     this.#messages.stalled.stop();

@@ -64,6 +64,10 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
     return !this.isClosing && this.session.canOpen;
   }
 
+  get awaitsHandshake(): boolean {
+    return !this.session.isReady;
+  }
+
   get receivedAtMs(): number {
     return this.session.receivedAtMs;
   }
@@ -134,7 +138,6 @@ export class Http2ClientConnection extends BaseClientConnection implements Http2
   }
 
   // Session events for the subclass.
-  onReady(): void {}
   onSettingsAck(): void {}
   onExtension(_type: number, _payload: Uint8Array): void {}
 

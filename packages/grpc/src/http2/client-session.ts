@@ -6,8 +6,11 @@ import type { Http2Stream, StreamHandler } from "./http2-stream.ts";
 import { LastBlockCache } from "./last-block-cache.ts";
 import { Setting } from "./settings.ts";
 
-/** Max concurrent streams until the server's SETTINGS arrive. */
-const firstMaxStreams = 100;
+/**
+ * Max concurrent streams until the server's SETTINGS arrive. RFC 9113 allows more, but grpc-java closes a connection
+ * that exceeds a limit which the client cannot know yet.
+ */
+const firstMaxStreams = 1;
 
 /** The stream id at which a connection stops opening streams. The margin below 2^31 leaves time to reconnect. */
 const lastUsedId = max31 - 2 ** 20;
@@ -17,9 +20,7 @@ const endFlags = Flag.endHeaders | Flag.endStream;
 
 /** Events that a client session reports to its connection. */
 export interface ClientEvents {
-  /** The server's first SETTINGS have arrived. */
-  onReady(): void;
-  /** Called when the connection drops below its max concurrent streams, so that new streams may be opened again. */
+  /** Called on the server's first SETTINGS, and when the connection drops below its max concurrent streams. */
   onRoom(): void;
   /** Called on GOAWAY or when stream ids run out: no new streams. Unprocessed streams are reset as refused. */
   onGoAway(code: number, reason: string): void;
@@ -37,7 +38,7 @@ export class Http2ClientSession extends Http2Session {
   isLeaving = false;
   readonly #events: ClientEvents;
   #nextId = 1;
-  #maxStreams: number;
+  #maxStreams = firstMaxStreams;
   #hasMaxStreams = false;
   #isFull = false;
   readonly #lastHeaders: LastBlockCache<ResponseHeaders>;
@@ -48,7 +49,6 @@ export class Http2ClientSession extends Http2Session {
     this.#events = events;
     this.#lastHeaders = new LastBlockCache(this.decoder, readResponseHeaders, isFinal);
     this.#lastTrailers = new LastBlockCache(this.decoder, readTrailers, isAllowed);
-    this.#maxStreams = Math.min(firstMaxStreams, options.limits.maxStreams);
     const writer = this.sender.reserve(preface.length);
     for (let i = 0; i < preface.length; i++) writer.bytes[writer.pos++] = preface.charCodeAt(i);
     const { streamWindowBytes, maxFrameBytes, maxHeaderListBytes } = options.limits;
@@ -73,16 +73,6 @@ export class Http2ClientSession extends Http2Session {
     if (this.closed || this.isLeaving) return false;
     this.#isFull = this.streams.count >= this.#maxStreams;
     return !this.#isFull;
-  }
-
-  /** The server's max concurrent streams, if it is lower than a new connection assumes until SETTINGS arrive. */
-  get lowMaxStreams(): number | undefined {
-    return this.#hasMaxStreams && this.#maxStreams < firstMaxStreams ? this.#maxStreams : undefined;
-  }
-
-  /** Lowers the max concurrent streams that apply until the server's SETTINGS arrive. */
-  assumeMaxStreams(count: number): void {
-    this.#maxStreams = Math.min(this.#maxStreams, Math.max(1, count));
   }
 
   /** Opens a stream. Its request headers must be sent next. */
@@ -181,7 +171,8 @@ export class Http2ClientSession extends Http2Session {
     if (name !== Setting.maxConcurrentStreams) return;
     this.#hasMaxStreams = true;
     this.#maxStreams = Math.min(value, this.limits.maxStreams);
-    this.#reportCapacity();
+    // Waiting calls must see all of the first SETTINGS.
+    if (this.isReady) this.#reportCapacity();
   }
 
   protected override onSettingsRead(): void {
@@ -191,8 +182,9 @@ export class Http2ClientSession extends Http2Session {
   protected override onFirstSettings(): void {
     // Without SETTINGS_MAX_CONCURRENT_STREAMS, the server sets no limit.
     if (!this.#hasMaxStreams) this.#maxStreams = this.limits.maxStreams;
-    this.#reportCapacity();
-    this.#events.onReady();
+    // Also if the connection stays full: calls that have waited for the limit then need another connection.
+    this.#isFull = this.streams.count >= this.#maxStreams;
+    this.#events.onRoom();
   }
 
   protected override onPong(data: Uint8Array): void {
