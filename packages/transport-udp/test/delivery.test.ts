@@ -253,3 +253,50 @@ test("a draining server stays to repeat a lost reply, and refuses new calls", as
   assert.equal(lost, 2);
   await run(closed);
 });
+
+test("a client with only one-way calls follows its target's name to a new address", async () => {
+  const { serve, connect, run, sockets, clock, runs } = scene();
+  await serve();
+  sockets.sendsIcmp = false;
+  sockets.names.set("collector", "10.0.0.9");
+  const { report } = connect({ target: `collector:${serverAddress.port}` });
+  await run(report(request("lost")));
+  await clock.advance(25_000);
+  assert.equal(sockets.nextPort, 40_001, "the socket stays while the name keeps its address");
+  sockets.names.set("collector", serverAddress.address);
+  await clock.advance(10_000);
+  await run(report(request("found")));
+  await clock.advance(100);
+  assert.deepEqual(runs, ["found"]);
+});
+
+test("one-way calls wait while the send buffer is full, and are then sent once", async () => {
+  const { serve, connect, run, sockets, clock, runs } = scene();
+  await serve();
+  const { report } = connect();
+  await run(report(request("a")));
+  sockets.isBackedUp = true;
+  const calls = ["b", "c"].map((text) => report(request(text), { timeoutMs: 60_000 }));
+  await clock.advance(20_000);
+  assert.equal(sockets.sent.length, 1);
+  sockets.isBackedUp = false;
+  await run(Promise.all(calls));
+  await clock.advance(100);
+  assert.deepEqual([runs.toSorted(), sockets.sent.length], [["a", "b", "c"], 3]);
+});
+
+test("a notice that one datagram exceeds the path MTU fails no call", async () => {
+  const { serve, connect, run, sockets, clock, runs } = scene();
+  await serve();
+  const { write } = connect({ retries: false });
+  sockets.filter = (datagram) => {
+    if (datagram.bytes.length < 1000) return true;
+    // The kernel fragments the retransmission.
+    sockets.filter = () => true;
+    clock.after(1, () => sockets.notify(datagram, "EMSGSIZE"));
+    return false;
+  };
+  const texts = ["a", "b".repeat(1000)];
+  assert.deepEqual(await run(Promise.all(texts.map((text) => write(request(text, 0, 100))))), texts);
+  assert.deepEqual(runs, texts);
+});

@@ -1,7 +1,13 @@
 import { type ClientConnection, type ConnectOptions, RpcError, type StreamPeer } from "@pipit/core";
 import { startPeerTimeout } from "@pipit/core/internal";
-import { connectError } from "@pipit/transport-tcp/internal";
+import { connectError, platformCode } from "@pipit/transport-tcp/internal";
 import { type DatagramHandler, type DatagramSocket, type DatagramSockets, peerAt } from "../sockets/sockets.ts";
+
+/** How often the name of a silent server is resolved again, in milliseconds. */
+const resolvePeriodMs = 10_000;
+
+/** How often a full send buffer is checked for capacity, in milliseconds. Sockets have no event for that. */
+const drainPollMs = 5;
 
 /** A client's socket to one endpoint. It is ready as soon as the socket is open, and closes exactly once. */
 export abstract class DatagramConnection implements DatagramHandler {
@@ -10,9 +16,13 @@ export abstract class DatagramConnection implements DatagramHandler {
   readonly server = undefined;
   state: ClientConnection["state"] = "connecting";
   peer: StreamPeer | undefined = undefined;
+  /** When a datagram last arrived. Undefined if the protocol has no responses. */
+  receivedAtMs: number | undefined = undefined;
   protected readonly options: ConnectOptions;
   protected socket: DatagramSocket | undefined = undefined;
-  readonly #stopTimer: () => void;
+  /** Cancels the connect timeout, or later the next name resolution. */
+  #stopTimer: () => void;
+  #stopDrainPoll: (() => void) | undefined;
 
   constructor(sockets: DatagramSockets, address: string, options: ConnectOptions, isSecure: boolean) {
     this.address = address;
@@ -27,6 +37,7 @@ export abstract class DatagramConnection implements DatagramHandler {
         this.socket = socket;
         this.peer = peerAt(socket, isSecure);
         this.state = "ready";
+        if (socket.hasMoved !== undefined) this.#followName(socket.hasMoved);
         return options.handler.onReady();
       },
       (error: unknown) => this.destroy(RpcError.from(error, "unavailable")),
@@ -39,7 +50,8 @@ export abstract class DatagramConnection implements DatagramHandler {
   protected abstract endCalls(error: RpcError): void;
 
   onUnreachable(cause: unknown): void {
-    this.destroy(connectError(this.address, cause));
+    // One datagram was too large for the path, and is lost. The kernel fragments such datagrams from now on.
+    if (platformCode(cause) !== "EMSGSIZE") this.destroy(connectError(this.address, cause));
   }
 
   close(): void {
@@ -52,6 +64,7 @@ export abstract class DatagramConnection implements DatagramHandler {
     if (this.state === "closed") return;
     this.state = "closed";
     this.#stopTimer();
+    this.#stopDrainPoll?.();
     this.endCalls(error ?? new RpcError("unavailable", `The connection to ${this.address} was closed`));
     this.socket?.close();
     this.options.handler.onClosed(error);
@@ -64,5 +77,34 @@ export abstract class DatagramConnection implements DatagramHandler {
 
   protected closeIfDrained(): void {
     if (this.state === "draining" && this.openCalls === 0) this.options.clock.soon(() => this.destroy());
+  }
+
+  /** Lets the open calls finish, and has the client open a new socket for further calls. */
+  protected drain(): void {
+    if (this.state !== "ready") return;
+    this.close();
+    this.options.handler.onDraining();
+  }
+
+  /** Whether the socket is ready and keeps up with the calls. If it does not keep up, `onRoom` is called later. */
+  protected get isWritable(): boolean {
+    if (this.state !== "ready" || this.#stopDrainPoll !== undefined) return false;
+    if (this.socket?.isBackedUp?.() !== true) return true;
+    this.#stopDrainPoll = this.options.clock.after(drainPollMs, () => {
+      this.#stopDrainPoll = undefined;
+      if (this.isWritable) this.options.handler.onRoom?.();
+    });
+    return false;
+  }
+
+  /** Leaves an address that the server's name no longer has. One-way calls get no response that would show this. */
+  #followName(hasMoved: () => Promise<boolean>): void {
+    const { receivedAtMs } = this;
+    const check = async (): Promise<void> => {
+      // If the name cannot be resolved, the old address is still the best guess.
+      if (this.receivedAtMs === receivedAtMs && (await hasMoved().catch(() => false))) this.drain();
+      if (this.state === "ready") this.#followName(hasMoved);
+    };
+    this.#stopTimer = this.options.clock.after(resolvePeriodMs, () => void check(), { background: true });
   }
 }

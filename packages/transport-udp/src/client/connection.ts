@@ -24,7 +24,7 @@ export class UdpConnection extends DatagramConnection implements ClientConnectio
   /** The latest token from the server, for new calls. */
   token: bigint = noToken;
   heard = false;
-  receivedAtMs = 0;
+  override receivedAtMs = 0;
   openCalls = 0;
   readonly #settings: Settings;
   readonly #envelope: Envelope;
@@ -56,7 +56,7 @@ export class UdpConnection extends DatagramConnection implements ClientConnectio
 
   get available(): boolean {
     const maxCalls = Math.min(this.#settings.maxCallsInFlight, this.options.limits.maxStreams);
-    return this.state === "ready" && this.openCalls < maxCalls;
+    return this.openCalls < maxCalls && this.isWritable;
   }
 
   start(outgoing: OutgoingCall): UdpClientCall {
@@ -118,10 +118,7 @@ export class UdpConnection extends DatagramConnection implements ClientConnectio
     this.receivedAtMs = this.options.clock.now();
     this.token = token;
     if (type === Type.challenge && call !== undefined) return this.#onChallenge(call, token);
-    if (type === Type.draining && this.state === "ready") {
-      this.close();
-      this.options.handler.onDraining();
-    }
+    if (type === Type.draining) this.drain();
     if (call === undefined || isOneway || type === Type.running || !this.#release(call)) return;
     if (call.transmissions === 1) this.#roundTripMs += (this.receivedAtMs - call.firstSentMs - this.#roundTripMs) / 8;
     this.#retransmittedCalls = call.transmissions === 1 ? 0 : this.#retransmittedCalls + 1;

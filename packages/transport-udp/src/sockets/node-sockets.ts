@@ -3,7 +3,10 @@ import * as net from "@pipit/transport-tcp/internal";
 import { ReceiveBatch } from "./receive-batch.ts";
 import type { DatagramHandler, DatagramSocket, DatagramSockets, SocketAddress } from "./sockets.ts";
 
-/** Requested SO_RCVBUF and SO_SNDBUF. The kernel may grant less, and drops datagrams on overflow. */
+/**
+ * Requested SO_RCVBUF and SO_SNDBUF. The kernel may grant less, and drops received datagrams on overflow. As many bytes
+ * may wait in this process to be sent; further datagrams are dropped.
+ */
 const bufferBytes = 4 << 20;
 
 /** The system's UDP sockets. */
@@ -65,8 +68,11 @@ async function open(
     handler.onUnreachable?.(error);
   });
   const outbox: (readonly [Uint8Array, SocketAddress | undefined])[] = [];
+  const queuedBytes = (): number => ignoreErrors(() => socket.getSendQueueSize()) ?? 0;
   const flush = (): void => {
-    for (const [bytes, to] of outbox.splice(0)) {
+    const datagrams = outbox.splice(0);
+    if (queuedBytes() > bufferBytes) return;
+    for (const [bytes, to] of datagrams) {
       // Node throws if the socket is closed, or if a forged datagram came from port 0.
       ignoreErrors(() => (to ? socket.send(bytes, to.port, to.address) : socket.send(bytes)));
     }
@@ -80,6 +86,8 @@ async function open(
       if (batch.isBusy) systemClock.soon(flush);
       else flush();
     },
+    isBackedUp: () => queuedBytes() > 0,
+    hasMoved: address === host ? undefined : async () => !(await net.lookUp(host)).includes(address),
     close() {
       batch.clear();
       flush();
@@ -88,11 +96,12 @@ async function open(
   };
 }
 
-function ignoreErrors(action: () => unknown): void {
+function ignoreErrors<T>(action: () => T): T | undefined {
   try {
-    action();
+    return action();
   } catch {
     // The socket keeps its defaults, or the datagram is lost.
+    return undefined;
   }
 }
 

@@ -11,6 +11,10 @@ export interface SocketAddress {
 export interface DatagramSocket extends SocketAddress {
   /** Sends `bytes`, which must not change afterwards. A connected socket needs no `to`. */
   send(bytes: Uint8Array, to?: SocketAddress): void;
+  /** Whether datagrams are queued in this process, because the kernel's send buffer is full. Default: never. */
+  isBackedUp?(): boolean;
+  /** Resolves the peer's name again, and returns whether it has lost this address. Absent if there is no name. */
+  hasMoved?: (() => Promise<boolean>) | undefined;
   close(): void;
 }
 

@@ -20,6 +20,10 @@ export class SimulatedSockets {
   filter: (datagram: Datagram) => boolean = () => true;
   /** Whether a datagram to a closed port is answered with an ICMP error. */
   sendsIcmp = true;
+  /** Whether the send buffers of all sockets are full. */
+  isBackedUp = false;
+  /** The IP addresses of host names. */
+  readonly names = new Map<string, string>();
   /** The port of the next client socket. */
   nextPort = 40_000;
   readonly #clock: Clock;
@@ -35,7 +39,9 @@ export class SimulatedSockets {
     return {
       connect: async (target, handler) => {
         const [host = "", port] = target.split(":");
-        return this.#open({ address, port: this.nextPort++ }, handler, { address: host, port: Number(port) });
+        const peer = { address: this.names.get(host) ?? host, port: Number(port) };
+        const hasMoved = this.names.has(host) ? async () => this.names.get(host) !== peer.address : undefined;
+        return { ...this.#open({ address, port: this.nextPort++ }, handler, peer), hasMoved };
       },
       bind: async ({ port = 0 }, handler) => this.#open({ address, port: port || this.nextPort++ }, handler),
     };
@@ -45,7 +51,12 @@ export class SimulatedSockets {
   deliver({ from, to, bytes }: Datagram): void {
     const handler = this.#handlers.get(nameOf(to));
     if (handler !== undefined) handler.onDatagram(new Uint8Array(bytes), from);
-    else if (this.sendsIcmp) this.#handlers.get(nameOf(from))?.onUnreachable?.({ code: "ECONNREFUSED" });
+    else if (this.sendsIcmp) this.notify({ from, to, bytes }, "ECONNREFUSED");
+  }
+
+  /** Reports an ICMP error to the sender of a datagram. */
+  notify({ from }: Datagram, code: string): void {
+    this.#handlers.get(nameOf(from))?.onUnreachable?.({ code });
   }
 
   #open(own: SocketAddress, handler: DatagramHandler, peer?: SocketAddress): DatagramSocket {
@@ -62,6 +73,7 @@ export class SimulatedSockets {
           this.#clock.after(delayMs, () => this.deliver(datagram));
         }
       },
+      isBackedUp: () => this.isBackedUp,
       close: () => void this.#handlers.delete(name),
     };
   }
