@@ -15,12 +15,21 @@ export function loadBuiltin(id: `node:${string}`): unknown {
 /** The heap limit that is assumed in runtimes that do not report theirs. */
 const assumedHeapBytes = 2 ** 31;
 
+let bunHeapLimitBytes: number | undefined;
+
 /** The used size of the JavaScript heap, and the size to which it may grow (`--max-old-space-size`). */
 export function heapStatistics(): { readonly usedBytes: number; readonly limitBytes: number } {
   try {
+    // Bun's `getHeapStatistics` visits every object, which takes 170 ms for two million. Its `memoryUsage` does not.
+    if (bunHeapLimitBytes !== undefined) {
+      const { memoryUsage } = loadBuiltin("node:process") as { memoryUsage: () => { heapUsed: number } };
+      return { usedBytes: memoryUsage().heapUsed, limitBytes: bunHeapLimitBytes };
+    }
     const v8 = loadBuiltin("node:v8") as { getHeapStatistics(): { used_heap_size: number; heap_size_limit: number } };
     const heap = v8.getHeapStatistics();
-    return { usedBytes: heap.used_heap_size, limitBytes: heap.heap_size_limit || assumedHeapBytes };
+    const limitBytes = heap.heap_size_limit || assumedHeapBytes;
+    if ("bun" in runtimeVersions) bunHeapLimitBytes = limitBytes;
+    return { usedBytes: heap.used_heap_size, limitBytes };
   } catch {
     return { usedBytes: 0, limitBytes: assumedHeapBytes };
   }
@@ -129,11 +138,20 @@ export const eventLoop: EventLoop = nodeEventLoop() ?? {
   now: () => performance.now(),
 };
 
+type NodeProcess = Pick<EventLoop, "nextTick"> & { hrtime(): [number, number] };
+
+/** Node's `process`. Jest's copy has fake functions, marked by a `clock`, if fake timers were enabled before the import. */
+function realProcess(): NodeProcess {
+  const given = findBuiltin("node:process") as NodeProcess;
+  if (!("clock" in given.nextTick || "clock" in given.hrtime)) return given;
+  return (findBuiltin("node:vm") as { runInThisContext(code: "process"): NodeProcess }).runInThisContext("process");
+}
+
 function nodeEventLoop(): EventLoop | undefined {
   const timers = findBuiltin("node:timers") as EventLoop | undefined;
   if (timers === undefined) return undefined;
   const { setTimeout, clearTimeout, setImmediate, clearImmediate } = timers;
-  const { hrtime, nextTick } = findBuiltin("node:process") as EventLoop & { hrtime(): [number, number] };
+  const { hrtime, nextTick } = realProcess();
   function now(): number {
     // Not `performance.now()`, whose first use loads a dozen Node modules: 0.8 ms and 0.9 MiB.
     const [seconds, nanoseconds] = hrtime();
