@@ -7,7 +7,7 @@ import { after } from "node:test";
 import { build } from "esbuild";
 import { root } from "../../../../scripts/support/repository.ts";
 import type { Releases } from "./releases.ts";
-import { type EarlierRelease, type Release, sources } from "./sources.ts";
+import { type EarlierRelease, nodesFolderOf, type Release, sources } from "./sources.ts";
 
 /** A process of an app. */
 export interface AppProcess extends AsyncDisposable {
@@ -24,8 +24,10 @@ export function copyApps(release: EarlierRelease): string {
   symlinkSync(join(root, "node_modules"), join(outer, "node_modules"));
   const folder = join(outer, release);
   cpSync(join(sources[release], "apps"), join(folder, "apps"), { recursive: true });
+  const nodes = nodesFolderOf(release);
+  cpSync(join(sources[release], nodes), join(folder, nodes), { recursive: true });
   mkdirSync(join(folder, "node_modules"));
-  symlinkSync(join(folder, "apps/nodes"), join(folder, "node_modules/nodes"));
+  symlinkSync(join(folder, nodes), join(folder, "node_modules/nodes"));
   return folder;
 }
 
@@ -47,7 +49,7 @@ export async function startAppProcess(
   settings: object,
 ): Promise<AppProcess> {
   const apps = join(sources[app], "apps");
-  const nodes = join(sources[app], app === "today" ? "libs" : "apps", "nodes");
+  const nodes = join(sources[app], nodesFolderOf(app));
   const { exports } = JSON.parse(readFileSync(join(nodes, "package.json"), "utf8")) as {
     readonly exports: Readonly<Record<string, string>>;
   };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { run } from "../../../../scripts/support/run.ts";
 import { Releases } from "./releases.ts";
-import { earlierReleases, pairsWithToday } from "./sources.ts";
+import { earlierReleases, pairsWithToday, releasesBefore } from "./sources.ts";
 
 /* Processes of earlier releases and of today work with each other, and read what the other has stored. */
 
@@ -49,7 +49,7 @@ for (const release of earlierReleases) {
     const [earlier, today] = await Promise.all(
       [release, "today" as const].map((each) => run("node", [releases.command(each), "help"])),
     );
-    const words = earlier?.output.match(/--[a-z-]+|(?<=^ {2})[a-z]+/gmu) ?? [];
+    const words = earlier?.output.match(/--[a-z\d-]+|(?<=^ {2})[a-z]+/gmu) ?? [];
     assert.ok(words.length > 15, earlier?.output);
     for (const word of words) assert.match(today?.output ?? "", new RegExp(`(^| )${word}\\b`, "mu"));
   });
@@ -81,7 +81,7 @@ for (const [first, second] of pairs) {
   });
 }
 
-for (const release of earlierReleases) {
+for (const release of releasesBefore("3e163e48")) {
   test(`a gossip member of ${release} passes a tag on, and its client never calls the tagged server`, async () => {
     const old = await releases.start(release, "member", "old");
     const seed = String(old.last);

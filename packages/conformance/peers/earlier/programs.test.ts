@@ -8,8 +8,8 @@ import { root } from "../../../../scripts/support/repository.ts";
 import { run } from "../../../../scripts/support/run.ts";
 import { stepsOf } from "../../../../scripts/support/tutorial.ts";
 import { Releases } from "./releases.ts";
-import { earlierReleases, sources } from "./sources.ts";
-import { writeDeclarations, writeSurfaceCheck } from "./surface.ts";
+import { earlierReleases, releasesSince, sources } from "./sources.ts";
+import { assertCompiles, writeDeclarations, writeSurfaceCheck } from "./surface.ts";
 
 /* Programs that were written for earlier releases compile and run with today's packages. */
 
@@ -53,30 +53,28 @@ for (const release of earlierReleases) {
     const files = new Map(steps.flatMap((step) => (step.kind === "file" ? [[step.name, step.text]] : [])));
     writeExample(programs, { title: tutorial, files, entry: "" });
     cpSync(join(from, "packages/pipit/test/types.test-d.ts"), join(programs, "types.test-d.ts"));
-    await assertCompiles({ include: [programs] });
+    await assertCompiles(folder, { include: [programs] });
   });
 
   test(`everything that ${release} exports is still there, with a compatible type`, async () => {
-    await assertCompiles({ files: [writeSurfaceCheck(release, folder)] });
+    await assertCompiles(folder, { files: [writeSurfaceCheck(release, folder)] });
   });
 }
 
-/** Compiles programs as a strict user does. */
-async function assertCompiles(which: { readonly files: string[] } | { readonly include: string[] }): Promise<void> {
-  const project = join(folder, "tsconfig.json");
-  const compilerOptions = {
-    target: "es2022",
-    lib: ["es2023", "esnext.disposable"],
-    module: "nodenext",
-    strict: true,
-    exactOptionalPropertyTypes: true,
-    skipLibCheck: true,
-    noEmit: true,
-    allowImportingTsExtensions: true,
-    typeRoots: [join(root, "node_modules/@types")],
-    types: ["node"],
-  };
-  writeFileSync(project, JSON.stringify({ compilerOptions, ...which }));
-  const { ok, output } = await run("tsc", ["-p", project]);
-  assert.ok(ok, output);
+for (const release of [...releasesSince("3e163e48"), "today"]) {
+  test(`the typed mocks of 3e163e48 compile with ${release}`, async () => {
+    const mocks = join(folder, release, "mocks.ts");
+    cpSync(new URL("programs/mocks.ts", import.meta.url), mocks);
+    await assertCompiles(folder, { files: [mocks] });
+  });
 }
+
+test("handlers and helpers of today work with the mocks of 3e163e48", async () => {
+  assert.deepEqual((await releases.start("today", "mocks")).last, {
+    handler: "7 for ada",
+    refusal: "soldOut",
+    nestedCall: 3,
+    clients: [1, 2, 3],
+    mounted: 200,
+  });
+});

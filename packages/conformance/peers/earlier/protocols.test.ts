@@ -124,18 +124,19 @@ for (const [client, server] of pairsWithToday(earlier)) {
   });
 }
 
-for (const release of earlier) {
-  test(`native: a client and a server of ${release} get at most 8 KiB of metadata`, async () => {
-    const raised = { maxMetadataBytes: 32 * 1024 };
-    const command = { protocol: "native", scenario: "largeMetadata" } as const;
-    const expected = ["invalid_argument", "internal", "8000"];
-    const old = await shops.serve(release, { protocol: "native" });
-    assert.deepEqual(await shops.call("today", { ...command, ...raised, target: [old] }), expected);
-    const target = [await shops.serve("today", { protocol: "native", ...raised })];
-    assert.deepEqual(await shops.call(release, { ...command, target }), expected);
-    assert.deepEqual(await shops.call("today", { ...command, ...raised, target }), ["9000", "1", "8000"]);
-  });
+test("native: a client and a server of 71e2556f get at most 8 KiB of metadata", async () => {
+  const release = "71e2556f";
+  const raised = { maxMetadataBytes: 32 * 1024 };
+  const command = { protocol: "native", scenario: "largeMetadata" } as const;
+  const expected = ["invalid_argument", "internal", "8000"];
+  const old = await shops.serve(release, { protocol: "native" });
+  assert.deepEqual(await shops.call("today", { ...command, ...raised, target: [old] }), expected);
+  const target = [await shops.serve("today", { protocol: "native", ...raised })];
+  assert.deepEqual(await shops.call(release, { ...command, target }), expected);
+  assert.deepEqual(await shops.call("today", { ...command, ...raised, target }), ["9000", "1", "8000"]);
+});
 
+for (const release of earlier) {
   test(`grpc: a client with its own user agent streams requests to a server of ${release}`, async () => {
     const target = [await shops.serve(release, { protocol: "grpc" })];
     assert.deepEqual(await shops.call("today", { protocol: "grpc", target, scenario: "userAgent" }), [

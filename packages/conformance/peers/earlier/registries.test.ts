@@ -41,8 +41,10 @@ for (const release of earlier) {
     });
   }
 
+  // A release without tags sees the weight 0.
+  const oldView = release === "71e2556f" ? { tag: undefined, weight: 0 } : { tag: "canary", weight: 3 };
   for (const [kind, { port }] of Object.entries({ etcd, zookeeper })) {
-    test(`${kind} registry: a client of ${release} sees a tagged server with weight 0, and never calls it`, async () => {
+    test(`${kind} registry: a client of ${release} sees a tagged server, and never calls it without the tag`, async () => {
       const where = [kind, String(port), `${kind}-${release}-tagged`];
       const old = await releases.start(release, "registered", "old", ...where);
       const canary = await releases.start("today", "registered", "canary", ...where);
@@ -52,7 +54,7 @@ for (const release of earlier) {
         return { names, tag, weight };
       });
       assert.deepEqual(seen, [
-        { names: ["old"], tag: undefined, weight: 0 },
+        { names: ["old"], ...oldView },
         { names: ["old"], tag: "canary", weight: 3 },
       ]);
     });

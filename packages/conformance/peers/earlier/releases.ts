@@ -10,6 +10,8 @@ import { root } from "../../../../scripts/support/repository.ts";
 import { entriesOf, packagesOf, type Release, sources } from "./sources.ts";
 
 const common = { bundle: true, format: "esm", platform: "node", target: "node20", logLevel: "error" } as const;
+/** Node 20 has its WebSocket client behind a flag. */
+const webSocketFlags = "WebSocket" in globalThis ? [] : ["--experimental-websocket"];
 
 /**
  * The programs in the folder `programs`, built with the packages of several releases. They import only public entry
@@ -101,7 +103,7 @@ export class RunningProgram {
   last: unknown;
 
   constructor(file: string, args: readonly string[]) {
-    this.#child = spawn(process.execPath, [file, ...args], { stdio: ["pipe", "pipe", "pipe"] });
+    this.#child = spawn(process.execPath, [...webSocketFlags, file, ...args], { stdio: ["pipe", "pipe", "pipe"] });
     const { stdout, stderr } = this.#child;
     if (stdout === null || stderr === null) throw new Error("The process has no output");
     stderr.on("data", (chunk: Buffer) => this.#errors.push(chunk));

@@ -9,6 +9,7 @@ import { root } from "../../../../scripts/support/repository.ts";
 export const commits = {
   c1c03c3: "c1c03c349886e8521021db0c89fce277b57cdcad",
   "71e2556f": "71e2556f6e30112523c9226ebe52c74d706f72c0",
+  "3e163e48": "3e163e48ceb019144082e51ce6bba06786a84169",
 } as const;
 
 export type EarlierRelease = keyof typeof commits;
@@ -19,6 +20,16 @@ export const earlierReleases = Object.keys(commits) as readonly EarlierRelease[]
 /** The earlier releases from `first` on: those that have a feature which came with `first`. */
 export function releasesSince(first: EarlierRelease): readonly EarlierRelease[] {
   return earlierReleases.slice(earlierReleases.indexOf(first));
+}
+
+/** The releases before `first`: those that lack a feature which came with `first`. */
+export function releasesBefore(first: EarlierRelease): readonly EarlierRelease[] {
+  return earlierReleases.slice(0, earlierReleases.indexOf(first));
+}
+
+/** The folder of the library that the apps of a release share. */
+export function nodesFolderOf(release: Release): string {
+  return existsSync(join(sources[release], "libs/nodes")) ? "libs/nodes" : "apps/nodes";
 }
 
 /** Each of the releases paired with today's, in both orders. */

@@ -1,8 +1,9 @@
+import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { root } from "../../../../scripts/support/repository.ts";
 import { run } from "../../../../scripts/support/run.ts";
-import { type EarlierRelease, entriesOf, packagesOf, type Release, sources } from "./sources.ts";
+import { type EarlierRelease, entriesOf, packagesOf, type Release, releasesBefore, sources } from "./sources.ts";
 
 /** Types that programs make values of, or implement. All others they get from us. */
 const given =
@@ -12,11 +13,18 @@ const given =
 const implemented =
   /^(IncomingCall|Listener|OutgoingStream|Wire|Observer|PostgresPool|ReplyClaim)$|(Connection|CallWatch)$/u;
 
-/** Its fields are computed by generic types, which TypeScript does not compare. The type tests and examples use it in all ways. */
-const notComparable = ["struct"];
+/**
+ * Exports whose types contain conditional types, which TypeScript cannot compare between two copies, even if they are
+ * equal. Only their names are checked here. The type tests, examples, apps and mocks of the release use them.
+ */
+function notComparable(release: EarlierRelease): readonly string[] {
+  if (releasesBefore("3e163e48").includes(release)) return ["struct"];
+  const takingClients = ["broadcast", "failback", "failfast", "failover", "failsafe", "forking"];
+  return ["struct", "message", "createServer", "createFetchClient", "createClient", "PipitClient", ...takingClients];
+}
 
 /**
- * Members that were added to objects which only Pipit makes. An earlier program passes on the objects of the release
+ * Members that 1.0 added to objects which only Pipit makes. An earlier program passes on the objects of the release
  * that it runs with, so they have these members. Each is added to the earlier file that has the declaration before it.
  */
 const addedMembers = [
@@ -24,8 +32,8 @@ const addedMembers = [
   ["export interface Context<", "export interface Context<E = {}> { sendMetadata: any }\n"],
 ] as const;
 
-/** Entry points that only Pipit's own packages use. They are not promised. */
-const internal = /\/(internal|wire)$/u;
+/** Entry points that only Pipit's own packages use, or that were released as outside semver. They are not promised. */
+const internal = /\/(internal|wire|unstable)$/u;
 
 /**
  * Writes a program that compiles only if everything that a release exports is still exported, accepts what it accepted,
@@ -33,8 +41,10 @@ const internal = /\/(internal|wire)$/u;
  */
 export function writeSurfaceCheck(release: EarlierRelease, folder: string): string {
   const generics = genericTypes(join(folder, release));
+  const onlyByName = notComparable(release);
   const lines = [
     "type Lost<Old, New> = { [K in keyof Old]: K extends keyof New ? (New[K] extends Old[K] ? never : K) : K }[keyof Old];",
+    "type Keys<T> = T extends unknown ? keyof T : never;",
   ];
   const [earlier, today] = [entriesOf(release), entriesOf("today")];
   const typesOf = (specifier: string): string[] => {
@@ -51,16 +61,17 @@ export function writeSurfaceCheck(release: EarlierRelease, folder: string): stri
       `import type * as Old${i} from "${old}";`,
       `import type * as New${i} from "${now}";`,
       `export type { ${types.map((type) => `${type} as ${type}${i}`).join(", ")} } from "${now}";`,
-      `export const lost${i}: never[] = [] as Exclude<Lost<typeof Old${i}, typeof New${i}>, ${notComparable.map((name) => `"${name}"`).join(" | ")}>[];`,
+      `export const lost${i}: never[] = [] as Exclude<Lost<typeof Old${i}, typeof New${i}>, ${onlyByName.map((name) => `"${name}"`).join(" | ")}>[];`,
+      `export const names${i}: keyof typeof New${i} = 0 as unknown as keyof typeof Old${i};`,
     );
     for (const type of types) {
       if (generics.has(type)) continue;
       const [from, to] = given.test(type) || implemented.test(type) ? ["Old", "New"] : ["New", "Old"];
-      lines.push(
-        `export const ${type}In${i}: ${to}${i}.${type} = 0 as unknown as ${from}${i}.${type};`,
-        // Assignability does not notice the removal of an optional member, such as an option.
-        `export const ${type}Keys${i}: keyof New${i}.${type} = 0 as unknown as keyof Old${i}.${type};`,
-      );
+      if (!onlyByName.includes(type)) {
+        lines.push(`export const ${type}In${i}: ${to}${i}.${type} = 0 as unknown as ${from}${i}.${type};`);
+      }
+      // Assignability does not notice the removal of an optional member, such as an option.
+      lines.push(`export const ${type}Keys${i}: Keys<New${i}.${type}> = 0 as unknown as Keys<Old${i}.${type}>;`);
     }
   }
   const name = `surface-${release}.ts`;
@@ -93,12 +104,36 @@ export async function writeDeclarations(release: Release, folder: string): Promi
     mkdirSync(dirname(link), { recursive: true });
     symlinkSync(join(to, own), link);
   }
+  const isBefore1 = releasesBefore("3e163e48").some((earlier) => earlier === release);
   // A class with private members fits only itself, and not the same class of another release.
   for (const file of declarationFiles(to)) {
     const text = readFileSync(file, "utf8").replaceAll("#private;", "");
-    const added = addedMembers.filter(([declaration]) => release !== "today" && text.includes(declaration));
+    const added = addedMembers.filter(([declaration]) => isBefore1 && text.includes(declaration));
     writeFileSync(file, text + added.map(([, members]) => members).join(""));
   }
+}
+
+/** Compiles programs below `folder` as a strict user does. */
+export async function assertCompiles(
+  folder: string,
+  which: { readonly files: string[] } | { readonly include: string[] },
+): Promise<void> {
+  const project = join(folder, "tsconfig.json");
+  const compilerOptions = {
+    target: "es2022",
+    lib: ["es2023", "esnext.disposable"],
+    module: "nodenext",
+    strict: true,
+    exactOptionalPropertyTypes: true,
+    skipLibCheck: true,
+    noEmit: true,
+    allowImportingTsExtensions: true,
+    typeRoots: [join(root, "node_modules/@types")],
+    types: ["node"],
+  };
+  writeFileSync(project, JSON.stringify({ compilerOptions, ...which }));
+  const { ok, output } = await run("tsc", ["-p", project]);
+  assert.ok(ok, output);
 }
 
 function declarationFiles(folder: string): string[] {

@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { pathToFileURL } from "node:url";
+import { root } from "../../../../scripts/support/repository.ts";
+import { run } from "../../../../scripts/support/run.ts";
+import type { GeneratedCommand } from "./programs/generated.ts";
+import { Releases } from "./releases.ts";
+import { type Release, releasesSince, sources } from "./sources.ts";
+import { assertCompiles, writeDeclarations } from "./surface.ts";
+
+/* Modules that an earlier release generated compile and run with today's packages, beside regenerated modules. */
+
+const earlier = releasesSince("3e163e48");
+const releases = await Releases.build(earlier);
+/** The modules are below `today`, so that they find today's declarations. */
+const folder = mkdtempSync(join(tmpdir(), "pipit-generated-"));
+after(async () => {
+  await releases[Symbol.asyncDispose]();
+  rmSync(folder, { recursive: true, force: true });
+});
+writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
+symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
+await writeDeclarations("today", folder);
+
+const idlFiles = ["tree.proto", "tree.thrift", "kinds.proto", "kinds-proto2.proto", "kinds-2023.proto"];
+const tree = { name: "oak", children: [{ name: "Zweig 🐦", children: [] }] };
+const calls = [
+  ["tree.proto", ["native", "grpc", "triple"], { service: "Trees", method: "copy", request: tree }],
+  ["tree.thrift", ["native", "thrift"], { service: "Trees", method: "copy", request: tree }],
+  ["shop.jar", ["native", "dubbo", "triple"], { service: "Shop", method: "tags", request: { data: ["a", null] } }],
+] as const;
+
+for (const release of earlier) {
+  const modules = join(folder, "today", `generated-${release}`);
+  const sourceOf = (generator: Release, input: string): string => join(modules, generator, `${input}.gen.ts`);
+  const generators = [release, "today"] as const;
+  const files: string[] = [];
+  for (const generator of generators) {
+    mkdirSync(join(modules, generator), { recursive: true });
+    for (const input of idlFiles) {
+      const args = ["generate", input, "--out", sourceOf(generator, input)];
+      const cwd = join(sources[release], "packages/cli/test");
+      const { ok, output } = await run("node", [releases.command(generator), ...args], { cwd });
+      assert.ok(ok, output);
+    }
+    // Each release has this module committed, and a test that it is what the generator writes.
+    cpSync(join(sources[generator], "packages/dubbo/peers/shop.gen.ts"), sourceOf(generator, "shop.jar"));
+    files.push(...[...idlFiles, "shop.jar"].map((input) => sourceOf(generator, input)));
+  }
+  for (const packages of generators) await releases.add(packages, files, modules);
+  const programs = {
+    [release]: await releases.start(release, "generated"),
+    today: await releases.start("today", "generated"),
+  };
+
+  test(`the modules that ${release} generated compile`, () =>
+    assertCompiles(folder, { include: [join(modules, release)] }));
+
+  test(`regenerating the modules of ${release} keeps their exported names`, () => {
+    for (const input of [...idlFiles, "shop.jar"]) {
+      const [before = [], now] = generators.map((generator) =>
+        readFileSync(sourceOf(generator, input), "utf8").match(/(?<=^export \w+ )\w+/gmu),
+      );
+      assert.ok(before !== null && before.length > 0, input);
+      assert.deepEqual({ input, lost: before.filter((name) => now?.includes(name) !== true) }, { input, lost: [] });
+    }
+  });
+
+  /** Who generated a process's module, and whose packages it has. */
+  const versions = [
+    [release, release],
+    [release, "today"],
+    ["today", "today"],
+  ] as const;
+  for (const [input, protocols, { request, ...method }] of calls) {
+    for (const protocol of protocols) {
+      test(`${protocol}: processes with modules of ${input} from ${release} and today call each other`, async () => {
+        const send = ([generator, packages]: (typeof versions)[number], rest: Partial<GeneratedCommand>) => {
+          const module = pathToFileURL(join(releases.folder(packages), generator, `${input}.gen.js`)).href;
+          return programs[packages]?.request({ module, protocol, ...method, ...rest });
+        };
+        for (const server of versions) {
+          const target = String(await send(server, {}));
+          for (const client of versions) {
+            const reply = await send(client, { target, request });
+            assert.deepEqual({ client, server, reply }, { client, server, reply: request });
+          }
+        }
+      });
+    }
+  }
+}

@@ -1,0 +1,39 @@
+// Serves web.ts on a port for HTTP and WebSocket, mounted in node:http, and over UDP. Prints the ports.
+import { once } from "node:events";
+import { createServer as createHttpServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { channel, createServer } from "pipit";
+import { http, httpHandler } from "pipit/http";
+import { udp } from "pipit/transport-udp";
+import { Feed, udpKey, Web } from "./web.ts";
+
+export type Ports = Readonly<Record<"http" | "mounted" | "udp" | "encryptedUdp", number>>;
+
+const notes = channel<string>();
+const noted = notes[Symbol.asyncIterator]();
+let runs = 0;
+const server = createServer()
+  .handle(Web, {
+    echo: (order) => order,
+    signUp: ({ name, day, visits }) => ({ name, day, visits: `${visits}n`, passwordHash: "stripped" }),
+    untyped: (value) => value,
+    refuse(_, { error }) {
+      throw error("soldOut", { left: 3 }, { message: "Sold out" });
+    },
+    greet: (greeting, { metadata }) => `${greeting}, ${metadata.text("user")}`,
+    once: () => ++runs,
+    note: (text) => notes.send(text),
+    noted: async () => String((await noted.next()).value),
+  })
+  .handle(Feed, { count: (to) => Array.from({ length: to }, (_, index) => index + 1) });
+
+const handler = httpHandler(server);
+const outer = createHttpServer(handler.node).on("upgrade", handler.upgrade).listen(0, "127.0.0.1");
+await once(outer, "listening");
+const ports: Ports = {
+  http: (await server.listen({ transport: http({ webSocket: true }) })).port,
+  mounted: (outer.address() as AddressInfo).port,
+  udp: (await server.listen({ transport: udp() })).port,
+  encryptedUdp: (await server.listen({ transport: udp({ keys: [udpKey] }) })).port,
+};
+console.log(JSON.stringify(ports));

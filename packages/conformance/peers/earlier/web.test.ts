@@ -1,0 +1,90 @@
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import type { WebCommand } from "./programs/web-client.ts";
+import type { Ports } from "./programs/web-server.ts";
+import { Releases, type RunningProgram } from "./releases.ts";
+import { pairsWithToday, type Release, releasesSince } from "./sources.ts";
+
+/* Processes of earlier releases and of today call each other over HTTP, WebSocket and UDP, and send the same JSON. */
+
+const earlier = releasesSince("3e163e48");
+const releases = await Releases.build(earlier);
+after(() => releases[Symbol.asyncDispose]());
+
+const ports = {} as Record<Release, Ports>;
+const clients = {} as Record<Release, RunningProgram>;
+for (const release of [...earlier, "today" as const]) {
+  ports[release] = (await releases.start(release, "web-server")).last as Ports;
+  clients[release] = await releases.start(release, "web-client");
+}
+
+const ways: readonly (readonly [WebCommand["transport"], keyof Ports])[] = [
+  ["fetch", "http"],
+  ["fetch", "mounted"],
+  ["HTTP/1.1", "http"],
+  ["HTTP/1.1", "mounted"],
+  ["HTTP/2", "http"],
+  ["WebSocket", "http"],
+  ["WebSocket", "mounted"],
+  ["UDP", "udp"],
+  ["encrypted UDP", "encryptedUdp"],
+];
+const day = "2030-01-31T12:00:00.000Z";
+
+for (const [client, server] of pairsWithToday(earlier)) {
+  for (const [transport, listener] of ways) {
+    test(`${transport}: a client of ${client} calls the ${listener} listener of ${server}`, async () => {
+      assert.deepEqual(await clients[client].request({ transport, port: ports[server][listener] }), {
+        echo: true,
+        signUp: { name: "Åda", day, visits: "12n" },
+        invalid: { code: "invalid_argument" },
+        untyped: { list: [1, "two", null], day },
+        refuse: { code: "failed_precondition", error: "soldOut", data: { left: 3 } },
+        greet: "Hello, ada",
+        once: true,
+        noted: "noted",
+        items: transport.endsWith("UDP") ? [] : [1, 2, 3],
+      });
+    });
+  }
+}
+
+/** What curl sends to each method, and the status of the response. */
+const requests: readonly (readonly [method: string, status: number, body: unknown])[] = [
+  [
+    "echo",
+    200,
+    {
+      id: 42,
+      item: "tea",
+      prices: [1.5, "NaN"],
+      state: "open",
+      placedAt: "2030-01-31T13:00:00+01:00",
+      photo: "_-8",
+      coupon: null,
+      tags: ["gift"],
+      shelves: [[9, "top"]],
+      payment: { type: "card", value: "1234" },
+      unknown: true,
+    },
+  ],
+  ["echo", 400, { id: "many" }],
+  ["signUp", 200, { name: "Åda", day, visits: "9007199254740993" }],
+  ["untyped", 200, { day, nested: [{ $type: "Date", value: day }], json: 1, meta: { values: ["bigint"] } }],
+  ["refuse", 400, ""],
+];
+
+for (const release of earlier) {
+  for (const [method, status, body] of requests) {
+    test(`curl gets the same JSON from ${release} and today: ${method}, ${status}`, async () => {
+      const post = async (server: Release): Promise<readonly [number, string]> => {
+        const init = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
+        const response = await fetch(`http://127.0.0.1:${ports[server].http}/earlier.Web/${method}`, init);
+        return [response.status, await response.text()];
+      };
+      const before = await post(release);
+      assert.equal(before[0], status, before[1]);
+      assert.deepEqual(await post("today"), before);
+    });
+  }
+}
