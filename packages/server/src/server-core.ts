@@ -25,6 +25,8 @@ import {
   scopesFrom,
   toHex,
   untraced,
+  warn,
+  warnIfRejected,
   type WheelEntry,
 } from "@pipit/core/internal";
 import { AccessControl } from "./access/access-control.ts";
@@ -44,12 +46,9 @@ import type { ReplyStore } from "./once/reply-store.ts";
 import type { OnceHost } from "./once/run-once.ts";
 import { QueuedCall } from "./admission/queued-call.ts";
 import { runCall } from "./run-call.ts";
-import type { CallHost } from "./call/call-host.ts";
-import type { Call } from "./call/call.ts";
 import { releaseDecoded } from "./call/decoded-requests.ts";
 import { chargeRequest, releaseRequest } from "./call/request-memory.ts";
-import { ServerCall } from "./call/server-call.ts";
-import { beginObserving, endObserving, reportToObserver } from "./call/observe-call.ts";
+import { type CallHost, ServerCall } from "./call/server-call.ts";
 
 /** Counters of a server since its creation. */
 export interface ServerCounts {
@@ -75,7 +74,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly authenticate?: (peer: StreamPeer) => unknown;
   readonly options: ServerOptions;
   readonly replyStore: ReplyStore;
-  readonly callerOf: (call: Call) => string;
+  readonly callerOf: (call: ServerCall) => string;
   readonly resolved: ResolvedServerOptions;
   readonly #access: AccessControl;
   readonly #admission: Admission<QueuedCall>;
@@ -92,7 +91,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
    */
   readonly home: AsyncScope = detached(keepScope);
   readonly #newScope = scopesFrom(this.home);
-  readonly outlived: Set<Call> = new Set();
+  readonly outlived: Set<ServerCall> = new Set();
   readonly serviceListeners: Set<() => void> = new Set();
   /** Whether the server accepts calls. `/readyz` and the health service report it. */
   accepting = true;
@@ -118,7 +117,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     if (authenticate !== undefined) {
       this.authenticate = (peer) => this.#newScope().runInAsyncScope(authenticate, undefined, peer);
     }
-    const admit = (call: Call): void => {
+    const admit = (call: ServerCall): void => {
       this.#expireIfLate(call);
       this.#admit(call);
     };
@@ -187,25 +186,23 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     this.counts.started++;
     const entry = this.table.entryOf(incoming.method) ?? builtInEntry(incoming);
     if (entry === undefined) return failUnknown(incoming);
-    const call = new ServerCall(this, incoming, entry, environment?.scope ?? this.#newScope());
-    if (environment !== undefined) call.environment = environment;
-    call.scope.runInAsyncScope(this.#begin, this, call);
+    const arrivedAtMs = this.#scheduler?.sample() ?? (callEnd.hasSubscribers ? this.clock.now() : undefined);
+    const scope = environment?.scope ?? this.#newScope();
+    const call = new ServerCall(this, incoming, entry, scope, environment, arrivedAtMs);
+    scope.runInAsyncScope(this.#begin, this, call);
   }
 
   #begin(call: ServerCall): void {
     const observer = this.#observers.current;
     // `bind`, since a closure would make every call allocate its context, even without an observer.
     if (observer === undefined) this.#enter(call);
-    else beginObserving(call, observer, this.#enter.bind(this, call));
+    else call.observe(observer, this.#enter.bind(this, call));
   }
 
   #enter(call: ServerCall): void {
     const { entry, incoming } = call;
     chargeRequest(incoming);
     if (callStart.hasSubscribers) publishStart(call);
-    const nowMs = this.#scheduler?.sample();
-    if (nowMs !== undefined) call.arrivedAtMs = nowMs;
-    else if (callEnd.hasSubscribers) call.arrivedAtMs = this.clock.now();
     if (!entry.isPlain && streamsInput(entry.method)) {
       // Items may arrive before the handler starts. The stream's flow control window limits them.
       call.openRequests();
@@ -215,28 +212,24 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     else this.#start(call);
   }
 
-  #start(call: Call): void {
+  #start(call: ServerCall): void {
     const pushbackMs = this.#limiters?.pushbackMs(call);
     if (pushbackMs !== undefined) this.#shed(call, "calls of this method are timing out", pushbackMs);
     else if (this.#admission.tryRun(call.incoming.source)) this.#admit(call);
     else this.#queue(call);
   }
 
-  release(call: Call): void {
-    if (call.releasedEarly) return;
-    call.onHandlerEnd();
+  countEnd(call: ServerCall): void {
     reportEnd(call);
     if (call.failedWith !== undefined) this.counts.failed++;
     this.#limiters?.ended(call);
-    if (call.holdsSlot) this.#admission.free(call.incoming.source);
   }
 
-  releaseSlot(call: Call): void {
-    call.holdsSlot = false;
+  freeSlot(call: ServerCall): void {
     this.#admission.free(call.incoming.source);
   }
 
-  countCancel(call: Call): void {
+  countCancel(call: ServerCall): void {
     this.#limiters?.cancelled(call);
   }
 
@@ -265,33 +258,37 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     return toHex(this.resolved.random.bytes(8));
   }
 
-  judge(call: Call, thrown: unknown): RpcError {
+  judge(call: ServerCall, thrown: unknown): RpcError {
     const { reply, unexpected, id } = judgeHandlerError(thrown, () => this.createId());
     // Handlers commonly throw after a cancellation or at the deadline, which a nested call may hit first.
     if (unexpected && call.cancelled === undefined && !isOwnDeadline(call, thrown)) this.reportError(call, thrown, id);
     return reply;
   }
 
-  reportError(call: Call, error: unknown, id: string): void {
+  reportError(call: ServerCall, error: unknown, id: string): void {
     const { onError } = this.options;
-    if (call.observed !== undefined) reportToObserver(call, error, id);
+    try {
+      warnIfRejected(call.observed?.onError?.(error, id));
+    } catch (thrown) {
+      warn(thrown);
+    }
     if (onError === undefined) this.#errorLog.print(error, methodPath(call.method), id);
     else call.run(() => callListener(() => onError(error, { method: call.method, id, peer: call.peer })));
   }
 
   /** Ends a call whose deadline passed while it waited. The deadline timer is late when the event loop is busy. */
-  #expireIfLate(call: Call): void {
+  #expireIfLate(call: ServerCall): void {
     if (this.#scheduler === undefined || !call.open || call.method.kind === "oneway") return;
     if (call.deadlineMs <= this.clock.now()) call.onDeadline();
   }
 
-  #admit(call: Call): void {
+  #admit(call: ServerCall): void {
     this.#limiters?.started(call);
     if (this.#access.appliesTo(call)) this.#access.check(call);
     else runCall(call, this);
   }
 
-  #queue(call: Call): void {
+  #queue(call: ServerCall): void {
     const queued = new QueuedCall(call, this.resolved.maxQueueWaitMs, (gone) => this.#leaveQueue(gone));
     const decision: Decision = this.#admission.enter(queued);
     if (decision === "wait") queued.wait();
@@ -307,7 +304,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   /** Ends a call that expired or was cancelled before it started. */
-  #skip(call: Call): void {
+  #skip(call: ServerCall): void {
     if (!call.open) return reportEnd(call);
     this.counts.deadlinesExceeded++;
     const message = "The deadline passed before the handler started: the server is overloaded";
@@ -317,7 +314,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     );
   }
 
-  #shed(call: Call, why: string, retryAfterMs: number): void {
+  #shed(call: ServerCall, why: string, retryAfterMs: number): void {
     const message = `The server is overloaded: ${why} (overloadProtection)`;
     const options = { retryAfterMs: Math.ceil(retryAfterMs) };
     this.#reject(
@@ -326,11 +323,11 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     );
   }
 
-  #refuse(call: Call, why: string): void {
+  #refuse(call: ServerCall, why: string): void {
     this.#reject(call, this.#refusal(why));
   }
 
-  #reject(call: Call, error: RpcError): void {
+  #reject(call: ServerCall, error: RpcError): void {
     this.counts.refused++;
     call.refuse(error);
     reportEnd(call);
@@ -353,22 +350,22 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 }
 
 /** Whether the call is a health check, which must not wait behind other calls. */
-function isProbe({ entry }: Call): boolean {
+function isProbe({ entry }: ServerCall): boolean {
   return entry.builtIn?.isPublic === true || entry.method.service === Health.name;
 }
 
-function publishStart(call: Call): void {
+function publishStart(call: ServerCall): void {
   callStart.publish({ call, method: call.method, peer: call.peer, attempt: call.attempt });
 }
 
-function reportEnd(call: Call): void {
+function reportEnd(call: ServerCall): void {
   releaseRequest(call.incoming);
   releaseDecoded(call.incoming);
-  if (call.observed !== undefined) endObserving(call);
+  call.endObserving();
   if (callEnd.hasSubscribers) publishEnd(call);
 }
 
-function publishEnd(call: Call): void {
+function publishEnd(call: ServerCall): void {
   const { method, peer, attempt, failedWith: code, arrivedAtMs } = call;
   const elapsedMs = arrivedAtMs === undefined ? undefined : call.core.clock.now() - arrivedAtMs;
   call.scope.runInAsyncScope(() => callEnd.publish({ call, method, peer, attempt, code, elapsedMs }));
@@ -386,6 +383,6 @@ function warnOfOverload(limit: number): void {
   );
 }
 
-function isOwnDeadline(call: Call, thrown: unknown): boolean {
+function isOwnDeadline(call: ServerCall, thrown: unknown): boolean {
   return isRpcError(thrown) && thrown.code === "deadline_exceeded" && call.remainingMs() === 0;
 }

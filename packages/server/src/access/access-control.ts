@@ -1,18 +1,18 @@
 import { isRpcError, type Method, RpcError } from "@pipit/core";
 import { type CallEnvironment, isThenable, methodPath, printWarning } from "@pipit/core/internal";
 import { awaitHook } from "../call/await-hook.ts";
-import type { Call } from "../call/call.ts";
+import type { ServerCall } from "../call/server-call.ts";
 import { endWith } from "../call/end-call.ts";
 import { asUnhandled } from "../call/handler-error.ts";
 import { type Authorize, type Identify, type IdentifyRequest, userId } from "./user.ts";
 
 /** One access check: calls a hook, and interprets its result. */
 interface Check {
-  ask(call: Call, method: Method): unknown;
+  ask(call: ServerCall, method: Method): unknown;
   /** Applies the result of `identify` or `authorize` to the call. @throws if the result denies the call */
-  accept(call: Call, result: unknown, method: Method): void;
+  accept(call: ServerCall, result: unknown, method: Method): void;
   /** Returns the error for the caller when the access hook has thrown or has denied the call. */
-  toError(call: Call, thrown: unknown): RpcError;
+  toError(call: ServerCall, thrown: unknown): RpcError;
 }
 
 /**
@@ -23,27 +23,31 @@ export class AccessControl {
   readonly #checks: readonly Check[];
   /** The access checks for public built-in methods: `identify` applies to them, but `authorize` does not. */
   readonly #publicChecks: readonly Check[];
-  readonly #run: (call: Call) => void;
+  readonly #run: (call: ServerCall) => void;
 
   /** Creates the access checks from the server's hooks. `run` gets each call that passed them or ended meanwhile. */
-  constructor(identify: Identify<unknown> | undefined, authorize: Authorize | undefined, run: (call: Call) => void) {
+  constructor(
+    identify: Identify<unknown> | undefined,
+    authorize: Authorize | undefined,
+    run: (call: ServerCall) => void,
+  ) {
     this.#publicChecks = identify === undefined ? [] : [identifyCheck(identify)];
     this.#checks = authorize === undefined ? this.#publicChecks : [...this.#publicChecks, authorizeCheck(authorize)];
     this.#run = run;
   }
 
   /** Whether the call needs {@link check}. */
-  appliesTo(call: Call): boolean {
+  appliesTo(call: ServerCall): boolean {
     return this.#checks.length > 0 || call.environment?.prepare !== undefined;
   }
 
   /** Applies the access checks, then runs or rejects the call. Synchronous if the hooks are. */
-  check(call: Call): void {
+  check(call: ServerCall): void {
     const checks = call.entry.builtIn?.isPublic === true ? this.#publicChecks : this.#checks;
     this.#apply(call, call.environment?.prepare === undefined ? checks : [prepareCheck, ...checks], 0);
   }
 
-  #apply(call: Call, checks: readonly Check[], index: number): void {
+  #apply(call: ServerCall, checks: readonly Check[], index: number): void {
     const { builtIn, method: own } = call.entry;
     const check = checks[index];
     if (check === undefined || !call.open) return this.#run(call);
@@ -117,9 +121,9 @@ class CallToIdentify implements IdentifyRequest {
   readonly method: Method;
   readonly metadata: IdentifyRequest["metadata"];
   readonly peer: IdentifyRequest["peer"];
-  readonly #call: Call;
+  readonly #call: ServerCall;
 
-  constructor(call: Call, method: Method) {
+  constructor(call: ServerCall, method: Method) {
     this.method = method;
     this.metadata = call.metadata;
     this.peer = call.peer;

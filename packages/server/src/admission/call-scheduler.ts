@@ -1,5 +1,5 @@
 import type { CallSource, Clock } from "@pipit/core";
-import type { Call } from "../call/call.ts";
+import type { ServerCall } from "../call/server-call.ts";
 import { QueuedCall } from "./queued-call.ts";
 import { WaitingLane } from "./waiting-lane.ts";
 
@@ -35,11 +35,11 @@ export interface CallSchedulerOptions {
   /** Most open calls of one connection. */
   readonly maxStreams: number;
   /** Starts a call that was deferred to a later event loop iteration. */
-  readonly onReady: (call: Call) => void;
+  readonly onReady: (call: ServerCall) => void;
   /** Ends a call that expired or was cancelled while it was deferred to a later event loop iteration. */
-  readonly onExpired: (call: Call) => void;
+  readonly onExpired: (call: ServerCall) => void;
   /** Rejects a call that is unlikely to meet its deadline. */
-  readonly onShed: (call: Call, retryAfterMs: number) => void;
+  readonly onShed: (call: ServerCall, retryAfterMs: number) => void;
 }
 
 class DeferredCall extends QueuedCall {
@@ -98,7 +98,7 @@ export class CallScheduler {
   }
 
   /** Queues a call to start in a later event loop iteration, because the current iteration has run too long. */
-  defer(call: Call): void {
+  defer(call: ServerCall): void {
     const deferred: DeferredCall = new DeferredCall(call, Number.POSITIVE_INFINITY, () => this.#onGone(deferred));
     this.#laneOf(deferred).add(deferred);
     this.#size++;

@@ -1,5 +1,5 @@
 import type { Method } from "@pipit/core";
-import type { Call } from "../call/call.ts";
+import type { ServerCall } from "../call/server-call.ts";
 import { MethodLimiter } from "./method-limiter.ts";
 
 /** Reports the unary calls of a server to one {@link MethodLimiter} per method. */
@@ -10,19 +10,19 @@ export class MethodLimiters {
   #last: MethodLimiter | undefined = undefined;
 
   /** Load shedding: returns undefined if the call may start, or else the milliseconds after which to retry it. */
-  pushbackMs(call: Call): number | undefined {
+  pushbackMs(call: ServerCall): number | undefined {
     const limiter = this.#of(call);
     if (limiter?.isLimiting !== true || call.deadlineMs === Number.POSITIVE_INFINITY) return undefined;
     return limiter.pushbackMs(call.core.clock.now(), call.deadlineMs, call.criticality);
   }
 
-  started(call: Call): void {
+  started(call: ServerCall): void {
     const limiter = this.#of(call);
     if (limiter !== undefined) limiter.running++;
   }
 
   /** Records in the method's concurrency limiter that a call's handler has ended. */
-  ended(call: Call): void {
+  ended(call: ServerCall): void {
     const limiter = this.#of(call);
     if (limiter === undefined) return;
     limiter.running--;
@@ -31,11 +31,11 @@ export class MethodLimiters {
     else if (call.cancelled === undefined) limiter.inTime++;
   }
 
-  cancelled(call: Call): void {
+  cancelled(call: ServerCall): void {
     this.#of(call)?.cancelled(call.core.clock.now(), call.deadlineMs);
   }
 
-  #of({ entry }: Call): MethodLimiter | undefined {
+  #of({ entry }: ServerCall): MethodLimiter | undefined {
     const { method } = entry;
     if (method === this.#lastMethod) return this.#last;
     let limiter = this.#byMethod.get(method);
@@ -45,7 +45,7 @@ export class MethodLimiters {
   }
 }
 
-function recordTimed(limiter: MethodLimiter, { cancelled, core, deadlineMs }: Call, arrivedAtMs: number): void {
+function recordTimed(limiter: MethodLimiter, { cancelled, core, deadlineMs }: ServerCall, arrivedAtMs: number): void {
   const nowMs = core.clock.now();
   const wasCancelled = cancelled !== undefined;
   if (!wasCancelled && nowMs <= deadlineMs) limiter.inTime++;

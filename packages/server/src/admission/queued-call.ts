@@ -1,11 +1,11 @@
 import type { CallSource } from "@pipit/core";
 import type { WheelEntry, WheelSlot } from "@pipit/core/internal";
 import type { Waiting } from "./admission.ts";
-import type { Call } from "../call/call.ts";
+import type { ServerCall } from "../call/server-call.ts";
 
 /** A call in the admission queue. Leaves it when it may run, is cancelled, or has waited too long. */
 export class QueuedCall implements Waiting, WheelEntry {
-  readonly call: Call;
+  readonly call: ServerCall;
   readonly source: CallSource;
   readonly criticality: 0 | 1 | 2;
   readonly answerByMs: number;
@@ -17,7 +17,7 @@ export class QueuedCall implements Waiting, WheelEntry {
   readonly #onGone: (queued: QueuedCall) => void;
 
   /** Wraps a call for the admission queue. `onGone` is called if the wait times out or the call is cancelled. */
-  constructor(call: Call, maxWaitMs: number, onGone: (queued: QueuedCall) => void) {
+  constructor(call: ServerCall, maxWaitMs: number, onGone: (queued: QueuedCall) => void) {
     this.call = call;
     this.source = call.incoming.source;
     this.criticality = call.criticality;
@@ -35,7 +35,7 @@ export class QueuedCall implements Waiting, WheelEntry {
   }
 
   /** Stops waiting, because the call was admitted or evicted. Returns the call. */
-  leave(): Call {
+  leave(): ServerCall {
     this.call.whenEnded = undefined;
     this.call.core.wheel.remove(this);
     return this.call;

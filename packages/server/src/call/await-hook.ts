@@ -1,4 +1,4 @@
-import type { Call } from "./call.ts";
+import type { ServerCall } from "./server-call.ts";
 
 /**
  * Waits for the promise of a user-supplied hook, such as `identify` or the reply store, while no handler is running.
@@ -10,7 +10,7 @@ import type { Call } from "./call.ts";
  * @param graceMs replaces `hookGraceMs`; with 0 the slot is released as soon as the call ends
  */
 export function awaitHook<T>(
-  call: Call,
+  call: ServerCall,
   pending: PromiseLike<T>,
   onValue: (value: T) => void,
   onError: (error: unknown) => void,
@@ -19,8 +19,8 @@ export function awaitHook<T>(
   const { core } = call;
   let stopTimer: (() => void) | undefined;
   const startTimer = (): void => {
-    if (graceMs === 0) releaseEarly(call);
-    else stopTimer = core.clock.after(graceMs, () => releaseEarly(call), { background: true });
+    if (graceMs === 0) call.release();
+    else stopTimer = core.clock.after(graceMs, () => call.release(), { background: true });
   };
   const settle = (): void => {
     call.whenEnded = undefined;
@@ -33,9 +33,4 @@ export function awaitHook<T>(
     (value) => (settle(), onValue(value)),
     (error: unknown) => (settle(), onError(error)),
   );
-}
-
-function releaseEarly(call: Call): void {
-  call.core.release(call);
-  call.releasedEarly = true;
 }

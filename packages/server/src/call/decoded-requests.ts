@@ -5,7 +5,7 @@
  */
 import { type IncomingCall, RpcError } from "@pipit/core";
 import { decodedBytesSoFar, heapStatistics } from "@pipit/core/internal";
-import type { Call } from "./call.ts";
+import type { ServerCall } from "./server-call.ts";
 
 /** Decoded requests up to this size do not count against the heap budget: `maxConcurrentCalls` bounds them. */
 const maxUncountedBytes = 8 * 1024;
@@ -20,7 +20,7 @@ const charges = new WeakMap<IncomingCall, { readonly bytes: number; readonly poo
 /** Per connection, the number of running calls whose decoded request is large enough to count against the heap. */
 const counts = new WeakMap<object, number>();
 /** The calls that wait for heap memory to decode their request, in arrival order, each with its start function. */
-const waiting = new Map<Call, () => void>();
+const waiting = new Map<ServerCall, () => void>();
 let limit = 0;
 
 /** The heap bytes that decoded requests may take: an eighth of the heap limit. Short ones may add 50 % to that. */
@@ -41,7 +41,7 @@ export function mustWaitToDecode(incoming: IncomingCall): boolean {
 }
 
 /** Invokes `run` when there is memory to decode the call's request, or when the call has ended. */
-export function waitToDecode(call: Call, run: () => void): void {
+export function waitToDecode(call: ServerCall, run: () => void): void {
   waiting.set(call, run);
   call.whenEnded = () => {
     if (waiting.delete(call)) void Promise.resolve().then(() => call.scope.runInAsyncScope(run));

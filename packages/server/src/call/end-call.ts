@@ -1,49 +1,49 @@
 import { RpcError } from "@pipit/core";
 import { InvalidReplyError, replyToSend } from "./validate-reply.ts";
-import type { Call } from "./call.ts";
+import type { ServerCall } from "./server-call.ts";
 
 /* The `end…` functions end a call for its caller, and then free its concurrency slot. */
 
 /** Ends a call with its single reply, or a one-way call without a reply. */
-export function endWithReply(call: Call, value: unknown): void {
+export function endWithReply(call: ServerCall, value: unknown): void {
   try {
     if (call.method.kind === "oneway") call.end();
     else if (call.open) call.reply(replyToSend(call, value));
   } catch (error) {
     failUnsent(call, error);
   }
-  call.core.release(call);
+  call.release();
 }
 
 /** Ends a stream of replies after its last item. */
-export function endStream(call: Call): void {
+export function endStream(call: ServerCall): void {
   try {
     call.end();
   } catch (error) {
     failUnsent(call, error);
   }
-  call.core.release(call);
+  call.release();
 }
 
-export function endWith(call: Call, error: RpcError): void {
+export function endWith(call: ServerCall, error: RpcError): void {
   call.fail(error);
-  call.core.release(call);
+  call.release();
 }
 
 /** Fails a call with the error that its handler threw. Reports unexpected errors to `onError`. */
-export function endWithThrown(call: Call, thrown: unknown): void {
+export function endWithThrown(call: ServerCall, thrown: unknown): void {
   endWith(call, call.core.judge(call, thrown));
 }
 
 /** Fails a call whose reply, item or trailers cannot be encoded. That is a handler bug, so `onError` gets it too. */
-export function failUnsent(call: Call, error: unknown): void {
+export function failUnsent(call: ServerCall, error: unknown): void {
   const unsent = reportUnsent(call, error);
   // The transport reports that nothing was sent, but the handler has run, so the client must not retry.
   call.fail(RpcError.with(unsent, unsent.message, { handled: "yes" }));
 }
 
 /** Reports a reply that cannot be sent to `onError`. Returns the error for the caller. */
-export function reportUnsent(call: Call, error: unknown): RpcError {
+export function reportUnsent(call: ServerCall, error: unknown): RpcError {
   const id = call.core.createId();
   call.core.reportError(call, error, id);
   if (error instanceof InvalidReplyError) return new RpcError("internal", `Reply failed validation, error id ${id}`);

@@ -9,23 +9,21 @@ import {
 import {
   assertInterceptor,
   isThenable,
-  keepScope,
   runInContext,
   runInterceptors,
   runsForOther,
   ScopedItems,
 } from "@pipit/core/internal";
 import { toAsyncIterable } from "./items.ts";
-import { beginHandler } from "./claimed-call.ts";
-import type { Call } from "./call.ts";
+import type { ServerCall } from "./server-call.ts";
 
 /** Whether interceptors apply to a call. Only a protocol's public built-in methods are exempt. */
-export function hasInterceptors({ core, entry }: Call): boolean {
+export function hasInterceptors({ core, entry }: ServerCall): boolean {
   return core.interceptors.length > 0 && entry.builtIn?.isPublic !== true;
 }
 
 /** Runs a call through the interceptors, first outermost, and the handler. {@link resultOf} unwraps the result. */
-export function intercept(call: Call, input: unknown): Promise<InterceptorReply> {
+export function intercept(call: ServerCall, input: unknown): Promise<InterceptorReply> {
   const streams = call.requests !== undefined || streamsOutput(call.method);
   const request = new CallRequest(call, input, () => call.signal);
   const next: Next = (passed) => (runsForOther(call) ? callInContext(call, passed) : callHandler(call, passed));
@@ -33,7 +31,11 @@ export function intercept(call: Call, input: unknown): Promise<InterceptorReply>
 }
 
 /** Runs a duplicate of a `once` call through the interceptors, with `answer` in place of the handler. */
-export function interceptReplay(call: Call, input: unknown, answer: () => Promise<unknown>): Promise<InterceptorReply> {
+export function interceptReplay(
+  call: ServerCall,
+  input: unknown,
+  answer: () => Promise<unknown>,
+): Promise<InterceptorReply> {
   const request = Object.assign(new CallRequest(call, input, () => call.signal), { replay: true });
   const next: Next = async (passed) => {
     assertInterceptor("request", passed);
@@ -47,7 +49,7 @@ export function interceptReplay(call: Call, input: unknown, answer: () => Promis
  *
  * @throws RpcError if the interceptors returned no reply
  */
-export function resultOf(call: Call, reply: InterceptorReply): unknown {
+export function resultOf(call: ServerCall, reply: InterceptorReply): unknown {
   assertInterceptor("reply", reply);
   if (reply.metadata !== call.replyMetadata) call.replyMetadata.setAll(reply.metadata);
   if (reply.trailers !== call.trailers) call.trailers.setAll(reply.trailers);
@@ -67,7 +69,7 @@ class CallRequest {
   declare readonly messages?: unknown;
   declare readonly [signalOf]: () => AbortSignal;
 
-  constructor({ method, metadata, requests, user }: Call, input: unknown, signal: () => AbortSignal) {
+  constructor({ method, metadata, requests, user }: ServerCall, input: unknown, signal: () => AbortSignal) {
     // Must come first: V8 takes three times as long to add a getter to an object that has other members.
     defineGetter.call(this, "signal", getSignal);
     this.method = method;
@@ -93,19 +95,17 @@ const { __defineGetter__: defineGetter } = Object.prototype as unknown as {
   __defineGetter__(this: object, name: string, get: (this: CallRequest) => AbortSignal): void;
 };
 
-function callInContext(call: Call, request: InterceptorRequest): Promise<InterceptorReply> {
+function callInContext(call: ServerCall, request: InterceptorRequest): Promise<InterceptorReply> {
   return runInContext(call, () => callHandler(call, request));
 }
 
 /** Calls the method's handler at the end of the interceptor chain, as the last interceptor's `next`. */
-function callHandler(call: Call, request: InterceptorRequest): Promise<InterceptorReply> {
+function callHandler(call: ServerCall, request: InterceptorRequest): Promise<InterceptorReply> {
   try {
     assertInterceptor("request", request);
     if (request.metadata !== call.metadata) call.metadata = request.metadata;
-    if (call.claimed !== undefined) beginHandler(call.claimed);
-    // Captures the stores that the interceptors have set, such as a tracer's span.
-    call.scope = keepScope();
-    const result = call.entry.handler(request.streaming ? request.messages : request.message, call);
+    call.captureScope();
+    const result = call.callHandler(request.streaming ? request.messages : request.message);
     if (isThenable(result)) return Promise.resolve(result).then((given) => replyOf(call, given));
     return Promise.resolve(replyOf(call, result));
   } catch (error) {
@@ -114,7 +114,7 @@ function callHandler(call: Call, request: InterceptorRequest): Promise<Intercept
 }
 
 /** Wraps a handler's result as the reply for the interceptors. */
-function replyOf(call: Call, given: unknown): InterceptorReply {
+function replyOf(call: ServerCall, given: unknown): InterceptorReply {
   const { replyMetadata: metadata, trailers } = call;
   if (!streamsOutput(call.method)) return { streaming: false, message: given, metadata, trailers };
   const items = toAsyncIterable(given);

@@ -2,7 +2,7 @@ import { assertStep, isThenable } from "@pipit/core/internal";
 import { replyToSend } from "./validate-reply.ts";
 import { failUnsent } from "./end-call.ts";
 import { iteratorOf } from "./items.ts";
-import type { Call } from "./call.ts";
+import type { ServerCall } from "./server-call.ts";
 
 /** Completion callbacks of a {@link ReplyPump}. Exactly one of them is called, once. */
 export interface ReplyPumpEnd {
@@ -19,7 +19,7 @@ export interface ReplyPumpEnd {
  * `return`.
  */
 export class ReplyPump {
-  readonly #call: Call;
+  readonly #call: ServerCall;
   readonly #end: ReplyPumpEnd;
   readonly #iterator: AsyncIterator<unknown> | Iterator<unknown>;
   #state: "idle" | "asking" | "over" = "idle";
@@ -27,7 +27,7 @@ export class ReplyPump {
   #held: IteratorResult<unknown> | undefined = undefined;
 
   /** Prepares to send `items`, a streaming handler's result. @throws TypeError if `items` is not iterable */
-  constructor(call: Call, items: unknown, end: ReplyPumpEnd) {
+  constructor(call: ServerCall, items: unknown, end: ReplyPumpEnd) {
     this.#call = call;
     this.#end = end;
     this.#iterator = call.run(() => iteratorOf(items));
@@ -35,7 +35,7 @@ export class ReplyPump {
 
   /** Starts sending the handler's reply stream, and resumes it whenever backpressure ends. */
   start(): void {
-    this.#call.wake = () => this.#pull();
+    this.#call.whenWritable(() => this.#pull());
     this.#pull();
   }
 

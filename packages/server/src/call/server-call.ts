@@ -1,11 +1,15 @@
 import {
   type AsyncScope,
+  type CallContext,
+  type Clock,
   type Code,
   type Context,
-  type DeclaredErrorOptions,
   type IncomingCall,
+  type IncomingHandler,
+  type Interceptor,
   Metadata,
   type Method,
+  type Observer,
   type Peer,
   RpcError,
   type ServerCallWatch,
@@ -13,25 +17,24 @@ import {
 import {
   type CallDependent,
   type CallEnvironment,
+  type DeadlineWheel,
   isSealed,
   ItemStream,
-  parseTag,
-  type RetryPurse,
+  keepScope,
   runInContext,
+  runWatched,
   seal,
+  tellWatchEnd,
   untraced,
+  watchServerCall,
   type WheelEntry,
   type WheelSlot,
 } from "@pipit/core/internal";
 import { errorToSend } from "./validate-reply.ts";
-import type { Call } from "./call.ts";
-import type { CallHost } from "./call-host.ts";
 import { unsendable } from "./handler-error.ts";
 import type { HandlerEntry } from "./handler-table.ts";
-import { CancelState, ContextState, RunState } from "./call-state.ts";
-import type { ClaimedCall } from "./claimed-call.ts";
+import { RequestContext } from "./request-context.ts";
 import { checkedSize, sendBeforeError, trailersWith } from "./response-metadata.ts";
-import { endObserving } from "./observe-call.ts";
 
 /**
  * A cancellation within this many milliseconds of the deadline counts as the deadline. The caller's timer started
@@ -39,30 +42,99 @@ import { endObserving } from "./observe-call.ts";
  */
 const deadlineSlackMs = 10;
 
+/** The parts of a server that its calls use. */
+export interface CallHost {
+  readonly clock: Clock;
+  readonly wheel: DeadlineWheel;
+  readonly interceptors: readonly Interceptor[];
+  /** `once` and one-way calls that outlive their connection. Tracked so shutdown finds those without a deadline. */
+  readonly outlived: Set<ServerCall>;
+  /** Whether the server accepts calls. False once it drains or closes. */
+  readonly accepting: boolean;
+  /** How long a pending hook, such as `identify`, keeps its call's concurrency slot after the call ends, in ms. */
+  readonly hookGraceMs: number;
+  createId(): string;
+  countDeadline(): void;
+  /** Records that a call was cancelled or timed out. */
+  countCancel(call: ServerCall): void;
+  /** Converts a value thrown by a handler to the caller's error. Reports unexpected errors to `onError`. */
+  judge(call: ServerCall, thrown: unknown): RpcError;
+  reportError(call: ServerCall, error: unknown, id: string): void;
+  /** Accounts for a call whose handler has ended, or will never run. */
+  countEnd(call: ServerCall): void;
+  /** Frees a call's concurrency slot. */
+  freeSlot(call: ServerCall): void;
+}
+
+/** A `once` call's claim on its idempotency key. It ends the call: stores the reply or error, then sends it. */
+export interface Claim {
+  readonly transaction: unknown;
+  reply(value: unknown): void;
+  /** Fails the call, and stores `error` unless a retry may run the handler. `thrown` is the handler's own error. */
+  fail(error: RpcError, thrown?: unknown): void;
+}
+
 /**
- * One call on the server, which is also its handler's {@link Context}. The abort signal, metadata, trailers and retry
- * budget are created on first access.
+ * One call on the server, which is also its handler's {@link Context}.
+ *
+ * A call ends twice. It ends for its caller by `reply`, `end`, `fail`, `refuse` or `cancel`. Its handler may run on, and
+ * keeps the concurrency slot until `release`.
  */
-export class ServerCall implements Call {
+export class ServerCall extends RequestContext implements Context, CallContext, IncomingHandler, WheelEntry {
   readonly core: CallHost;
   readonly incoming: IncomingCall;
   readonly entry: HandlerEntry;
-  scope: AsyncScope;
-  failedWith: Code | undefined = undefined;
-  observed: ServerCallWatch | undefined = undefined;
+  /** Set if the application passed the call in. `Locals.get` reads it from a handler's context. */
+  readonly environment: CallEnvironment | undefined;
+  /** When the call arrived. Set only if the call is timed, for diagnostics or load shedding. */
+  readonly arrivedAtMs: number | undefined;
   wheelSlot: WheelSlot | undefined = undefined;
   wheelNext: WheelEntry | undefined = undefined;
   wheelPrevious: WheelEntry | undefined = undefined;
-  #ended = false;
-  #context: ContextState | undefined = undefined;
-  #cancel: CancelState | undefined = undefined;
-  #run: RunState | undefined = undefined;
 
-  constructor(core: CallHost, incoming: IncomingCall, entry: HandlerEntry, scope: AsyncScope) {
+  #scope: AsyncScope;
+  #open = true;
+  #failedWith: Code | undefined;
+  #cancelled: RpcError | undefined;
+  /** `barred`: the call's idempotency key was released before the handler started, so it must not start any more. */
+  #handler: "pending" | "started" | "barred" = "pending";
+  #holdsSlot = true;
+  #released = false;
+  #claim: Claim | undefined;
+  #requests: ItemStream<unknown> | undefined;
+  #user: unknown;
+  #userId: string | undefined;
+
+  // Who is notified of the call's events.
+  #observed: ServerCallWatch | undefined;
+  /** The nested calls and pending validators that are cancelled with this call. */
+  #dependents: Set<CallDependent> | undefined;
+  #whenEnded: (() => void) | undefined;
+  #whenWritable: (() => void) | undefined;
+
+  // Members of the context that most handlers never read, and that are created on first access.
+  #controller: AbortController | undefined;
+  #metadata: Metadata | undefined;
+  #replyMetadata: Metadata | undefined;
+  #trailers: Metadata | undefined;
+  #peer: Peer | undefined;
+  #retries: CallContext["retries"] | undefined;
+
+  constructor(
+    core: CallHost,
+    incoming: IncomingCall,
+    entry: HandlerEntry,
+    scope: AsyncScope,
+    environment: CallEnvironment | undefined,
+    arrivedAtMs: number | undefined,
+  ) {
+    super();
     this.core = core;
-    this.scope = scope;
     this.incoming = incoming;
     this.entry = entry;
+    this.#scope = scope;
+    this.environment = environment;
+    this.arrivedAtMs = arrivedAtMs;
   }
 
   // For the handler: `Context`.
@@ -86,39 +158,35 @@ export class ServerCall implements Call {
   }
 
   get signal(): AbortSignal {
-    const state = this.#useCancel();
-    if (state.controller === undefined) {
-      state.controller = new AbortController();
-      if (state.reason !== undefined) state.controller.abort(state.reason);
+    if (this.#controller === undefined) {
+      this.#controller = new AbortController();
+      if (this.#cancelled !== undefined) this.#controller.abort(this.#cancelled);
     }
-    return state.controller.signal;
+    return this.#controller.signal;
   }
 
   get transaction(): unknown {
-    return this.claimed?.transaction;
+    return this.#claim?.transaction;
   }
 
+  /** The request metadata, or the replacement that an interceptor passed on. */
   get metadata(): Metadata {
-    return (this.#useContext().metadata ??= this.incoming.metadata ?? new Metadata());
+    return (this.#metadata ??= this.incoming.metadata ?? new Metadata());
   }
 
   set metadata(metadata: Metadata) {
-    this.#useContext().metadata = metadata;
-  }
-
-  get hasMetadata(): boolean {
-    return this.incoming.metadata !== undefined;
+    this.#metadata = metadata;
   }
 
   get replyMetadata(): Metadata {
-    return (this.#useContext().replyMetadata ??= new Metadata());
+    return (this.#replyMetadata ??= new Metadata());
   }
 
   get sendMetadata(): Context["sendMetadata"] {
     return (metadata) => {
       this.replyMetadata.setAll(metadata);
       try {
-        if (!this.#ended) this.sendHeaders(true);
+        if (this.#open) this.sendHeaders(true);
       } catch (thrown) {
         // The transport's error says `handled: "no"`, which would tell the caller that the handler never ran.
         const error = RpcError.from(thrown);
@@ -128,309 +196,286 @@ export class ServerCall implements Call {
   }
 
   get trailers(): Metadata {
-    return (this.#useContext().trailers ??= new Metadata());
+    return (this.#trailers ??= new Metadata());
   }
 
   get peer(): Peer {
-    const state = this.#useContext();
-    if (state.peer === undefined) {
-      const { peer, identity } = this.incoming;
-      state.peer = { address: peer.address, secure: peer.secure || peer.local, identity };
-    }
-    return state.peer;
+    const { peer, identity } = this.incoming;
+    return (this.#peer ??= { address: peer.address, secure: peer.secure || peer.local, identity });
   }
 
   get user(): unknown {
-    return this.#context?.user;
+    return this.#user;
   }
 
-  get protocol(): string {
-    return this.incoming.protocol ?? "pipit";
+  get retries(): CallContext["retries"] {
+    return (this.#retries ??= { left: this.#open ? this.incoming.retriesLent : 0 });
   }
 
-  get wireName(): string | undefined {
-    return this.incoming.wireName;
-  }
-
-  get userAgent(): string | undefined {
-    return this.incoming.userAgent;
-  }
-
-  get authority(): string | undefined {
-    return this.incoming.authority;
-  }
-
-  get attempt(): number {
-    return this.incoming.attempt;
-  }
-
-  get idempotencyKey(): string | undefined {
-    return this.incoming.idempotencyKey;
-  }
-
-  get traceparent(): string | undefined {
-    return this.incoming.traceparent;
-  }
-
-  get tracestate(): string | undefined {
-    return this.traceparent === undefined ? undefined : this.incoming.metadata?.text("tracestate");
-  }
-
-  get tag(): string | undefined {
-    return parseTag(this.incoming.tag);
-  }
-
-  get criticality(): 0 | 1 | 2 {
-    return this.incoming.criticality;
-  }
-
-  get retries(): RetryPurse {
-    return (this.#useContext().retries ??= { left: this.#ended ? 0 : this.incoming.retriesLent });
-  }
-
-  get error(): Context["error"] {
-    return (name: string, data: unknown, options?: DeclaredErrorOptions) =>
-      declaredError(this.method, name, data, options);
-  }
-
-  addDependent(dependent: CallDependent): void {
-    const state = this.#useCancel();
-    if (state.reason !== undefined) {
-      dependent.onParentCancelled(state.reason);
-      return;
-    }
-    state.dependents ??= new Set();
-    state.dependents.add(dependent);
-  }
-
-  removeDependent(dependent: CallDependent): void {
-    this.#cancel?.dependents?.delete(dependent);
-  }
-
-  // For the server.
-
-  get hasDependents(): boolean {
-    return (this.#cancel?.dependents?.size ?? 0) > 0;
-  }
-
-  get open(): boolean {
-    return !this.#ended;
-  }
+  // For nested calls: `CallContext`.
 
   /** Whether the call is over (if cancelled, its handler too). Calls started afterwards do not inherit its deadline. */
   get ended(): boolean {
-    return this.#ended && (this.#cancel?.reason === undefined || this.#cancel.handlerEnded);
+    return !this.#open && (this.#cancelled === undefined || this.#released);
   }
 
-  run<T>(fn: () => T): T {
-    return this.scope.runInAsyncScope(runInContext, undefined, this, fn) as T;
+  addDependent(dependent: CallDependent): void {
+    if (this.#cancelled === undefined) (this.#dependents ??= new Set()).add(dependent);
+    else dependent.onParentCancelled(this.#cancelled);
   }
 
-  onHandlerEnd(): void {
-    if (this.#cancel?.reason !== undefined) this.#cancel.handlerEnded = true;
+  removeDependent(dependent: CallDependent): void {
+    this.#dependents?.delete(dependent);
   }
 
-  get userId(): string | undefined {
-    return this.#context?.userId;
+  // The state, for the server.
+
+  /** The call's async context. Once the handler starts, it includes the stores that interceptors have set. */
+  get scope(): AsyncScope {
+    return this.#scope;
   }
 
-  setUser(user: unknown, id: string): void {
-    const state = this.#useContext();
-    state.user = user;
-    state.userId = id;
+  /** Whether the caller still awaits the call's result. */
+  get open(): boolean {
+    return this.#open;
   }
 
-  get environment(): CallEnvironment | undefined {
-    return this.#run?.environment;
+  /** The status code if the call has failed, or else undefined. */
+  get failedWith(): Code | undefined {
+    return this.#failedWith;
   }
 
-  set environment(environment: CallEnvironment) {
-    this.#useRun().environment = environment;
-  }
-
-  get holdsSlot(): boolean {
-    return this.#run?.holdsSlot !== false;
-  }
-
-  set holdsSlot(holdsSlot: boolean) {
-    this.#useRun().holdsSlot = holdsSlot;
-  }
-
+  /** Why the call was cancelled; undefined if it was not. */
   get cancelled(): RpcError | undefined {
-    return this.#cancel?.reason;
+    return this.#cancelled;
   }
 
+  get handlerStarted(): boolean {
+    return this.#handler === "started";
+  }
+
+  /** Set once a `once` call holds its idempotency key. */
+  get claim(): Claim | undefined {
+    return this.#claim;
+  }
+
+  /** The stream of requests, for methods that have one. */
   get requests(): ItemStream<unknown> | undefined {
-    return this.#run?.requests;
+    return this.#requests;
   }
 
-  get claimed(): ClaimedCall | undefined {
-    return this.#run?.claimed;
+  /** The id of {@link user}, as it was when `identify` returned. */
+  get userId(): string | undefined {
+    return this.#userId;
   }
 
-  set claimed(claimed: ClaimedCall) {
-    this.#useRun().claimed = claimed;
+  /** The per-call hooks that the server's observer returned, until it is notified of the call's end. */
+  get observed(): ServerCallWatch | undefined {
+    return this.#observed;
   }
 
-  get arrivedAtMs(): number | undefined {
-    return this.#run?.arrivedAtMs;
+  /** Whether the call waits for nested calls, or for other work that would be cancelled with it. */
+  get hasDependents(): boolean {
+    return (this.#dependents?.size ?? 0) > 0;
   }
 
-  set arrivedAtMs(timeMs: number) {
-    this.#useRun().arrivedAtMs = timeMs;
+  // The steps of a call, in their order.
+
+  /** Notifies the observer of the call, then calls `next`. The call's functions then run in the observer's `run` hook. */
+  observe(observer: Observer, next: () => void): void {
+    const hooks = watchServerCall(observer, this);
+    this.#observed = hooks;
+    if (hooks?.run === undefined) return next();
+    this.#scope = observedScope(this.#scope, hooks);
+    runWatched(hooks, next);
   }
 
-  get releasedEarly(): boolean {
-    return this.#run?.releasedEarly === true;
+  /** Creates the stream from which the handler reads the call's request messages. */
+  openRequests(): void {
+    const { incoming } = this;
+    this.#requests = new ItemStream<unknown>({
+      onConsumed: (bytes) => incoming.release(bytes),
+      onWanted: () => incoming.demand?.(),
+      onLeft: () => undefined,
+    });
   }
 
-  set releasedEarly(isReleased: boolean) {
-    this.#useRun().releasedEarly = isReleased;
-  }
-
-  set whenEnded(callback: (() => void) | undefined) {
-    this.#useRun().whenEnded = callback;
-  }
-
-  set wake(callback: () => void) {
-    this.#useRun().wake = callback;
-  }
-
+  /** Starts delivering events to the call: cancellation by the caller, deadline expiry and streamed requests. */
   watch(): void {
-    if (this.#ended) return;
+    if (!this.#open) return;
     this.incoming.handler = this;
     this.core.wheel.add(this);
   }
 
-  /** Creates and returns the stream from which the handler reads the call's incoming request messages. */
-  openRequests(): ItemStream<unknown> {
-    const { incoming } = this;
-    const requests = new ItemStream<unknown>({
-      onWanted: () => incoming.demand?.(),
-      onConsumed: (bytes) => incoming.release(bytes),
-      onLeft: () => undefined,
-    });
-    this.#useRun().requests = requests;
-    return requests;
+  /** Sets the callback for when the call ends for its caller. Replaces the previous callback. */
+  set whenEnded(callback: (() => void) | undefined) {
+    this.#whenEnded = callback;
   }
 
+  /** Sets the callback for when flow control allows more reply items, or the call is cancelled. */
+  whenWritable(callback: () => void): void {
+    this.#whenWritable = callback;
+  }
+
+  /** Records the result of `identify`. */
+  setUser(user: unknown, id: string): void {
+    this.#user = user;
+    this.#userId = id;
+  }
+
+  setClaim(claim: Claim): void {
+    this.#claim = claim;
+  }
+
+  /** Keeps a late interceptor from starting the handler, since another attempt may hold the idempotency key by then. */
+  barHandler(): void {
+    this.#handler = "barred";
+  }
+
+  /** Adopts the current async context, with the stores that the interceptors have set, such as a tracer's span. */
+  captureScope(): void {
+    this.#scope = keepScope();
+  }
+
+  /** Calls the method's handler, and returns its result. @throws the handler's error, or RpcError if it is barred */
+  callHandler(input: unknown): unknown {
+    if (this.#handler === "barred") {
+      const text = "Cannot run the handler: the call was already rejected and its idempotency key released";
+      throw new RpcError("cancelled", text);
+    }
+    this.#handler = "started";
+    return this.entry.handler(input, this);
+  }
+
+  /** Runs a function of the handler, such as the next step of its generator, in the handler's async context. */
+  run<T>(fn: () => T): T {
+    return this.#scope.runInAsyncScope(runInContext, undefined, this, fn) as T;
+  }
+
+  /** Sends the response headers, once, if the handler has set any. @throws RpcError if they are too large */
   sendHeaders(evenIfEmpty = false): void {
-    const metadata = this.#context?.replyMetadata;
+    const metadata = this.#replyMetadata;
     if (metadata === undefined || isSealed(metadata)) return;
     if (metadata.size > 0 || evenIfEmpty)
       this.incoming.sendMetadata(checkedSize("Reply metadata", metadata, this.incoming));
     seal(metadata);
   }
 
+  /** Ends the call with a single reply. @throws RpcError if encoding fails; the call then stays open */
   reply(message: unknown): void {
-    if (this.#ended) return;
-    if (this.#context === undefined) this.incoming.reply(message, undefined, this.incoming.retriesLent);
-    else this.#replyWithMetadata(message);
+    if (!this.#open) return;
+    this.sendHeaders();
+    this.incoming.reply(message, this.#sentTrailers(), this.#retriesLeft());
     this.#finish();
   }
 
-  #replyWithMetadata(message: unknown): void {
-    this.sendHeaders();
-    this.incoming.reply(message, this.#sentTrailers(), this.#retriesLeft());
-  }
-
+  /** Ends a stream of replies, or a one-way call. */
   end(): void {
-    if (this.#ended) return;
+    if (!this.#open) return;
     this.sendHeaders();
     this.incoming.end(this.#sentTrailers(), this.#retriesLeft());
     this.#finish();
   }
 
   fail(error: RpcError): void {
-    if (this.#ended) return;
-    if (this.#context !== undefined) sendBeforeError(this.#context.replyMetadata, this.incoming);
+    if (!this.#open) return;
+    sendBeforeError(this.#replyMetadata, this.incoming);
     try {
-      const trailers = trailersWith(error, this.#context?.trailers, this.incoming);
+      const trailers = trailersWith(error, this.#trailers, this.incoming);
       this.incoming.fail(errorToSend(this, error), trailers, this.#retriesLeft());
     } catch (thrown) {
       return this.fail(this.core.judge(this, unsendable(error, thrown)));
     }
-    this.failedWith = error.code;
+    this.#failedWith = error.code;
     this.#finish();
   }
 
+  /** Rejects the call before any interceptor or handler has seen it. */
   refuse(error: RpcError): void {
-    if (this.#ended) return;
-    this.failedWith = error.code;
+    if (!this.#open) return;
+    this.#failedWith = error.code;
     this.incoming.refuse(error);
     this.#finish();
   }
 
+  /** Cancels the call: notifies the caller, aborts the handler's signal, and cancels nested calls. */
   cancel(reason: RpcError, code: Code = reason.code): void {
-    if (this.#ended) return;
-    const state = this.#useCancel();
-    state.reason = reason;
+    if (!this.#open) return;
+    this.#cancelled = reason;
     this.core.countCancel(this);
     this.fail(reason);
-    this.failedWith = code;
-    if (this.observed !== undefined) endObserving(this);
-    const { controller } = state;
+    this.#failedWith = code;
+    this.endObserving();
+    const controller = this.#controller;
     if (controller !== undefined) this.run(() => controller.abort(reason));
-    this.#run?.requests?.abort(reason);
-    const { dependents } = state;
-    state.dependents = undefined;
-    if (dependents !== undefined) for (const dependent of dependents) dependent.onParentCancelled(reason);
-    this.#run?.wake?.();
+    this.#requests?.abort(reason);
+    const dependents = this.#dependents ?? [];
+    this.#dependents = undefined;
+    for (const dependent of dependents) dependent.onParentCancelled(reason);
+    this.#whenWritable?.();
   }
 
-  #useContext(): ContextState {
-    return (this.#context ??= new ContextState());
+  /** Notifies the observer that the call has ended for its caller. A cancelled handler may still be running. */
+  endObserving(): void {
+    const hooks = this.#observed;
+    if (hooks === undefined) return;
+    this.#observed = undefined;
+    tellWatchEnd(hooks, this, this.#failedWith);
   }
 
-  #useCancel(): CancelState {
-    return (this.#cancel ??= new CancelState());
+  /** Completes an admitted call whose handler has ended or will never run. Does nothing the second time. */
+  release(): void {
+    if (this.#released) return;
+    this.#released = true;
+    this.core.countEnd(this);
+    this.freeSlot();
   }
 
-  #useRun(): RunState {
-    return (this.#run ??= new RunState());
+  /** Frees the call's concurrency slot, if it still has one. {@link release} must follow. */
+  freeSlot(): void {
+    if (!this.#holdsSlot) return;
+    this.#holdsSlot = false;
+    this.core.freeSlot(this);
+  }
+
+  #finish(): void {
+    this.#open = false;
+    if (this.wheelSlot !== undefined) this.core.wheel.remove(this);
+    if (this.core.outlived.size > 0) this.core.outlived.delete(this);
+    this.#whenEnded?.();
+    // A loop over the requests may outlive the handler. After a cancellation, that loop gets the reason instead.
+    if (this.#cancelled === undefined) this.#requests?.close();
+    // The unused retry budget was returned to the caller, so the handler must not use it any more.
+    if (this.#retries !== undefined) this.#retries.left = 0;
   }
 
   /** Lets the handler run on after the caller disconnects, until the call's deadline or the server's shutdown. */
   #outlive(): void {
-    if (this.#ended) return;
-    this.#useRun().outlived = true;
-    this.core.outlived.add(this);
+    if (this.#open) this.core.outlived.add(this);
   }
 
   #retriesLeft(): number {
-    return this.#context?.retries?.left ?? this.incoming.retriesLent;
-  }
-
-  #finish(): void {
-    this.#ended = true;
-    if (this.wheelSlot !== undefined) this.core.wheel.remove(this);
-    const run = this.#run;
-    if (run?.outlived === true) this.core.outlived.delete(this);
-    run?.whenEnded?.();
-    // A loop over the requests may outlive the handler. After a cancellation, that loop gets the reason instead.
-    if (this.cancelled === undefined) run?.requests?.close();
-    // The unused retry budget was returned to the caller, so the handler must not use it any more.
-    if (this.#context?.retries !== undefined) this.#context.retries.left = 0;
+    return this.#retries?.left ?? this.incoming.retriesLent;
   }
 
   /** The trailers to send; undefined if there are none. @throws RpcError when they are too long */
   #sentTrailers(): Metadata | undefined {
-    const trailers = this.#context?.trailers;
+    const trailers = this.#trailers;
     return trailers === undefined || trailers.size === 0 ? undefined : checkedSize("Trailers", trailers, this.incoming);
   }
 
   // Events from the connection and the deadline wheel.
 
   onItem(item: unknown, bytes: number): void {
-    this.#run?.requests?.push(item, bytes);
+    this.#requests?.push(item, bytes);
   }
 
   onInputEnd(): void {
-    this.#run?.requests?.close();
+    this.#requests?.close();
   }
 
   onWritable(): void {
-    this.#run?.wake?.();
+    this.#whenWritable?.();
   }
 
   onCancel(reason: RpcError): void {
@@ -449,10 +494,10 @@ export class ServerCall implements Call {
   }
 }
 
-function declaredError(method: Method, name: string, data: unknown, options: DeclaredErrorOptions = {}): RpcError {
-  if (!Object.hasOwn(method.errors, name)) {
-    const known = Object.keys(method.errors).join(", ") || "none";
-    throw new TypeError(`Error "${name}" is not declared by ${method.service}/${method.name}, which has ${known}`);
-  }
-  return new RpcError(options.code ?? "failed_precondition", options.message ?? name, { error: name, data });
+/** Wraps the async context of a call in the observer's `run` hook. */
+function observedScope(scope: AsyncScope, hooks: ServerCallWatch): AsyncScope {
+  return {
+    runInAsyncScope: (fn, self, ...args) =>
+      scope.runInAsyncScope(() => runWatched(hooks, () => fn.apply(self as never, args))),
+  };
 }

@@ -1,8 +1,15 @@
-import { type Method, RpcError } from "@pipit/core";
+import { type IncomingCall, type Method, RpcError } from "@pipit/core";
 import { asReceived, describeIssues, messageOf, type Validator } from "@pipit/core/internal";
 import { requireSync } from "@pipit/codec/internal";
-import type { Call } from "./call.ts";
+import type { HandlerEntry } from "./handler-table.ts";
 import { stripFields } from "../validation/strip-fields.ts";
+
+/** The call that sends a message. `ServerCall` imports this file, so it cannot be named here. */
+interface Sender {
+  readonly incoming: IncomingCall;
+  readonly entry: HandlerEntry;
+  run<T>(fn: () => T): T;
+}
 
 /** An outgoing message failed validation. Its text is for the log only, since issues may quote the message. */
 export class InvalidReplyError extends Error {
@@ -10,13 +17,13 @@ export class InvalidReplyError extends Error {
 }
 
 /** Validates a reply or stream item, and removes the fields that its schema strips. @throws InvalidReplyError */
-export function replyToSend(call: Call, reply: unknown): unknown {
+export function replyToSend(call: Sender, reply: unknown): unknown {
   const validator = call.entry.validators?.response;
   return validator === undefined ? reply : messageToSend(call, validator, "response", reply);
 }
 
 /** Validates a declared error's data, and removes the fields that its schema strips. @throws InvalidReplyError */
-export function errorToSend(call: Call, failure: RpcError): RpcError {
+export function errorToSend(call: Sender, failure: RpcError): RpcError {
   const { code, message, error, metadata, details, handled, retryAfterMs } = failure;
   if (error === undefined || failure.data === undefined) return failure;
   const validator = call.entry.validators?.errors.get(error);
@@ -26,12 +33,12 @@ export function errorToSend(call: Call, failure: RpcError): RpcError {
 }
 
 /** Returns the call's method definition without validators, for encoding and decoding messages unchanged. */
-export function encodedMethod({ entry }: Call): Method {
+export function encodedMethod({ entry }: Sender): Method {
   return entry.validators?.unvalidated ?? entry.method;
 }
 
 function messageToSend(
-  call: Call,
+  call: Sender,
   validator: Validator,
   part: "response" | { error: string },
   message: unknown,

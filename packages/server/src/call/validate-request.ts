@@ -1,7 +1,7 @@
 import { isRpcError, RpcError } from "@pipit/core";
 import { describeIssues, type ItemStream, type Validator } from "@pipit/core/internal";
 import type { Validation } from "@pipit/codec/internal";
-import type { Call } from "./call.ts";
+import type { ServerCall } from "./server-call.ts";
 
 /** A validated request, wrapped in an object so that a request with a `then` field is not mistaken for a promise. */
 export interface ValidRequest {
@@ -15,7 +15,7 @@ export interface ValidRequest {
  * @throws RpcError for the caller, and rejects with nothing else
  */
 export function validateRequest(
-  call: Call,
+  call: ServerCall,
   validator: Validator,
   request: unknown,
 ): ValidRequest | Promise<ValidRequest> {
@@ -53,7 +53,7 @@ function requireValid(result: Awaited<Validation>): ValidRequest {
 }
 
 /** Converts a validator's exception to the caller's error. Only an `RpcError` is exposed; others are just logged. */
-function validatorFailure(call: Call, thrown: unknown): RpcError {
+function validatorFailure(call: ServerCall, thrown: unknown): RpcError {
   if (isRpcError(thrown)) return call.core.judge(call, thrown);
   const id = call.core.createId();
   if (call.cancelled === undefined) call.core.reportError(call, thrown, id);
@@ -65,13 +65,13 @@ function validatorFailure(call: Call, thrown: unknown): RpcError {
  * applies backpressure as a slow handler does. An invalid request ends the call, and the handler's loop throws.
  */
 export class ValidatedRequests implements AsyncIterableIterator<unknown> {
-  readonly #call: Call;
+  readonly #call: ServerCall;
   readonly #validator: Validator;
   readonly #items: ItemStream<unknown>;
   /** The promise of the previous `next()` call, which the next one awaits so that concurrent reads settle in order. */
   #previous: Promise<unknown> = Promise.resolve();
 
-  constructor(call: Call, validator: Validator, items: ItemStream<unknown>) {
+  constructor(call: ServerCall, validator: Validator, items: ItemStream<unknown>) {
     this.#call = call;
     this.#validator = validator;
     this.#items = items;

@@ -1,6 +1,6 @@
 import { type Peer, RpcError } from "@pipit/core";
 import { describeValue, ignoreRejection, methodPath, printWarning } from "@pipit/core/internal";
-import type { Call } from "../call/call.ts";
+import type { ServerCall } from "../call/server-call.ts";
 
 /** Metadata names that usually carry a user's credentials. */
 const credentialName = /^(authorization|cookie)$|api-?key|(auth|access|session|api)-?token/;
@@ -9,14 +9,14 @@ const credentialName = /^(authorization|cookie)$|api-?key|(auth|access|session|a
  * Returns the function that names the caller of a `once` call. Idempotency keys are scoped by this name, so callers
  * with different names never get each other's replies. Reply stores persist it: it must not change between releases.
  */
-export function callerScope(callerKey: ((peer: Peer) => string) | undefined): (call: Call) => string {
+export function callerScope(callerKey: ((peer: Peer) => string) | undefined): (call: ServerCall) => string {
   let hasWarned = false;
   return (call) => {
     const key = callerKey === undefined ? undefined : checked(callerKey(call.peer));
     const { userId } = call;
     // Without the connection, so that a retry through another gateway or with a renewed certificate finds its reply.
     if (userId !== undefined) return JSON.stringify({ user: userId, key });
-    const credential = hasWarned || call.hasMetadata !== true ? undefined : credentialOf(call);
+    const credential = hasWarned || !call.hasMetadata ? undefined : credentialOf(call);
     if (credential !== undefined) {
       hasWarned = true;
       printWarning(
@@ -30,7 +30,7 @@ export function callerScope(callerKey: ((peer: Peer) => string) | undefined): (c
 }
 
 /** The name of the metadata that probably identifies a call's user. */
-function credentialOf({ metadata }: Call): string | undefined {
+function credentialOf({ metadata }: ServerCall): string | undefined {
   for (const [name] of metadata) if (credentialName.test(name)) return name;
   return undefined;
 }
@@ -40,7 +40,7 @@ function credentialOf({ metadata }: Call): string | undefined {
  * string, else the certificate's fingerprint, else "". Throws if there is only a non-string identity, since callers
  * must never share keys by accident. Empty identities do not count: all certificates without a common name have one.
  */
-function connectionScope({ peer, incoming }: Call): string {
+function connectionScope({ peer, incoming }: ServerCall): string {
   if (typeof peer.identity === "string" && peer.identity !== "") return peer.identity;
   const { certificate } = incoming.peer;
   if (certificate !== undefined) return certificate.fingerprint256;

@@ -8,7 +8,7 @@ import {
 } from "@pipit/core";
 import { ignoreRejection, isThenable } from "@pipit/core/internal";
 import { awaitHook } from "../call/await-hook.ts";
-import type { Call } from "../call/call.ts";
+import type { ServerCall } from "../call/server-call.ts";
 import { endWith } from "../call/end-call.ts";
 import { hasInterceptors, interceptReplay, resultOf } from "../call/interceptor-chain.ts";
 import { encodedMethod, replyToSend } from "../call/validate-reply.ts";
@@ -20,7 +20,7 @@ import type { StoredReply } from "./reply-store.ts";
  * @param stored a promise while the first attempt is still running. The duplicate holds a concurrency slot meanwhile
  * @param takeRequest returns the decoded request, or throws the decoding error
  */
-export function replay(call: Call, stored: Awaitable<StoredReply>, takeRequest: () => unknown): void {
+export function replay(call: ServerCall, stored: Awaitable<StoredReply>, takeRequest: () => unknown): void {
   const fail = (thrown: unknown): void => endWithThrown(call, thrown);
   if (call.open && hasInterceptors(call)) replayIntercepted(call, stored, takeRequest).catch(fail);
   else if (isThenable(stored)) awaitHook(call, stored, (reply) => endWithStored(call, reply), fail, 0);
@@ -32,7 +32,7 @@ export function replay(call: Call, stored: Awaitable<StoredReply>, takeRequest: 
  * but cannot change it: it already contains their changes from the first attempt.
  */
 async function replayIntercepted(
-  call: Call,
+  call: ServerCall,
   stored: Awaitable<StoredReply>,
   takeRequest: () => unknown,
 ): Promise<void> {
@@ -57,7 +57,7 @@ async function replayIntercepted(
   const ownReply = resultOf(call, reply);
   if (passed !== undefined) return endWithStored(call, passed);
   if (call.open) call.reply(replyToSend(call, ownReply));
-  call.core.release(call);
+  call.release();
 }
 
 /** The request for the interceptors; undefined if its codec rejects it, which must not cost a retry its reply. */
@@ -77,7 +77,7 @@ function isDenial(thrown: unknown, storedCode: string): boolean {
 }
 
 /** Returns a new copy of the stored reply message. @throws RpcError the stored error, or if decoding fails */
-function decodeStored(call: Call, stored: StoredReply): unknown {
+function decodeStored(call: ServerCall, stored: StoredReply): unknown {
   const method = encodedMethod(call);
   if (stored.type === "reply") return decodeMessageBytes(method, "response", stored.bytes);
   const { code, message, error, data } = stored;
@@ -85,18 +85,18 @@ function decodeStored(call: Call, stored: StoredReply): unknown {
   throw new RpcError(code, message, { error, data: decodeMessageBytes(method, { error }, data) });
 }
 
-function endWithStored(call: Call, stored: StoredReply): void {
+function endWithStored(call: ServerCall, stored: StoredReply): void {
   try {
     // An earlier release may have stored fields that the schema strips.
     call.reply(replyToSend(call, decodeStored(call, stored)));
   } catch (thrown) {
     return endWithThrown(call, thrown);
   }
-  call.core.release(call);
+  call.release();
 }
 
 /** Fails a duplicate. Never with `handled: "no"`, which invites the caller to repeat the operation under a new key. */
-function endWithThrown(call: Call, thrown: unknown): void {
+function endWithThrown(call: ServerCall, thrown: unknown): void {
   const error = call.core.judge(call, thrown);
   endWith(call, error.handled === "no" ? RpcError.with(error, error.message, { handled: "maybe" }) : error);
 }

@@ -10,29 +10,21 @@ import { unsendable } from "../call/handler-error.ts";
 import { errorToSend, replyToSend } from "../call/validate-reply.ts";
 import { replay } from "./replay.ts";
 import type { ReplyClaim, ReplyStore, StoredReply } from "./reply-store.ts";
-import type { ClaimedCall } from "../call/claimed-call.ts";
-import type { Call } from "../call/call.ts";
+import type { Claim, ServerCall } from "../call/server-call.ts";
 import { isObject } from "../validation/same-value.ts";
 
 /** The parts of a server that `once` calls use. */
 export interface OnceHost {
   readonly replyStore: ReplyStore;
   /** Returns the name of a call's caller, which scopes its idempotency keys. */
-  readonly callerOf: (call: Call) => string;
-}
-
-/** Ends a `once` call that holds its idempotency key: stores the reply or error, then sends it. */
-export interface OnceEnd {
-  reply(value: unknown): void;
-  /** Fails the call, and stores `error` unless a retry may run the handler. `thrown` is the handler's own error. */
-  fail(error: RpcError, thrown?: unknown): void;
+  readonly callerOf: (call: ServerCall) => string;
 }
 
 /** Runs the handler of a new `once` call. `takeRequest` returns the decoded request, or throws the decoding error. */
-type RunHandler = (end: OnceEnd, takeRequest: () => unknown) => void;
+type RunHandler = (call: ServerCall, takeRequest: () => unknown) => void;
 
 /** Claims a `once` call in the reply store, and runs it only if it is new. A duplicate gets the stored reply. */
-export function runOnce(call: Call, host: OnceHost, runHandler: RunHandler): void {
+export function runOnce(call: ServerCall, host: OnceHost, runHandler: RunHandler): void {
   const { incoming } = call;
   // Third-party clients, and those with an older contract, send no key. Each of their attempts is a separate call.
   const key = incoming.idempotencyKey ?? call.core.createId() + call.core.createId();
@@ -96,21 +88,21 @@ function decode(incoming: IncomingCall): DecodedRequest {
 }
 
 /** Fails a call after a store error. The cause may name a database address, so it is only logged. */
-function endWithStoreError(call: Call, error: unknown): void {
+function endWithStoreError(call: ServerCall, error: unknown): void {
   if (isRpcError(error) && error.cause !== undefined) call.core.reportError(call, error.cause, call.core.createId());
   endWithThrown(call, error);
 }
 
 /** Acts on the reply store's answer for a `once` call: runs the handler, replays or awaits a reply, or fails. */
-function followClaim(call: Call, claim: ReplyClaim, takeRequest: () => unknown, runHandler: RunHandler): void {
+function followClaim(call: ServerCall, claim: ReplyClaim, takeRequest: () => unknown, runHandler: RunHandler): void {
   if (!isObject(claim)) return endWithThrown(call, noClaim(claim));
   switch (claim.type) {
     case "claimed": {
-      call.claimed = { transaction: claim.transaction, state: "new" };
-      const end = committing(call, claim, call.claimed);
+      const held = committing(call, claim);
+      call.setClaim(held);
       // The call may have ended during the claim. Release it then, so that a retry can claim it.
-      if (call.open || claim.release === undefined) runHandler(end, takeRequest);
-      else end.fail(new RpcError("unavailable", "The call ended before its idempotency key was claimed"));
+      if (call.open || claim.release === undefined) runHandler(call, takeRequest);
+      else held.fail(new RpcError("unavailable", "The call ended before its idempotency key was claimed"));
       return;
     }
     case "replied":
@@ -159,7 +151,7 @@ function noClaim(answer: unknown): TypeError {
 }
 
 /** Creates the callbacks that store and then send a `once` call's result. If storing fails, so does the call. */
-function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>, claimed: ClaimedCall): OnceEnd {
+function committing(call: ServerCall, claim: Extract<ReplyClaim, { type: "claimed" }>): Claim {
   const settle = (write: () => unknown, give: () => void): void => {
     let kept: unknown;
     try {
@@ -177,8 +169,7 @@ function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>,
     const give = (): void => endWith(call, error);
     // A rejection before the handler is not stored: its cause may pass, or concern only this caller. Nor is the error
     // of a cancelled handler whose transaction can be rolled back.
-    const mayRunAgain =
-      claimed.state !== "handled" || (call.cancelled !== undefined && claim.transaction !== undefined);
+    const mayRunAgain = !call.handlerStarted || (call.cancelled !== undefined && claim.transaction !== undefined);
     if (claim.release === undefined || !mayRunAgain) {
       let stored: StoredReply;
       try {
@@ -188,10 +179,11 @@ function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>,
       }
       return keep(stored, give, thrown);
     }
-    claimed.state = "released";
+    call.barHandler();
     settle(() => claim.release?.(), give);
   };
   return {
+    transaction: claim.transaction,
     fail,
     reply(value) {
       let bytes: Uint8Array;
@@ -207,7 +199,7 @@ function committing(call: Call, claim: Extract<ReplyClaim, { type: "claimed" }>,
 }
 
 /** Converts an error to its form in the reply store. @throws RpcError if its declared data cannot be encoded */
-function storedError(call: Call, { code, message, error, data }: RpcError): StoredReply {
+function storedError(call: ServerCall, { code, message, error, data }: RpcError): StoredReply {
   // An error that is not declared is sent without its name and data, so they need not be stored.
   if (error === undefined || !Object.hasOwn(call.method.errors, error)) return { type: "error", code, message };
   return { type: "error", code, message, error, data: encodeMessage(call.method, { error }, data) };
