@@ -1,10 +1,11 @@
 import type * as Http from "node:http";
 import type * as Stream from "node:stream";
 import { BaseClientConnection, type StallTarget } from "@pipit/connection/unstable";
-import { maxMetadataBytes, RpcError } from "@pipit/core";
-import { loadBuiltin } from "@pipit/core/internal";
+import { type AsyncScope, maxMetadataBytes, RpcError } from "@pipit/core";
+import { keepScope, loadBuiltin } from "@pipit/core/internal";
 import { fieldOf, type RequestTarget } from "@pipit/grpc/internal";
 import type { Exchange, ExchangeHandler } from "./exchange.ts";
+import { SocketAgent } from "./socket-agent.ts";
 
 /** How long a socket may be idle unless the server names its timeout, in ms. Node's and Apache's close after 5 s. */
 const defaultIdleMs = 4000;
@@ -22,6 +23,8 @@ export class Http1Exchange implements Exchange {
   socket: Http1Socket | undefined;
   request: Http.ClientRequest | undefined;
   response: Http.IncomingMessage | undefined;
+  /** The caller's async context, in which a tracer looks for the parent of the request's span. */
+  readonly scope: AsyncScope = keepScope();
   readonly #batch: Uint8Array[] = [];
   #batchBytes = 0;
   readonly #onAbort: (exchange: Http1Exchange) => void;
@@ -82,7 +85,7 @@ export class Http1Socket extends BaseClientConnection {
   receivedAtMs = 0;
   heard = false;
   protected readonly session: StallTarget = noFrames;
-  readonly #http = loadBuiltin("node:http") as typeof Http;
+  #agent: SocketAgent | undefined;
   #exchange: Http1Exchange | undefined;
   #onDrained: (() => void) | undefined;
   /** The byte stream as node:http sees it. Responses always flow, since backpressure pauses the byte stream itself. */
@@ -91,6 +94,11 @@ export class Http1Socket extends BaseClientConnection {
     writev: (parts, done) => {
       if (this.stream?.writeAll(parts.map(({ chunk }) => chunk as Uint8Array)) === false) this.#onDrained = done;
       else done();
+    },
+    // Not a `close` listener, since nock and msw remove all listeners.
+    destroy: (_error, done) => {
+      done(null);
+      this.options.clock.soon(() => this.#onDestroyed());
     },
   });
 
@@ -102,7 +110,7 @@ export class Http1Socket extends BaseClientConnection {
     return this.heard ? "" : " before responding; check the port, and whether it expects TLS or HTTP/2";
   }
 
-  send(exchange: Http1Exchange, { authority, pathPrefix }: RequestTarget): void {
+  send(exchange: Http1Exchange, target: RequestTarget): void {
     const handler = exchange.handler as ExchangeHandler;
     const { template, body } = handler;
     const length = body === undefined ? ["transfer-encoding", "chunked"] : ["content-length", String(body.length)];
@@ -111,8 +119,9 @@ export class Http1Socket extends BaseClientConnection {
     this.stream?.ref?.();
     let sending: Http.ClientRequest;
     try {
-      const headers = ["host", authority, "connection", "keep-alive", ...length, ...template.fields];
-      sending = this.#request(pathPrefix + template.path || "/", headers.concat(handler.fields()));
+      const agent = (this.#agent ??= this.#createAgent(target));
+      const fields = [...length, ...template.fields, ...handler.fields()];
+      sending = exchange.scope.runInAsyncScope(() => agent.request(template.path, fields));
     } catch (cause) {
       const error = new RpcError("internal", `Cannot send the request: ${(cause as Error).message}`, { handled: "no" });
       return this.options.clock.soon(() => this.abort(error));
@@ -154,11 +163,7 @@ export class Http1Socket extends BaseClientConnection {
   }
 
   protected onConnect(): void {
-    this.#duplex.on("error", () => undefined).on("free", () => this.#onFree());
-    this.#duplex.on("close", () => {
-      if (this.#exchange?.response?.complete === true) this.discard();
-      else this.abort(this.#closedError());
-    });
+    this.#duplex.on("error", () => undefined);
     this.reusableUntilMs = this.options.clock.now() + defaultIdleMs;
     this.markIdle();
     this.markReady();
@@ -187,25 +192,9 @@ export class Http1Socket extends BaseClientConnection {
     this.#duplex.destroy();
   }
 
-  #request(path: string, headers: string[]): Http.ClientRequest {
-    let isAttached = false;
-    const sending = this.#http.request({
-      method: "POST",
-      path,
-      headers: headers as never,
-      // A runtime that ignores `createConnection` must not reach any other server.
-      host: "pipit.invalid",
-      createConnection: () => ((isAttached = true), this.#duplex),
-      maxHeaderSize: 4 * (this.options.limits.maxMetadataBytes ?? maxMetadataBytes),
-      insecureHTTPParser: false,
-    });
-    // Without an agent, node:http would close the socket after the response.
-    sending.shouldKeepAlive = true;
-    // Otherwise node:http drops further headers silently.
-    sending.maxHeadersCount = 0;
-    if (isAttached) return sending;
-    sending.on("error", () => undefined).destroy();
-    throw new Error('this runtime\'s node:http does not support createConnection; use httpVersion: "2"');
+  #createAgent(target: RequestTarget): SocketAgent {
+    const maxHeaderSize = 4 * (this.options.limits.maxMetadataBytes ?? maxMetadataBytes);
+    return new SocketAgent(this.#duplex, target, maxHeaderSize, () => this.options.clock.soon(() => this.#onFree()));
   }
 
   #onResponse(exchange: Http1Exchange, sending: Http.ClientRequest, response: Http.IncomingMessage): void {
@@ -232,13 +221,19 @@ export class Http1Socket extends BaseClientConnection {
     this.options.handler.onRoom?.();
   }
 
+  #onDestroyed(): void {
+    if (this.#exchange?.response?.complete === true) this.discard();
+    else this.abort(this.#closedError());
+  }
+
   #onError(cause: NodeJS.ErrnoException): void {
     if (cause.code === "HPE_HEADER_OVERFLOW") {
       this.abort(new RpcError("resource_exhausted", "The response headers are too large (limits.maxMetadataBytes)"));
     } else if (cause.code?.startsWith("HPE_") === true) {
       const text = `The response of ${this.address} is not valid HTTP/1.1; check the port, TLS and httpVersion`;
       this.abort(new RpcError("unavailable", `${text} (${cause.code})`));
-    } else this.abort(this.#closedError());
+    } else if (cause.code === "ECONNRESET") this.abort(this.#closedError());
+    else this.abort(new RpcError("unavailable", `The request to ${this.address} failed: ${cause.message}`, { cause }));
   }
 
   #closedError(): RpcError {
