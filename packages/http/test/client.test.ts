@@ -75,6 +75,38 @@ test("consecutive calls share a socket, and a burst opens no more than limits.ma
   assert.ok(sockets.length > 1 && sockets.length <= 5, `${sockets.length} sockets`);
 });
 
+test("a burst starts few TLS handshakes at once while they are slow, and more while they are quick", async (t) => {
+  for (const [handshakeMs, expected] of [
+    [1000, 4],
+    [0, 32],
+  ] as const) {
+    const tcp = tcpStreams();
+    let [nowMs, open, most] = [0, 0, 0];
+    const connect: ByteTransport["connect"] = async (...to) => {
+      most = Math.max(most, ++open);
+      const stream = await tcp.connect(...to);
+      open--;
+      nowMs += handshakeMs;
+      return stream;
+    };
+    const held: Parameters<RequestListener>[] = [];
+    const replyToAll: RequestListener = (...event) => {
+      if (held.push(event) === 100) for (const one of held) reply(...one);
+    };
+    const { say } = await start(t, replyToAll, {
+      transport: createHttpTransport({ ...tcp, connect, isSecured: true }),
+      clock: {
+        ...systemClock,
+        now: () => nowMs,
+        after: (ms, run) => (ms === 0 ? systemClock.after(0, run) : () => {}),
+      },
+      defaults: { timeoutMs: Infinity },
+    });
+    await Promise.all(Array.from({ length: 100 }, () => say(hello)));
+    assert.equal(most, expected);
+  }
+});
+
 test("a socket is not reused near the server's keep-alive timeout", async (t) => {
   let skippedMs = 0;
   const clock = { ...systemClock, now: () => systemClock.now() + skippedMs };

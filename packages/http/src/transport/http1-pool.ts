@@ -7,6 +7,15 @@ import { Http1Exchange, Http1Socket } from "./http1-socket.ts";
 /** Most sockets that connect at once. A burst of short calls then reuses sockets, and overflows no listen backlog. */
 const maxConnecting = 64;
 
+/**
+ * The first and the highest limit on TLS handshakes in progress. Handshakes share the CPU, so on a busy machine a large
+ * burst would time out as a whole. The limit grows by one with each quick handshake, and halves with each slow one.
+ */
+const [minHandshakes, maxHandshakes] = [4, 32];
+
+/** A handshake is slow if it takes more than this share of the connect timeout. */
+const slowShare = 1 / 8;
+
 /** The interval at which expired idle sockets are closed, in milliseconds. */
 const sweepMs = 4000;
 
@@ -31,6 +40,7 @@ export class Http1Pool implements HttpConnection {
   /** The most recently used socket is last, and is used first so that spare ones expire. */
   #idle: Http1Socket[] = [];
   readonly #waiting = new Set<Http1Exchange>();
+  #connectLimit: number;
   #receivedAtMs = 0;
   #stopSweep: (() => void) | undefined;
 
@@ -46,6 +56,7 @@ export class Http1Pool implements HttpConnection {
     this.#streams = streams;
     this.#options = options;
     this.#target = target;
+    this.#connectLimit = streams.isSecured === true ? minHandshakes : maxConnecting;
     this.#connect();
   }
 
@@ -101,7 +112,7 @@ export class Http1Pool implements HttpConnection {
       this.#busy.add(socket);
       socket.send(exchange, this.#target);
     }
-    while (this.#connecting.size < Math.min(this.#waiting.size, maxConnecting)) this.#connect();
+    while (this.#connecting.size < Math.min(this.#waiting.size, this.#connectLimit)) this.#connect();
   };
 
   /** Checks the time itself, since the timer is late if the event loop was blocked. */
@@ -116,12 +127,13 @@ export class Http1Pool implements HttpConnection {
   }
 
   #connect(): void {
+    const startMs = this.#options.clock.now();
     const socket: Http1Socket = new Http1Socket(this.#streams, this.address, {
       ...this.#options,
       handler: {
-        onReady: () => this.#onConnected(socket),
-        onRoom: () => this.#onIdle(socket),
-        onClosed: (error) => this.#onClosed(socket, error),
+        onReady: () => this.#onConnected(socket, this.#options.clock.now() - startMs),
+        onRoom: () => this.#home.runInAsyncScope(() => this.#onIdle(socket)),
+        onClosed: (error) => this.#home.runInAsyncScope(() => this.#onClosed(socket, error)),
         onLoad() {},
         onDraining() {},
       },
@@ -129,7 +141,7 @@ export class Http1Pool implements HttpConnection {
     this.#connecting.add(socket);
   }
 
-  #onConnected(socket: Http1Socket): void {
+  #onConnected(socket: Http1Socket, tookMs: number): void {
     const peer = socket.peer as StreamPeer;
     // The client decides by the first peer whether to send credentials, but a name can resolve differently later.
     if (this.peer?.local === true && !peer.local && !peer.secure) {
@@ -137,10 +149,17 @@ export class Http1Pool implements HttpConnection {
     }
     this.peer ??= peer;
     this.#connecting.delete(socket);
+    if (this.#streams.isSecured === true) this.#adjustLimit(tookMs);
     this.#onIdle(socket);
     if (this.state !== "connecting") return;
     this.state = "ready";
     this.#options.handler.onReady();
+  }
+
+  #adjustLimit(handshakeMs: number): void {
+    const isSlow = handshakeMs > this.#options.connectTimeoutMs * slowShare;
+    const limit = isSlow ? this.#connectLimit >> 1 : this.#connectLimit + 1;
+    this.#connectLimit = Math.min(maxHandshakes, Math.max(minHandshakes, limit));
   }
 
   #onIdle(socket: Http1Socket): void {
