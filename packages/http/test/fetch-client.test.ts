@@ -230,3 +230,97 @@ test("a response without a body stream is read whole", async () => {
   const { shop } = scripted(() => Object.defineProperty(Response.json(text), "body", { value: undefined }));
   assert.deepEqual(await shop.echo(text), text);
 });
+
+test("a Headers object is sent, also from a function, without the headers of the request that it came from", async () => {
+  const incoming = { authorization: "Bearer t", cookie: "a=1", host: "app", "content-length": "9", "pipit-key": "k" };
+  for (const headers of [new Headers(incoming), async () => new Headers(incoming)]) {
+    const { shop, requests } = scripted(() => Response.json(text), { headers });
+    await shop.echo(text);
+    const sent = Object.keys(incoming).map((name) => requests[0]?.headers.get(name));
+    assert.deepEqual(sent, ["Bearer t", "a=1", null, null, null]);
+  }
+});
+
+test("a gateway's error names its HTTP status, and reports Retry-After", async () => {
+  const init = { status: 429, headers: { "retry-after": "7" } };
+  for (const [response, message] of [
+    [Response.json({ error: "slow down" }, init), "HTTP status 429"],
+    [Response.json({ code: 88, message: "Slow down" }, init), "HTTP status 429: Slow down"],
+    [new Response("<p>", init), "HTTP status 429"],
+    [Response.json({ code: "unavailable", message: "Slow down" }, init), "Slow down"],
+  ] as const) {
+    const expected = { code: "unavailable", message: `shop.Shop/echo: ${message}`, retryAfterMs: 7000 };
+    await assert.rejects(scripted(() => response).shop.echo(text), expected);
+  }
+});
+
+test("an error by which Next.js controls rendering passes through, and others of the option headers do not", async () => {
+  const dynamic = Object.assign(new Error("Dynamic server usage"), { digest: "DYNAMIC_SERVER_USAGE" });
+  const fail = (): Promise<never> => Promise.reject(dynamic);
+  for (const { shop } of [scripted(never, { headers: fail }), scripted(fail)]) {
+    await assert.rejects(shop.echo(text), (error) => error === dynamic);
+  }
+  const { shop } = scripted(never, { headers: () => Promise.reject(new Error("No token")) });
+  await assert.rejects(shop.echo(text), { code: "unauthenticated", handled: "no" });
+});
+
+test("calls succeed, fail and time out with React Native's AbortController, which has no reason", async (t) => {
+  class Bare {
+    readonly signal = Object.assign(new EventTarget(), { aborted: false });
+    abort(): void {
+      if (this.signal.aborted) return;
+      this.signal.aborted = true;
+      this.signal.dispatchEvent(new Event("abort"));
+    }
+  }
+  const original = AbortController;
+  t.after(() => Object.assign(globalThis, { AbortController: original }));
+  Object.assign(globalThis, { AbortController: Bare });
+  const answering = (fetch: () => Promise<Response>) => createFetchClient(Shop, { url: "/rpc", fetch });
+  assert.deepEqual(await answering(async () => Response.json(text)).echo(text), text);
+  await assert.rejects(answering(async () => new Response("", { status: 502 })).echo(text), { code: "unavailable" });
+  await assert.rejects(answering(never).echo(text, { timeoutMs: 1 }), { code: "deadline_exceeded" });
+  const controller = new AbortController();
+  const call = answering(never).echo(text, { signal: controller.signal });
+  controller.abort();
+  await assert.rejects(call, { code: "cancelled" });
+});
+
+const refusal = (headers: Record<string, string>): Response =>
+  Response.json({ code: "unavailable" }, { status: 503, headers });
+const draining = (): Response => refusal({ "pipit-handled": "refused", "pipit-draining": "1" });
+
+test("a call that a draining server refused is repeated with the same key, at most twice", async () => {
+  const responses = [draining(), Response.json({})];
+  const { shop, requests } = scripted(() => responses.shift() ?? draining());
+  const ends: CallEnd[] = [];
+  await shop.pay({}, { onEnd: (end) => ends.push(end) });
+  assert.deepEqual(
+    ends[0]?.record.attempts.map(({ code }) => code),
+    ["unavailable", undefined],
+  );
+  assert.equal(new Set(requests.map(({ headers }) => headers.get("pipit-key"))).size, 1);
+  await assert.rejects(shop.echo(text), { code: "unavailable", handled: "no", attempt: 3 });
+  assert.equal(requests.length, 5);
+});
+
+test("a refused call is not repeated after it was cancelled", async () => {
+  const controller = new AbortController();
+  const { shop, requests } = scripted(() => (setImmediate(() => controller.abort()), draining()));
+  await assert.rejects(shop.echo(text, { signal: controller.signal }), { code: "cancelled", handled: "no" });
+  assert.equal(requests.length, 1);
+});
+
+test("no other failure is repeated", async () => {
+  for (const respond of [
+    () => new Response("", { status: 502 }),
+    () => new Response("", { status: 503, headers: { "retry-after": "0" } }),
+    () => refusal({}),
+    () => refusal({ "pipit-handled": "refused" }),
+    () => Promise.reject(new TypeError("Failed to fetch")),
+  ]) {
+    const { shop, requests } = scripted(respond);
+    await assert.rejects(shop.pay(), { code: "unavailable", attempt: 1 });
+    assert.equal(requests.length, 1);
+  }
+});

@@ -17,7 +17,7 @@ export function bodyReader(response: Response, signal: AbortSignal): ReadBytes {
       chunks.push(chunk);
       length += chunk.length;
     }
-    signal.throwIfAborted();
+    if (signal.aborted) throw new Error("The read was aborted");
     const bytes = chunks.length === 1 ? (chunks[0] as Uint8Array) : concat(chunks, length);
     unread = bytes.subarray(size);
     return bytes.subarray(0, size);

@@ -26,6 +26,7 @@ import {
   orEmptyStruct,
   toHex,
 } from "@pipit/core/internal";
+import { codeFromName } from "../rules/codes.ts";
 import { EnvelopeFlag, envelopePrefixBytes, toEnvelope } from "../rules/envelope.ts";
 import {
   type ConnectStatus,
@@ -35,10 +36,10 @@ import {
   parseJson,
   typeUrlPrefix,
 } from "../rules/errors.ts";
-import { ConnectHeader, connectMediaType, formatTimeoutMs, mediaTypeOf } from "../rules/headers.ts";
+import { ConnectHeader, connectMediaType, formatTimeoutMs, mediaTypeOf, parseRetryAfterMs } from "../rules/headers.ts";
 import { appendMetadata, metadataOf, splitTrailers } from "../rules/metadata.ts";
 import { bodyReader, type ReadBytes } from "./body-reader.ts";
-import type { FetchCallOptions, FetchSettings } from "./options.ts";
+import type { FetchCallOptions, FetchSettings, HeaderValues } from "./options.ts";
 
 const optionNames: OptionNames<FetchCallOptions> = {
   timeoutMs: 1,
@@ -52,13 +53,23 @@ const optionNames: OptionNames<FetchCallOptions> = {
 /** An error may have this many bytes, however low `maxMessageBytes` is. */
 const minErrorLimitBytes = 256 * 1024;
 
+/** The waits before a call that a draining server refused is repeated, in ms. The second outlasts the shutdown. */
+const repeatDelaysMs = [100, 1200];
+
+/** Headers of an incoming request that describe its connection, its body or its call, and must not be passed on. */
+const notForwarded =
+  /^(?:host|connection|keep-alive|te|upgrade|expect|transfer-encoding|(?:content|connect|pipit)-.*)$/;
+
 /** One call over `fetch`: https://connectrpc.com/docs/protocol */
 export class FetchCall {
   readonly #method: Method;
   readonly #settings: FetchSettings;
   readonly #options: FetchCallOptions;
-  /** Aborted with the `RpcError` that ends the call early. */
   readonly #controller = new AbortController();
+  /** The error that has ended the call. React Native's `AbortSignal` has no `reason` to hold it. */
+  #failure: RpcError | undefined;
+  /** When each request was sent, on the clock. */
+  readonly #sentAtMs: number[] = [];
   #isAbandoned = false;
   #handled: Handled = "no";
   #metadata: Metadata | undefined;
@@ -77,12 +88,28 @@ export class FetchCall {
   }
 
   #abort(code: Code, message: string, cause?: unknown): void {
-    this.#controller.abort(new RpcError(code, message, { cause }));
+    this.#fail(new RpcError(code, message, { cause }));
+  }
+
+  #fail(error: RpcError): void {
+    this.#controller.abort((this.#failure ??= error));
+  }
+
+  #throwIfFailed(): void {
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  /** Waits for `promise`, unless the call ends first. */
+  #race<T>(promise: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#controller.signal.addEventListener("abort", () => reject(this.#failure));
+      promise.then(resolve, reject);
+    });
   }
 
   /** Makes the call. Yields the replies of a stream, and returns the reply of any other call. */
   async *run(request: unknown): AsyncGenerator<unknown, unknown> {
-    const [method, options, { signal }] = [this.#method, this.#options, this.#controller];
+    const [method, options] = [this.#method, this.#options];
     const isStream = method.kind === "server_stream";
     checkOptions(`A call of ${method.name}`, options, optionNames);
     const defaultMs = method.timeoutMs ?? (isStream ? Infinity : this.#settings.timeoutMs);
@@ -98,30 +125,46 @@ export class FetchCall {
     let error: RpcError | undefined;
     let isComplete = false;
     try {
-      const response = await new Promise<Response>((resolve, reject) => {
-        signal.addEventListener("abort", () => reject(signal.reason as RpcError));
-        this.#send(request, isStream, startMs + timeoutMs).then(resolve, reject);
-      });
+      const response = await this.#race(this.#send(request, isStream, startMs + timeoutMs));
       const reply = yield* this.#receive(response, isStream);
       isComplete = true;
       return reply;
     } catch (thrown) {
-      error = signal.aborted ? (signal.reason as RpcError) : isRpcError(thrown) ? thrown : networkError(thrown);
+      if (isControlFlow(thrown)) throw thrown;
+      this.#fail(isRpcError(thrown) ? thrown : networkError(thrown));
     } finally {
       stopTimer?.();
       options.signal?.removeEventListener("abort", cancel);
-      if (!isComplete) this.#controller.abort(error);
-      error = this.#end(isComplete ? undefined : (signal.reason as RpcError), systemClock.now() - startMs);
+      if (!isComplete && this.#failure === undefined) this.#abort("cancelled", "The caller stopped waiting");
+      error = this.#end(isComplete ? undefined : this.#failure, startMs);
     }
     if (this.#isAbandoned) return undefined;
     throw error as RpcError;
   }
 
   async #send(request: unknown, isStream: boolean, deadlineMs: number): Promise<Response> {
-    const [method, { signal }] = [this.#method, this.#controller];
-    const { url, headers: common, credentials, fetch = globalThis.fetch } = this.#settings;
+    const { headers, body } = await this.#prepare(request, isStream);
+    for (let repeats = 0; ; repeats++) {
+      const response = await this.#post(headers, body, deadlineMs);
+      const delayMs = repeatDelaysMs[repeats];
+      // No status proves that a call did not run, since a proxy or a handler may have chosen it.
+      if (delayMs === undefined || !response.headers.has(ConnectHeader.draining)) return response;
+      this.#handled = "no";
+      response.body?.cancel().catch(() => undefined);
+      this.#throwIfFailed();
+      let stopTimer: (() => void) | undefined;
+      const waitMs = Math.min(delayMs, (deadlineMs - systemClock.now()) / 2);
+      await this.#race(new Promise<void>((resolve) => (stopTimer = systemClock.after(waitMs, resolve)))).finally(
+        stopTimer,
+      );
+    }
+  }
+
+  async #prepare(request: unknown, isStream: boolean): Promise<{ headers: Headers; body: Uint8Array<ArrayBuffer> }> {
+    const method = this.#method;
+    const { headers: common } = this.#settings;
     const { metadata, idempotencyKey } = this.#options;
-    signal.throwIfAborted();
+    this.#throwIfFailed();
     const headers = new Headers();
     let message: Uint8Array<ArrayBuffer>;
     try {
@@ -138,25 +181,33 @@ export class FetchCall {
     }
     assertSize("Request", message.length, this.#settings.maxMessageBytes);
     try {
-      for (const [name, value] of Object.entries((typeof common === "function" ? await common() : common) ?? {}))
+      for (const [name, value] of entriesOf((typeof common === "function" ? await common() : common) ?? {}))
         if (value !== undefined && !headers.has(name)) headers.set(name, value);
     } catch (cause) {
+      if (isControlFlow(cause)) throw cause;
       // The message of `cause` may quote a token.
       throw new RpcError("unauthenticated", "Option headers failed, or gave an invalid header", { cause });
     }
-    signal.throwIfAborted();
+    headers.set("content-type", connectMediaType("json", isStream));
+    headers.set(ConnectHeader.version, "1");
+    headers.set(ConnectHeader.dialect, "contract");
+    return { headers, body: isStream ? toEnvelope(0, message) : message };
+  }
+
+  #post(headers: Headers, body: Uint8Array<ArrayBuffer>, deadlineMs: number): Promise<Response> {
+    const [method, { signal }] = [this.#method, this.#controller];
+    const { url, credentials, fetch = globalThis.fetch } = this.#settings;
+    this.#throwIfFailed();
     const remainingMs = deadlineMs - systemClock.now();
     if (remainingMs <= 0) throw new RpcError("deadline_exceeded", "Deadline exceeded before the call was sent");
     const timeout = formatTimeoutMs(remainingMs);
     if (timeout !== undefined) headers.set(ConnectHeader.timeout, timeout);
-    headers.set("content-type", connectMediaType("json", isStream));
-    headers.set(ConnectHeader.version, "1");
-    headers.set(ConnectHeader.dialect, "contract");
+    this.#sentAtMs.push(systemClock.now());
     this.#handled = "maybe";
     return fetch(`${url}/${encodeURIComponent(method.service)}/${encodeURIComponent(method.name)}`, {
       method: "POST",
       headers,
-      body: isStream ? toEnvelope(0, message) : message,
+      body,
       signal,
       // A redirect would take the headers to another host, or turn the call into a GET of a login page.
       redirect: "manual",
@@ -177,13 +228,19 @@ export class FetchCall {
     const mediaType = mediaTypeOf(response.headers.get("content-type"));
     if (status !== 200) {
       const json = mediaType === "application/json" ? parseJson(await read(maxErrorBytes)) : undefined;
-      if (json !== undefined) throw this.#serverError(errorFromJson(json, codeOfHttpStatus(status)), fields);
+      const code = codeOfHttpStatus(status);
+      const retryAfterMs = parseRetryAfterMs(response.headers.get("retry-after"));
+      if (json !== undefined) {
+        const failure = errorFromJson(json, code);
+        // Without a code of Connect, the error is a gateway's.
+        const isForeign = codeFromName((json as { code?: unknown }).code) === undefined;
+        throw this.#serverError(failure, fields, retryAfterMs, isForeign ? status : undefined);
+      }
       // Browsers report a redirect as status 0.
       const isRedirect = status === 0 || (status >= 300 && status < 400);
-      throw new RpcError(
-        codeOfHttpStatus(status),
-        isRedirect ? "The server redirected the call" : `HTTP status ${status}`,
-      );
+      throw new RpcError(code, isRedirect ? "The server redirected the call" : `HTTP status ${status}`, {
+        retryAfterMs,
+      });
     }
     if (mediaType !== connectMediaType("json", isStream))
       throw new RpcError("unknown", `The response has the content type "${mediaType}": check the option url`);
@@ -217,41 +274,65 @@ export class FetchCall {
     this.#handled = "yes";
   }
 
-  #serverError({ code, message, details }: ConnectStatus, fields: readonly string[]): RpcError {
+  #serverError(
+    { code, message, details }: ConnectStatus,
+    fields: readonly string[],
+    retryAfterMs?: number,
+    foreignStatus?: number,
+  ): RpcError {
     const field = (name: string): string | undefined => fields.find((_, i) => i % 2 === 1 && fields[i - 1] === name);
     const handled = field(PipitHeader.handled);
     this.#handled = handled === "refused" ? "no" : (parseHandled(handled) ?? this.#handled);
     const pushbackMs = parseCount(field("grpc-retry-pushback-ms"), -1);
+    const text =
+      foreignStatus === undefined ? message || code : `HTTP status ${foreignStatus}${message && `: ${message}`}`;
     let declared: { error: string; data: unknown } | undefined;
     for (const [error, source] of Object.entries(this.#method.errors)) {
       const detail = details.find(({ typeUrl }) => typeUrl === typeUrlPrefix + declaredErrorType(error));
       if (detail !== undefined)
         declared ??= { error, data: decode(source, detail.value, `Data of the error ${error}`) };
     }
-    return new RpcError(code, message || code, {
+    return new RpcError(code, text, {
       ...declared,
       serverMessage: message,
       details: details.length > 0 ? details : undefined,
       metadata: this.#trailers,
-      retryAfterMs: pushbackMs < 0 ? undefined : pushbackMs,
+      retryAfterMs: pushbackMs < 0 ? retryAfterMs : pushbackMs,
     });
   }
 
   /** Reports the end of the call to `onEnd`. Returns the error with the call's context added. */
-  #end(failure: RpcError | undefined, elapsedMs: number): RpcError | undefined {
+  #end(failure: RpcError | undefined, startMs: number): RpcError | undefined {
+    const elapsedMs = systemClock.now() - startMs;
     const { service, name: method } = this.#method;
     const [target, handled] = [this.#settings.url, this.#handled];
     const outcome = failure && { code: failure.code, message: failure.message, handled };
-    const wasSent = handled !== "no" || this.#metadata !== undefined;
-    const attempts = wasSent
-      ? [{ attempt: 1, endpoint: target, reason: "fetch", startedAtMs: 0, elapsedMs, ...outcome }]
-      : [];
+    const refusal = { code: "unavailable", message: "The server is shutting down", handled: "no" } as const;
+    const starts = this.#sentAtMs.map((atMs, i) => (i === 0 ? 0 : atMs - startMs));
+    const attempts = starts.map((startedAtMs, i) => ({
+      attempt: i + 1,
+      endpoint: target,
+      reason: "fetch",
+      startedAtMs,
+      elapsedMs: (starts[i + 1] ?? elapsedMs) - startedAtMs,
+      ...(i + 1 < starts.length ? refusal : outcome),
+    }));
     const record = { service, method, target, elapsedMs, waitedMs: 0, attempts, decisions: [] };
     const context = { service, method, target, elapsedMs, attempt: attempts.length, handled, record };
     const error = failure && RpcError.with(failure, `${methodPath(this.#method)}: ${failure.message}`, context);
     callListener(() => this.#options.onEnd?.({ metadata: this.#metadata, trailers: this.#trailers, record, error }));
     return error;
   }
+}
+
+/** A `Headers` object is often that of the request that the caller is serving, such as Next.js's `headers()`. */
+function entriesOf(values: HeaderValues): (readonly [string, string | undefined])[] {
+  return Symbol.iterator in values ? [...values].filter(([name]) => !notForwarded.test(name)) : Object.entries(values);
+}
+
+/** Whether Next.js threw this to redirect, or to render a page dynamically. It recognizes such errors by `digest`. */
+function isControlFlow(thrown: unknown): boolean {
+  return typeof (thrown as { digest?: unknown } | null | undefined)?.digest === "string";
 }
 
 function networkError(cause: unknown): RpcError {

@@ -23,7 +23,8 @@ const optionNames: OptionNames<FetchClientOptions> = {
 
 /**
  * Creates a small client for browsers and edge runtimes, which calls a service with `fetch`, in the Connect protocol
- * and JSON. It does not retry. Calls fail with an `RpcError`. A stream starts when it is first read.
+ * and JSON. Calls fail with an `RpcError`. A stream starts when it is first read. The client repeats a call only if a
+ * Pipit server refused it because it is shutting down, and at most twice.
  *
  * @example
  * const shop = createFetchClient(Shop, { url: "/rpc" });

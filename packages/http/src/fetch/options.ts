@@ -1,7 +1,7 @@
 import type { CallOptions } from "@pipit/core";
 
-/** Request headers, by name. Those whose value is `undefined` are left out. */
-type HeaderValues = Readonly<Record<string, string | undefined>>;
+/** Request headers: a `Headers` object, or values by name, of which `undefined` ones are left out. */
+export type HeaderValues = Readonly<Record<string, string | undefined>> | Headers;
 
 /** Options of `createFetchClient`. */
 export interface FetchClientOptions {

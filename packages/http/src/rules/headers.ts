@@ -1,6 +1,6 @@
 import { toBase64 } from "@pipit/codec/internal";
 
-/** The names of Connect's headers, and of Pipit's one addition. */
+/** The names of Connect's headers, and of Pipit's additions. */
 export const ConnectHeader = {
   /** Its value is always `1`. Optional in requests. */
   version: "connect-protocol-version",
@@ -10,6 +10,8 @@ export const ConnectHeader = {
   streamAcceptEncoding: "connect-accept-encoding",
   /** The value `contract` selects the contract's JSON if the path is also that of a method in a `.proto` file. */
   dialect: "pipit-json",
+  /** Marks the response to a call that did not run because the server is shutting down. Its value is always `1`. */
+  draining: "pipit-draining",
 } as const;
 
 /** A unary response carries its trailers as headers with this prefix. */
@@ -34,6 +36,11 @@ export function formatTimeoutMs(ms: number): string | undefined {
 /** Parses `connect-timeout-ms`; undefined if it is malformed. */
 export function parseTimeoutMs(text: string): number | undefined {
   return /^\d{1,10}$/.test(text) ? Number(text) : undefined;
+}
+
+/** Parses a `retry-after` header that is a number of seconds, to milliseconds; otherwise undefined. */
+export function parseRetryAfterMs(text: string | null | undefined): number | undefined {
+  return /^\d{1,6}$/.test(text ?? "") ? Number(text) * 1000 : undefined;
 }
 
 /** Whether a header belongs to Connect or to HTTP's description of a body, and is therefore not metadata. */

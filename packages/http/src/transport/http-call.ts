@@ -11,7 +11,7 @@ import {
   requestFields,
 } from "@pipit/grpc/internal";
 import { type ConnectStatus, errorFromJson, parseJson } from "../rules/errors.ts";
-import { ConnectHeader, formatTimeoutMs, isProtocolHeader, mediaTypeOf } from "../rules/headers.ts";
+import { ConnectHeader, formatTimeoutMs, isProtocolHeader, mediaTypeOf, parseRetryAfterMs } from "../rules/headers.ts";
 import { splitTrailers } from "../rules/metadata.ts";
 import type { Exchange, ExchangeFailure, ExchangeHandler, HttpConnection, RequestTemplate } from "./exchange.ts";
 
@@ -191,11 +191,10 @@ export abstract class HttpCall implements OutgoingStream, ExchangeHandler {
   protected foreignResponse(protocol: string): RpcError {
     const { status, fields } = this.response;
     const type = fieldOf(fields, "content-type");
-    const seconds = /^\d{1,6}$/.exec(fieldOf(fields, "retry-after") ?? "")?.[0];
     const what = `HTTP status ${status}${type === undefined ? "" : `, ${type.slice(0, 100)}`}${hintFor(status)}`;
     return new RpcError(codeOfHttpStatus(status), `The response is not from a ${protocol} server: ${what}`, {
       metadata: responseMetadata(fields),
-      retryAfterMs: seconds === undefined ? undefined : Number(seconds) * 1000,
+      retryAfterMs: parseRetryAfterMs(fieldOf(fields, "retry-after")),
     });
   }
 
