@@ -6,7 +6,17 @@ import { createRequire } from "node:module";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { clientStream, createClient, createServer, serverStream, service, string, struct, unary } from "pipit";
+import {
+  clientStream,
+  createClient,
+  createServer,
+  Metadata,
+  serverStream,
+  service,
+  string,
+  struct,
+  unary,
+} from "pipit";
 import type { Context, Registry, Transport } from "pipit";
 import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
@@ -71,6 +81,8 @@ export function clientsWorkUnder(library: string): void {
         assert.equal(await say({ text }, { metadata: { "x-user": "ann" } }), text);
       }
       assert.equal(calls[0]?.metadata.get("x-user"), "ann");
+      await say({ text: "" }, { metadata: new Metadata().append("cookie", "a=1").append("cookie", "b=2") });
+      assert.equal(calls.at(-1)?.metadata.get("cookie"), "a=1; b=2");
       const texts = Array.from({ length: 8 }, (_, i) => String(i));
       assert.deepEqual(await Promise.all(texts.map((text) => say({ text }))), texts);
     });

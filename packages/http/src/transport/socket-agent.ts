@@ -42,13 +42,18 @@ export class SocketAgent {
    */
   request(path: string, fields: readonly string[]): Http.ClientRequest {
     const { authority, pathPrefix } = this.#target;
-    const headers = toHeaders(["host", authority, ...fields]);
+    const all = ["host", authority, ...fields];
+    const headers = toHeaders(all);
     const { traceparent } = headers;
-    const request = this.#http.request({ ...this.#options, path: pathPrefix + path || "/", headers });
+    const options = { ...this.#options, path: pathPrefix + path || "/", headers };
+    // node:http joins several `cookie` values unless the headers are a list, which tracers of `request` would garble.
+    const request = Array.isArray(headers["cookie"])
+      ? new (loadBuiltin("node:http") as typeof Http).ClientRequest({ ...options, headers: all as never })
+      : this.#http.request(options);
     // Otherwise node:http drops further response headers silently.
     request.maxHeadersCount = 0;
     // A tracer has replaced it with its own span's, which would detach the server's span from the call's.
-    if (traceparent !== undefined) request.setHeader("traceparent", traceparent);
+    if (traceparent !== undefined && !request.headersSent) request.setHeader("traceparent", traceparent);
     // A mocking library wraps the agent, and asks it for the connection later.
     if (this.#isConnected || (request as { agent?: unknown }).agent !== this.#options.agent) return request;
     request.on("error", () => undefined).destroy();
