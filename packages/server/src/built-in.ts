@@ -1,7 +1,6 @@
 import { type Method, RpcError, type Service, service, type Unary, unary } from "@pipit/core";
 import type { HandlerTable } from "./call/handler-table.ts";
 import type { ServerOptions } from "./options.ts";
-import type { ServerStats } from "./server-stats.ts";
 
 /** The reply of {@link Health}. */
 export interface HealthReply {
@@ -26,6 +25,26 @@ export interface MethodDescription {
 export interface ServiceDescription {
   readonly name: string;
   readonly methods: readonly MethodDescription[];
+}
+
+/** Result of `Server.stats`. */
+export interface ServerStats {
+  readonly id: string;
+  readonly state: "open" | "draining" | "closed";
+  readonly addresses: readonly string[];
+  readonly connections: number;
+  /** Number of calls that are running. */
+  readonly inFlight: number;
+  /** Number of calls that are queued because the server is at its concurrency limit or its event loop is busy. */
+  readonly queued: number;
+  readonly eventLoopDelayMs: number;
+  /** Counts of calls by outcome since the server was created. */
+  readonly calls: {
+    readonly started: number;
+    readonly failed: number;
+    readonly refused: number;
+    readonly deadlinesExceeded: number;
+  };
 }
 
 /**

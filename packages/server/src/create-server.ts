@@ -19,7 +19,7 @@ import {
 } from "@pipit/core/internal";
 import { listenTogether } from "@pipit/connection";
 import { tcp } from "@pipit/transport-tcp";
-import { addBuiltIns, userServices } from "./built-in.ts";
+import { addBuiltIns, type ServerStats, userServices } from "./built-in.ts";
 import { HandlerTable } from "./call/handler-table.ts";
 import {
   checkListenOptions,
@@ -31,7 +31,6 @@ import {
 } from "./options.ts";
 import { registerServices } from "./registration.ts";
 import { ServerCore } from "./server-core.ts";
-import type { ServerStats } from "./server-stats.ts";
 
 /** Timeout for draining or releasing registry records at shutdown, in milliseconds. After it, the records expire. */
 const registryTimeoutMs = 2000;

@@ -1,7 +1,13 @@
 // For users.
 export { type CloseOptions, createServer, type Server, type ServerAddress } from "./create-server.ts";
-export type { ServerStats } from "./server-stats.ts";
-export { Health, type HealthReply, type MethodDescription, Reflection, type ServiceDescription } from "./built-in.ts";
+export {
+  Health,
+  type HealthReply,
+  type MethodDescription,
+  Reflection,
+  type ServerStats,
+  type ServiceDescription,
+} from "./built-in.ts";
 export { memoryReplyStore, type MemoryReplyStoreOptions } from "./once/memory-reply-store.ts";
 export { shutdownOnSignals, type ShutdownOptions } from "./shutdown-on-signals.ts";
 export type { ServerListenOptions, ServerOptions } from "./options.ts";

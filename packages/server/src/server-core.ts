@@ -32,7 +32,7 @@ import {
 import { AccessControl } from "./access/access-control.ts";
 import { Admission, type Decision } from "./admission/admission.ts";
 import { CallScheduler } from "./admission/call-scheduler.ts";
-import { MethodLimiters } from "./admission/method-limiters.ts";
+import { MethodLimiters } from "./admission/method-limiter.ts";
 import { callEnd, callStart, connectionRefused } from "./diagnostics.ts";
 import { judgeHandlerError } from "./call/handler-error.ts";
 import { ErrorLog } from "./error-log.ts";

@@ -1,3 +1,5 @@
+import type { Method } from "@pipit/core";
+import type { ServerCall } from "../call/server-call.ts";
 import { CollapseDetector } from "./collapse-detector.ts";
 
 /** The fraction of a method's concurrency limit that calls may fill, by criticality: sheddable, default, critical. */
@@ -8,6 +10,58 @@ const calmTimeouts = 1.5;
 const lateFactor = 1.1;
 /** Overload detection ignores handlers faster than this fraction of the timeout, such as cache hits: none queued. */
 const instantShare = 0.02;
+
+/** Reports the unary calls of a server to one {@link MethodLimiter} per method. */
+export class MethodLimiters {
+  readonly #byMethod = new WeakMap<Method, MethodLimiter>();
+  /** The method whose concurrency limiter was last looked up, cached since consecutive calls often share a method. */
+  #lastMethod: Method | undefined = undefined;
+  #last: MethodLimiter | undefined = undefined;
+
+  /** Load shedding: returns undefined if the call may start, or else the milliseconds after which to retry it. */
+  pushbackMs(call: ServerCall): number | undefined {
+    const limiter = this.#of(call);
+    if (limiter?.isLimiting !== true || call.deadlineMs === Number.POSITIVE_INFINITY) return undefined;
+    return limiter.pushbackMs(call.core.clock.now(), call.deadlineMs, call.criticality);
+  }
+
+  started(call: ServerCall): void {
+    const limiter = this.#of(call);
+    if (limiter !== undefined) limiter.running++;
+  }
+
+  /** Records in the method's concurrency limiter that a call's handler has ended. */
+  ended(call: ServerCall): void {
+    const limiter = this.#of(call);
+    if (limiter === undefined) return;
+    limiter.running--;
+    const { arrivedAtMs } = call;
+    if (arrivedAtMs !== undefined) recordTimed(limiter, call, arrivedAtMs);
+    else if (call.cancelled === undefined) limiter.inTime++;
+  }
+
+  cancelled(call: ServerCall): void {
+    this.#of(call)?.cancelled(call.core.clock.now(), call.deadlineMs);
+  }
+
+  #of({ entry }: ServerCall): MethodLimiter | undefined {
+    const { method } = entry;
+    if (method === this.#lastMethod) return this.#last;
+    let limiter = this.#byMethod.get(method);
+    if (limiter === undefined && method.kind === "unary") this.#byMethod.set(method, (limiter = new MethodLimiter()));
+    this.#lastMethod = method;
+    return (this.#last = limiter);
+  }
+}
+
+function recordTimed(limiter: MethodLimiter, { cancelled, core, deadlineMs }: ServerCall, arrivedAtMs: number): void {
+  const nowMs = core.clock.now();
+  const wasCancelled = cancelled !== undefined;
+  if (!wasCancelled && nowMs <= deadlineMs) limiter.inTime++;
+  limiter.sampled(nowMs, arrivedAtMs, deadlineMs, wasCancelled);
+  // A busy event loop delays the deadline timer.
+  if (!wasCancelled && nowMs > deadlineMs) limiter.cancelled(nowMs, deadlineMs);
+}
 
 /** The state of a {@link MethodLimiter} during an overload. */
 interface Limit {
@@ -33,7 +87,7 @@ interface Limit {
  * as many handlers may run as complete in 40 % of the callers' timeout, or more for slow handlers. The limit is lifted
  * when it rejects no more calls, or if it does not restore goodput. Has no timers.
  */
-export class MethodLimiter {
+class MethodLimiter {
   /** Handlers that are running, including those whose call has timed out. */
   running = 0;
   inTime = 0;

@@ -14,7 +14,7 @@ import {
   runsForOther,
   ScopedItems,
 } from "@pipit/core/internal";
-import { toAsyncIterable } from "./items.ts";
+import { iteratorOf } from "./reply-pump.ts";
 import type { ServerCall } from "./server-call.ts";
 
 /** Whether interceptors apply to a call. Only a protocol's public built-in methods are exempt. */
@@ -119,4 +119,18 @@ function replyOf(call: ServerCall, given: unknown): InterceptorReply {
   if (!streamsOutput(call.method)) return { streaming: false, message: given, metadata, trailers };
   const items = toAsyncIterable(given);
   return { streaming: true, messages: new ScopedItems(() => items[Symbol.asyncIterator]()), metadata, trailers };
+}
+
+/** Converts a streaming handler's result to an async iterable, for interceptors. */
+function toAsyncIterable(items: unknown): AsyncIterable<unknown> {
+  const iterator = iteratorOf(items);
+  if (typeof (items as Partial<AsyncIterable<unknown>>)[Symbol.asyncIterator] === "function") {
+    return { [Symbol.asyncIterator]: () => iterator as AsyncIterator<unknown> };
+  }
+  return {
+    [Symbol.asyncIterator]: () => ({
+      next: async () => iterator.next(),
+      return: async () => (await iterator.return?.()) ?? { value: undefined, done: true },
+    }),
+  };
 }

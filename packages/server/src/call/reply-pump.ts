@@ -1,7 +1,6 @@
-import { assertStep, isThenable } from "@pipit/core/internal";
+import { assertIterable, assertStep, isThenable, iterateSource } from "@pipit/core/internal";
 import { replyToSend } from "./validate-reply.ts";
 import { failUnsent } from "./end-call.ts";
-import { iteratorOf } from "./items.ts";
 import type { ServerCall } from "./server-call.ts";
 
 /** Completion callbacks of a {@link ReplyPump}. Exactly one of them is called, once. */
@@ -132,4 +131,14 @@ export class ReplyPump {
   }
 
   readonly #return = (): unknown => this.#iterator.return?.();
+}
+
+/**
+ * The iterator of a streaming handler's result.
+ *
+ * @throws TypeError if the result is not iterable
+ */
+export function iteratorOf(items: unknown): AsyncIterator<unknown> | Iterator<unknown> {
+  assertIterable(items, "A streaming handler must return");
+  return iterateSource(items);
 }

@@ -2,12 +2,12 @@ import { encodeMessage, type IncomingCall, isRpcError, RpcError } from "@pipit/c
 import { assertIdempotencyKey, describeValue, isThenable, methodPath } from "@pipit/core/internal";
 import { decodeAndCharge } from "../call/decoded-requests.ts";
 import { awaitHook } from "../call/await-hook.ts";
-import { hostOf } from "../call/caller-host.ts";
 import { sha256Hex } from "./digest.ts";
 import { valueDigest } from "./value-digest.ts";
 import { endWith, endWithReply, endWithThrown, reportUnsent } from "../call/end-call.ts";
 import { unsendable } from "../call/handler-error.ts";
 import { errorToSend, replyToSend } from "../call/validate-reply.ts";
+import { hostOf } from "./caller-scope.ts";
 import { replay } from "./replay.ts";
 import type { ReplyClaim, ReplyStore, StoredReply } from "./reply-store.ts";
 import type { Claim, ServerCall } from "../call/server-call.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hostOf } from "./caller-host.ts";
+import { hostOf } from "./caller-scope.ts";
 
 const cases: readonly (readonly [address: string, host: string])[] = [
   ["10.0.0.1:5000", "10.0.0.1"],
