@@ -14,9 +14,6 @@ const instantShare = 0.02;
 /** Reports the unary calls of a server to one {@link MethodLimiter} per method. */
 export class MethodLimiters {
   readonly #byMethod = new WeakMap<Method, MethodLimiter>();
-  /** The method whose concurrency limiter was last looked up, cached since consecutive calls often share a method. */
-  #lastMethod: Method | undefined = undefined;
-  #last: MethodLimiter | undefined = undefined;
 
   /** Load shedding: returns undefined if the call may start, or else the milliseconds after which to retry it. */
   pushbackMs(call: ServerCall): number | undefined {
@@ -46,11 +43,9 @@ export class MethodLimiters {
 
   #of({ entry }: ServerCall): MethodLimiter | undefined {
     const { method } = entry;
-    if (method === this.#lastMethod) return this.#last;
     let limiter = this.#byMethod.get(method);
     if (limiter === undefined && method.kind === "unary") this.#byMethod.set(method, (limiter = new MethodLimiter()));
-    this.#lastMethod = method;
-    return (this.#last = limiter);
+    return limiter;
   }
 }
 

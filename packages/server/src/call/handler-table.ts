@@ -30,9 +30,6 @@ export class HandlerTable {
     { readonly contract: Service; readonly entries: ReadonlyMap<string, HandlerEntry> }
   >();
   readonly #byMethod = new Map<Method, HandlerEntry>();
-  /** The handler entry that was last looked up, cached because consecutive calls often use the same method. */
-  #last: HandlerEntry | undefined;
-  #lastMethod: Method | undefined;
 
   /**
    * Adds the handlers of a service.
@@ -87,11 +84,7 @@ export class HandlerTable {
   }
 
   entryOf(method: Method): HandlerEntry | undefined {
-    if (this.#lastMethod !== method || this.#last === undefined) {
-      this.#lastMethod = method;
-      this.#last = this.#byMethod.get(method);
-    }
-    return this.#last;
+    return this.#byMethod.get(method);
   }
 
   /** The contracts of the services that this server handles, in the order in which they were added. */
