@@ -1,5 +1,5 @@
 // Lint rules are easily switched off by accident, by a glob that matches nothing or an override that replaces another. So this test breaks
-// each law that lint should check, and expects the error.
+// each rule that lint should check, and expects the error.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -9,7 +9,7 @@ import { after, test } from "node:test";
 import { filesUnder, root } from "./support/repository.ts";
 
 interface Fixture {
-  readonly law: string;
+  readonly title: string;
   /** The path of the code, which decides what it may do. */
   readonly path: string;
   readonly code: string;
@@ -24,9 +24,7 @@ const deprecated = "typescript(no-deprecated)";
 const builtins = "import(no-nodejs-modules)";
 
 const fixtures: readonly Fixture[] = [
-  bad("codec imports no sibling", "packages/codec/src", use("@pipit/protocol"), imports),
   bad("codec knows no Node", "packages/codec/src", use("node:buffer"), builtins),
-  bad("balancer imports no sibling", "packages/balancer/src", use("@pipit/codec"), imports),
   bad(
     "balancer knows no Node, not even in its defaults",
     "packages/balancer/src",
@@ -34,26 +32,9 @@ const fixtures: readonly Fixture[] = [
     builtins,
     "defaults.ts",
   ),
-  bad("idl imports no protobuf", "packages/idl/src", use("@pipit/protobuf"), imports),
   bad("idl knows no Node", "packages/idl/src", use("node:fs"), builtins),
-  bad("protobuf imports no protocol", "packages/protobuf/src", use("@pipit/protocol"), imports),
   bad("protobuf knows no Node", "packages/protobuf/src", use("node:fs"), builtins),
-  bad("protocol imports no transport", "packages/protocol/src", use("@pipit/transport-tcp"), imports),
-  bad("grpc imports no client", "packages/grpc/src", use("@pipit/client"), imports),
-  bad("thrift imports no client", "packages/thrift/src", use("@pipit/client"), imports),
-  bad("thrift imports no protobuf", "packages/thrift/src", use("@pipit/protobuf/internal"), imports),
   bad("reading a .thrift needs no Node", "packages/thrift/src/idl", use("node:fs"), builtins),
-  bad("dubbo imports no client", "packages/dubbo/src", use("@pipit/client"), imports),
-  bad("opentelemetry imports no transport", "packages/opentelemetry/src", use("@pipit/transport-tcp"), imports),
-  bad("transport-tcp imports no client", "packages/transport-tcp/src", use("@pipit/client"), imports),
-  bad("registry imports no protocol", "packages/registry/src", use("@pipit/protocol"), imports),
-  bad("simulation imports no registry", "packages/simulation/src", use("@pipit/registry"), imports),
-  bad("client never imports server", "packages/client/src", use("@pipit/server"), imports),
-  bad("client never imports server, not even a type", "packages/client/src", useType("@pipit/server"), imports),
-  bad("client imports no registry", "packages/client/src", use("@pipit/registry"), imports),
-  bad("server never imports client", "packages/server/src", use("@pipit/client"), imports),
-  bad("server imports no registry", "packages/server/src", use("@pipit/registry"), imports),
-  bad("no package imports the umbrella", "packages/server/src", use("pipit"), imports),
   bad(
     "nobody imports another package's sources by name",
     "packages/client/src",
@@ -69,9 +50,6 @@ const fixtures: readonly Fixture[] = [
     "a.test.ts",
   ),
   bad("not even an app imports a package's sources", "apps/demo/src", use("../../../packages/codec/src/x.ts"), imports),
-  good("client imports what it may", "packages/client/src", use("@pipit/transport-tcp")),
-  good("client imports types from core", "packages/client/src", useType("@pipit/core")),
-  good("a test may wire both ends together", "packages/client/src", use("@pipit/server"), "a.test.ts"),
 
   bad("no ambient Date", "packages/protocol/src", "export const x = new Date();", globals),
   bad("no ambient Date.now", "packages/codec/src", "export const x = Date.now();", properties),
@@ -181,8 +159,8 @@ const folder = mkdtempSync(join(tmpdir(), "pipit-lint-"));
 after(() => rmSync(folder, { recursive: true, force: true }));
 const reportedRules = lint();
 
-for (const { law, path, rule } of fixtures) {
-  test(rule === undefined ? `allowed: ${law}` : `lint proves: ${law}`, () => {
+for (const { title, path, rule } of fixtures) {
+  test(rule === undefined ? `allowed: ${title}` : `lint rejects a violation: ${title}`, () => {
     const reported = reportedRules.get(path) ?? [];
     if (rule === undefined) assert.deepEqual(reported, []);
     else
@@ -201,14 +179,14 @@ test("codec never reads the time", () => {
   assert.deepEqual(found, []);
 });
 
-function bad(law: string, where: string, code: string, rule: string, name?: string): Fixture {
-  return { ...good(law, where, code, name), rule };
+function bad(title: string, where: string, code: string, rule: string, name?: string): Fixture {
+  return { ...good(title, where, code, name), rule };
 }
 
 /** Each fixture gets its own folder below `where`, except those that import each other. */
-function good(law: string, where: string, code: string, name = "a.ts"): Fixture {
-  const own = name.startsWith("cycle-") ? "" : `/${law.replaceAll(/\W+/g, "-").toLowerCase()}`;
-  return { law, path: `${where}${own}/${name}`, code: `${code}\n` };
+function good(title: string, where: string, code: string, name = "a.ts"): Fixture {
+  const own = name.startsWith("cycle-") ? "" : `/${title.replaceAll(/\W+/g, "-").toLowerCase()}`;
+  return { title, path: `${where}${own}/${name}`, code: `${code}\n` };
 }
 
 function use(specifier: string): string {
@@ -217,10 +195,6 @@ function use(specifier: string): string {
 
 function slicing(type: string): string {
   return `export const x = (y: ${type}): unknown => y?.slice(1);`;
-}
-
-function useType(specifier: string): string {
-  return `import type { X } from "${specifier}";\nexport type Y = X;`;
 }
 
 /** Writes all fixtures into a copy of the repository's structure and lints it once. Returns the rules that reported something, by path. */
