@@ -5,3 +5,4 @@ export { formatAddress, isLoopback, parseAddress, plainIp } from "./support/addr
 export { builtin } from "./support/builtin.ts";
 export { connectError, listenError, platformCode } from "./support/node-error.ts";
 export { peerOfSocket } from "./sockets/listen.ts";
+export { tcpClient } from "./tcp-client.ts";

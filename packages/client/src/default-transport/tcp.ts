@@ -1,9 +1,9 @@
 import type { Transport } from "@pipit/core";
-import { tcp } from "@pipit/transport-tcp";
+import { tcpClient } from "@pipit/transport-tcp/internal";
 
 let shared: Transport | undefined;
 
 /** The default transport. Clients share it and its schema cache, so each schema is sent once per server. */
 export function defaultTransport(): Transport {
-  return (shared ??= tcp());
+  return (shared ??= tcpClient());
 }
