@@ -35,7 +35,9 @@ test("documents and doc comments import from pipit/…, which the README's insta
   const scoped = /\b(?:from|import|require)[ (]["']@pipit\/.*/g;
   const sources = publicPackages().flatMap(({ folder }) => filesUnder(`${folder}/src`));
   const comments = (path: string): string => (textOf(path).match(/^ +\* .*/gm) ?? []).join("\n");
-  const found = [...documents.map(textOf), ...sources.map(comments)].flatMap((text) => text.match(scoped) ?? []);
+  // The README of a package is for those who install it alone.
+  const pages = documents.filter((path) => !/^packages\/(?!pipit\/)/.test(path));
+  const found = [...pages.map(textOf), ...sources.map(comments)].flatMap((text) => text.match(scoped) ?? []);
   assert.deepEqual(found, []);
 });
 

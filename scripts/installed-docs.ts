@@ -10,7 +10,7 @@ import { followTutorial, writtenPort } from "./support/follow-tutorial.ts";
 import { deadLinks } from "./support/links.ts";
 import { temporaryFolder } from "./support/consumer.ts";
 import { packPipit } from "./support/packing.ts";
-import { documentsWithExamples, examplesIn, writeExample } from "./support/readme-examples.ts";
+import { documentsWithExamples, examplesOf, writeExample } from "./support/readme-examples.ts";
 import { root } from "./support/repository.ts";
 import { run } from "./support/run.ts";
 import { setupBlock } from "./support/setup-page.ts";
@@ -29,7 +29,7 @@ const installed = join(modules, "pipit");
 await install(resolve(process.argv[2] ?? (await packPipit(folder))));
 
 const documents = readdirSync(installed, { recursive: true, encoding: "utf8" }).filter((path) => path.endsWith(".md"));
-const examples = documentsWithExamples().flatMap(examplesIn);
+const examples = documentsWithExamples().flatMap((path) => examplesOf(path, textIn(root, path)));
 const programs = new Map(examples.map((example) => [example.title, writeExample(project, example)]));
 const imports = documents.flatMap(importsIn).filter(({ from }) => !from.startsWith(".") && !notInstalled.test(from));
 
@@ -118,9 +118,14 @@ async function install(tarball: string): Promise<void> {
   }
 }
 
+/** The text of a document. A package's README imports `@pipit/…`, which is `pipit/…` in this install. */
+function textIn(base: string, document: string): string {
+  return readFileSync(join(base, document), "utf8").replaceAll('from "@pipit/', 'from "pipit/');
+}
+
 /** The imports and `require` calls in the code blocks of a document, whether or not the blocks are run. */
 function importsIn(document: string): { readonly statement: string; readonly from: string }[] {
-  const blocks = readFileSync(join(installed, document), "utf8").match(/^```\w*\n[^]*?^```$/gm) ?? [];
+  const blocks = textIn(installed, document).match(/^```\w*\n[^]*?^```$/gm) ?? [];
   const pattern = /(?:^import [^;"']*?\bfrom |\b(?:import|require)\()["']([^"']+)["']/gm;
   return Array.from(blocks.join("\n").matchAll(pattern), ([statement, from = ""]) => ({ statement, from }));
 }

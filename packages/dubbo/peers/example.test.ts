@@ -1,4 +1,4 @@
-// The example of the README, with Java at the other end.
+// The example of docs/dubbo.md, with Java at the other end.
 import { host } from "./own-network.ts"; // before everything else
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
@@ -12,12 +12,12 @@ import { root } from "../../../scripts/support/repository.ts";
 import { run } from "../../../scripts/support/run.ts";
 
 const timeout = 120_000;
-const readme = "packages/dubbo/README.md";
+const page = "docs/dubbo.md";
 
 const folder = mkdtempSync(join(tmpdir(), "pipit-dubbo-example-"));
 symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
 writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
-const [example] = examplesIn(readme);
+const [example] = examplesIn(page);
 assert.ok(example !== undefined && example.files.get("client.ts")?.includes(`"${host}:50051"`));
 const files = join(writeExample(folder, example), "..");
 const java = ["-cp", process.env["DUBBO_3_CLASS_PATH"] ?? "", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"];
@@ -29,12 +29,12 @@ after(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test("the interface in the README is that of the programs in Java", () => {
-  const [, shown] = /```java\n(package [^`]*)```/.exec(readFileSync(join(root, readme), "utf8")) ?? [];
+test("the interface in the manual is that of the programs in Java", () => {
+  const [, shown] = /```java\n(package [^`]*)```/.exec(readFileSync(join(root, page), "utf8")) ?? [];
   assert.equal(shown, readFileSync(join(import.meta.dirname, "java/org/acme/example/UserService.java"), "utf8"));
 });
 
-test("a consumer in Java calls the server of the README", { timeout }, async () => {
+test("a consumer in Java calls the server of the manual", { timeout }, async () => {
   server = spawn("node", [...node, "server.ts"], { cwd: files, stdio: ["ignore", "pipe", "inherit"] });
   await once(server.stdout as NodeJS.ReadableStream, "data");
   const { ok, output } = await run("java", [...java, "org.acme.example.Consumer"]);
@@ -44,7 +44,7 @@ test("a consumer in Java calls the server of the README", { timeout }, async () 
   await once(server, "exit");
 });
 
-test("the client of the README calls a provider in Java", { timeout }, async () => {
+test("the client of the manual calls a provider in Java", { timeout }, async () => {
   server = spawn("java", [...java, "org.acme.example.Provider"], { stdio: ["ignore", "pipe", "inherit"] });
   await once(server.stdout as NodeJS.ReadableStream, "data");
   const { ok, output } = await run("node", [...node, "client.ts"], { cwd: files });
