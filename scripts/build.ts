@@ -3,75 +3,82 @@
 import { execFileSync } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
-import { type BuildOptions, build, transform } from "esbuild";
+import { type InputOptions, type OutputChunk, type OutputOptions, type Plugin, build } from "rolldown";
 import { type Manifest, entrySources, readManifest, sourcesIn, stemOf } from "./support/manifest.ts";
-import { bundleForNode } from "./support/node-bundle.ts";
 
 const manifest: Manifest = readManifest(process.cwd());
 const stems = [...entrySources(manifest).values()].map(stemOf);
 const conditional = sourcesIn(manifest.imports).map(stemOf);
 const commands = Object.values(manifest.bin ?? {}).map(stemOf);
 
-const modules = { bundle: true, splitting: true, format: "esm", platform: "node", target: "node20" } as const;
+const commonJs: OutputOptions = {
+  format: "cjs",
+  entryFileNames: "[name].cjs",
+  chunkFileNames: "chunks/[name]-[hash].cjs",
+  esModule: true,
+  strict: true,
+  externalLiveBindings: false,
+  // Jest's CommonJS mode has no `import()`.
+  dynamicImportInCjs: false,
+};
 
-/** Node parses less text without white space. Lines stay short because Node prints the line of an uncaught error. */
-const compact = { minifyWhitespace: true, lineLimit: 160 } as const;
-
-/**
- * esbuild exports by getters, which would run on every call between packages. Only variables need them. After a literal
- * `module.exports =`, Node would no longer detect the file's re-exports as named exports for `import`.
- */
-const plainFunctionExports = `const thisModule = module;
-thisModule.exports = Object.getOwnPropertyNames(module.exports).reduce((to, name) => {
-  const value = module.exports[name], { enumerable, get } = Object.getOwnPropertyDescriptor(module.exports, name);
-  const live = get !== undefined && typeof value !== "function";
-  return Object.defineProperty(to, name, live ? { enumerable, get } : { enumerable, value, writable: true });
-}, {});`;
+/** If a user bundles our CommonJS files into an ES module, there is no `require` for Node's own modules. */
+const builtinsWithoutRequire: Plugin = {
+  name: "builtins-without-require",
+  renderChunk: (code) => code.replaceAll(/require\(("node:[\w/]+")\)/g, "(process.getBuiltinModule?.($1) ?? $&)"),
+};
 
 rmSync("dist", { recursive: true, force: true });
 buildDeclarations();
 if (manifest.name === "pipit") {
-  // Bundlers get re-exports of the packages. Node loads a compact copy (docs/decisions/0011).
-  await buildModules(stems, "dist/modules", { packages: "external" });
-  for (const [path, code] of await bundleForNode(stems)) write(join("dist", path), code);
-  await buildModules(commands, "dist", { packages: "external" });
+  // Bundlers get re-exports of the packages, and Node gets a copy in few files (docs/decisions/0011).
+  await bundle(stems, { dir: "dist/modules" });
+  await bundle(commands, {});
+  await bundleForNode();
 } else {
-  const external = Object.keys(manifest.imports ?? {});
-  const files = await buildModules([...stems, ...conditional, ...commands], "dist", { packages: "external", external });
+  await bundle([...stems, ...conditional, ...commands], {});
   // The command line has top-level `await`, and is never required.
-  if (commands.length === 0) await buildCommonJs(files);
+  if (commands.length === 0) await bundle([...stems, ...conditional], commonJs);
 }
 for (const command of commands) chmodSync(`dist/${command}.js`, 0o755);
 
-/** Bundles the entry points, with the code that they share in chunks. Returns the code of each file by its path. */
-async function buildModules(entries: string[], outdir: string, options: BuildOptions): Promise<Map<string, string>> {
-  const entryPoints = entries.map((stem) => `src/${stem}.ts`);
-  const { outputFiles } = await build({ ...modules, ...options, entryPoints, outbase: "src", outdir, write: false });
-  const files = new Map(outputFiles.map(({ path, text }) => [path, text]));
-  for (const [path, code] of files) write(path, parsableByTypeScript(code));
-  return files;
+/** Bundles the entry points, with the code that they share in chunks. By default, other packages stay external. */
+async function bundle(entries: string[], output: OutputOptions, input: InputOptions = {}): Promise<OutputChunk[]> {
+  const result = await build({
+    input: Object.fromEntries(entries.map((stem) => [stem, `src/${stem}.ts`])),
+    external: /^(@|#|node:)/,
+    platform: "node",
+    transform: { target: "node20" },
+    ...input,
+    output: {
+      dir: "dist",
+      chunkFileNames: "chunks/[name]-[hash].js",
+      comments: { jsdoc: false },
+      minifyInternalExports: false,
+      ...output,
+    },
+  });
+  return result.output.filter((file) => file.type === "chunk");
 }
 
-/** Converts file by file, because esbuild cannot split CommonJS into shared chunks. */
-async function buildCommonJs(files: ReadonlyMap<string, string>): Promise<void> {
-  for (const [path, source] of files) {
-    const { code } = await transform(source.replaceAll(/((?:from |import |import\()"\.\.?\/[^"]+)\.js"/g, '$1.cjs"'), {
-      ...compact,
-      format: "cjs",
-      platform: "node",
-      target: "node20",
-      // Jest's CommonJS mode has no `import()`.
-      supported: { "dynamic-import": false },
-      banner: '"use strict";',
-      footer: plainFunctionExports,
-    });
-    write(path.replace(/\.js$/, ".cjs"), parsableByTypeScript(code));
+/** Bundles all packages as CommonJS. ES modules re-export it, so that `import` and `require` give the same copy. */
+async function bundleForNode(): Promise<void> {
+  const groups = [
+    { name: "main", test: /packages[\\/](codec|core|connection|protocol|transport-tcp|client|server|balancer)[\\/]/ },
+    { name: "grpc", test: /packages[\\/](idl|protobuf|grpc)[\\/]/ },
+  ];
+  const chunks = await bundle(
+    stems,
+    { ...commonJs, dir: "dist/pipit-node", codeSplitting: { groups } },
+    {
+      external: /^(@opentelemetry\/|node:)/,
+      resolve: { conditionNames: ["pipit-source", "node", "import"] },
+      plugins: [builtinsWithoutRequire],
+    },
+  );
+  for (const { name, exports } of chunks.filter(({ isEntry }) => isEntry)) {
+    write(`dist/pipit-node/${name}.mjs`, `export { ${exports.join(", ")} } from "./${posix.basename(name)}.cjs";\n`);
   }
-}
-
-/** Removes esbuild's line break in `a.⏎b in c`, which TypeScript, and therefore ts-jest, rejects as a syntax error. */
-function parsableByTypeScript(code: string): string {
-  return code.replaceAll(/^(.{150,}\.)\n(?=[\w$#]+ (?:in|instanceof)\b)/gm, "$1");
 }
 
 /**

@@ -1,9 +1,9 @@
-// `npm run test:packed` tests what users install: the tarball of `npm pack`, the README's picks of single packages, and
+// `npm run test:packed` tests what users install: the tarball of `npm pack`, the picks of single packages, and
 // the examples, imports and links of the installed docs.
 // Other package managers, the git URL, test runners and the oldest TypeScript are in `npm run test:toolchains`.
 import { cpSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { build } from "esbuild";
+import { type BuildOptions, build } from "esbuild";
 import {
   emptyProject,
   importsOf,
@@ -16,17 +16,18 @@ import {
 } from "./support/consumer.ts";
 import { readManifest } from "./support/manifest.ts";
 import { packPackages, packPipit, withDependencies } from "./support/packing.ts";
+import { examplesIn, writeExample } from "./support/readme-examples.ts";
 import { publicPackages, root } from "./support/repository.ts";
 import { type RunResult, run } from "./support/run.ts";
 import { setupBlock } from "./support/setup-page.ts";
 
 /** The limit for the sum of the file sizes of the full install. */
-const maxInstallBytes = 8_100_000;
+const maxInstallBytes = 9_700_000;
 
-/** How much a size may differ from the figure in the README. */
+/** How much a size may differ from the figure in docs/setup.md. */
 const sizeTolerance = 0.15;
 
-/** The arguments of `npm run pick` in the README's table. */
+/** The arguments of `npm run pick` in the table of docs/setup.md. */
 const picks = [["codec"], ["client"], ["server"], ["client", "grpc"]];
 
 /** Exports a value of each type that our functions infer. */
@@ -54,7 +55,6 @@ import { service, string, unary } from "pipit";
 export const Quotes = service("acme.Quotes", { latest: unary(string, string) });
 `;
 
-/** Uses the native protocol, which Node loads on demand. */
 const callingProgram = `
 import { createClient, createServer, service, string, unary } from "pipit";
 const Echo = service("Echo", { echo: unary(string, string) });
@@ -73,11 +73,12 @@ if (await report("pipit: install", install(project, [tarball]))) {
   linkPackages(project, ["@opentelemetry/api", "@types/node", "tsx"]);
   cpSync(join(root, "scripts/installed"), project, { recursive: true });
   await checkEntryPoints();
-  await report("pipit: lazy loading", run("node", ["lazy-loading.mjs"], { cwd: project }));
+  await report("pipit: reads none of its files after the import", run("node", ["after-import.mjs"], { cwd: project }));
   await checkBundledNodeCopy();
   await checkCommand();
   await checkContractPackage();
   await checkPicks();
+  await checkReadmes();
   await report("docs", run("node", ["--import", "tsx", "scripts/installed-docs.ts", tarball]));
 }
 
@@ -150,15 +151,15 @@ async function checkPicks(): Promise<void> {
     const own = tarballs.filter((_, i) => needed.some((one) => one.name === packages[i]?.name));
     if (!(await report(`pick ${name}: install`, install(cwd, own)))) return;
     cpSync(join(project, `picks/${name}.mjs`), join(cwd, "program.mjs"));
-    await build({
+    const options: BuildOptions = {
       entryPoints: [join(cwd, "program.mjs")],
-      outfile: join(cwd, "bundle.mjs"),
       bundle: true,
-      minify: true,
       format: "esm",
       platform: "node",
       conditions: pick.includes("grpc") ? ["pipit-no-default-transport"] : [],
-    });
+    };
+    await build({ ...options, outfile: join(cwd, "bundle.mjs"), minify: true });
+    if (name === "client") await checkClientOnly(options);
     await checkSizes(pick, [bytesIn(join(cwd, "node_modules")), statSync(join(cwd, "bundle.mjs")).size]);
     // The codec runs anywhere, so it must compile without Node's types.
     if (name !== "codec") linkPackages(cwd, ["@types/node"]);
@@ -167,6 +168,36 @@ async function checkPicks(): Promise<void> {
     await report(`pick ${name}: types`, run("tsc", [], { cwd }));
   }
   await report("picks: run", run("node", ["picks.mjs"], { cwd: project }));
+}
+
+async function checkClientOnly(options: BuildOptions): Promise<void> {
+  const code = (await build({ ...options, write: false })).outputFiles[0]?.text ?? "";
+  const found = code.match(/\b(?:ServerSession|SessionServerConnection|ServerBindings|openPort|TlsAcceptor)\b/g);
+  const ok = /\bClientSession\b/.test(code) && found === null;
+  await report("pick client: the bundle has no server code", check(ok, `It has ${[...new Set(found)].join(", ")}`));
+}
+
+/** Runs the examples of each package's README in a project that has only the packages of its pick. */
+async function checkReadmes(): Promise<void> {
+  for (const { name, folder: source } of publicPackages().filter((one) => one.name !== "pipit")) {
+    const cwd = join(folder, "alone", source);
+    const examples = examplesIn(`${source}/README.md`);
+    if (examples.length === 0) continue;
+    writeFiles(cwd, { "package.json": { type: "module" } });
+    const picked = withDependencies([name]);
+    for (const one of picked) {
+      cpSync(join(project, "node_modules/pipit/node_modules", one.name), join(cwd, "node_modules", one.name), {
+        recursive: true,
+      });
+    }
+    linkPackages(cwd, ["tsx", ...picked.flatMap(({ peers }) => peers)]);
+    for (const example of examples) {
+      await report(
+        `pick ${name}: ${example.title}`,
+        run("node", ["--import", "tsx", writeExample(cwd, example)], { cwd }),
+      );
+    }
+  }
 }
 
 async function checkSizes(pick: readonly string[], sizes: readonly number[]): Promise<void> {
@@ -181,9 +212,11 @@ async function checkSizes(pick: readonly string[], sizes: readonly number[]): Pr
   );
 }
 
-/** Installs offline, so that a missing sibling is an error. */
-function install(cwd: string, tarballs: readonly string[]): Promise<RunResult> {
-  return run("npm", ["install", "--offline", "--no-audit", "--no-package-lock", ...tarballs], { cwd });
+/** Installs offline, so that a missing sibling is an error. So is a warning about install scripts. */
+async function install(cwd: string, tarballs: readonly string[]): Promise<RunResult> {
+  const flags = ["--offline", "--no-audit", "--no-package-lock", "--loglevel=warn"];
+  const result = await run("npm", ["install", ...flags, ...tarballs], { cwd });
+  return { ...result, ok: result.ok && !result.output.includes("install scripts") };
 }
 
 function check(ok: boolean, output: string): RunResult {

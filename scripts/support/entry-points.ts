@@ -2,7 +2,6 @@
 // derives from it: the other conditions, the fields for resolvers without `exports`, and the subpaths of `pipit`.
 import { join } from "node:path";
 import { type Manifest, type Target, entrySources, readManifest, stemOf } from "./manifest.ts";
-import { nodeFolder } from "./node-bundle.ts";
 import { publicPackages, root } from "./repository.ts";
 
 /** The expected content of each derived file, by its path from the root. */
@@ -43,7 +42,7 @@ function siblingFields(manifest: Manifest): object {
 /** `stems` has the file name of each subpath. `modules` is the folder in `base` for bundlers. */
 function entryFields(stems: ReadonlyMap<string, string>, base: string, modules: string): object {
   const hasNodeCopy = modules !== "dist";
-  const commonJs = hasNodeCopy ? `${base}/dist/${nodeFolder}` : `${base}/dist`;
+  const commonJs = hasNodeCopy ? `${base}/dist/pipit-node` : `${base}/dist`;
   const exports: Record<string, Target> = {};
   const types: Record<string, string[]> = {};
   for (const [path, stem] of stems) {
@@ -55,7 +54,7 @@ function entryFields(stems: ReadonlyMap<string, string>, base: string, modules: 
       // esbuild omits `module` when it is given any other condition.
       ...(hasNodeCopy ? { "pipit-no-default-transport": forBundlers, "pipit-json-only": forBundlers } : {}),
       require: `${commonJs}/${stem}.cjs`,
-      ...(hasNodeCopy ? { "module-sync": `${base}/dist/${stem}.js`, node: `${commonJs}/${stem}.mjs` } : {}),
+      ...(hasNodeCopy ? { "module-sync": `${commonJs}/${stem}.mjs`, node: `${commonJs}/${stem}.mjs` } : {}),
       default: forBundlers,
     };
     if (path !== ".") types[path.slice(2)] = [declarations];

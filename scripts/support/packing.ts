@@ -2,9 +2,8 @@ import { join } from "node:path";
 import { type PublicPackage, publicPackages } from "./repository.ts";
 import { run } from "./run.ts";
 
-/** Builds and packs the repository as the package `pipit`, as `npm pack` does. Returns the tarball's path. */
+/** Builds and packs the repository as the package `pipit`. Returns the tarball's path. */
 export async function packPipit(folder: string): Promise<string> {
-  await npm("run", "build");
   const [tarball = ""] = await pack(folder, ["."]);
   return tarball;
 }
@@ -41,7 +40,7 @@ function folderOf(name: string): string {
 }
 
 async function pack(destination: string, folders: readonly string[]): Promise<string[]> {
-  const output = await npm("pack", "--ignore-scripts", "--pack-destination", destination, ...folders);
+  const output = await npm("pack", "--pack-destination", destination, ...folders);
   return (output.match(/^\S+\.tgz$/gm) ?? []).map((name) => join(destination, name));
 }
 

@@ -117,7 +117,7 @@ export class CompilingCodec<I extends { readonly pos: number }> {
     }
   }
 
-  /** Compiling fails with a nearly full stack, or if the generator cannot be loaded. It is then retried later. */
+  /** Compiling fails with a nearly full stack, and is then retried later. */
   #tryCompile<Code>(compile: () => Code): Code | undefined {
     try {
       return compile();

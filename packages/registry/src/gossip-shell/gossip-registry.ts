@@ -8,7 +8,6 @@ import {
   type WatchOptions,
 } from "@pipit/core";
 import { checkKeys, checkOptions, toHex } from "@pipit/core/internal";
-import { loadGossipNode } from "#gossip-node";
 import { bindContext } from "../support/bind-context.ts";
 import { guardListener } from "../support/user-function.ts";
 import { isLoopback, joinHostPort, parseIpPort } from "../support/address.ts";
@@ -23,7 +22,7 @@ import {
   type GossipRegistryOptions,
   type GossipRegistryStats,
 } from "./gossip-options.ts";
-import type { GossipNode } from "./gossip-node.ts";
+import { GossipNode } from "./gossip-node.ts";
 import { ReportThrottle } from "./report-throttle.ts";
 import { InstanceRecordError } from "./instance-record.ts";
 import { JoinWait } from "./join-wait.ts";
@@ -222,7 +221,8 @@ class SocketGossipRegistry implements GossipRegistry {
     const state = this.#state;
     switch (state.type) {
       case "new": {
-        const done = this.#openNode();
+        // Deferred, so that the state is already "opening" if the node's constructor throws.
+        const done = Promise.resolve().then(() => this.#openNode());
         this.#state = { type: "opening", done };
         return done;
       }
@@ -241,7 +241,6 @@ class SocketGossipRegistry implements GossipRegistry {
     const { port = 0, cluster, keys, member = true, timing } = this.#options;
     let node: GossipNode;
     try {
-      const GossipNode = await loadGossipNode();
       node = new GossipNode({
         id: this.id,
         host: this.#host,
