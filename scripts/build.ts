@@ -14,7 +14,7 @@ const commands = Object.values(manifest.bin ?? {}).map(stemOf);
 const commonJs: OutputOptions = {
   format: "cjs",
   entryFileNames: "[name].cjs",
-  chunkFileNames: "chunks/[name]-[hash].cjs",
+  chunkFileNames: "[name]-[hash].cjs",
   esModule: true,
   strict: true,
   externalLiveBindings: false,
@@ -52,7 +52,7 @@ async function bundle(entries: string[], output: OutputOptions, input: InputOpti
     ...input,
     output: {
       dir: "dist",
-      chunkFileNames: "chunks/[name]-[hash].js",
+      chunkFileNames: "[name]-[hash].js",
       comments: { jsdoc: false },
       minifyInternalExports: false,
       ...output,
