@@ -16,7 +16,7 @@ import { type Measurement, measure, type Setup } from "./realistic/measure.ts";
 import { startProgram } from "./realistic/processes.ts";
 import { choose } from "./support/choose.ts";
 import { machineLine } from "./support/machine.ts";
-import { printTable, ratioText, short } from "./support/table.ts";
+import { printTable, short } from "./support/table.ts";
 
 type MethodName = keyof typeof samples;
 
@@ -57,7 +57,7 @@ for (const method of methods) {
 }
 printTable(
   ["server", ...methods.flatMap((method) => [method === "hello" ? "tiny" : "1 kB", "CPU µs", "spread"])],
-  names.map((name, i) => [systems[name].title, ...results.flatMap((column) => cellsOf(name, i, column))]),
+  names.map((name, i) => [systems[name].title, ...results.flatMap((column) => cellsOf(i, column))]),
 );
 console.log(`\nLoad average at the end: ${loadavg()[0]?.toFixed(1)}`);
 
@@ -86,12 +86,7 @@ async function setUp(name: SystemName, method: MethodName): Promise<Setup> {
   return { caller, measured: [server], others: [], warmUp: 1 };
 }
 
-function cellsOf(name: SystemName, row: number, column: readonly Measurement[]): string[] {
+function cellsOf(row: number, column: readonly Measurement[]): string[] {
   const { cpuUs, spread } = column[row] as Measurement;
-  const ratioOf = (other: SystemName): number =>
-    (column[names.indexOf(other)]?.cpuUs ?? Infinity) / (column[0] as Measurement).cpuUs;
-  let { floor } = systems[name] as { readonly floor?: number };
-  // On its own port, Pipit must also stay below a third of connect-node.
-  if (name === "pipit") floor = Math.min(floor as number, Number((ratioOf("connect") / 3).toFixed(2)));
-  return [ratioText(ratioOf(name), floor), short(cpuUs), `±${Math.round(spread * 100)} %`];
+  return [short(cpuUs / (column[0] as Measurement).cpuUs), short(cpuUs), `±${Math.round(spread * 100)} %`];
 }

@@ -1,8 +1,13 @@
-// CPU time per gRPC call with tokens, request ids and deadlines, beside grpc-js, grpc-go and tonic. Needs Linux, Go and Rust.
-// `npm run bench -- realistic [features | startup] [--only ROW,…] [--systems NAME,…] [--rounds N] [--quick]`
-// `--runs N` takes the median ratio of N runs in fresh processes. `--save` updates docs/benchmarks.md and the README's chart.
-// `features` has Pipit on both ends, and takes `--protocol native|grpc|triple`. With `--against CHECKOUT`, it compares each
-// row with another built checkout. `--quick` needs only Node.js: it runs three rows beside grpc-js, which also makes the load.
+// CPU time per call. Needs Linux. `npm run bench -- realistic [TABLE…] [--only ROW,…] [--rounds N] [--quick]`
+//
+// - `workloads`, the default: gRPC with tokens, request ids and deadlines, beside grpc-js, grpc-go and tonic (`--systems NAME,…`).
+//   Needs Go and Rust; `--quick` needs neither, and runs three rows beside grpc-js. `--runs N` takes the median ratio of N runs in
+//   fresh processes. `--save` updates docs/benchmarks.md and the README's chart.
+// - `features`: what production features cost, with Pipit on both ends (`--protocol native|grpc|triple`).
+// - `protocols`: tiny calls, large messages and streams over each protocol, with Pipit on both ends.
+// - `startup`: from the import to the first reply, beside grpc-js.
+//
+// `--against CHECKOUT` compares the rows of the first three tables with another built checkout.
 // PIPIT_BENCH_NODE_FLAGS passes flags to Node.js, such as `--cpu-prof`.
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -11,15 +16,22 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { benchmarkFiles, type ResultRow, type Results, resultsPath } from "../scripts/support/benchmark-results.ts";
 import { root } from "../scripts/support/repository.ts";
-import { installH2load } from "./realistic/h2load.ts";
 import { nodePrograms, protoPath } from "./realistic/install.ts";
-import { type Effort, type Measurement, measure, type Setup } from "./realistic/measure.ts";
+import { type Measurement, measure, type Setup } from "./realistic/measure.ts";
 import { nodeFolder, setUpFeature, setUpWorkload } from "./realistic/systems.ts";
-import { type Feature, features, type SystemName, type Workload, workloads } from "./realistic/workloads.ts";
+import {
+  type Feature,
+  features,
+  type Pace,
+  protocols,
+  type SystemName,
+  type Workload,
+  workloads,
+} from "./realistic/workloads.ts";
 import { choose } from "./support/choose.ts";
 import { machineLine } from "./support/machine.ts";
 import { median } from "./support/statistics.ts";
-import { printTable, ratioText, short } from "./support/table.ts";
+import { printTable, short } from "./support/table.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -40,10 +52,21 @@ if (values.save && (values.only ?? values.systems ?? (values.quick || undefined)
 const effort = values.quick
   ? { warmUpMs: 500, rounds: Number(values.rounds ?? 1), roundMs: 300 }
   : { warmUpMs: 2500, rounds: Number(values.rounds ?? 5), roundMs: 400 };
-const tables = { workloads: compareSystems, features: compareFeatures, startup: compareStartup };
+// After a pause, V8 shrinks its heap and discards optimized code, which makes the first two rounds slow.
+const longer = values.quick ? effort : { ...effort, rounds: Number(values.rounds ?? 15) };
+const partner = values.quick ? "grpc-js" : "grpc-go";
+const [protocol] = choose(values.protocol, ["native", "grpc", "triple"]) as ["native" | "grpc" | "triple"];
+const tables = {
+  workloads: compareSystems,
+  features: compareFeatures,
+  protocols: compareProtocols,
+  startup: compareStartup,
+};
+const chosenTables = choose(positionals.join(",") || "workloads", Object.keys(tables)) as (keyof typeof tables)[];
 
 console.log(`${machineLine()}\n`);
-await tables[choose(positionals[0] ?? "workloads", Object.keys(tables))[0] as keyof typeof tables]();
+if (values.against !== undefined) await compareCheckouts(resolve(values.against));
+else for (const table of chosenTables) await tables[table]();
 console.log(`\nLoad average at the end: ${loadavg()[0]?.toFixed(1)}`);
 
 async function compareSystems(): Promise<void> {
@@ -53,7 +76,7 @@ async function compareSystems(): Promise<void> {
   const rows: string[][] = [];
   const saved: ResultRow[] = [];
   for (const [name, workload] of Object.entries(workloads).filter(([name]) => names.includes(name))) {
-    const { about, anchor, floor } = workload;
+    const { about, anchor } = workload;
     const compared = systems.filter((system) => workload.side === "server" || system !== "tonic");
     const runs: Measurement[][] = [];
     while (runs.length < Number(values.runs)) runs.push(await runWorkload(workload, compared));
@@ -62,21 +85,23 @@ async function compareSystems(): Promise<void> {
       // Without the anchor, `at(-1)` compares with the last system.
       const cpuUs = (run: Measurement[], at: number): number => (run.at(at) as Measurement).cpuUs;
       const ratio = median(runs.map((run) => cpuUs(run, i) / cpuUs(run, compared.indexOf(anchor))));
-      const text = ratioText(ratio, system === "Pipit" && compared.includes(anchor) ? floor : undefined);
-      rows.push([i === 0 ? `${name}: ${about}` : "", system, text, ...cellsOf(runs.at(-1)?.[i] as Measurement)]);
+      rows.push([
+        i === 0 ? `${name}: ${about}` : "",
+        system,
+        short(ratio),
+        ...cellsOf(runs.at(-1)?.[i] as Measurement),
+      ]);
       ratios[system] = Number(ratio.toFixed(2));
     }
-    saved.push({ name, about, floor, ratios });
+    saved.push({ name, about, ratios });
   }
   printTable(["workload", "system", "ratio", "CPU µs", "spread", "kernel", "peak MiB", "p99 ms"], rows);
   if (values.save) save({ machine: machineLine(), rows: saved });
 }
 
 async function runWorkload(workload: Workload, systems: readonly SystemName[]): Promise<Measurement[]> {
-  if (workload.h2load) await installH2load();
   const setups: Setup[] = [];
-  for (const system of systems)
-    setups.push(await setUpWorkload(workload, system, values.quick ? "grpc-js" : "grpc-go"));
+  for (const system of systems) setups.push(await setUpWorkload(workload, system, partner));
   return measure(setups, workload, effort);
 }
 
@@ -86,17 +111,13 @@ function save(results: Results): void {
 }
 
 async function compareFeatures(): Promise<void> {
-  const [protocol] = choose(values.protocol, ["native", "grpc", "triple"]) as ["native" | "grpc" | "triple"];
   const names = ["plain", ...choose(values.only, Object.keys(features))];
   const chosen = Object.entries(features).filter(([name]) => names.includes(name));
-  // After a pause, V8 shrinks its heap and discards optimized code, which makes the first two rounds slow.
-  const longer = values.quick ? effort : { ...effort, rounds: Number(values.rounds ?? 15) };
-  if (values.against !== undefined) return compareCheckouts(chosen, protocol, values.against, longer);
   const setups = await Promise.all(chosen.map(([, feature]) => setUpFeature(feature, protocol, nodeFolder)));
   const results = await measure(setups, {}, longer);
-  const rows = chosen.map(([name, { floor }], i) => {
+  const rows = chosen.map(([name], i) => {
     const [plain, result] = [results[0], results[i]] as [Measurement, Measurement];
-    return [name, ratioText(result.cpuUs / plain.cpuUs, floor), result.writes.toFixed(2), ...cellsOf(result)];
+    return [name, short(result.cpuUs / plain.cpuUs), result.writes.toFixed(2), ...cellsOf(result)];
   });
   printTable(["feature", "plain calls", "writes", "CPU µs, both ends", "spread", "kernel", "peak MiB", "p99 ms"], rows);
   const costs = new Map(chosen.map(([name], i) => [name, (results[i]?.cpuUs ?? 0) / (results[0]?.cpuUs ?? 0) - 1]));
@@ -108,26 +129,42 @@ async function compareFeatures(): Promise<void> {
   }
 }
 
-/** Runs both checkouts at the same time, since turns differ by more than the builds do. */
-async function compareCheckouts(
-  chosen: readonly (readonly [string, Feature])[],
-  protocol: NonNullable<Feature["protocol"]>,
-  checkout: string,
-  effort: Effort,
-): Promise<void> {
-  const folders = [nodeFolder, await nodePrograms(resolve(checkout))];
+async function compareProtocols(): Promise<void> {
   const rows: string[][] = [];
-  for (const [name, feature] of chosen) {
-    const setups = await Promise.all(folders.map((folder) => setUpFeature(feature, protocol, folder)));
-    const [ours, theirs] = (await measure(setups, {}, { ...effort, together: true })) as [Measurement, Measurement];
-    rows.push([name, short(ours.cpuUs), short(theirs.cpuUs), (ours.cpuUs / theirs.cpuUs).toFixed(2)]);
+  for (const name of choose(values.only, Object.keys(protocols))) {
+    const load = protocols[name] as Feature;
+    const [result] = await measure([await setUpFeature(load, protocol, nodeFolder)], load, effort);
+    rows.push([name, ...cellsOf(result as Measurement)]);
   }
-  printTable(["feature", "this checkout, CPU µs", "the other", "ratio"], rows);
+  printTable(["calls", "CPU µs, both ends", "spread", "kernel", "peak MiB", "p99 ms"], rows);
+}
+
+/** Runs both checkouts at the same time, since turns differ by more than the builds do. */
+async function compareCheckouts(checkout: string): Promise<void> {
+  const folders = [nodeFolder, await nodePrograms(checkout)];
+  const loads = new Map<string, { readonly pace: Pace; setUp(folder: string): Promise<Setup> }>();
+  for (const table of chosenTables) {
+    if (table === "startup") throw new Error("--against does not compare the startup");
+    for (const [name, pace] of Object.entries<Workload | Feature>({ workloads, features, protocols }[table])) {
+      const setUp = (folder: string): Promise<Setup> =>
+        "side" in pace ? setUpWorkload(pace, "Pipit", partner, folder) : setUpFeature(pace, protocol, folder);
+      loads.set(name, { pace, setUp });
+    }
+  }
+  const names = choose(values.only, [...loads.keys()]);
+  const rows: string[][] = [];
+  for (const [name, { pace, setUp }] of [...loads].filter(([name]) => names.includes(name))) {
+    const setups: Setup[] = [];
+    for (const folder of folders) setups.push(await setUp(folder));
+    const [ours, theirs] = (await measure(setups, pace, { ...longer, together: true })) as [Measurement, Measurement];
+    rows.push([name, short(ours.cpuUs), short(theirs.cpuUs), short(ours.cpuUs / theirs.cpuUs)]);
+  }
+  printTable(["row", "this checkout, CPU µs", "the other", "ratio"], rows);
 }
 
 /** Whether `part` is a single feature that `together` includes. */
 function isPartOf(part: Feature, together: Feature): boolean {
-  const names = Object.keys(part).filter((name) => name !== "floor" && name !== "warmUp");
+  const names = Object.keys(part).filter((name) => name !== "warmUp");
   return names.length === 1 && names.every((name) => name in together);
 }
 
@@ -143,7 +180,7 @@ function compareStartup(): void {
     const rounds = Array.from({ length: effort.rounds }, () => [once("Pipit", ours), once("grpc-js", theirs)] as const);
     const ratio = median(rounds.map(([pipit, grpcJs]) => pipit / grpcJs));
     const [pipit, grpcJs] = [median(rounds.map(([ms]) => ms)), median(rounds.map(([, ms]) => ms))];
-    return [ours, theirs, ratioText(ratio, 0.55), short(pipit), short(grpcJs)];
+    return [ours, theirs, short(ratio), short(pipit), short(grpcJs)];
   });
   printTable(["Pipit by", "grpc-js by", "ratio", "Pipit, CPU ms", "grpc-js, CPU ms"], rows);
 }

@@ -1,6 +1,6 @@
 /** Builds the programs of the benchmark. Those of other languages are built once per machine and version of their source. */
 import { createHash } from "node:crypto";
-import { cpSync, readdirSync, readFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
@@ -16,11 +16,16 @@ export const protoPath = here("bench.proto");
 /**
  * Compiles the programs for Node.js and returns their folder. A TypeScript loader would add to their memory and startup time.
  *
- * @param checkout the programs import the packages that are installed in this folder
+ * @param checkout another built checkout, whose packages the programs import
  */
-export async function nodePrograms(checkout: string = here("..")): Promise<string> {
-  const outdir = join(checkout, "node_modules/.cache/realistic");
-  const entryPoints = ["pipit.ts", "grpc-js.ts", "first-reply.ts"].map(here);
+export async function nodePrograms(checkout?: string): Promise<string> {
+  const outdir = here(`../node_modules/.cache/realistic${checkout === undefined ? "" : "-other"}`);
+  if (checkout !== undefined) {
+    rmSync(outdir, { recursive: true, force: true });
+    mkdirSync(outdir, { recursive: true });
+    symlinkSync(join(checkout, "node_modules"), join(outdir, "node_modules"));
+  }
+  const entryPoints = ["pipit.ts", "pipit-text.ts", "grpc-js.ts", "first-reply.ts"].map(here);
   const output = { format: "esm", splitting: true, outdir, outExtension: { ".js": ".mjs" } } as const;
   await build({ entryPoints, bundle: true, packages: "external", platform: "node", ...output });
   return outdir;

@@ -1,6 +1,6 @@
 /** Starts the processes of a system for a workload. */
 import { join } from "node:path";
-import { h2load } from "./h2load.ts";
+import { h2load, installH2load } from "./h2load.ts";
 import { certificateFiles, goProgram, nodePrograms, protoPath, tonicProgram } from "./install.ts";
 import type { Setup } from "./measure.ts";
 import { type Program, startProgram } from "./processes.ts";
@@ -17,7 +17,8 @@ async function commandOf(system: SystemName, job: Job, folder: string): Promise<
   if (system === "tonic") return [await tonicProgram(), ...(job.tls ? [job.certificate, job.key] : [])];
   if (system === "grpc-go") return [await goProgram(), JSON.stringify(job)];
   const flags = process.env["PIPIT_BENCH_NODE_FLAGS"]?.split(" ") ?? [];
-  return [process.execPath, ...flags, join(folder, `${system.toLowerCase()}.mjs`), JSON.stringify(job)];
+  const program = job.textLength === undefined ? system.toLowerCase() : "pipit-text";
+  return [process.execPath, ...flags, join(folder, `${program}.mjs`), JSON.stringify(job)];
 }
 
 async function start(system: SystemName, job: JobOptions, folder = nodeFolder, side?: "client"): Promise<Program> {
@@ -25,21 +26,27 @@ async function start(system: SystemName, job: JobOptions, folder = nodeFolder, s
   return startProgram(side ?? (job.ports === undefined ? "server" : "client"), command);
 }
 
-/** Starts `system` on the measured side of a workload, and `partner` on the other. */
-export async function setUpWorkload(workload: Workload, system: SystemName, partner: SystemName): Promise<Setup> {
+/** Starts `system` on the measured side of a workload, and `partner` on the other. `folder` has the programs of `system`. */
+export async function setUpWorkload(
+  workload: Workload,
+  system: SystemName,
+  partner: SystemName,
+  folder = nodeFolder,
+): Promise<Setup> {
   const warmUp = system === "grpc-go" || system === "tonic" ? 0.1 : 1;
   if (workload.side === "client") {
     const server = await start(partner, workload);
-    const caller = await start(system, { ...workload, ports: [server.port], decode: true });
+    const caller = await start(system, { ...workload, ports: [server.port], decode: true }, folder);
     return { caller, measured: [caller], others: [server], warmUp };
   }
-  const server = await start(system, workload);
+  if (workload.h2load) await installH2load();
+  const server = await start(system, workload, folder);
   const ports = [server.port];
   const caller = workload.h2load ? h2load(server.port, workload) : await start(partner, { ...workload, ports });
   return { caller, measured: [server], others: [], warmUp };
 }
 
-/** Starts Pipit on both ends, with 64 calls in flight. `folder` has the compiled programs. */
+/** Starts Pipit on both ends, by default with 64 calls in flight. `folder` has the compiled programs. */
 export async function setUpFeature(
   feature: Feature,
   protocol: NonNullable<Load["protocol"]>,

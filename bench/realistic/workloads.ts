@@ -11,7 +11,9 @@ export interface Load {
   /** Each call has its own `AbortSignal`. */
   readonly signal?: boolean;
   /** The rest is for Pipit on both ends. */
-  readonly protocol?: "native" | "grpc" | "triple";
+  readonly protocol?: "native" | "grpc" | "triple" | "thrift" | "dubbo";
+  /** Calls carry only a text of this length, without a deadline. `Watch` streams `count` copies of it. */
+  readonly textLength?: number;
   readonly once?: boolean;
   readonly interceptors?: boolean;
   readonly zod?: boolean;
@@ -43,8 +45,6 @@ export interface Workload extends Load, Pace {
   readonly h2load?: boolean;
   /** The cheapest other system. */
   readonly anchor: SystemName;
-  /** The most CPU time that Pipit may take, as a multiple of the anchor's. */
-  readonly floor?: number;
 }
 
 const server = { side: "server", anchor: "tonic" } as const;
@@ -63,72 +63,36 @@ export const workloads: Readonly<Record<string, Workload>> = {
     method: "Echo",
     h2load: true,
     warmUpCalls: 20_000,
-    floor: 0.35,
   },
-  a: { ...busy, about: "the same with deadlines", method: "Echo", floor: 0.5 },
-  "a-meta": { ...busy, ...metadata, about: "the same with metadata and an async handler", floor: 0.7 },
+  a: { ...busy, about: "the same with deadlines", method: "Echo" },
+  "a-meta": { ...busy, ...metadata, about: "the same with metadata and an async handler" },
   "a-users": { ...busy, ...metadata, about: "the same with the tokens of 1,000 users", users: 1000 },
-  b: { ...server, ...metadata, about: "200 connections, one call each", connections: 200, inFlight: 200, floor: 1.1 },
-  c: { ...steady, about: "2,000 calls/s over 20 connections, metadata", floor: 1.2 },
-  d: { ...steady, about: "the same with TLS", tls: true, floor: 1.45 },
-  e: {
-    ...server,
-    ...records,
-    about: "10 kB reply of 100 records",
-    connections: 20,
-    inFlight: 20,
-    warmUpCalls: 600,
-    floor: 0.85,
-  },
-  f: {
-    ...few,
-    about: "1 MiB each way",
-    method: "Bulk",
-    count: 2 ** 20,
-    warmUpCalls: 20,
-    anchor: "grpc-go",
-    floor: 1.55,
-  },
-  g: {
-    ...few,
-    about: "server stream, per record",
-    method: "Watch",
-    count: 1000,
-    messages: 1000,
-    warmUpCalls: 20,
-    floor: 1.9,
-  },
-  h: {
-    ...few,
-    about: "stream, per 64 KiB chunk",
-    method: "Download",
-    count: 100,
-    messages: 100,
-    warmUpCalls: 8,
-    floor: 0.95,
-  },
+  b: { ...server, ...metadata, about: "200 connections, one call each", connections: 200, inFlight: 200 },
+  c: { ...steady, about: "2,000 calls/s over 20 connections, metadata" },
+  d: { ...steady, about: "the same with TLS", tls: true },
+  e: { ...server, ...records, about: "10 kB reply of 100 records", connections: 20, inFlight: 20, warmUpCalls: 600 },
+  f: { ...few, about: "1 MiB each way", method: "Bulk", count: 2 ** 20, warmUpCalls: 20, anchor: "grpc-go" },
+  g: { ...few, about: "server stream, per record", method: "Watch", count: 1000, messages: 1000, warmUpCalls: 20 },
+  h: { ...few, about: "stream, per 64 KiB chunk", method: "Download", count: 100, messages: 100, warmUpCalls: 8 },
   "client-1": {
     ...client,
     ...metadata,
     about: "client, one in flight: metadata, deadline, signal",
     inFlight: 1,
     warmUpCalls: 2000,
-    floor: 1.3,
   },
-  "client-32": { ...client, ...metadata, about: "client, 32 in flight", inFlight: 32, floor: 1.05 },
-  "client-10k": { ...client, ...records, about: "client, 10 kB reply", inFlight: 8, warmUpCalls: 400, floor: 0.8 },
+  "client-32": { ...client, ...metadata, about: "client, 32 in flight", inFlight: 32 },
+  "client-10k": { ...client, ...records, about: "client, 10 kB reply", inFlight: 8, warmUpCalls: 400 },
 };
 
-/** A row of the table of features, which has Pipit on both ends. */
-export interface Feature extends Partial<Load> {
+/** A row of the tables of features and protocols, which have Pipit on both ends. */
+export interface Feature extends Partial<Load>, Pace {
   /** The number of servers. Default: 1. */
   readonly servers?: number;
   /** The handler calls another server, whose time is not counted. */
   readonly nested?: boolean;
   /** Multiplies the warm-up. Default: 1. */
   readonly warmUp?: number;
-  /** The most CPU time that a call may take, as a multiple of a plain call's. */
-  readonly floor?: number;
 }
 
 const together = { users: 1, signal: true, interceptors: true, tls: true, errors: true, zod: true, telemetry: 0.01 };
@@ -136,7 +100,7 @@ const together = { users: 1, signal: true, interceptors: true, tls: true, errors
 /** What production features cost, by name. The first is the plain call. */
 export const features: Readonly<Record<string, Feature>> = {
   plain: {},
-  metadata: { users: 1, floor: 2.6 },
+  metadata: { users: 1 },
   once: { once: true },
   signal: { signal: true },
   telemetry: { telemetry: 0.01 },
@@ -150,3 +114,19 @@ export const features: Readonly<Record<string, Feature>> = {
   "two hops": { ...together, nested: true, warmUp: 5 },
   all: { ...together, servers: 3, nested: true, warmUp: 10 },
 };
+
+const textLoads: Readonly<Record<string, Feature>> = {
+  "tiny-1": { textLength: 5, inFlight: 1 },
+  "tiny-64": { textLength: 5, inFlight: 64, warmUpCalls: 50_000 },
+  "100kB-4": { textLength: 100_000, inFlight: 4, warmUpCalls: 500 },
+  stream: { textLength: 5, inFlight: 1, method: "Watch", count: 10_000, messages: 10_000, warmUpCalls: 10 },
+};
+
+/** The barest calls of each protocol, by name. A name ends in the number of calls in flight. */
+export const protocols: Readonly<Record<string, Feature>> = Object.fromEntries(
+  (["native", "grpc", "thrift", "dubbo"] as const).flatMap((protocol) =>
+    Object.entries(textLoads)
+      .filter(([name]) => name !== "stream" || protocol === "native" || protocol === "grpc")
+      .map(([name, load]) => [`${protocol}-${name}`, { ...load, protocol }]),
+  ),
+);

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import {
   array,
   bool,
@@ -7,13 +6,11 @@ import {
   createServer,
   f64,
   type Infer,
-  type Interceptor,
   type Observer,
   serverStream,
   service,
   string,
   struct,
-  tcp,
   type Transport,
   u32,
   uint,
@@ -60,25 +57,10 @@ const Bench = service("bench.Bench", {
 
 export const pipit: System = pipitOver("Pipit", () => undefined);
 
-/** Pipit over TLS 1.3, with the certificates of the tests. */
-export const pipitTls: System = pipitOver("Pipit over TLS", () => {
-  const pem = (name: string): string =>
-    readFileSync(new URL(`../../packages/transport-tcp/test/certificates/${name}`, import.meta.url), "utf8");
-  return tcp({
-    tls: { ca: pem("authority.pem"), cert: pem("server.pem"), key: pem("server.key"), minVersion: "TLSv1.3" },
-  });
-});
-
-/** Pipit with an interceptor on each side that does nothing. */
-export const pipitIntercepted: System = pipitOver("Pipit with empty interceptors", () => undefined, {
-  interceptor: async (request, next) => next(request),
-});
-
 /** Pipit with an observer on each side that counts calls. */
 export const pipitObserved: System = pipitOver("Pipit with observers", () => undefined, { observer: counter() });
 
 interface Extras {
-  readonly interceptor?: Interceptor;
   readonly observer?: Observer | undefined;
 }
 
@@ -89,17 +71,12 @@ function counter(): Observer {
   return { clientCall: () => watch, serverCall: () => watch };
 }
 
-export function pipitOver(
-  name: string,
-  transport: () => Transport | undefined,
-  { interceptor, observer }: Extras = {},
-): System {
+export function pipitOver(name: string, transport: () => Transport | undefined, { observer }: Extras = {}): System {
   return {
     name,
     async serve() {
       const chunk = new Uint8Array(chunkBytes).fill(1);
       const server = createServer({ observer });
-      if (interceptor !== undefined) server.use(interceptor);
       server.handle(Bench, {
         tiny: ({ name }) => ({ message: `Hello, ${name}!` }),
         order: (order: Infer<typeof Order>) => order,
@@ -116,7 +93,6 @@ export function pipitOver(
     },
     async connect(port) {
       const client = createClient({ target: `127.0.0.1:${port}`, transport: transport(), observer });
-      if (interceptor !== undefined) client.use(interceptor);
       const bench = client.service(Bench);
       return {
         tiny: (name) => bench.tiny({ name }),

@@ -4,8 +4,6 @@ import type { System } from "./system.ts";
 export const systems: Readonly<Record<string, () => Promise<System>>> = {
   limit: async () => (await import("./limit.ts")).limit,
   pipit: async () => (await import("./pipit.ts")).pipit,
-  "pipit-tls": async () => (await import("./pipit.ts")).pipitTls,
-  "pipit-intercepted": async () => (await import("./pipit.ts")).pipitIntercepted,
   "pipit-observed": async () => (await import("./pipit.ts")).pipitObserved,
   "pipit-telemetry": async () => (await import("./pipit-telemetry.ts")).pipitTelemetry,
   "pipit-telemetry-lean": async () => (await import("./pipit-telemetry.ts")).pipitTelemetryLean,
@@ -14,8 +12,6 @@ export const systems: Readonly<Record<string, () => Promise<System>>> = {
   "pipit-telemetry-in-trace": async () => (await import("./pipit-telemetry.ts")).pipitTelemetryInTrace,
   "pipit-sdk-alone": async () => (await import("./pipit-telemetry.ts")).sdkAlone,
   "pipit-grpc": async () => (await import("./pipit-grpc.ts")).pipitGrpc,
-  "pipit-thrift": async () => (await import("./pipit-thrift.ts")).pipitThrift,
-  "pipit-thrift-compact": async () => (await import("./pipit-thrift.ts")).pipitThriftCompact,
   msgpackr: async () => (await import("./msgpackr-tcp.ts")).msgpackrTcp,
   moleculer: async () => (await import("./moleculer.ts")).moleculer,
   rsocket: async () => (await import("./rsocket.ts")).rsocket,

@@ -18,8 +18,3 @@ export function short(value: number): string {
   if (value >= 1e3) return `${(value / 1e3).toPrecision(3)}k`;
   return value >= 100 ? value.toFixed(0) : value.toFixed(2);
 }
-
-/** A ratio, with its upper limit if it has one, and a mark if it exceeds the limit. */
-export function ratioText(ratio: number, floor: number | undefined): string {
-  return floor === undefined ? short(ratio) : `${short(ratio)} ≤ ${floor}${ratio > floor ? " ✗" : ""}`;
-}

@@ -13,7 +13,6 @@ export interface Results {
 export interface ResultRow {
   readonly name: string;
   readonly about: string;
-  readonly floor?: number | undefined;
   readonly ratios: Readonly<Record<string, number>>;
 }
 
@@ -45,11 +44,11 @@ export function benchmarkFiles(): Map<string, string> {
 }
 
 function tableOf({ machine, rows }: Results): string {
-  const lines = rows.map(({ about, floor, ratios }) => {
+  const lines = rows.map(({ about, ratios }) => {
     const [own, ...others] = Object.keys(colors).map((system) => format(ratios[system]));
-    return `| ${about} | **${own}** | ${others.join(" | ")} | ${floor ?? ""} |\n`;
+    return `| ${about} | **${own}** | ${others.join(" | ")} |\n`;
   });
-  const head = `| workload | ${Object.keys(colors).join(" | ")} | floor |\n|---|--:|--:|--:|--:|--:|\n`;
+  const head = `| workload | ${Object.keys(colors).join(" | ")} |\n|---|--:|--:|--:|--:|\n`;
   return `\n${head}${lines.join("")}\n${machine}.\n\n`;
 }
 
