@@ -95,7 +95,7 @@ function start({ durations, parentDecides = false }: TelemetryOptions): Running 
   return running;
 }
 
-/** Stands for all unknown methods. Callers choose their names, which must not become span names or metric labels. */
+/** The name for all unknown methods. Callers choose their names, which must not become span names or metric labels. */
 const otherMethod = {} as Method;
 
 function observerOf(tracer: Tracer, instruments: LazyInstruments, parentDecides: boolean): Observer {

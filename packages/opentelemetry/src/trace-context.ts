@@ -94,7 +94,7 @@ function mayCarryContext(metadata: Metadata): boolean {
 let isStandard: boolean | undefined;
 
 /**
- * Whether the only propagators are the SDK's two for W3C. `fields()` cannot tell, since it names only the headers that
+ * Whether the only propagators are the SDK's two for W3C. `fields()` is no help, since it names only the headers that
  * a propagator writes. If these internals of the API or the SDK change, the result is false.
  */
 function hasStandardPropagators(): boolean {

@@ -1,6 +1,6 @@
 import { describeValue } from "@pipit/core/internal";
 
-/** Name of the Triple header that tells Java how lowercase attachment names are capitalized. */
+/** Name of the Triple header that reports to Java how lowercase attachment names are capitalized. */
 export const spellingsField = "tri-header-convert";
 
 /** Restores the capitalization of Java attachment names, since metadata and HTTP/2 header names are lowercase. */

@@ -185,7 +185,7 @@ function valueOf(part: unknown): unknown {
   return part instanceof JavaObject ? timeText(part) : typeof part === "bigint" ? Number(part) : part;
 }
 
-/** Returns the `java.time` class that an object stands for, or undefined for other classes. */
+/** Returns the `java.time` class that an object represents, or undefined for other classes. */
 export function timeClassOf(object: JavaObject): string | undefined {
   const name = namesByHandle.get(object.type.name);
   return name === undefined ? undefined : `java.time.${name}`;

@@ -14,7 +14,7 @@ import { builtInOf } from "../calls/echo.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
 import { type FoundRequest, Thrown, TypedReply } from "./messages.ts";
 
-/** Response header that tells Java the reply message is an exception. The value is `RpcException.BIZ_EXCEPTION`. */
+/** Response header that marks the reply message as an exception. The value is `RpcException.BIZ_EXCEPTION`. */
 const exceptionMark = /* @__PURE__ */ new Metadata({ "tri-exception-code": "3" });
 
 /** Options of a {@link JavaCall}. */

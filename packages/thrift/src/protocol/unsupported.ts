@@ -12,7 +12,7 @@ const signatures: Readonly<Record<Unsupported, RegExp>> = {
   "SASL transport": /^[\x01-\x05]\0\0[^][^\x80\x82][A-Za-z][\w -]{2}/,
 };
 
-/** Names the unsupported protocol that a peer's first bytes show. `more` if there are too few to tell. */
+/** Names the unsupported protocol that a peer's first bytes show. `more` if there are too few to decide. */
 export function detectUnsupported(first: Uint8Array): Unsupported | "more" | undefined {
   const text = readLatin1(first, 0, Math.min(first.length, 8));
   if (text === "x" || "[1".startsWith(text)) return "more";
