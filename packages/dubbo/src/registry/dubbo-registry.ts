@@ -2,14 +2,17 @@ import { describeValue } from "@pipit/core/internal";
 import type { Registry } from "@pipit/registry";
 import {
   checkRemoteOptions,
+  type OpenedZooKeeper,
   openZooKeeper,
+  type RegistryDriver,
   remoteRegistry,
   type RemoteRegistryOptions,
-  type ZooKeeperServerOptions,
   zooKeeperServerOptionNames,
+  type ZooKeeperServerOptions,
 } from "@pipit/registry/internal";
-import { providerDriver } from "./provider-driver.ts";
-import type { RegisterMode } from "./provider-session.ts";
+import { openProviderSession, type ProviderSessionOptions, type RegisterMode } from "./provider-session.ts";
+import { watchProviders } from "./watch-providers.ts";
+import { MetadataReader } from "./metadata-reader.ts";
 
 /** Options of {@link dubboRegistry}. */
 export interface DubboRegistryOptions extends RemoteRegistryOptions, ZooKeeperServerOptions {
@@ -66,4 +69,21 @@ export function dubboRegistry(options: DubboRegistryOptions = {}): Registry {
   const opened = openZooKeeper(options, root, applicationRoot);
   const driver = providerDriver({ ...opened, root, applicationRoot, application, registerMode, version, group });
   return remoteRegistry(driver, options);
+}
+
+/** Options of {@link providerDriver}. */
+interface ProviderDriverOptions extends OpenedZooKeeper, ProviderSessionOptions {}
+
+/** A registry driver for Dubbo's ZooKeeper layout. */
+function providerDriver(options: ProviderDriverOptions): RegistryDriver {
+  const { client, server, ttlMs, root, applicationRoot, application, version, group } = options;
+  const reading = { application, version, group, overrides: [] };
+  const following = { client, metadata: new MetadataReader(client, root), root, applicationRoot, reading };
+  return {
+    server,
+    ttlMs,
+    openSession: () => openProviderSession(options),
+    follow: (service, listener, signal) => watchProviders(following, service, listener, signal),
+    close: () => client.close(),
+  };
 }

@@ -1,7 +1,7 @@
 import { CompilingCodec, type CompilingOptions } from "@pipit/codec/internal";
 import type { ValuePlan } from "../match/plan.ts";
-import { compileDecoder } from "./generate/compile-decoder.ts";
-import { compileEncoder } from "./generate/compile-encoder.ts";
+import { compileDecoder } from "./generate/decoder-generator.ts";
+import { compileEncoder } from "./generate/encoder-generator.ts";
 import { createNodes } from "./nodes/create-nodes.ts";
 import { Input } from "./wire/input.ts";
 import { Output } from "./wire/output.ts";

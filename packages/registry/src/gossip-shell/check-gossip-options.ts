@@ -1,7 +1,6 @@
 import { checkKeys } from "@pipit/core/internal";
 import { resolveTiming } from "../gossip/interface/config.ts";
 import { ipVersion } from "../support/address.ts";
-import { checkTimes } from "../support/check-options.ts";
 import type { GossipRegistryOptions } from "./gossip-options.ts";
 import { assertSeeds } from "./seed-resolver.ts";
 
@@ -28,4 +27,16 @@ export function checkGossipOptions(
     );
   if (keys !== undefined) checkKeys(keys, "gossip");
   resolveTiming({ ...self, cluster, timing });
+}
+
+/**
+ * Validates durations. 0 and Infinity are allowed.
+ *
+ * @throws RangeError that names a negative or NaN option.
+ */
+function checkTimes(times: Readonly<Record<string, number | undefined>>): void {
+  for (const [name, value] of Object.entries(times)) {
+    if (value === undefined || value >= 0) continue;
+    throw new RangeError(`Option ${name}: expected a number of milliseconds, at least 0, got ${String(value)}`);
+  }
 }

@@ -6,7 +6,6 @@ import { defaultTiming, type GossipConfig, type GossipTiming } from "../gossip/i
 import { GossipCore } from "../gossip/core.ts";
 import type { GossipEvent } from "../gossip/interface/types.ts";
 import { afterReads } from "../system/system-clock.ts";
-import { bindError } from "./bind-error.ts";
 import { type DatagramSocket, openDatagramSocket } from "./datagram-socket.ts";
 import { GossipStreams } from "./gossip-streams.ts";
 
@@ -209,4 +208,21 @@ export class GossipNode {
     this.#stallReportedMs = nowMs;
     onStall(lateMs);
   }
+}
+
+/** Text with the cause and remedy for each system error code that binding a port can produce. */
+const reasons: Readonly<Record<string, string>> = {
+  EADDRINUSE: "the UDP or TCP port is already in use; choose another port, or 0 for any free port",
+  EADDRNOTAVAIL: "the address is not local; bind a local address, or 0.0.0.0 with the reachable address in `advertise`",
+  EACCES: "permission denied; choose a port above 1023",
+};
+
+/** Adds an explanation to a bind error and keeps its `code`. Returns other errors unchanged. */
+function bindError(error: unknown, host: string, port: number): unknown {
+  const { code } = error as { readonly code?: string };
+  const reason = code === undefined ? undefined : reasons[code];
+  if (reason === undefined) return error;
+  return Object.assign(new Error(`Cannot open gossip on ${joinHostPort(host, port)}: ${reason}`, { cause: error }), {
+    code,
+  });
 }

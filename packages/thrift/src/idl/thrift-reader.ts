@@ -1,6 +1,5 @@
 import { type Lexicon, type Reference, type Source, TokenReader } from "@pipit/idl/internal";
 import type { ThriftBlock, ThriftDeclaration } from "./model.ts";
-import { removedNumbers, withoutRemoved } from "./removed-numbers.ts";
 
 const lexicon: Lexicon = {
   gap: /[\s\ufeff]+|(?:\/\/|#)[^\r\n]*|\/\*[^]*?\*\//y,
@@ -95,4 +94,21 @@ export class ThriftReader extends TokenReader {
     const rest = this.rest(first, name);
     return { ...rest, doc: withoutRemoved(rest.doc) };
   }
+}
+
+/**
+ * Matches a commented-out field, `// 4: string note`, or enum value, `// LOST = 3`. Thrift cannot reserve the number of
+ * a removed field or value, so by convention it stays as a comment.
+ */
+const removedMember = /(?:\/\/|#|\*)[ \t]*(?:(\d{1,5})[ \t]*:|\w+[ \t]*=[ \t]*(\d{1,10})\b)/g;
+
+/** Finds the numbers of commented-out fields and enum values. */
+function removedNumbers(text: string): readonly number[] {
+  return Array.from(text.matchAll(removedMember), ([, id, value]) => Number(id ?? value));
+}
+
+/** Removes the lines of commented-out fields and enum values from a doc comment. */
+function withoutRemoved(comment: string): string {
+  const lines = comment.split("\n").filter((line) => !/^\s*(?:\d{1,5}\s*:|\w+\s*=\s*\d{1,10}\b)/.test(line));
+  return lines.join("\n");
 }

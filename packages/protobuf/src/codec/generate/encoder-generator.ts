@@ -5,11 +5,13 @@
  * - `M(q,p)` writes the length of the bytes between `q` and `p` at `q`, where one byte was reserved for it
  */
 import {
+  type CompiledEncoder,
   EncoderSource,
   hasEscapes,
   isAbsent,
   isBigintType,
   isOutside,
+  lengthPrefixedWriters,
   maxVarintBytes,
   toTimestamp,
   unknownKey,
@@ -30,7 +32,22 @@ import type {
 import { writeBigint } from "../nodes/integers.ts";
 import { conversionOf } from "../nodes/well-known.ts";
 import { checkUnknown } from "../wire/unknown-fields.ts";
-import { Wire, tagOf, wireTypeOf } from "../wire/wire-type.ts";
+import { tagOf, Wire, wireTypeOf } from "../wire/wire-type.ts";
+import { insertLength } from "../wire/output.ts";
+
+/** Generates and compiles the JavaScript function that encodes the Protobuf message type that `plan` describes. */
+export function compileEncoder(plan: ValuePlan): CompiledEncoder {
+  const generator = new EncoderGenerator();
+  const { source } = generator;
+  const body = source.capture(() => generator.messageFields(plan, "v", "1"));
+  const helpers = `${lengthPrefixedWriters(source)}
+function M(q,p){const n=p-q-1;if(n<128){B[q]=n;return p;}return ${source.external(insertLength)}(B,q,p);}
+function write(v,p){
+${body}
+return p;
+}`;
+  return source.compile(helpers, "write(v,p)");
+}
 
 /** Generates the JavaScript source of a Protobuf encoder, with one function per message type. */
 export class EncoderGenerator {
