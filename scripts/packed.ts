@@ -183,19 +183,26 @@ async function checkReadmes(): Promise<void> {
     const cwd = join(folder, "alone", source);
     const examples = examplesIn(`${source}/README.md`);
     if (examples.length === 0) continue;
-    writeFiles(cwd, { "package.json": { type: "module" } });
     const picked = withDependencies([name]);
     for (const one of picked) {
       cpSync(join(project, "node_modules/pipit/node_modules", one.name), join(cwd, "node_modules", one.name), {
         recursive: true,
       });
     }
-    linkPackages(cwd, ["tsx", ...picked.flatMap(({ peers }) => peers)]);
+    linkPackages(
+      cwd,
+      picked.flatMap(({ peers }) => peers),
+    );
     for (const example of examples) {
-      await report(
-        `pick ${name}: ${example.title}`,
-        run("node", ["--import", "tsx", writeExample(cwd, example)], { cwd }),
-      );
+      const outfile = join(cwd, "example.mjs");
+      await build({
+        entryPoints: [writeExample(cwd, example)],
+        outfile,
+        bundle: true,
+        packages: "external",
+        format: "esm",
+      });
+      await report(`pick ${name}: ${example.title}`, run("node", [outfile], { cwd }));
     }
   }
 }
