@@ -64,8 +64,12 @@ async function bundle(entries: string[], output: OutputOptions, input: InputOpti
 /** Bundles all packages as CommonJS. ES modules re-export it, so that `import` and `require` give the same copy. */
 async function bundleForNode(): Promise<void> {
   const groups = [
-    { name: "main", test: /packages[\\/](codec|core|connection|protocol|transport-tcp|client|server|balancer)[\\/]/ },
-    { name: "grpc", test: /packages[\\/](idl|protobuf|grpc)[\\/]/ },
+    // Without `protocol/src/testing`, which loads `node:test`.
+    {
+      name: "main",
+      test: /packages.(codec|core|connection|protocol|transport-tcp|client|server|balancer).src.(?!testing)/,
+    },
+    { name: "grpc", test: /packages.(idl|protobuf|grpc).src/ },
   ];
   const chunks = await bundle(
     stems,

@@ -87,6 +87,11 @@ async function checkEntryPoints(): Promise<void> {
   // Node before 20.19 cannot require an ES module.
   const flags = process.features.require_module ? ["--no-experimental-require-module"] : [];
   await report("pipit: import and require", run("node", [...flags, "entry-points.mjs", ...entries], { cwd: project }));
+  const loaded = await run("node", ["--print", 'require("pipit"); process.moduleLoadList.join()'], { cwd: project });
+  await report(
+    "pipit: loads no test runner",
+    check(loaded.ok && !loaded.output.includes("test_runner"), loaded.output),
+  );
   // The project can import only `pipit`, so its declarations compile only if `pipit` names each inferred type.
   const source = exportingProgram + importsOf(pipitEntries);
   const compilerOptions = { ...strictOptions, declaration: true };
