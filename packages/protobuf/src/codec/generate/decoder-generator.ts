@@ -76,7 +76,7 @@ bad();
 }`;
 
 /** Generates the JavaScript source of a Protobuf decoder, with one function per message type. */
-export class DecoderGenerator {
+class DecoderGenerator {
   readonly source: DecoderSource = new DecoderSource();
   readonly #names = new Map<MessagePlan, Map<number, string>>();
   readonly #nodeOf = createNodes();

@@ -50,7 +50,7 @@ return p;
 }
 
 /** Generates the JavaScript source of a Protobuf encoder, with one function per message type. */
-export class EncoderGenerator {
+class EncoderGenerator {
   readonly source: EncoderSource = new EncoderSource();
 
   /** Emits the code that writes the fields of the message in the expression `v`, without a length prefix. */
