@@ -44,6 +44,11 @@ test("the API reference has the public names, without deprecated or internal one
   );
 });
 
+test("the API reference starts with the names that every program needs", () => {
+  const names = pages.get("/reference.html")?.match(/(?<=target="_self"><code>)\w+/g) ?? [];
+  assert.deepEqual(names.slice(0, 2), ["service", "unary"]);
+});
+
 for (const [scheme, width] of [
   ["light", 1400],
   ["dark", 390],
@@ -51,6 +56,7 @@ for (const [scheme, width] of [
   for (const [name, path, heading] of [
     ["home", "/", /Pipit/],
     ["guide", "/docs/authentication.html", /Authentication/],
+    ["reference", "/reference.html", /API reference/],
     ["api", "/api/functions/pipit.createServer.html", /createServer/],
   ] as const) {
     test(`the ${name} page opens in a ${scheme} window of ${width} pixels`, (t) =>

@@ -1,15 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import {
-  Application,
-  type Context,
-  Converter,
-  KindRouter,
-  type ProjectReflection,
-  ReflectionKind,
-  TSConfigReader,
-} from "typedoc";
+import { Application, type Context, Converter, KindRouter, TSConfigReader } from "typedoc";
 import { publicPackages, root } from "../scripts/support/repository.ts";
+import { indexPage } from "./reference-index.ts";
 
 /** Subpaths of `pipit` that are not documented: they are unstable, or serve other Pipit packages. */
 const undocumented = new Set(["pipit/connection", "pipit/connection/unstable", "pipit/grpc/wire"]);
@@ -63,21 +56,4 @@ function removeDeprecated(context: Context): void {
       if (child !== undefined && isDeprecated) project.removeReflection(child);
     }
   }
-}
-
-function indexPage(project: ProjectReflection, router: KindRouter): string {
-  router.buildPages(project);
-  const sections = (project.children ?? []).flatMap((module) => {
-    const links = (kind: ReflectionKind, label: string): string[] => {
-      const names = (module.children ?? [])
-        .filter((each) => each.kindOf(kind))
-        .map((each) => `[\`${each.name}\`](/api/${router.getFullUrl(each)}){target="_self"}`);
-      return names.length === 0 ? [] : [`**${label}:** ${names.join(", ")}`];
-    };
-    const { Function, Class, Variable, Interface, TypeAlias } = ReflectionKind;
-    const lists = [...links(Function | Class | Variable, "Values"), ...links(Interface | TypeAlias, "Types")];
-    return lists.length === 0 ? [] : [`## ${module.name}`, ...lists];
-  });
-  const introduction = "Each name is listed once, under the first entry point that exports it.";
-  return ["# API reference", introduction, ...sections].join("\n\n");
 }
