@@ -27,7 +27,11 @@ export class PeerTimer {
   }
 
   /** Replaces the running timer. @param startTimer pass the cheaper `afterReads` if expiry does not blame the peer */
-  start(delayMs: number, onExpiry: (activity: Activity) => void, startTimer = startPeerTimeout): void {
+  start(
+    delayMs: number,
+    onExpiry: (activity: Activity) => void,
+    startTimer: typeof startPeerTimeout = startPeerTimeout,
+  ): void {
     const traffic = this.#traffic;
     const { receivedBytes, sentBytes, unsentBytes, pauses, isPaused } = traffic;
     this.stop();
