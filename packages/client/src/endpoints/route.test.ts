@@ -66,7 +66,7 @@ test("endpoints that the balancer refuses change nothing, leave no channel open,
   const twice = ["a:1", "a:2"].map((address) => ({ id: "a", address }));
   assert.throws(() => route.update(twice), RangeError);
   assert.deepEqual(open, []);
-  assert.match(route.obstacle().message, /id "a" appears twice/);
+  assert.match(route.unavailableError().message, /id "a" appears twice/);
   route.update([{ id: "a", address: "a:0" }]);
   assert.throws(() => route.update(twice), RangeError);
   assert.deepEqual(open, ["a:0"]);

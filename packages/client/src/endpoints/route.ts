@@ -114,7 +114,7 @@ export class Route implements WaitQueue {
   /** Whether the service has no endpoints, and the only known explanation is that no server has started yet. */
   get isUnserved(): boolean {
     if (!this.#resolved || this.#endpoints.length > 0 || this.#whyNone !== "") return false;
-    return this.#registryObstacle() === undefined;
+    return this.#registryReason() === undefined;
   }
 
   /**
@@ -248,7 +248,7 @@ export class Route implements WaitQueue {
   }
 
   /** The error for a call that finds no endpoint. */
-  obstacle(): RpcError {
+  unavailableError(): RpcError {
     const count = this.#endpoints.length;
     const cause = this.#resolved ? undefined : this.#lastThrown;
     const text = !this.#resolved
@@ -256,7 +256,7 @@ export class Route implements WaitQueue {
       : count === 0
         ? `No endpoints for ${this.text}${this.#whyNone}`
         : `None of the ${count} endpoints of ${this.text} is available`;
-    const why = isPrintableError(cause) ? cause.message : this.#registryObstacle();
+    const why = isPrintableError(cause) ? cause.message : this.#registryReason();
     return new RpcError("unavailable", why ? `${text}: ${why}` : text, { handled: "no", cause });
   }
 
@@ -274,7 +274,7 @@ export class Route implements WaitQueue {
     for (const channel of channels) this.#options.closeChannel(channel);
   }
 
-  #registryObstacle(): string | undefined {
+  #registryReason(): string | undefined {
     try {
       return syncResult("registry.obstacle()", this.#options.registry?.obstacle?.(this.text));
     } catch (error) {

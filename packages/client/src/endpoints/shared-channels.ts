@@ -1,6 +1,5 @@
 import type { RpcError } from "@pipit/core";
 import { getOrInsert } from "@pipit/core/internal";
-import { LazySet } from "../support/lazy-set.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
 import type { ResolvedEndpoint } from "./route.ts";
 
@@ -15,7 +14,7 @@ export class SharedChannels {
   readonly #create: (endpoint: ResolvedEndpoint) => EndpointChannel;
   readonly #channels = new Map<string, SharedChannel>();
   /** Draining channels of removed endpoints that still have open calls. */
-  readonly #draining: LazySet<EndpointChannel> = new LazySet();
+  readonly #draining: Set<EndpointChannel> = new Set();
 
   constructor(create: (endpoint: ResolvedEndpoint) => EndpointChannel) {
     this.#create = create;

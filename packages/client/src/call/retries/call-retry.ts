@@ -87,7 +87,7 @@ export class CallRetry {
     if (this.#cancelBackoff === undefined) return;
     this.#cancelBackoff();
     this.#cancelBackoff = undefined;
-    this.#call.core.sleepers.delete(this.#call);
+    this.#call.core.pausedCalls.delete(this.#call);
   }
 
   #judge(failure: CallFailure, instance: ServerIdentity | undefined): RetryVerdict {
@@ -223,7 +223,7 @@ export class CallRetry {
     const { core } = call;
     if (!this.#hasTimeFor(delayMs)) return this.#giveUp(failure, "deadline");
     call.state = "backoff";
-    core.sleepers.add(call);
+    core.pausedCalls.add(call);
     this.#cancelBackoff = core.clock.after(delayMs, () => {
       this.stop();
       call.state = "new";

@@ -3,7 +3,6 @@ import type { Clock, Interceptor, Method, RpcError } from "@pipit/core";
 import type { DeadlineWheel, Observers } from "@pipit/core/internal";
 import type { Route, RoutePick } from "../../endpoints/route.ts";
 import type { WaitLimit } from "../../endpoints/wait-limit.ts";
-import type { LazySet } from "../../support/lazy-set.ts";
 import type { StallMeter } from "../../time/stall-meter.ts";
 import type { TurnClock } from "../../time/turn-clock.ts";
 import type { AddCredentials } from "./credentials.ts";
@@ -40,10 +39,10 @@ export interface CallHost {
   readonly interceptors: readonly Interceptor[];
   readonly observers: Observers;
   readonly counts: ClientCounts;
-  readonly sleepers: LazySet<Cancellable>;
-  readonly asking: LazySet<Cancellable>;
+  readonly pausedCalls: Set<Cancellable>;
+  readonly awaitingCredentials: Set<Cancellable>;
   /** Open calls without a deadline. Tracked here because the deadline timer wheel does not hold them. */
-  readonly endless: LazySet<Cancellable>;
+  readonly endless: Set<Cancellable>;
   readonly closed: boolean;
   inFlight: number;
   createKey(): string;

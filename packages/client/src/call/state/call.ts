@@ -76,7 +76,7 @@ export interface Watch {
 
 /** The wait of a call that cannot be sent yet: for an endpoint, a connection or its credentials. */
 export interface Wait {
-  readonly place: Pick<WaitQueue, "awaited" | "obstacle">;
+  readonly place: Pick<WaitQueue, "awaited" | "unavailableError">;
   /** The error that the call fails with if its deadline passes during this wait. Default: `deadline_exceeded`. */
   readonly failure?: RpcError | undefined;
   /** Stops the call's wait for an endpoint, a connection or credentials. */

@@ -28,14 +28,14 @@ export function sendWithCredentials(
   if (call.over) return;
   if (mistake !== undefined) return refuse(call, mistake);
   call.state = "waiting";
-  const { asking } = call.core;
-  asking.add(call);
+  const { awaitingCredentials } = call.core;
+  awaitingCredentials.add(call);
   const rare = call.useRare();
   const wait = {
     place: { awaited: "its credentials" },
     stop() {
       rare.wait = undefined;
-      asking.delete(call);
+      awaitingCredentials.delete(call);
     },
   };
   rare.wait = wait;
