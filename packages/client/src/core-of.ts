@@ -1,4 +1,4 @@
-import type { ClientCore } from "./client-core.ts";
+import type { ClientCore } from "./call/client-core.ts";
 
 const cores = new WeakMap<object, ClientCore>();
 

@@ -1,12 +1,12 @@
 import { type CallFailure, type CallOptions, type ClientConnection, detached, RpcError } from "@pipit/core";
 import { noteFailure } from "./retries/attempt-end.ts";
 import type { CallHost } from "./state/call-host.ts";
-import { streams } from "./state/call-plan.ts";
+import { streams } from "./call-plan.ts";
 import { nextRoute } from "./state/call-route.ts";
-import { CallRetry } from "./retries/call-retry.ts";
+import { CallRetry } from "./retrier.ts";
 import { linkHedge, takeStallHedge } from "./retries/call-hedge.ts";
 import { ClientCall } from "./client-call.ts";
-import { isRepeatable, isReplayable } from "./retries/retry-policy.ts";
+import { isRepeatable, isReplayable } from "../policies/retry-policy.ts";
 import { prepare } from "./start-call.ts";
 
 /*

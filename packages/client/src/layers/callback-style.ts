@@ -1,6 +1,6 @@
 import type { Method } from "@pipit/core";
 import { emitWarning } from "@pipit/core/internal";
-import { noCallbacks } from "../call/state/call-option-names.ts";
+import { noCallbacks } from "../options/call-options.ts";
 import type { Invoke } from "./invoke.ts";
 
 /** Wraps `invoke` to warn once if its last argument is a callback, as in grpc-js. The callback would never be called. */

@@ -8,10 +8,10 @@ import {
   RpcError,
 } from "@pipit/core";
 import { runInContext, runsForOther } from "@pipit/core/internal";
-import { unsentError } from "../call/state/call-error.ts";
-import { reportUnsent } from "../call/report/observed-call.ts";
-import { CallLog } from "../call/state/call-log.ts";
-import { type CallPlan, isBounded } from "../call/state/call-plan.ts";
+import { unsentError } from "../call/call-error.ts";
+import { reportUnsent } from "../call/observed-call.ts";
+import { CallLog } from "../call/call-log.ts";
+import { type CallPlan, isBounded } from "../call/call-plan.ts";
 import { tagOf } from "../call/state/call-route.ts";
 import type { CallHost } from "../call/state/call-host.ts";
 import { holdCall } from "./hold-call.ts";

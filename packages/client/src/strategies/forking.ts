@@ -1,6 +1,6 @@
 import type { CallOptions } from "@pipit/core";
 import type { PipitClient } from "../create-client.ts";
-import { isRepeatable } from "../call/retries/retry-policy.ts";
+import { isRepeatable } from "../policies/retry-policy.ts";
 import { signals } from "../support/signal-hub.ts";
 import type { ReplyOf, RequestOf } from "./broadcast.ts";
 import { senderOf, type UnaryMethod } from "./send-to.ts";

@@ -1,6 +1,6 @@
 import type { CallDecision, CallOptions, CallRecord, Handled, RpcError } from "@pipit/core";
-import { callError } from "../state/call-error.ts";
-import { CallLog, failureFields } from "../state/call-log.ts";
+import { callError } from "../call-error.ts";
+import { CallLog, failureFields } from "../call-log.ts";
 import type { Attempt } from "../state/attempt.ts";
 import type { Call } from "../state/call.ts";
 import { callEnd } from "../../support/diagnostics.ts";

@@ -4,7 +4,7 @@ import { untraced } from "@pipit/core/internal";
 import { reportOutcome } from "../waiting/call-pick.ts";
 import { noteAttempt, wantsRecord } from "../report/call-report.ts";
 import { lose } from "./call-hedge.ts";
-import { mayLackMethod } from "./retry-policy.ts";
+import { mayLackMethod } from "../../policies/retry-policy.ts";
 import type { Call } from "../state/call.ts";
 
 /* Reports the end of an attempt to the balancer, the call log, and the other attempt of a hedged call. */

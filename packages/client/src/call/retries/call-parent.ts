@@ -1,7 +1,7 @@
 import { type CallContext, isRpcError, RpcError } from "@pipit/core";
 import { type CallDependent, parseTag } from "@pipit/core/internal";
 import type { Call } from "../state/call.ts";
-import { borrowRetries } from "./retry-policy.ts";
+import { borrowRetries } from "../../policies/retry-policy.ts";
 import { type SignalListener, signals } from "../../support/signal-hub.ts";
 
 /*

@@ -5,8 +5,8 @@ import type { Route, RoutePick } from "../../endpoints/route.ts";
 import type { WaitLimit } from "../../endpoints/wait-limit.ts";
 import type { StallMeter } from "../../time/stall-meter.ts";
 import type { TurnClock } from "../../time/turn-clock.ts";
-import type { AddCredentials } from "./credentials.ts";
-import type { ResolvedRetry } from "./retry-options.ts";
+import type { AddCredentials } from "../../policies/credentials.ts";
+import type { ResolvedRetry } from "../../policies/retry-options.ts";
 
 /** Counters of a client since its creation. */
 export interface ClientCounts {

@@ -17,9 +17,9 @@ import type { Turn } from "../../time/turn-clock.ts";
 import type { WheelTimer } from "../../time/wheel-timer.ts";
 import type { Attempt } from "./attempt.ts";
 import type { CallHost } from "./call-host.ts";
-import type { CallLog } from "./call-log.ts";
-import type { CallPlan } from "./call-plan.ts";
-import type { InputPump } from "./input-pump.ts";
+import type { CallLog } from "../call-log.ts";
+import type { CallPlan } from "../call-plan.ts";
+import type { InputPump } from "../input-pump.ts";
 
 /** State of a {@link Call}. */
 export type CallState = "new" | "waiting" | "backoff" | "sent" | "over";

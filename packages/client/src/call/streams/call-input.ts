@@ -2,7 +2,7 @@ import { RpcError } from "@pipit/core";
 import { isPrintableError } from "@pipit/core/internal";
 import { runForCall } from "../state/call-scope.ts";
 import type { Call } from "../state/call.ts";
-import type { InputSink } from "../state/input-pump.ts";
+import type { InputSink } from "../input-pump.ts";
 import { startStreamTimeout } from "../waiting/stream-timeout.ts";
 
 /** Sends the requests of a streaming call on the stream of its current attempt. */

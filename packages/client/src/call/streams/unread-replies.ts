@@ -1,6 +1,6 @@
 import type { CallContext, CallOptions, RpcError } from "@pipit/core";
 import type { ItemStream } from "@pipit/core/internal";
-import { callerCancelled } from "../state/call-error.ts";
+import { callerCancelled } from "../call-error.ts";
 import { attach, detach, parentEnded } from "../retries/call-parent.ts";
 import { describeFailure } from "../report/call-report.ts";
 import type { Call } from "../state/call.ts";

@@ -3,7 +3,7 @@ import { reportOutcome } from "./call-pick.ts";
 import { keepCallScope, runForCall } from "../state/call-scope.ts";
 import { keepRequest, waitAt } from "./call-wait.ts";
 import type { Call } from "../state/call.ts";
-import type { AddCredentials } from "../state/credentials.ts";
+import type { AddCredentials } from "../../policies/credentials.ts";
 import type { EndpointChannel } from "../../endpoints/endpoint-channel.ts";
 
 /**

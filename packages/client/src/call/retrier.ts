@@ -1,11 +1,11 @@
 import type { CallFailure, ClientConnection, NoRetryReason, RpcError, ServerIdentity } from "@pipit/core";
-import { sendWithCredentials } from "../waiting/call-credentials.ts";
-import { reportOutcome, setPick } from "../waiting/call-pick.ts";
-import { noteDecision, sinceStartMs } from "../report/call-report.ts";
-import type { Attempt } from "../state/attempt.ts";
-import { waitAt, waitsForReady } from "../waiting/call-wait.ts";
-import { chooseRoute } from "../state/call-route.ts";
-import type { Call } from "../state/call.ts";
+import { sendWithCredentials } from "./waiting/call-credentials.ts";
+import { reportOutcome, setPick } from "./waiting/call-pick.ts";
+import { noteDecision, sinceStartMs } from "./report/call-report.ts";
+import type { Attempt } from "./state/attempt.ts";
+import { waitAt, waitsForReady } from "./waiting/call-wait.ts";
+import { chooseRoute } from "./state/call-route.ts";
+import type { Call } from "./state/call.ts";
 import {
   isPinnedToInstance,
   type PinningFacts,
@@ -13,8 +13,8 @@ import {
   judgeRetry,
   mayLackMethod,
   type RetryVerdict,
-} from "./retry-policy.ts";
-import { startStreamTimeout } from "../waiting/stream-timeout.ts";
+} from "../policies/retry-policy.ts";
+import { startStreamTimeout } from "./waiting/stream-timeout.ts";
 
 /**
  * How often a retry checks whether its new connection has identified the server process, in milliseconds. A

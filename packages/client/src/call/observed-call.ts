@@ -10,10 +10,10 @@ import {
   type RpcError,
 } from "@pipit/core";
 import { tellWatchEnd, warn, watchClientCall } from "@pipit/core/internal";
-import { recordAt, sinceStartMs } from "./call-report.ts";
-import type { Call, Watch } from "../state/call.ts";
-import { callStart } from "../../support/diagnostics.ts";
-import type { CallHost } from "../state/call-host.ts";
+import { recordAt, sinceStartMs } from "./report/call-report.ts";
+import type { Call, Watch } from "./state/call.ts";
+import { callStart } from "../support/diagnostics.ts";
+import type { CallHost } from "./state/call-host.ts";
 
 /** The view of a call for observers and diagnostics subscribers: the same object throughout, even if hedged. */
 class ObservedClientCall implements ObservedCall, Watch {

@@ -23,30 +23,30 @@ import {
   uniform,
   orEmptyStruct,
 } from "@pipit/core/internal";
-import type { CallHost, Cancellable, ClientCounts } from "./call/state/call-host.ts";
-import { type CallPlan, planCalls } from "./call/state/call-plan.ts";
-import { type ResolvedRetry, resolveRetry } from "./call/state/retry-options.ts";
-import { scopedBalancer } from "./endpoints/scoped-balancer.ts";
-import { Breaker } from "./endpoints/breaker.ts";
-import { type AddCredentials, guardCredentials } from "./call/state/credentials.ts";
+import type { CallHost, Cancellable, ClientCounts } from "./state/call-host.ts";
+import { type CallPlan, planCalls } from "./call-plan.ts";
+import { type ResolvedRetry, resolveRetry } from "../policies/retry-options.ts";
+import { scopedBalancer } from "../endpoints/scoped-balancer.ts";
+import { Breaker } from "../endpoints/breaker.ts";
+import { type AddCredentials, guardCredentials } from "../policies/credentials.ts";
 import { defaultBalancer, defaultPolicy } from "#default-balancer";
 import { defaultTransport } from "#default-transport";
-import { EndpointChannel } from "./endpoints/endpoint-channel.ts";
-import { type ClientOptions, type ResolvedClientOptions, resolveClientOptions } from "./options/options.ts";
-import { ConcurrencyLimit } from "./layers/concurrency-limit.ts";
-import { mergeResilience, type MethodResilience, type ResilienceOptions } from "./options/resilience-options.ts";
-import { hedgeStalledCalls } from "./call/stalled-connection.ts";
-import { RetryBudget, type RetryBudgetOptions } from "./call/state/retry-budget.ts";
-import type { ResolvedEndpoint, Route, RouteOptions, RoutePick } from "./endpoints/route.ts";
-import { ServiceRoute } from "./endpoints/service-route.ts";
-import { type ParsedTarget, parseTarget } from "./endpoints/target.ts";
-import { SharedChannels } from "./endpoints/shared-channels.ts";
-import { sharedTime } from "./time/shared-time.ts";
-import { type ClientStats, statsOf } from "./stats.ts";
-import type { StallMeter } from "./time/stall-meter.ts";
-import type { TurnClock } from "./time/turn-clock.ts";
-import { WaitLimit } from "./endpoints/wait-limit.ts";
-import { watchRegistry, type WatchRegistryOptions } from "./endpoints/watch-registry.ts";
+import { EndpointChannel } from "../endpoints/endpoint-channel.ts";
+import { type ClientOptions, type ResolvedClientOptions, resolveClientOptions } from "../options/options.ts";
+import { ConcurrencyLimit } from "../policies/concurrency-limit.ts";
+import { mergeResilience, type MethodResilience, type ResilienceOptions } from "../options/resilience-options.ts";
+import { hedgeStalledCalls } from "./stalled-connection.ts";
+import { RetryBudget, type RetryBudgetOptions } from "../policies/retry-budget.ts";
+import type { ResolvedEndpoint, Route, RouteOptions, RoutePick } from "../endpoints/route.ts";
+import { ServiceRoute } from "../endpoints/service-route.ts";
+import { type ParsedTarget, parseTarget } from "../endpoints/target.ts";
+import { SharedChannels } from "../endpoints/shared-channels.ts";
+import { sharedTime } from "../time/shared-time.ts";
+import { type ClientStats, statsOf } from "../stats.ts";
+import type { StallMeter } from "../time/stall-meter.ts";
+import type { TurnClock } from "../time/turn-clock.ts";
+import { WaitLimit } from "../endpoints/wait-limit.ts";
+import { watchRegistry, type WatchRegistryOptions } from "../endpoints/watch-registry.ts";
 
 /** State shared by all calls of a client: options, routes, channels, budgets, limits and counters. */
 export class ClientCore implements CallHost {

@@ -1,6 +1,6 @@
 import type { CallOptions } from "@pipit/core";
 import { rejectCall } from "@pipit/core/internal";
-import type { CallPlan } from "../call/state/call-plan.ts";
+import type { CallPlan } from "../call/call-plan.ts";
 import { linkHedge, takeHedge } from "../call/retries/call-hedge.ts";
 import { runForCall } from "../call/state/call-scope.ts";
 import type { ClientCall } from "../call/client-call.ts";

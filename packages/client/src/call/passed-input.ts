@@ -1,6 +1,6 @@
 import type { Items } from "@pipit/core";
 import { guardSource, iterateSource, ScopedItems } from "@pipit/core/internal";
-import { assertRequests, leave } from "../state/input-pump.ts";
+import { assertRequests, leave } from "./input-pump.ts";
 
 /**
  * Wraps the caller's request stream, since the concurrency limit or an interceptor may end the call without reading it.

@@ -1,5 +1,5 @@
 import { type CallFailure, type Idempotency, isTemporary, type ServerIdentity } from "@pipit/core";
-import type { StreamState } from "../state/call.ts";
+import type { StreamState } from "../call/state/call.ts";
 
 /** The facts that decide whether a call may be retried only on the server process that first received it. */
 export interface PinningFacts {
