@@ -7,12 +7,11 @@ export type { ConnectionOptions } from "./endpoints/connection-options.ts";
 export type { Credentials, CredentialsRequest } from "./policies/credentials.ts";
 export type { HedgeOptions } from "./policies/hedging.ts";
 export type { ClientOptions } from "./options/options.ts";
-export type { Fallback } from "./layers/invoke.ts";
 export type { RetryOptions } from "./policies/retry-options.ts";
-export type { BalancerContext, ResilienceOptions } from "./options/resilience-options.ts";
+export type { BalancerContext, Fallback, ResilienceOptions } from "./options/resilience-options.ts";
 export type { RetryBudgetOptions } from "./policies/retry-budget.ts";
 export type { MethodCallOptions, ServiceOptions } from "./options/service-options.ts";
-export type { ClientStats, EndpointStats, ServiceStats } from "./stats.ts";
+export type { ClientStats, EndpointStats, ServiceStats } from "./call/stats.ts";
 export type { Target } from "./endpoints/target.ts";
 
 // Cluster strategies.

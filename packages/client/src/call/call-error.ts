@@ -1,57 +1,83 @@
-import { type CallRecord, type Handled, RpcError } from "@pipit/core";
+import { type CallRecord, type Handled, isRpcError, RpcError } from "@pipit/core";
 import { untraced } from "@pipit/core/internal";
+import { isRefusal } from "../endpoints/channel-link.ts";
+import type { ClientCall } from "./client-call.ts";
 
 /** The details that a call's error carries. */
-export interface FailedCall {
+interface FailedCall {
   /** Address of the last attempt; the client's target when none was made. */
   readonly target: string;
   /** Number of the last attempt; 0 when none was made. */
   readonly attempt: number;
-  /** Whether the registry's record of the address is stale: last known good, but no longer confirmed. */
-  readonly stale?: boolean;
-  /** Whether to suggest `waitForReady` in the error message, because the call could have waited for a server. */
-  readonly mayWait?: boolean;
   readonly handled: Handled;
   readonly record: CallRecord;
 }
 
+/** The error of a call that has begun to send its attempts. */
+export function describeSent(cause: RpcError, call: ClientCall): RpcError {
+  const { dispatcher, log, record } = call;
+  const target = dispatcher?.pick?.endpoint.address ?? record.target;
+  const details = { target, attempt: dispatcher?.attempt ?? 0, handled: log.handled, record };
+  return withDetails(cause, `${cause.message}${hintFor(cause, call)}`, details);
+}
+
+function hintFor(cause: RpcError, { dispatcher, leftMs, log, options, plan }: ClientCall): string {
+  const isUnreached = log.handled !== "yes" && (cause.code === "unavailable" || cause.code === "deadline_exceeded");
+  if (isUnreached && dispatcher?.pick?.endpoint.state === "stale") {
+    return "; the registry can no longer confirm this server, its record is stale";
+  }
+  if (cause.code !== "unavailable" || plan.core.closed || leftMs <= 0 || options?.waitForReady !== undefined) return "";
+  const isStarting = dispatcher?.route.isUnserved === true || isRefusal(cause);
+  return isStarting ? "; the call option waitForReady makes calls wait for a server that is starting" : "";
+}
+
+/** The error of a call that ended before its first attempt. */
+export function describeUnsent(cause: RpcError, record: CallRecord): RpcError {
+  return withDetails(cause, cause.message, { target: record.target, attempt: 0, handled: "no", record });
+}
+
+/** The error of a call whose `record` combines those of its inner calls, of which `open` have not ended. */
+export function describeCombined(thrown: RpcError, record: CallRecord, handled: Handled, open: number): RpcError {
+  const { details, serverMessage } = thrown;
+  const message = messageWithoutDetails(thrown);
+  return withDetails(RpcError.with(thrown, message, { cause: thrown, details, serverMessage }), message, {
+    target: record.attempts.at(-1)?.endpoint ?? record.target,
+    attempt: record.attempts.length + open,
+    handled: open > 0 && handled === "no" ? "maybe" : handled,
+    record,
+  });
+}
+
 /** Builds the error that a caller gets: what went wrong, then the method, address, attempt and elapsed time. */
-export function callError(cause: RpcError, call: FailedCall): RpcError {
-  const { target, attempt, stale, mayWait, handled, record } = call;
+function withDetails(cause: RpcError, text: string, call: FailedCall): RpcError {
+  const { target, attempt, handled, record } = call;
   const { service, method, elapsedMs } = record;
-  const remark = stale
-    ? "; the registry can no longer confirm this server, its record is stale"
-    : mayWait
-      ? "; the call option waitForReady makes calls wait for a server that is starting"
-      : "";
-  const message = `${cause.message}${remark}${detailsSuffix(call)}`;
+  const message = `${text}${detailsSuffix(call)}`;
   return untraced(() =>
     RpcError.with(cause, message, { target, service, method, attempt, elapsedMs, handled, record }),
   );
 }
 
-/** The message of an error from {@link callError}, without the suffix that names method, address and time. */
-export function messageWithoutDetails(error: RpcError): string {
-  const { message, target, attempt, record } = error;
+function messageWithoutDetails({ message, target, attempt, record }: RpcError): string {
   if (target === undefined || attempt === undefined || record === undefined) return message;
   const end = detailsSuffix({ target, attempt, record });
   return message.endsWith(end) ? message.slice(0, -end.length) : message;
 }
 
-function detailsSuffix({ target, attempt, record }: Pick<FailedCall, "target" | "attempt" | "record">): string {
+function detailsSuffix({ target, attempt, record }: Omit<FailedCall, "handled">): string {
   const tries = attempt === 0 ? "not sent" : `attempt ${attempt}`;
   const tag = record.tag === undefined ? "" : ` with tag "${record.tag}"`;
   return ` (${record.service}/${record.method}${tag} at ${target}, ${tries}, ${formatMs(record.elapsedMs)})`;
 }
 
-/** The error of a call that ended before its first attempt. */
-export function unsentError(cause: RpcError, record: CallRecord): RpcError {
-  return callError(cause, { target: record.target, attempt: 0, handled: "no", record });
+/** Formats a duration in whole milliseconds, with one decimal below 10 ms. */
+function formatMs(ms: number): string {
+  return ms < 10 ? `${Math.round(ms * 10) / 10} ms` : `${Math.round(ms)} ms`;
 }
 
-/** Builds the error of a call that failed with `failure`, then waited for a ready server until its deadline. */
+/** The error of a call that failed with `failure`, then waited for a ready server until its deadline. */
 export function neverReady(failure: RpcError): RpcError {
-  return untraced(() => RpcError.with(failure, `No server was ready in time: ${failure.message}`, {}));
+  return RpcError.with(failure, `No server was ready in time: ${failure.message}`, {});
 }
 
 /** The error of a call whose signal was aborted. */
@@ -59,14 +85,15 @@ export function callerCancelled(reason: unknown): RpcError {
   return new RpcError("cancelled", "Cancelled by the caller", { cause: reason });
 }
 
+/** The error of a nested call whose parent call was cancelled or timed out with `reason`. */
+export function parentEnded(reason: unknown): RpcError {
+  const code = isRpcError(reason) && reason.code === "deadline_exceeded" ? reason.code : "cancelled";
+  return new RpcError(code, "The parent call was cancelled or timed out", { cause: reason });
+}
+
 /** The error of a call that cannot start, because the client is closed or the deadline has passed. */
 export function notStarted(isClosed: boolean): RpcError {
   return isClosed
     ? new RpcError("unavailable", "The client is closed", { handled: "no" })
     : new RpcError("deadline_exceeded", "The deadline passed before the call was sent", { handled: "no" });
-}
-
-/** Formats a duration in whole milliseconds, with one decimal below 10 ms. */
-function formatMs(ms: number): string {
-  return ms < 10 ? `${Math.round(ms * 10) / 10} ms` : `${Math.round(ms)} ms`;
 }

@@ -1,42 +1,84 @@
-import type { AttemptRecord, CallDecision, CallRecord, Handled, Method, RpcError } from "@pipit/core";
+import type { AttemptRecord, CallDecision, CallEnd, CallRecord, Handled, Method, RpcError } from "@pipit/core";
+import { describeCombined } from "./call-error.ts";
 
-/** Collects the attempts and decisions of a call, for its {@link CallRecord}. */
+/** Collects the attempts and decisions of a call, or of its inner calls, for its {@link CallRecord}. */
 export class CallLog {
-  readonly attempts: AttemptRecord[] = [];
-  readonly decisions: CallDecision[] = [];
-  #waitedMs = 0;
-  #handled: Handled = "no";
-
+  attempts: AttemptRecord[] = [];
+  decisions: CallDecision[] = [];
   /** Whether the handler may have run in any attempt: `yes` outranks `maybe`, which outranks `no`. */
-  get handled(): Handled {
-    return this.#handled;
-  }
+  handled: Handled = "no";
+  /** The last inner call that succeeded, or else the last one. A later failure may be a cancellation it caused. */
+  decisive: CallEnd | undefined = undefined;
+  #waitedMs = 0;
+  #innerStarted = 0;
+  #innerEnded = 0;
+  #innerErrors: WeakSet<RpcError> | undefined = undefined;
 
   waited(ms: number): void {
     this.#waitedMs += ms;
   }
 
+  queued(waitedMs: number): void {
+    this.decisions.push({ type: "queued", atMs: 0, waitedMs });
+  }
+
   attempt(record: AttemptRecord): void {
     this.attempts.push(record);
     const handled = record.handled ?? "yes";
-    if (handled === "yes" || (handled === "maybe" && this.#handled === "no")) this.#handled = handled;
+    if (handled === "yes" || (handled === "maybe" && this.handled === "no")) this.handled = handled;
   }
 
   decided(decision: CallDecision): void {
     this.decisions.push(decision);
   }
 
-  record(method: Method, target: string, elapsedMs: number, tag: string | undefined): CallRecord {
-    const { decisions } = this;
+  innerStarted(): void {
+    this.#innerStarted++;
+  }
+
+  /** Adds the record of an inner call, which began `sinceMs` after this call. */
+  innerEnded(end: CallEnd, sinceMs: number): void {
+    const { error, record } = end;
+    const isFirst = this.#innerEnded++ === 0;
+    if (error !== undefined) (this.#innerErrors ??= new WeakSet()).add(error);
+    if (isFirst || error === undefined || this.decisive?.error !== undefined) this.decisive = end;
+    this.#waitedMs += record.waitedMs;
+    for (const attempt of record.attempts) {
+      this.attempt(sinceMs === 0 ? attempt : { ...attempt, startedAtMs: attempt.startedAtMs + sinceMs });
+    }
+    // Inner calls repeat that the call was queued, which happened once.
+    const omitsQueued = !isFirst || this.decisions.length > 0;
+    for (const decision of record.decisions) {
+      if (decision.type !== "queued" || !omitsQueued) this.decided({ ...decision, atMs: decision.atMs + sinceMs });
+    }
+  }
+
+  /**
+   * Drops all but the latest `count` attempts and decisions, to bound memory if an interceptor calls `next()`
+   * indefinitely. Also keeps the first older attempt whose handler may have run, to explain {@link handled}.
+   */
+  keepLatest(count: number): void {
+    const older = this.attempts.slice(0, -count);
+    const first = older.find(({ handled }) => handled !== "no") ?? older[0];
+    if (first !== undefined) this.attempts = [first, ...this.attempts.slice(-count)];
+    this.decisions = this.decisions.slice(-count);
+  }
+
+  /**
+   * Returns the error for the caller of a call that did not send itself. The error of a sole inner call, or of an
+   * unrelated call, is passed through. Any other is wrapped, so that it reports whether any handler ran.
+   */
+  describe(thrown: RpcError, record: CallRecord): RpcError {
+    const isOneOfSeveral = this.#innerEnded > 1 && this.#innerErrors?.has(thrown) === true;
+    if (thrown.record !== undefined && !isOneOfSeveral) return thrown;
+    return describeCombined(thrown, record, this.handled, this.#innerStarted - this.#innerEnded);
+  }
+
+  record({ service, name }: Method, target: string, elapsedMs: number, tag: string | undefined): CallRecord {
+    const { attempts, decisions } = this;
     // Attempts are logged when they end, and a hedge may end before the original attempt.
-    const attempts = this.attempts.sort((a, b) => a.startedAtMs - b.startedAtMs);
-    const { service, name } = method;
+    if (attempts.length > 1) attempts.sort((a, b) => a.startedAtMs - b.startedAtMs);
     const record = { service, method: name, target, elapsedMs, waitedMs: this.#waitedMs, attempts, decisions };
     return tag === undefined ? record : { ...record, tag };
   }
-}
-
-/** Returns the fields that describe a failed attempt in a call's history: code, message, and if the handler ran. */
-export function failureFields(error: RpcError, handled: Handled): Pick<AttemptRecord, "code" | "message" | "handled"> {
-  return { code: error.code, message: error.message, handled };
 }

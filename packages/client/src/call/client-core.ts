@@ -1,4 +1,3 @@
-import type { Outcome, Result } from "@pipit/balancer";
 import {
   type AsyncScope,
   type CallOptions,
@@ -15,6 +14,7 @@ import {
 import {
   callListener,
   type DeadlineWheel,
+  getOrInsert,
   keepScope,
   Observers,
   retryDelayMs,
@@ -23,8 +23,6 @@ import {
   uniform,
   orEmptyStruct,
 } from "@pipit/core/internal";
-import type { CallHost, Cancellable, ClientCounts } from "./state/call-host.ts";
-import { type CallPlan, planCalls } from "./call-plan.ts";
 import { type ResolvedRetry, resolveRetry } from "../policies/retry-options.ts";
 import { scopedBalancer } from "../endpoints/scoped-balancer.ts";
 import { Breaker } from "../endpoints/breaker.ts";
@@ -36,20 +34,25 @@ import { type ClientOptions, type ResolvedClientOptions, resolveClientOptions } 
 import { ConcurrencyLimit } from "../policies/concurrency-limit.ts";
 import { mergeResilience, type MethodResilience, type ResilienceOptions } from "../options/resilience-options.ts";
 import { hedgeStalledCalls } from "./stalled-connection.ts";
-import { RetryBudget, type RetryBudgetOptions } from "../policies/retry-budget.ts";
-import type { ResolvedEndpoint, Route, RouteOptions, RoutePick } from "../endpoints/route.ts";
+import { RetryBudget } from "../policies/retry-budget.ts";
+import type { ResolvedEndpoint, Route, RouteOptions } from "../endpoints/route.ts";
 import { ServiceRoute } from "../endpoints/service-route.ts";
 import { type ParsedTarget, parseTarget } from "../endpoints/target.ts";
 import { SharedChannels } from "../endpoints/shared-channels.ts";
 import { sharedTime } from "../time/shared-time.ts";
-import { type ClientStats, statsOf } from "../stats.ts";
+import { type ClientStats, statsOf } from "./stats.ts";
 import type { StallMeter } from "../time/stall-meter.ts";
 import type { TurnClock } from "../time/turn-clock.ts";
 import { WaitLimit } from "../endpoints/wait-limit.ts";
 import { watchRegistry, type WatchRegistryOptions } from "../endpoints/watch-registry.ts";
 
+/** A call, or one of its dispatchers, that the client cancels when it closes. */
+interface Cancellable {
+  cancel(reason: RpcError): void;
+}
+
 /** State shared by all calls of a client: options, routes, channels, budgets, limits and counters. */
-export class ClientCore implements CallHost {
+export class ClientCore {
   readonly clock: Clock;
   readonly random: Random;
   readonly turn: TurnClock;
@@ -64,14 +67,23 @@ export class ClientCore implements CallHost {
   readonly defaults: CallOptions | undefined;
   interceptors: readonly Interceptor[] = [];
   readonly observers: Observers;
-  readonly counts: ClientCounts = { started: 0, succeeded: 0, failed: 0, retries: 0, hedges: 0 };
+  readonly counts: Record<keyof ClientStats["calls"], number> = {
+    started: 0,
+    succeeded: 0,
+    failed: 0,
+    retries: 0,
+    hedges: 0,
+  };
   /** Calls in retry backoff or not yet started. They are cancelled as soon as the client begins to close. */
   readonly pausedCalls: Set<Cancellable> = new Set();
   /** Calls that wait for their credentials. */
   readonly awaitingCredentials: Set<Cancellable> = new Set();
-  readonly endless: Set<Cancellable> = new Set();
+  /** Open calls without a deadline. Tracked here because the deadline timer wheel does not hold them. */
+  readonly callsWithoutDeadline: Set<Cancellable> = new Set();
   closed = false;
   inFlight = 0;
+  /** Called when the last open call ends. Set while the client is closing. */
+  onIdle: (() => void) | undefined = undefined;
   /** The async context in which the client was created. Connections, registry and balancer run in it. */
   readonly #home: AsyncScope = detached(keepScope);
   readonly #options: ClientOptions;
@@ -80,21 +92,12 @@ export class ClientCore implements CallHost {
   readonly #channels: SharedChannels = new SharedChannels((endpoint) => this.#createChannel(endpoint));
   readonly #routes = new Map<string, ServiceRoute>();
   readonly #budgets = new Map<string, RetryBudget>();
-  #limits: Map<string, ConcurrencyLimit> | undefined;
+  readonly #limits = new Map<string, ConcurrencyLimit>();
   /** Numeric id of each `balancer` function, so that the function can be part of a string cache key. */
-  #balancerIds: WeakMap<object, number> | undefined;
+  readonly #balancerIds = new WeakMap<object, number>();
   #balancerCount = 0;
   /** Abort controllers of registry subscriptions: one each, since Node warns of a leak at 11 listeners on a signal. */
   readonly #watches: Set<AbortController> = new Set();
-  /** The argument for the load balancer's `done`, reused for every attempt. The balancer must not keep it. */
-  readonly #outcome: { result: Result; nowMs: number; elapsedMs: number; untimed: boolean; load: Outcome["load"] } = {
-    result: "ok",
-    nowMs: 0,
-    elapsedMs: 0,
-    untimed: false,
-    load: undefined,
-  };
-  #onIdle: (() => void) | undefined;
   readonly #leaveProcess: () => void = showClient(this);
 
   constructor(options: ClientOptions) {
@@ -162,19 +165,13 @@ export class ClientCore implements CallHost {
   limitOf({ options: { concurrency }, limitScope }: MethodResilience): ConcurrencyLimit | undefined {
     if (concurrency === undefined || concurrency === false) return undefined;
     const key = `${limitScope} ${JSON.stringify(concurrency)}`;
-    return keep((this.#limits ??= new Map()), key, "concurrency", () => new ConcurrencyLimit(this.clock, concurrency));
+    return keep(this.#limits, key, "concurrency", () => new ConcurrencyLimit(this.clock, concurrency));
   }
 
-  /** Computes the settings shared by all calls of a method. */
-  plan(
-    method: Method,
-    options: CallOptions | undefined,
-    defaults: CallOptions | undefined,
-    resilience: MethodResilience,
-  ): CallPlan {
-    const route = this.routeOf(method.service, resilience.routeScope, resilience.options);
-    const budget = this.#budgetOf(resilience.budgetScope, resilience.options.retry?.budget);
-    return planCalls(method, { core: this, route, budget }, options, defaults, resilience.options);
+  /** Returns the retry budget of a service or method. Proxies with equal options share it. */
+  budgetOf({ options: { retry }, budgetScope }: MethodResilience): RetryBudget {
+    const key = `${budgetScope} ${JSON.stringify(retry?.budget ?? {})}`;
+    return keep(this.#budgets, key, retry?.budget && "retry.budget", () => new RetryBudget(this.clock, retry?.budget));
   }
 
   /** Generates the idempotency key for a call of a `once` (deduplicated) method: 128 random bits in hex. */
@@ -182,45 +179,29 @@ export class ClientCore implements CallHost {
     return toHex(this.random.bytes(16));
   }
 
+  /** Encodes a request ahead of sending, in the transport's format. @throws RpcError if encoding fails */
   encodeRequest(method: Method, given: unknown): Uint8Array {
     const request = orEmptyStruct(given, method.request);
     return this.#transport.encodeRequest?.(method, request) ?? encodeMessage(method, "request", request);
+  }
+
+  /**
+   * Encodes the request of a call that starts later, so that changes to the caller's object are not sent. Returns
+   * `undefined` if interceptors may still change the request, or if encoding fails, which the call reports later.
+   */
+  encodeEarly(method: Method, request: unknown): Uint8Array | undefined {
+    if (method.kind !== "unary" || this.interceptors.length > 0) return undefined;
+    try {
+      return this.encodeRequest(method, request);
+    } catch {
+      return undefined;
+    }
   }
 
   /** Delay before a retry, in milliseconds: the server's pushback plus jitter, or else a backoff with full jitter. */
   retryDelayMs(retry: number, options: ResolvedRetry, retryAfterMs: number | undefined): number {
     if (retryAfterMs !== undefined) return retryAfterMs * (1 + pushBackJitter * uniform(this.random));
     return retryDelayMs(retry, options, this.random);
-  }
-
-  /**
-   * Reports an attempt's outcome to the balancer and the circuit breaker. Returns whether the breaker opened.
-   *
-   * @param elapsedMs undefined if the attempt's duration is not a meaningful latency
-   */
-  settlePick(route: Route, pick: RoutePick, result: Result, nowMs: number, elapsedMs: number | undefined): boolean {
-    const outcome = this.#outcome;
-    const { channel } = pick.endpoint;
-    outcome.result = result;
-    outcome.nowMs = nowMs;
-    outcome.elapsedMs = elapsedMs ?? 0;
-    outcome.untimed = elapsedMs === undefined;
-    outcome.load = channel.takeLoad();
-    if (result === "ok") channel.answerCount++;
-    pick.done(outcome);
-    const opened = route.record(pick.endpoint.id, result);
-    channel.released();
-    return opened;
-  }
-
-  /** Updates the client's counters when a call ends. `isLast` is false if another hedged attempt won or is open. */
-  callEnded(error: RpcError | undefined, isLast: boolean): void {
-    if (isLast) {
-      if (error === undefined) this.counts.succeeded++;
-      else this.counts.failed++;
-    }
-    this.inFlight--;
-    if (this.inFlight === 0) this.#onIdle?.();
   }
 
   stats(): ClientStats {
@@ -246,17 +227,12 @@ export class ClientCore implements CallHost {
     return new Promise((resolve) => {
       const done = (): void => {
         cancel();
-        this.#onIdle = undefined;
+        this.onIdle = undefined;
         resolve();
       };
       const cancel = this.clock.after(graceMs, done);
-      this.#onIdle = done;
+      this.onIdle = done;
     });
-  }
-
-  #budgetOf(scope: string, options: RetryBudgetOptions | undefined): RetryBudget {
-    const key = `${scope} ${JSON.stringify(options ?? {})}`;
-    return keep(this.#budgets, key, options && "retry.budget", () => new RetryBudget(this.clock, options));
   }
 
   /** @throws TypeError for an option that the default balancer of browser bundles would ignore */
@@ -267,11 +243,7 @@ export class ClientCore implements CallHost {
   }
 
   #routeKey({ balancer, ejection, breaker }: ResilienceOptions): string {
-    let id = balancer === undefined ? 0 : this.#balancerIds?.get(balancer);
-    if (balancer !== undefined && id === undefined) {
-      id = ++this.#balancerCount;
-      (this.#balancerIds ??= new WeakMap()).set(balancer, id);
-    }
+    const id = balancer === undefined ? 0 : getOrInsert(this.#balancerIds, balancer, () => ++this.#balancerCount);
     return JSON.stringify([id, ejection, breaker]);
   }
 

@@ -37,3 +37,8 @@ export async function passInput<T>(source: unknown, send: (input: PassedInput) =
     input.release();
   }
 }
+
+/** Closes the request stream of a call that is never sent. */
+export function releaseInput(source: unknown): void {
+  new PassedInput(source as Items<unknown>).release();
+}

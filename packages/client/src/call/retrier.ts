@@ -1,20 +1,8 @@
 import type { CallFailure, ClientConnection, NoRetryReason, RpcError, ServerIdentity } from "@pipit/core";
-import { sendWithCredentials } from "./waiting/call-credentials.ts";
-import { reportOutcome, setPick } from "./waiting/call-pick.ts";
-import { noteDecision, sinceStartMs } from "./report/call-report.ts";
-import type { Attempt } from "./state/attempt.ts";
-import { waitAt, waitsForReady } from "./waiting/call-wait.ts";
-import { chooseRoute } from "./state/call-route.ts";
-import type { Call } from "./state/call.ts";
-import {
-  isPinnedToInstance,
-  type PinningFacts,
-  isReplayable,
-  judgeRetry,
-  mayLackMethod,
-  type RetryVerdict,
-} from "../policies/retry-policy.ts";
-import { startStreamTimeout } from "./waiting/stream-timeout.ts";
+import type { RoutePick } from "../endpoints/route.ts";
+import { isPinnedToInstance, judgeRetry, mayLackMethod, type PinningFacts } from "../policies/retry-policy.ts";
+import type { ClientCall } from "./client-call.ts";
+import type { Dispatcher } from "./dispatcher.ts";
 
 /**
  * How often a retry checks whether its new connection has identified the server process, in milliseconds. A
@@ -29,11 +17,12 @@ const maxTransparentRetries = 3;
 const neverMs = 999_999_999;
 
 /**
- * Handles a call's failed attempts. `retry-policy.ts` decides whether a retry is safe; this class applies the retry
- * budgets, waits for the backoff and picks the endpoint. Created at the first failure.
+ * Decides what follows a dispatcher's failed attempt. `retry-policy.ts` judges whether a retry is safe; this class
+ * applies the retry budgets, and chooses the backoff and the endpoint.
  */
-export class CallRetry {
-  readonly #call: Call;
+export class Retrier {
+  readonly #dispatcher: Dispatcher;
+  readonly #call: ClientCall;
   /** Ids of the endpoints that have had an attempt. */
   readonly #tried = new Set<string>();
   #retryCount = 0;
@@ -42,221 +31,115 @@ export class CallRetry {
   #isLost = false;
   /** Whether the call has used the one retry after a lost connection that is not charged to the retry budgets. */
   #wasFree = false;
-  #cancelBackoff: (() => void) | undefined;
 
-  constructor(call: Call) {
-    this.#call = call;
+  constructor(dispatcher: Dispatcher) {
+    this.#dispatcher = dispatcher;
+    this.#call = dispatcher.call;
   }
 
   /** Retries or fails the call. The failed attempt is already logged and reported to the balancer. */
   after(failure: CallFailure): void {
-    const call = this.#call;
-    if (call.core.closed) return call.fail(failure.error);
-    const { connection, pick } = call.latest as Attempt;
-    const { channel, id } = pick.endpoint;
+    const dispatcher = this.#dispatcher;
+    const { options, plan, streams } = this.#call;
+    const { error, handled } = failure;
+    if (plan.core.closed) return dispatcher.fail(error);
+    const { channel, id } = (dispatcher.pick as RoutePick).endpoint;
+    const replayable = streams?.isReplayable ?? true;
     this.#isLost ||= failure.isConnectionLost === true;
-    if (failure.rebinds === true && this.#isReplayable()) return this.#sendAtOnce(id, failure);
+    // The server rejected the call only for not knowing its message schemas, which the retry sends.
+    if (failure.rebinds === true && replayable) {
+      dispatcher.prepareRetry();
+      return dispatcher.sendTo(dispatcher.route.pickSame(id), "schemas", error);
+    }
     this.#tried.add(id);
-    if (mayLackMethod(failure)) channel.learnLack(call.method);
+    if (mayLackMethod(failure)) channel.learnLack(plan.method);
+    const facts = this.#pinningFacts();
+    const isPinned = isPinnedToInstance(facts);
     // A tagged call also leaves its group if every server there has rejected it as unavailable, as when they drain.
-    const isRejected = failure.handled === "no" && failure.error.code === "unavailable";
-    if (!isPinnedToInstance(this.#pinningFacts())) chooseRoute(call, isRejected ? this.#tried : undefined);
-    const instance = connection?.server;
-    const verdict = this.#judge(failure, instance);
-    if (verdict === "no") return this.#endOrWait(failure);
-    this.#keep();
-    if (verdict === "elsewhere") this.#sendElsewhere(failure);
-    else if (verdict === "again" && this.#isTransparent(failure)) this.#sendTransparently(id, failure);
-    else if (this.#waitsForReady(failure)) this.#endOrWait(failure);
-    else this.#sendLater(failure, verdict, id, instance);
+    const isRejected = handled === "no" && error.code === "unavailable";
+    const route = isPinned ? dispatcher.route : dispatcher.chooseRoute(isRejected ? this.#tried : undefined);
+    const instance = dispatcher.connection?.server;
+    const untried = plan.endpointId === undefined && route.hasUntried(this.#tried, plan.method);
+    const unreachable = !wasReached(dispatcher.connection);
+    const verdict = judgeRetry({ failure, ...facts, replayable, untried, unreachable, instance });
+    const waits = isRejected && dispatcher.waitsForReady && replayable && !isPinned;
+    if (verdict === "no" && !waits) return dispatcher.fail(error);
+    dispatcher.prepareRetry();
+    if (verdict === "elsewhere") {
+      dispatcher.sendTo(route.pickUntried(options?.hashKey, this.#tried, plan.method), "elsewhere", error);
+    } else if (verdict === "again" && failure.streamRefused && this.#transparentCount++ < maxTransparentRetries) {
+      // A refused stream is resent without backoff, retry budget or attempt count (gRFC A6).
+      dispatcher.uncountAttempt();
+      this.#sendAgain(id, error);
+    } else if (waits) dispatcher.waitIn(route, error);
+    else this.#sendLater(error, id, verdict === "again" ? undefined : instance);
   }
 
-  /** Retries a call whose connection has stalled, as if the connection had been lost. */
-  afterStall(failure: CallFailure): void {
-    this.#isLost = true;
-    this.after(failure);
-  }
-
-  /** Resends a deduplicated call to the same server process on another connection, or else fails it with `error`. */
-  sendToSame(id: string, instance: ServerIdentity, error: RpcError): void {
-    this.#sendToSame(id, instance, { error, handled: "maybe", refused: false, retriesReturned: 0 });
-  }
-
-  /** Cancels the call's pending retry backoff timer, if there is one. */
-  stop(): void {
-    if (this.#cancelBackoff === undefined) return;
-    this.#cancelBackoff();
-    this.#cancelBackoff = undefined;
-    this.#call.core.pausedCalls.delete(this.#call);
-  }
-
-  #judge(failure: CallFailure, instance: ServerIdentity | undefined): RetryVerdict {
-    const { latest, method, rare, route } = this.#call;
-    return judgeRetry({
-      failure,
-      ...this.#pinningFacts(),
-      replayable: this.#isReplayable(),
-      untried: rare?.routing?.only === undefined && route.hasUntried(this.#tried, method),
-      unreachable: !wasReached(latest?.connection),
-      instance,
-    });
-  }
-
-  #isReplayable(): boolean {
-    return isReplayable(this.#call.rare?.stream);
+  /** Calls `again` shortly, by when a new connection may have identified its server. */
+  pollIdentity(error: RpcError, again: () => void): void {
+    if (this.#hasTimeFor(identityPollMs)) this.#dispatcher.backOff(identityPollMs, again);
+    else this.#giveUp(error, "deadline");
   }
 
   #pinningFacts(): PinningFacts {
-    const { method, plan, rare } = this.#call;
-    const mayHaveRun = rare?.log !== undefined && rare.log.handled !== "no";
-    return { idempotency: method.idempotency, mayHaveRun, sharedStore: plan.sharedReplyStore };
+    const { log, plan } = this.#call;
+    const { idempotency } = plan.method;
+    return { idempotency, mayHaveRun: log.handled !== "no", sharedStore: plan.sharedReplyStore };
   }
 
-  /** After all endpoints were tried, queues the call if it waits for a ready server, and fails it otherwise. */
-  #endOrWait(failure: CallFailure): void {
-    const call = this.#call;
-    if (!this.#waitsForReady(failure)) return call.fail(failure.error);
-    this.#keep();
-    waitAt(call, call.route, failure.error);
+  #sendAgain(id: string, error: RpcError): void {
+    const { options, plan } = this.#call;
+    const { route } = this.#dispatcher;
+    const pick =
+      plan.endpointId === undefined ? route.pickAgain(options?.hashKey, this.#tried, plan.method) : route.pickSame(id);
+    this.#dispatcher.sendTo(pick, "retry", error);
   }
 
-  /** Saves the encoded request for a retry. For a stream, restarts the timeout for a server to accept it. */
-  #keep(): void {
-    const call = this.#call;
-    const rare = call.useRare();
-    rare.requestBytes ??= call.latest?.stream?.takeRequestBytes();
-    if (rare.stream?.timer?.isRunning === false) startStreamTimeout(call);
-  }
-
-  #isTransparent({ streamRefused }: CallFailure): boolean {
-    return streamRefused === true && this.#transparentCount < maxTransparentRetries;
-  }
-
-  /** Resends a call whose stream was refused, without backoff, retry budget or attempt count (gRFC A6). */
-  #sendTransparently(id: string, { error }: CallFailure): void {
-    const call = this.#call;
-    const { route } = call;
-    const routing = call.useRouting();
-    this.#transparentCount++;
-    call.attempt--;
-    routing.reason = "retry";
-    call.state = "new";
-    const isChosen = routing.only !== undefined;
-    call.sendTo(
-      isChosen ? route.pickSame(id) : route.pickAgain(call.options?.hashKey, this.#tried, call.method),
-      error,
-    );
-  }
-
-  #sendElsewhere({ error }: CallFailure): void {
-    const call = this.#call;
-    call.useRouting().reason = "elsewhere";
-    call.state = "new";
-    call.sendTo(call.route.pickUntried(call.options?.hashKey, this.#tried, call.method), error);
-  }
-
-  /** Resends the call at once to the same endpoint, whose server rejected it for not knowing its message schemas. */
-  #sendAtOnce(id: string, { error }: CallFailure): void {
-    const call = this.#call;
-    this.#keep();
-    call.useRouting().reason = "schemas";
-    call.state = "new";
-    call.sendTo(call.route.pickSame(id), error);
-  }
-
-  /** Retries the call after a backoff, or fails it if retries are off or the deadline or retry budgets forbid it. */
-  #sendLater(failure: CallFailure, verdict: RetryVerdict, id: string, instance: ServerIdentity | undefined): void {
-    const call = this.#call;
-    const { core, plan } = call;
-    const { retryAfterMs } = failure.error;
-    const delayMs = core.retryDelayMs(this.#retryCount + 1, plan.retry, retryAfterMs);
+  /**
+   * Retries the call after a backoff, or fails it if retries are off or the deadline or retry budgets forbid it.
+   *
+   * @param instance the only server process that the retry may go to
+   */
+  #sendLater(error: RpcError, id: string, instance: ServerIdentity | undefined): void {
+    const dispatcher = this.#dispatcher;
+    const { elapsedMs, log, plan } = this.#call;
+    const delayMs = plan.core.retryDelayMs(this.#retryCount + 1, plan.retry, error.retryAfterMs);
     const why = !plan.retries ? "retries off" : this.#hasTimeFor(delayMs) ? this.#pay() : "deadline";
-    if (why !== undefined) return this.#giveUp(failure, why);
+    if (why !== undefined) return this.#giveUp(error, why);
     this.#retryCount++;
-    core.counts.retries++;
-    noteDecision(call, { type: "backoff", atMs: sinceStartMs(call), delayMs, asked: retryAfterMs !== undefined });
-    this.#sleep(failure, delayMs, () => {
-      const routing = call.useRouting();
-      routing.reason = "retry";
-      if (verdict !== "again") this.#sendToSame(id, instance as ServerIdentity, failure);
-      else if (routing.only !== undefined) call.sendTo(call.route.pickSame(id), failure.error);
-      else call.sendTo(chooseRoute(call).pickAgain(call.options?.hashKey, this.#tried, call.method), failure.error);
+    plan.core.counts.retries++;
+    log.decided({ type: "backoff", atMs: elapsedMs, delayMs, asked: error.retryAfterMs !== undefined });
+    dispatcher.backOff(delayMs, () => {
+      if (instance !== undefined) return dispatcher.sendToInstance(id, instance, "retry", error);
+      if (plan.endpointId === undefined) dispatcher.chooseRoute();
+      this.#sendAgain(id, error);
     });
   }
 
-  /** Deducts one retry from the call's and the service's retry budgets. Returns the reason if either is exhausted. */
+  /**
+   * Deducts one retry from the call's and the service's retry budgets. Returns the reason if either is exhausted.
+   *
+   * The first retry after a lost connection is free. A dying server fails all its calls at once, which is no retry
+   * storm; a request that crashes every server is still limited.
+   */
   #pay(): NoRetryReason | undefined {
-    const call = this.#call;
-    if (this.#isFree()) {
+    const dispatcher = this.#dispatcher;
+    if (!this.#wasFree && (this.#isLost || dispatcher.connection?.state === "closed")) {
       this.#wasFree = true;
       return undefined;
     }
-    const why = call.plan.budget.withdrawFor(call.retries);
-    if (why === undefined) call.retries--;
+    const why = this.#call.plan.budget.withdrawFor(dispatcher.retriesLeft);
+    if (why === undefined) dispatcher.spendRetry();
     return why;
   }
 
-  /**
-   * Whether this retry is exempt from the retry budgets: true for the first retry after a lost connection. A dying
-   * server fails all its calls at once, which is no retry storm; a request that crashes every server is still limited.
-   */
-  #isFree(): boolean {
-    return !this.#wasFree && (this.#isLost || this.#call.latest?.connection?.state === "closed");
-  }
-
   #hasTimeFor(delayMs: number): boolean {
-    return !this.#call.core.closed && delayMs < Math.min(this.#call.leftMs, neverMs);
+    return !this.#call.plan.core.closed && delayMs < Math.min(this.#call.leftMs, neverMs);
   }
 
-  #giveUp({ error }: CallFailure, why: NoRetryReason): void {
-    noteDecision(this.#call, { type: "no retry", atMs: sinceStartMs(this.#call), why });
-    this.#call.fail(error);
-  }
-
-  #waitsForReady({ error, handled }: CallFailure): boolean {
-    if (handled !== "no" || error.code !== "unavailable" || !waitsForReady(this.#call)) return false;
-    return this.#isReplayable() && !isPinnedToInstance(this.#pinningFacts());
-  }
-
-  #sleep(failure: CallFailure, delayMs: number, go: () => void): void {
-    const call = this.#call;
-    const { core } = call;
-    if (!this.#hasTimeFor(delayMs)) return this.#giveUp(failure, "deadline");
-    call.state = "backoff";
-    core.pausedCalls.add(call);
-    this.#cancelBackoff = core.clock.after(delayMs, () => {
-      this.stop();
-      call.state = "new";
-      go();
-    });
-  }
-
-  /**
-   * Resends a deduplicated (`once`) call to the process that received it, since only that process knows whether it ran.
-   * The same address may be a new process, so this waits for the server's identity in the connection preface.
-   */
-  #sendToSame(id: string, instance: ServerIdentity, failure: CallFailure): void {
-    const call = this.#call;
-    const pick = call.route.pickSame(id);
-    if (pick === undefined) return call.fail(failure.error);
-    setPick(call, pick);
-    const { channel } = pick.endpoint;
-    const connection = channel.acquire();
-    const server = connection?.server;
-    const again = (): void => this.#sendToSame(id, instance, failure);
-    if (connection === undefined || server === undefined) {
-      reportOutcome(call, "refused");
-      // The process has exited, and no other process knows the call's outcome.
-      if (connection === undefined && channel.isRefused) return call.fail(failure.error);
-      this.#sleep(failure, identityPollMs, again);
-      return;
-    }
-    const { credentials } = call.core;
-    if (server.id !== instance.id || server.generation !== instance.generation) {
-      reportOutcome(call, "refused");
-      call.fail(failure.error);
-    } else if (credentials === undefined) call.sendOn(connection);
-    else sendWithCredentials(call, credentials, connection, channel, () => (reportOutcome(call, "refused"), again()));
+  #giveUp(error: RpcError, why: NoRetryReason): void {
+    this.#call.log.decided({ type: "no retry", atMs: this.#call.elapsedMs, why });
+    this.#dispatcher.fail(error);
   }
 }
 

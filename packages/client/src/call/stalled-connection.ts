@@ -1,13 +1,10 @@
-import { type CallFailure, type CallOptions, type ClientConnection, detached, RpcError } from "@pipit/core";
-import { noteFailure } from "./retries/attempt-end.ts";
-import type { CallHost } from "./state/call-host.ts";
-import { streams } from "./call-plan.ts";
-import { nextRoute } from "./state/call-route.ts";
-import { CallRetry } from "./retrier.ts";
-import { linkHedge, takeStallHedge } from "./retries/call-hedge.ts";
+import { type ClientConnection, RpcError } from "@pipit/core";
+import type { RoutePick } from "../endpoints/route.ts";
+import { isRepeatable } from "../policies/retry-policy.ts";
+import type { CallPlan } from "./call-plan.ts";
 import { ClientCall } from "./client-call.ts";
-import { isRepeatable, isReplayable } from "../policies/retry-policy.ts";
-import { prepare } from "./start-call.ts";
+import type { ClientCore } from "./client-core.ts";
+import type { Dispatcher } from "./dispatcher.ts";
 
 /*
  * A stalled server may be dead or just paused. So idempotent calls stay open, and are also hedged to another server or
@@ -21,75 +18,66 @@ import { prepare } from "./start-call.ts";
  * @returns `stuck` if such calls exist, but no other connection is available yet
  */
 export function hedgeStalledCalls(
-  core: CallHost,
+  core: ClientCore,
   stalled: ClientConnection,
   waitedMs: number,
 ): "sent" | "stuck" | "none" {
   const sentBefore = core.clock.now() - waitedMs;
   let found: "sent" | "stuck" | "none" = "none";
-  for (const call of [...core.wheel.entries(), ...core.endless]) {
-    if (!(call instanceof ClientCall) || call.latest?.connection !== stalled || !mayRepeat(call)) continue;
-    if (call.latest.sent.nowMs > sentBefore) continue;
+  for (const call of [...core.wheel.entries(), ...core.callsWithoutDeadline]) {
+    if (!(call instanceof ClientCall)) continue;
+    const { dispatcher, plan } = call;
+    if (dispatcher?.connection !== stalled || !dispatcher.isSent || !mayRepeat(call)) continue;
+    if (dispatcher.sentAtMs > sentBefore) continue;
     // Without ping support, a quiet stream may be healthy.
-    if (streams(call.plan) && waitedMs > 0) continue;
-    if (!hasAlternative(call, stalled)) found = "stuck";
-    else if (streams(call.plan)) move(call, stalled);
-    else if (takeStallHedge(call)) sendAgain(core, call, stalled);
-    else continue;
+    if (plan.streams && waitedMs > 0) continue;
+    if (!hasAlternative(dispatcher, stalled)) found = "stuck";
+    else if (plan.streams) move(dispatcher, stalled);
+    else if (!hedge(dispatcher, stalled)) continue;
     if (found === "none") found = "sent";
   }
   return found;
 }
 
-function mayRepeat({ method, plan, rare, state }: ClientCall): boolean {
-  if (state !== "sent" || !plan.retries || method.idempotency === "none") return false;
-  if (streams(plan)) return isReplayable(rare?.stream);
-  return rare?.hedge?.sibling === undefined || rare.hedge.sibling.over;
+function mayRepeat({ otherDispatcher, plan, streams }: ClientCall): boolean {
+  if (!plan.retries || plan.method.idempotency === "none") return false;
+  return streams?.isReplayable ?? otherDispatcher?.isOver ?? true;
 }
 
-function hasAlternative(call: ClientCall, stalled: ClientConnection): boolean {
-  const { latest, method, rare } = call;
-  if (latest === undefined) return false;
-  const { channel, id } = latest.pick.endpoint;
-  const mayLeave = rare?.routing?.only === undefined && !isPinned(call);
-  return (mayLeave && nextRoute(call).hasOther(id, method)) || channel.hasBetter(stalled);
+function hasAlternative(dispatcher: Dispatcher, stalled: ClientConnection): boolean {
+  const { plan } = dispatcher.call;
+  const { channel, id } = (dispatcher.pick as RoutePick).endpoint;
+  const mayLeave = plan.endpointId === undefined && !isPinned(plan);
+  return (mayLeave && dispatcher.nextRoute().hasOther(id, plan.method)) || channel.hasBetter(stalled);
 }
 
 /** Whether the call may be resent only to the same server process, since no other knows whether it already ran. */
-function isPinned({ method, plan }: ClientCall): boolean {
-  return !isRepeatable(method.idempotency) && !plan.sharedReplyStore;
+function isPinned({ method, sharedReplyStore }: CallPlan): boolean {
+  return !isRepeatable(method.idempotency) && !sharedReplyStore;
 }
 
 /** Aborts the attempt and retries it, as if its connection had been lost. */
-function move(call: ClientCall, stalled: ClientConnection): void {
-  call.latest?.stream?.cancel();
-  const failure: CallFailure = { error: stallError(stalled), handled: "maybe", refused: false, retriesReturned: 0 };
-  noteFailure(call, failure);
-  const rare = call.useRare();
-  rare.retry ??= new CallRetry(call);
-  rare.retry.afterStall(failure);
+function move(dispatcher: Dispatcher, stalled: ClientConnection): void {
+  dispatcher.stream?.cancel();
+  const error = stallError(stalled);
+  dispatcher.onFailure({ error, handled: "maybe", refused: false, isConnectionLost: true, retriesReturned: 0 });
+}
+
+/**
+ * Spends one of the call's retries on a hedged attempt. Returns false if none is left. The service's retry budget is
+ * not charged: it prevents retry storms, and calls stuck on one server are not a storm.
+ */
+function hedge(first: Dispatcher, stalled: ClientConnection): boolean {
+  const { call, retriesLeft } = first;
+  if (retriesLeft < 1 && call.log.decisions.at(-1)?.type === "no hedge") return false;
+  const second = call.hedge(first, retriesLeft < 1 ? "tree spent" : undefined);
+  if (second === undefined) return false;
+  if (!isPinned(call.plan)) second.start();
+  else if (stalled.server === undefined) second.fail(stallError(stalled));
+  else second.sendToInstance((first.pick as RoutePick).endpoint.id, stalled.server, undefined, stallError(stalled));
+  return true;
 }
 
 function stallError({ address }: ClientConnection): RpcError {
   return new RpcError("unavailable", `Connection to ${address} is stalled: the server does not respond`);
-}
-
-function sendAgain(core: CallHost, first: ClientCall, stalled: ClientConnection): void {
-  core.counts.hedges++;
-  // This runs in a timer of the channel, so the parent call must be passed explicitly.
-  const context = first.parent;
-  const options: CallOptions | undefined = context === undefined ? first.options : { ...first.options, context };
-  const second = detached(() => prepare(core, first.plan, first.request, options));
-  const id = first.latest?.pick.endpoint.id ?? "";
-  linkHedge(second, first, id);
-  second.useRouting().only = first.rare?.routing?.only;
-  second.useHedge().onFailed = first.rare?.hedge?.onFailed;
-  second.resolve = first.resolve;
-  if (!isPinned(first)) return second.begin();
-  const { server } = stalled;
-  const error = stallError(stalled);
-  if (server === undefined) return second.begin(() => second.fail(error));
-  const retry = new CallRetry(second);
-  second.useRare().retry = retry;
-  second.begin(() => retry.sendToSame(id, server, error));
 }

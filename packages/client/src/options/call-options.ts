@@ -1,5 +1,14 @@
-import type { CallOptions, Method } from "@pipit/core";
-import { checkOptions, emitWarning, type OptionNames } from "@pipit/core/internal";
+import { type CallOptions, Metadata, type MetadataInit, type Method } from "@pipit/core";
+import {
+  assertHas,
+  checkedTag,
+  checkOptions,
+  describeValue,
+  eachValue,
+  emitWarning,
+  lowerCaseName,
+  type OptionNames,
+} from "@pipit/core/internal";
 
 /** Every name of `CallOptions`. */
 export const callOptionNames: OptionNames<CallOptions> = {
@@ -33,14 +42,27 @@ const warnedNames = new Set<string>();
 const maxWarnedNames = 100;
 
 /**
- * Checks the option names of one call. Beside `metadata`, `signal`, `timeoutMs` or `hashKey`, an unknown name is only
- * a process warning, once per name: programs rely on such calls to succeed.
+ * Validates the options of one call. Beside `metadata`, `signal`, `timeoutMs` or `hashKey`, or in a call that has
+ * already waited, an unknown name is only a process warning, once per name: programs rely on such calls to succeed.
  *
- * @throws TypeError for an unknown option without any of those four
+ * @throws TypeError or RangeError for an invalid option
  */
-export function checkOptionsOfCall(method: Method, options: CallOptions): void {
-  const { metadata, signal, timeoutMs, hashKey } = options;
-  const isLenient = metadata !== undefined || signal !== undefined || timeoutMs !== undefined || hashKey !== undefined;
+export function checkOptionsOfCall(method: Method, options: CallOptions, hasWaited: boolean): void {
+  const { metadata, signal, timeoutMs, hashKey, tag, tagFallback = true } = options;
+  if (timeoutMs !== undefined) checkedTimeout(timeoutMs);
+  const hasCommon = metadata !== undefined || signal !== undefined || timeoutMs !== undefined || hashKey !== undefined;
+  checkNames(method, options, hasCommon || hasWaited);
+  // On Node 20 each signal has its own hidden class, so that reading any of its properties is slow.
+  if (signal !== undefined && !(signal instanceof AbortSignal)) {
+    assertHas("addEventListener", "signal", "an AbortSignal", signal);
+  }
+  if (typeof tagFallback !== "boolean") {
+    throw new TypeError(`Option tagFallback: expected true or false, got ${describeValue(tagFallback)}`);
+  }
+  if (tag !== undefined) checkedTag("Option tag", tag);
+}
+
+function checkNames(method: Method, options: CallOptions, isLenient: boolean): void {
   if (!isLenient && typeof options !== "object") checkCallOptions(`A call of ${method.name}`, options);
   for (const name of Object.keys(options)) {
     if (Object.hasOwn(callOptionNames, name) || options[name as keyof CallOptions] === undefined) continue;
@@ -50,4 +72,80 @@ export function checkOptionsOfCall(method: Method, options: CallOptions): void {
     const known = Object.keys(callOptionNames).join(", ");
     emitWarning(new TypeError(`A call of ${method.name} has no option "${name}", and ignores it; it has ${known}`));
   }
+}
+
+/** Validates a call's timeout and returns it. @throws RangeError unless `timeoutMs` is a number */
+export function checkedTimeout(timeoutMs: number): number {
+  if (typeof timeoutMs !== "number" || Number.isNaN(timeoutMs)) {
+    throw new RangeError(`Option timeoutMs: expected a number of milliseconds, got ${describeValue(timeoutMs)}`);
+  }
+  return timeoutMs;
+}
+
+/** The wire value of the option `criticality`. */
+export function criticalityOf({ criticality }: CallOptions): 0 | 1 | 2 | undefined {
+  switch (criticality) {
+    case undefined:
+      return undefined;
+    case "sheddable":
+      return 0;
+    case "default":
+      return 1;
+    case "critical":
+      return 2;
+    default:
+      criticality satisfies never;
+      throw new TypeError(
+        `Option criticality: expected "sheddable", "default" or "critical", got ${String(criticality)}`,
+      );
+  }
+}
+
+/** Copies the option `metadata`, with its bytes: the caller may reuse its buffers while the call waits or retries. */
+export function metadataOf(options: CallOptions): Metadata | undefined {
+  if (options.metadata === undefined) return undefined;
+  const metadata = new Metadata(options.metadata);
+  let hasBytes = false;
+  for (const [, value] of eachValue(metadata)) hasBytes ||= typeof value !== "string";
+  if (!hasBytes) return metadata;
+  const copy = new Metadata();
+  for (const [name, value] of eachValue(metadata))
+    copy.append(name, typeof value === "string" ? value : new Uint8Array(value));
+  return copy;
+}
+
+/** The option `idempotencyKey` as a string. JavaScript callers may pass a number, an id object, or `null` for none. */
+export function idempotencyKeyOf(options: CallOptions): string | undefined {
+  const key: { toString(): string } | null | undefined = options.idempotencyKey;
+  if (typeof key === "string") return key;
+  const text = key?.toString();
+  // All plain objects, and all promises, would map to the same key.
+  if (text?.startsWith("[object ") !== true) return text;
+  throw new TypeError(`Option idempotencyKey: expected a string, got ${describeValue(key)}`);
+}
+
+/** Merges call options, with `over` taking precedence. Metadata is merged by name. */
+export function mergeOptions(under: CallOptions | undefined, over: CallOptions | undefined): CallOptions | undefined {
+  if (under === undefined || over === undefined) return over ?? under;
+  const merged: Record<string, unknown> = { ...under };
+  for (const [name, value] of Object.entries(over)) if (value !== undefined) merged[name] = value;
+  if (under.metadata !== undefined && over.metadata !== undefined) {
+    merged["metadata"] = mergeMetadata(under.metadata, over.metadata);
+  }
+  return merged;
+}
+
+function mergeMetadata(under: MetadataInit, over: MetadataInit): MetadataInit {
+  if (hasSeveralValues(under) || hasSeveralValues(over)) return new Metadata(under).setAll(over);
+  // Stays a plain object, which is validated when the call starts.
+  const entries = [...entriesOf(under), ...entriesOf(over)];
+  return Object.fromEntries(entries.map(([name, value]) => [lowerCaseName(name) ?? name, value]));
+}
+
+function hasSeveralValues(metadata: MetadataInit): boolean {
+  return metadata instanceof Metadata && eachValue(metadata) !== metadata;
+}
+
+function entriesOf(metadata: MetadataInit): Iterable<[string, string | Uint8Array]> {
+  return Symbol.iterator in metadata ? (metadata as Iterable<[string, string | Uint8Array]>) : Object.entries(metadata);
 }

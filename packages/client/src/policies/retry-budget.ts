@@ -10,6 +10,22 @@ export interface RetryBudgetOptions {
   readonly windowMs?: number | undefined;
 }
 
+/** Total retries allowed for a top-level call and all the nested calls that servers make to handle it. */
+export const callRetryBudget = 3;
+
+/** Most retries that a nested call takes from its parent: the wire format's limit. A parent may hold Infinity. */
+const maxNestedBudget = 255;
+
+/** Returns how many of a call's `left` retries its server may spend on nested calls: half, rounded down. */
+export function budgetForServer(left: number): number {
+  return Math.floor(left / 2);
+}
+
+/** Returns how many of its parent's `left` retries a nested call takes: half, rounded up. */
+export function budgetForNestedCall(left: number): number {
+  return Math.min(maxNestedBudget, Math.ceil(left / 2));
+}
+
 /** Number of time slices into which the retry budget's sliding window is divided. */
 const sliceCount = 10;
 
@@ -55,9 +71,9 @@ export class RetryBudget {
     return true;
   }
 
-  /** Takes one retry from this budget, or returns why not. `treeRetries` is how many the call itself has left. */
-  withdrawFor(treeRetries: number): NoRetryReason | undefined {
-    if (treeRetries < 1) return "tree spent";
+  /** Takes one retry from this budget, or returns why not. `retriesLeft` is how many the call itself has left. */
+  withdrawFor(retriesLeft: number): NoRetryReason | undefined {
+    if (retriesLeft < 1) return "tree spent";
     return this.withdraw() ? undefined : "budget spent";
   }
 

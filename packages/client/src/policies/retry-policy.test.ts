@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Code, type Handled, type Idempotency, RpcError } from "@pipit/core";
-import { borrowRetries, judgeRetry, lendRetries, type RetrySituation } from "./retry-policy.ts";
+import { budgetForNestedCall, budgetForServer } from "./retry-budget.ts";
+import { judgeRetry, type RetrySituation } from "./retry-policy.ts";
 
 interface Case {
   readonly code: Code;
@@ -95,11 +96,11 @@ test("calls that fail with another code are never retried", () => {
 
 test("no retry is lost or doubled when a call tree shares its retries", () => {
   for (let left = 0; left <= 10; left++) {
-    assert.ok(lendRetries(left) + borrowRetries(left) === left);
-    assert.ok(left === 0 || lendRetries(left) < left, "one is kept for a loss");
+    assert.ok(budgetForServer(left) + budgetForNestedCall(left) === left);
+    assert.ok(left === 0 || budgetForServer(left) < left, "one is kept for a loss");
   }
 });
 
 test("a nested call takes at most 255 retries from a parent with unlimited ones, the most that a request can contain", () => {
-  assert.equal(borrowRetries(Number.POSITIVE_INFINITY), 255);
+  assert.equal(budgetForNestedCall(Number.POSITIVE_INFINITY), 255);
 });

@@ -1,5 +1,5 @@
+import type { Result } from "@pipit/balancer";
 import { type CallFailure, type Idempotency, isTemporary, type ServerIdentity } from "@pipit/core";
-import type { StreamState } from "../call/state/call.ts";
 
 /** The facts that decide whether a call may be retried only on the server process that first received it. */
 export interface PinningFacts {
@@ -83,28 +83,26 @@ export function isPinnedToInstance({ idempotency, mayHaveRun, sharedStore }: Pin
   return idempotency === "once" && !sharedStore && mayHaveRun;
 }
 
-/** Whether the call can be replayed: no reply was delivered, and no message of its request stream is lost. */
-export function isReplayable(stream: StreamState | undefined): boolean {
-  return stream?.itemSeen !== true && (stream?.input?.touched !== true || stream.sentRequests !== undefined);
-}
-
 /** Whether a method of this idempotency may run more than once. */
 export function isRepeatable(idempotency: Idempotency): boolean {
   return idempotency === "safe" || idempotency === "idempotent";
 }
 
-/** Total retries allowed for a top-level call and all the nested calls that servers make to handle it. */
-export const treeRetries = 3;
-
-/** Returns how many of a call's `left` retries its server may spend on nested calls: half, rounded down. */
-export function lendRetries(left: number): number {
-  return Math.floor(left / 2);
-}
-
-/** Most retries that a nested call takes from its parent: the wire format's limit. A parent may hold Infinity. */
-const maxBorrowed = 255;
-
-/** Retries that a nested call takes from its parent: half of what is left, rounded up. */
-export function borrowRetries(left: number): number {
-  return Math.min(maxBorrowed, Math.ceil(left / 2));
+/** Maps a failed attempt to the result that the balancer records for the endpoint. */
+export function resultOf(failure: CallFailure): Result {
+  const { error, refused, handled } = failure;
+  if (error.error !== undefined) return "ok";
+  switch (error.code) {
+    case "resource_exhausted":
+    case "internal":
+    case "deadline_exceeded":
+      return "failed";
+    case "unavailable":
+      // A draining server rejects calls, which is not a fault. Otherwise the connection was lost, which is.
+      return refused ? "refused" : "failed";
+    case "cancelled":
+      return "cancelled";
+    default:
+      return refused || handled === "no" || mayLackMethod(failure) ? "refused" : "ok";
+  }
 }

@@ -2,7 +2,8 @@ import { type CallOf, type CallOptions, isRpcError, RpcError } from "@pipit/core
 import { callListener } from "@pipit/core/internal";
 import type { PipitClient } from "../create-client.ts";
 import type { RouteEndpoint } from "../endpoints/route.ts";
-import { type EndpointResult, senderOf, type UnaryMethod } from "./send-to.ts";
+import { runOuter } from "../layers/invoke.ts";
+import { callFactory, type EndpointResult, endpointsFor, sendTo, type UnaryMethod } from "./send-to.ts";
 
 /** Options of {@link broadcast}. */
 export interface BroadcastOptions<T = unknown> extends CallOptions {
@@ -44,12 +45,12 @@ export async function broadcast<Q, S, E>(
   options: BroadcastOptions<ReplyOf<Q, S>> = {},
 ): Promise<BroadcastResult<ReplyOf<Q, S>>> {
   const { quorum = 0, onResult, ...callOptions } = options;
-  const sender = senderOf(client, method, request, callOptions);
-  return sender.asOne(async (send) => {
-    const endpoints = await sender.endpoints();
+  const call = callFactory(client, method, request, callOptions)();
+  return runOuter(call, async () => {
+    const endpoints = await endpointsFor(call);
     const ask = async ({ id, address }: RouteEndpoint): Promise<EndpointResult<ReplyOf<Q, S>>> => {
       try {
-        const value = (await send({ only: id, retries: true })) as ReplyOf<Q, S>;
+        const value = (await sendTo(call, id)) as ReplyOf<Q, S>;
         return { endpoint: address, ok: true, value };
       } catch (error) {
         if (!isRpcError(error)) throw error;

@@ -1,7 +1,8 @@
 import type { CallOptions } from "@pipit/core";
 import type { PipitClient } from "../create-client.ts";
+import { startUnary } from "../layers/invoke.ts";
 import type { ReplyOf, RequestOf } from "./broadcast.ts";
-import { senderOf, type UnaryMethod } from "./send-to.ts";
+import { callFactory, type UnaryMethod } from "./send-to.ts";
 
 /** Calls a method with retries, on other endpoints first. This is the default strategy of a normal call. */
 export async function failover<Q, S, E>(
@@ -10,5 +11,5 @@ export async function failover<Q, S, E>(
   request: RequestOf<Q, S>,
   options?: CallOptions,
 ): Promise<ReplyOf<Q, S>> {
-  return (await senderOf(client, method, request, options).send({ retries: true, fallback: true })) as ReplyOf<Q, S>;
+  return (await startUnary(callFactory(client, method, request, options)())) as ReplyOf<Q, S>;
 }

@@ -1,9 +1,10 @@
 import type { CallOptions } from "@pipit/core";
 import type { PipitClient } from "../create-client.ts";
+import { runOuter } from "../layers/invoke.ts";
 import { isRepeatable } from "../policies/retry-policy.ts";
 import { signals } from "../support/signal-hub.ts";
 import type { ReplyOf, RequestOf } from "./broadcast.ts";
-import { senderOf, type UnaryMethod } from "./send-to.ts";
+import { callFactory, endpointsFor, sendTo, singleTry, type UnaryMethod } from "./send-to.ts";
 
 /** Options of {@link forking}. */
 export interface ForkingOptions extends CallOptions {
@@ -27,19 +28,19 @@ export async function forking<Q, S, E>(
   if (!isRepeatable(method.idempotency)) {
     throw new TypeError(`Cannot send ${method.service}/${method.name} in parallel: it is neither safe nor idempotent`);
   }
-  const sender = senderOf(client, method, request, callOptions);
-  const { signal } = sender;
-  return sender.asOne(async (send) => {
-    const endpoints = await sender.endpoints();
-    const chosen = sample(endpoints, forks, () => sender.core.random.u32());
-    if (chosen.length === 0) return (await send({ retries: false })) as ReplyOf<Q, S>;
+  const call = callFactory(client, method, request, callOptions, singleTry)();
+  const signal = call.options?.signal;
+  return runOuter(call, async () => {
+    const endpoints = await endpointsFor(call);
+    const chosen = sample(endpoints, forks, () => call.plan.core.random.u32());
+    if (chosen.length === 0) return (await sendTo(call, undefined)) as ReplyOf<Q, S>;
     const losers = new AbortController();
     // Not `AbortSignal.any`: in Node 20, a long-lived signal leaks memory for each signal derived from it.
     const caller = { onSignal: (reason: unknown) => losers.abort(reason) };
     if (signal?.aborted === true) losers.abort(signal.reason);
     else if (signal !== undefined) signals.add(signal, caller);
     try {
-      const calls = chosen.map(({ id }) => send({ only: id, retries: false, signal: losers.signal }));
+      const calls = chosen.map(({ id }) => sendTo(call, id, { signal: losers.signal }));
       return (await Promise.any(calls)) as ReplyOf<Q, S>;
     } catch (error) {
       throw error instanceof AggregateError ? error.errors[0] : error;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Metadata } from "@pipit/core";
-import { checkedTimeout, criticalityNumber, mergeOptions } from "./call-plan.ts";
+import { checkedTimeout, criticalityOf, mergeOptions } from "./call-options.ts";
 
 test("merged options: the more specific one wins, undefined counts as absent, and metadata are merged by name", () => {
   const merged = mergeOptions(
@@ -19,5 +19,5 @@ test("if only one side has options, they are returned as they are", () => {
 
 test("an invalid timeout or criticality is refused by name", () => {
   assert.throws(() => checkedTimeout(Number.NaN), /timeoutMs/);
-  assert.throws(() => criticalityNumber("urgent" as never), /criticality/);
+  assert.throws(() => criticalityOf({ criticality: "urgent" as never }), /criticality/);
 });

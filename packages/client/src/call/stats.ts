@@ -1,6 +1,6 @@
-import type { ChannelState, EndpointChannel } from "./endpoints/endpoint-channel.ts";
-import type { Route } from "./endpoints/route.ts";
-import type { ClientCounts } from "./call/state/call-host.ts";
+import type { ChannelState } from "../endpoints/endpoint-channel.ts";
+import type { Route } from "../endpoints/route.ts";
+import type { ClientCore } from "./client-core.ts";
 
 /** One endpoint in {@link ClientStats}. */
 export interface EndpointStats {
@@ -49,18 +49,8 @@ export interface ClientStats {
   readonly services?: readonly ServiceStats[] | undefined;
 }
 
-/** The parts of a client's internal state from which {@link statsOf} builds `client.stats()`. */
-interface Counted {
-  readonly target: { readonly text: string };
-  readonly inFlight: number;
-  readonly waiting: { readonly size: number };
-  readonly counts: ClientCounts;
-  readonly channels: readonly EndpointChannel[];
-  readonly routes: Iterable<Route>;
-}
-
 /** Returns a snapshot of a client's call counters and endpoint states, for `client.stats()`. */
-export function statsOf(core: Counted): ClientStats {
+export function statsOf(core: ClientCore): ClientStats {
   return {
     target: core.target.text,
     inFlight: core.inFlight,

@@ -1,0 +1,551 @@
+import type { Result } from "@pipit/balancer";
+import {
+  type AsyncScope,
+  type CallFailure,
+  type ClientConnection,
+  type Metadata,
+  type Method,
+  type OutgoingCall,
+  type OutgoingStream,
+  RpcError,
+  type ServerIdentity,
+} from "@pipit/core";
+import { assertIdempotencyKey, orEmptyStruct, untraced } from "@pipit/core/internal";
+import type { Route, RoutePick } from "../endpoints/route.ts";
+import { type Waiter, type WaitQueue, waitTimedOut } from "../endpoints/waiters.ts";
+import { checkOptionsOfCall, criticalityOf, idempotencyKeyOf, metadataOf } from "../options/call-options.ts";
+import { budgetForNestedCall, budgetForServer, callRetryBudget } from "../policies/retry-budget.ts";
+import { resultOf } from "../policies/retry-policy.ts";
+import { neverReady } from "./call-error.ts";
+import type { ClientCall } from "./client-call.ts";
+import { withTraceMetadata } from "./observed-call.ts";
+import { Retrier } from "./retrier.ts";
+
+/** A wait for an endpoint, a connection, credentials or the end of a backoff. */
+interface Wait {
+  /** Undefined for a backoff. */
+  readonly queue?: Pick<WaitQueue, "awaited" | "unavailableError">;
+  /** The error of an earlier attempt, which the call fails with if its deadline passes during this wait. */
+  readonly failure?: RpcError | undefined;
+  stop(): void;
+}
+
+/**
+ * Makes the attempts of a call, one at a time: picks an endpoint, waits for a connection and credentials, sends the
+ * request, and reports each outcome to the balancer exactly once. After a failure, its {@link Retrier} decides what
+ * follows. It knows nothing of deadlines or signals; its call aborts it.
+ */
+export class Dispatcher implements OutgoingCall, Waiter {
+  readonly call: ClientCall;
+  readonly method: Method;
+  readonly request: unknown;
+  readonly idempotencyKey: string | undefined;
+  readonly criticality: 0 | 1 | 2;
+  requestBytes: Uint8Array | undefined;
+  /** The metadata to send, with the credentials of this attempt. */
+  metadata: Metadata | undefined;
+  attempt = 0;
+  /** The part of the retry budget that the server of this attempt may spend on nested calls. */
+  retriesLent = 0;
+  /** The rest of the call's retry budget. */
+  retriesLeft: number = callRetryBudget;
+  /** The group of endpoints in use: that of the call's tag, or the untagged one. */
+  route: Route;
+
+  // The latest attempt.
+  pick: RoutePick | undefined = undefined;
+  connection: ClientConnection | undefined = undefined;
+  stream: OutgoingStream | undefined = undefined;
+  sentAtMs = 0;
+  replyMetadata: Metadata | undefined = undefined;
+  trailers: Metadata | undefined = undefined;
+
+  #state: "unsent" | "sent" | "over" = "unsent";
+  #metadataWithoutCredentials: Metadata | undefined;
+  /** Why the latest attempt went to its endpoint, for the call's record. Undefined for a normal pick. */
+  #reason: string | undefined = undefined;
+  /** Whether the balancer still expects the outcome of {@link pick}. */
+  #owesOutcome = false;
+  /** The event loop's total stall time at sending. Undefined if the attempt's duration is no meaningful latency. */
+  #stalledMs: number | undefined = undefined;
+  /** For a hedge, the id of the endpoint that the first attempt went to. */
+  #avoid: ReadonlySet<string> | undefined = undefined;
+  #wait: Wait | undefined = undefined;
+  #retrier: Retrier | undefined = undefined;
+
+  /**
+   * @param first the dispatcher that this one hedges
+   * @param wasDelayed whether the call has waited for an interceptor or a concurrency slot
+   * @throws TypeError or RangeError for an invalid call option
+   */
+  constructor(call: ClientCall, first: Dispatcher | undefined, wasDelayed = false) {
+    const { plan, options, request } = call;
+    const { core, method } = plan;
+    if (options !== undefined && first === undefined) checkOptionsOfCall(method, options, wasDelayed);
+    this.call = call;
+    this.method = method;
+    this.route = plan.route;
+    this.request = plan.streamsInput ? request : orEmptyStruct(request, method.request);
+    // An interceptor that was added since may have changed the request.
+    this.requestBytes = core.interceptors.length === 0 ? call.requestBytes : undefined;
+    this.criticality = (options && criticalityOf(options)) ?? call.parent?.criticality ?? 1;
+    this.metadata = first === undefined ? options && metadataOf(options) : first.#metadataWithoutCredentials;
+    this.#metadataWithoutCredentials = this.metadata;
+    this.idempotencyKey = first?.idempotencyKey ?? (options && idempotencyKeyOf(options));
+    if (method.idempotency !== "once") return;
+    if (call.leftMs === Infinity && !plan.streams) throw needsDeadline(method);
+    this.idempotencyKey ??= core.createKey();
+  }
+
+  get leftMs(): number {
+    return this.call.leftMs;
+  }
+
+  get traceparent(): string | undefined {
+    // Applications may also propagate the trace themselves, in metadata.
+    return this.call.observed?.traceparent ?? this.metadata?.text("traceparent") ?? this.call.parent?.traceparent;
+  }
+
+  get validatorScope(): AsyncScope | undefined {
+    return this.call.plan.validatesReplies ? this.call.scope : undefined;
+  }
+
+  get tag(): string | undefined {
+    return this.call.tag;
+  }
+
+  get tagFallback(): boolean | undefined {
+    return this.call.options?.tagFallback;
+  }
+
+  get instanceMetadata(): object | undefined {
+    return this.pick?.endpoint.instanceMetadata;
+  }
+
+  get sentRequests(): readonly Uint8Array[] | undefined {
+    return this.call.streams?.sentRequests;
+  }
+
+  get isSent(): boolean {
+    return this.#state === "sent";
+  }
+
+  get isOver(): boolean {
+    return this.#state === "over";
+  }
+
+  /** Whether the attempt is on a connection that has received nothing. Some protocols report no server identity. */
+  get isUnanswered(): boolean {
+    return this.isSent && this.connection?.server === undefined && this.connection?.heard !== true;
+  }
+
+  /** Whether a call that found no server waits until one is ready. By default, only if a server may be restarting. */
+  get waitsForReady(): boolean {
+    const { options, plan } = this.call;
+    if (plan.core.closed) return false;
+    return options?.waitForReady ?? (plan.retries && plan.endpointId === undefined && this.route.mayReturn);
+  }
+
+  /** Counts the call as in flight, adds its trace metadata, and takes its part of the parent's retry budget. */
+  open(): void {
+    const { call } = this;
+    const { parent } = call;
+    call.plan.core.inFlight++;
+    if (call.observed !== undefined || parent?.traceparent !== undefined) {
+      this.metadata = this.#metadataWithoutCredentials = withTraceMetadata(call, this.metadata);
+    }
+    if (parent === undefined) return;
+    this.retriesLeft = budgetForNestedCall(parent.retries.left);
+    parent.retries.left -= this.retriesLeft;
+  }
+
+  /** Spends a retry on a dispatcher for a hedge, which prefers another endpoint and gets half of the retries left. */
+  fork(): Dispatcher {
+    const second = new Dispatcher(this.call, this);
+    this.call.plan.core.inFlight++;
+    this.retriesLeft--;
+    second.retriesLeft = Math.floor(this.retriesLeft / 2);
+    this.retriesLeft -= second.retriesLeft;
+    second.attempt = this.attempt;
+    second.route = this.route;
+    // The caller may have changed the request object.
+    second.requestBytes = this.requestBytes ?? this.stream?.takeRequestBytes();
+    second.#avoid = new Set([this.pick?.endpoint.id ?? ""]);
+    return second;
+  }
+
+  // Picking an endpoint.
+
+  /** Asks the balancer for an endpoint, and sends the first attempt there. */
+  start(): void {
+    const { options, plan, tag } = this.call;
+    const route = tag === undefined ? plan.route : this.chooseRoute();
+    const avoid = this.#avoid;
+    const { endpointId, method } = plan;
+    const reason = avoid !== undefined ? "hedge" : endpointId !== undefined ? "chosen" : undefined;
+    if (endpointId !== undefined) this.sendTo(route.pickSame(endpointId), reason);
+    else if (avoid !== undefined) this.sendTo(route.pickAgain(options?.hashKey, avoid, method), reason);
+    else this.sendTo(route.pickFirst(options?.hashKey, method), reason);
+  }
+
+  /**
+   * The group of endpoints for the next attempt. Retries and hedges of a tagged call stay in the group of its first
+   * attempt as long as that group has an available endpoint.
+   *
+   * @param avoid ids of endpoints that do not count as available
+   */
+  nextRoute(avoid?: ReadonlySet<string>): Route {
+    const { options, plan, tag } = this.call;
+    if (tag === undefined) return plan.route;
+    const fallback = options?.tagFallback !== false;
+    if (plan.endpointId !== undefined) {
+      const group = plan.route.choose(tag, false);
+      return !fallback || group.endpoints.some(({ id }) => id === plan.endpointId) ? group : plan.route;
+    }
+    const hasChosen = this.pick !== undefined || this.#avoid !== undefined;
+    return hasChosen && this.route.isAvailable(avoid) ? this.route : plan.route.choose(tag, fallback, avoid);
+  }
+
+  /** Moves to the {@link nextRoute}. The outcome of the previous attempt must have been reported. */
+  chooseRoute(avoid?: ReadonlySet<string>): Route {
+    return (this.route = this.nextRoute(avoid));
+  }
+
+  /** Sends an attempt to the picked endpoint. If there is none, fails (with `failure`, if given) or waits. */
+  sendTo(pick: RoutePick | undefined, reason: string | undefined, failure?: RpcError): void {
+    this.#reason = reason;
+    if (pick !== undefined) {
+      this.#setPick(pick);
+      return this.#connect(pick);
+    }
+    const { call, route } = this;
+    const error = failure ?? route.unavailableError();
+    const waitsAnyway = !route.resolved || call.options?.waitForReady === true;
+    if (call.plan.endpointId !== undefined) this.fail(error);
+    else if (waitsAnyway && failure === undefined) this.waitIn(route);
+    else if (error.code === "unavailable" && this.waitsForReady) this.waitIn(route, error);
+    else this.fail(error);
+  }
+
+  /**
+   * Resends a deduplicated (`once`) call to the process that received it, since only that process knows whether it ran.
+   * The same address may be a new process, so this waits for the server's identity in the connection preface.
+   */
+  sendToInstance(id: string, instance: ServerIdentity, reason: string | undefined, failure: RpcError): void {
+    const pick = this.route.pickSame(id);
+    if (pick === undefined) return this.fail(failure);
+    this.#reason = reason;
+    this.#setPick(pick);
+    const { channel } = pick.endpoint;
+    const connection = channel.acquire();
+    const server = connection?.server;
+    const again = (): void => {
+      this.#reportOutcome("refused");
+      this.sendToInstance(id, instance, reason, failure);
+    };
+    if (connection !== undefined && server?.id === instance.id && server.generation === instance.generation) {
+      return this.#authorize(connection, again);
+    }
+    this.#reportOutcome("refused");
+    // The process has exited, and no other process knows the call's outcome.
+    if (server !== undefined || (connection === undefined && channel.isRefused)) this.fail(failure);
+    else (this.#retrier ??= new Retrier(this)).pollIdentity(failure, again);
+  }
+
+  #setPick(pick: RoutePick): void {
+    this.pick = pick;
+    this.#owesOutcome = true;
+    this.connection = this.stream = this.replyMetadata = this.#stalledMs = undefined;
+  }
+
+  // Sending.
+
+  #connect({ endpoint: { channel } }: RoutePick): void {
+    const connection = channel.acquire();
+    if (connection === undefined) this.waitIn(channel);
+    else this.#authorize(connection, undefined);
+  }
+
+  /** Gets the credentials for this attempt, if the client has any. Calls `again` if the connection is gone by then. */
+  #authorize(connection: ClientConnection, again: (() => void) | undefined): void {
+    const { credentials, awaitingCredentials } = this.call.plan.core;
+    if (credentials === undefined) return this.#send(connection);
+    const pick = this.pick as RoutePick;
+    // Whether the connection is secure (encrypted or local) is known only when it is ready.
+    if (connection.peer === undefined && connection.state === "connecting") return this.waitIn(pick.endpoint.channel);
+    if (!this.#encodeRequest()) return;
+    const wait = { queue: { awaited: "its credentials" }, stop: () => void awaitingCredentials.delete(this) };
+    this.#wait = wait;
+    awaitingCredentials.add(this);
+    const send = (secrets: Metadata): void => {
+      if (this.#wait !== wait) return;
+      this.#stopWaiting();
+      this.metadata = secrets.setAll(this.#metadataWithoutCredentials);
+      if (connection.available) this.#send(connection);
+      else if (again === undefined) this.#connect(pick);
+      else again();
+    };
+    const refuse = (error: unknown): void => this.fail(RpcError.from(error, "unauthenticated"));
+    this.call.runAsCaller(() => credentials(this.method, connection)).then(send, refuse);
+  }
+
+  #send(connection: ClientConnection): void {
+    const { core, streams } = this.call.plan;
+    this.#state = "sent";
+    this.attempt++;
+    this.retriesLent = budgetForServer(this.retriesLeft);
+    this.retriesLeft -= this.retriesLent;
+    this.connection = connection;
+    this.sentAtMs = core.turn.now();
+    // Latency is reported to the balancer, unless it would include connection setup or the lifetime of a stream.
+    if (connection.state !== "connecting" && !streams) this.#stalledMs = core.stalls.begin(this.sentAtMs);
+    try {
+      if (this.idempotencyKey !== undefined) assertIdempotencyKey(this.idempotencyKey);
+      this.stream = connection.start(this);
+    } catch (error) {
+      return this.#onNotSent(RpcError.from(error, "internal"));
+    }
+    // A getter of the request cancelled the call during encoding, before there was a stream to cancel.
+    if (this.isOver) this.stream.cancel();
+    else this.pick?.endpoint.channel.countCall();
+  }
+
+  /** Handles a call that its connection refused to send (encoding failed, or no capacity). No attempt is counted. */
+  #onNotSent(error: RpcError): void {
+    if (this.isOver) return;
+    this.attempt--;
+    this.#endAttempt(undefined);
+    this.#reportOutcome("refused");
+    if (error.code === "unavailable") this.#retry({ error, handled: "no", refused: false, retriesReturned: 0 });
+    else this.fail(error);
+  }
+
+  // Waiting.
+
+  /** Queues the call until an endpoint or a connection is available. Fails it if too many calls wait. */
+  waitIn(queue: WaitQueue, failure?: RpcError): void {
+    const { log, plan } = this.call;
+    const { turn, waiting } = plan.core;
+    if (waiting.full) return this.fail(waiting.refusal());
+    if (!this.#encodeRequest()) return;
+    const sinceMs = turn.now();
+    const stop = (): void => {
+      queue.leave(this);
+      log.waited(turn.now() - sinceMs);
+    };
+    this.#wait = { queue, failure, stop };
+    queue.wait(this);
+  }
+
+  resume(): void {
+    const queue = this.#stopWaiting();
+    if (queue === undefined) return;
+    if (queue === this.pick?.endpoint.channel) this.#connect(this.pick);
+    else this.start();
+  }
+
+  giveUp(error: RpcError): void {
+    const queue = this.#stopWaiting();
+    if (queue === undefined) return;
+    if (queue === this.route) return this.fail(error);
+    this.sentAtMs = this.call.plan.core.turn.now();
+    this.#reportOutcome("failed");
+    const failure: CallFailure = { error, handled: "no", refused: false, retriesReturned: 0 };
+    this.#log(failure);
+    this.#retry(failure);
+  }
+
+  /** Calls `next` after a backoff, unless the dispatcher ends or the client closes first. */
+  backOff(delayMs: number, next: () => void): void {
+    const { clock, pausedCalls } = this.call.plan.core;
+    const cancelTimer = clock.after(delayMs, () => {
+      this.#stopWaiting();
+      next();
+    });
+    const stop = (): void => {
+      cancelTimer();
+      pausedCalls.delete(this);
+    };
+    this.#wait = { stop };
+    pausedCalls.add(this);
+  }
+
+  #stopWaiting(): Wait["queue"] {
+    const wait = this.#wait;
+    this.#wait = undefined;
+    wait?.stop();
+    return wait?.queue;
+  }
+
+  /** Encodes the request before a wait, so that later changes to it are not sent. Returns false if the call ended. */
+  #encodeRequest(): boolean {
+    const { core, streamsInput } = this.call.plan;
+    try {
+      if (!streamsInput) this.requestBytes ??= core.encodeRequest(this.method, this.request);
+    } catch (error) {
+      this.fail(RpcError.from(error, "internal"));
+    }
+    // A getter of the request may also have cancelled the call.
+    return !this.isOver;
+  }
+
+  /** The error for a call whose time is up now. */
+  timeoutError(text: string): RpcError {
+    const wait = this.#wait;
+    if (wait?.queue === undefined) return new RpcError("deadline_exceeded", text);
+    // With `waitForReady`, the fact that no endpoints are left is more useful than the last endpoint's error.
+    const hasLeft = this.call.options?.waitForReady === true && this.route.endpoints.length === 0;
+    return wait.failure === undefined || hasLeft ? waitTimedOut(text, wait.queue) : neverReady(wait.failure);
+  }
+
+  // Events from the connection.
+
+  onAccepted(): void {
+    this.call.streams?.onAccepted();
+  }
+
+  onItem(item: unknown, bytes: number): void {
+    this.call.streams?.onItem(item, bytes);
+  }
+
+  onWritable(): void {
+    this.call.streams?.pull();
+  }
+
+  onMetadata(metadata: Metadata): void {
+    // Each attempt has one set of headers; further ones are ignored.
+    if (!this.isSent || this.replyMetadata !== undefined) return;
+    this.replyMetadata = metadata;
+    this.call.onMetadata(metadata);
+  }
+
+  onReply(reply: unknown, trailers: Metadata | undefined, retriesReturned: number | undefined): void {
+    if (this.#state !== "sent") return;
+    this.#endAttempt(retriesReturned);
+    this.trailers = trailers;
+    this.#reportOutcome("ok");
+    this.call.onResponse(this);
+    this.#log(undefined);
+    this.#close();
+    this.call.onReply(reply);
+  }
+
+  onFailure(failure: CallFailure): void {
+    if (this.#state !== "sent") return;
+    const result = resultOf(failure);
+    this.#endAttempt(failure.handled === "no" ? undefined : failure.retriesReturned);
+    this.call.streams?.onAttemptFailed(failure.sentRequests);
+    this.trailers = failure.error.metadata;
+    this.#reportOutcome(result);
+    // An application error such as `not_found` also counts as a response.
+    if (result === "ok") this.call.onResponse(this);
+    this.#log(failure);
+    this.#retry(failure);
+  }
+
+  /** Takes back the retries that the server did not spend: as many as it reported, or else all. */
+  #endAttempt(retriesReturned: number | undefined): void {
+    this.#state = "unsent";
+    this.retriesLeft += Math.min(retriesReturned ?? Infinity, this.retriesLent);
+    this.retriesLent = 0;
+  }
+
+  // Retrying.
+
+  #retry(failure: CallFailure): void {
+    if (!this.isOver) (this.#retrier ??= new Retrier(this)).after(failure);
+  }
+
+  /** Keeps the encoded request for another attempt. For a stream, restarts the timeout for a server to accept it. */
+  prepareRetry(): void {
+    this.requestBytes ??= this.stream?.takeRequestBytes();
+    this.call.streams?.startTimeout();
+  }
+
+  spendRetry(): void {
+    this.retriesLeft--;
+  }
+
+  /** Takes back the count of the last attempt, for a transparent retry (gRFC A6). */
+  uncountAttempt(): void {
+    this.attempt--;
+  }
+
+  // Ending.
+
+  /** Ends without another attempt. Not for an attempt that is sent; see {@link abort}. */
+  fail(error: RpcError): void {
+    if (this.isOver) return;
+    this.abort("cancelled");
+    this.call.onFailure(this, error);
+  }
+
+  /** Called when the client closes during a backoff or a wait for credentials. */
+  cancel(error: RpcError): void {
+    this.fail(error);
+  }
+
+  /** Cancels the attempt, wait or backoff, without notifying the call. `result` is `failed` for a timeout. */
+  abort(result: "cancelled" | "failed", text = "Aborted by the client"): void {
+    if (this.isOver) return;
+    const wasSent = this.isSent;
+    this.#close();
+    this.#stopWaiting();
+    if (!wasSent) return this.#reportOutcome("refused");
+    this.stream?.cancel();
+    this.trailers = undefined;
+    const error = untraced(() => new RpcError(result === "failed" ? "deadline_exceeded" : "cancelled", text));
+    this.#log({ error, handled: "maybe" });
+    this.#reportOutcome(result);
+  }
+
+  /** Returns the unused retries to the parent call, and stops counting as in flight. */
+  #close(): void {
+    if (this.#state === "over") return;
+    const { parent, plan } = this.call;
+    this.#state = "over";
+    if (parent !== undefined) parent.retries.left += this.retriesLeft;
+    if (--plan.core.inFlight === 0) plan.core.onIdle?.();
+  }
+
+  /** Reports the latest attempt's result and latency to the balancer and the circuit breaker, at most once. */
+  #reportOutcome(result: Result): void {
+    const { call, pick } = this;
+    if (!this.#owesOutcome || pick === undefined) return;
+    this.#owesOutcome = false;
+    const { stalls, turn } = call.plan.core;
+    const { address, channel, id } = pick.endpoint;
+    const nowMs = turn.now();
+    const stalledMs = this.#stalledMs;
+    // Event loop stalls of this process do not count as endpoint latency.
+    const elapsedMs = stalledMs === undefined ? 0 : nowMs - this.sentAtMs - (stalls.end(nowMs) - stalledMs);
+    if (result === "ok") channel.answerCount++;
+    pick.done({ result, nowMs, elapsedMs, untimed: stalledMs === undefined, load: channel.takeLoad() });
+    if (this.route.record(id, result))
+      call.log.decided({ type: "breaker opened", atMs: call.elapsedMs, endpoint: address });
+    channel.released();
+  }
+
+  /** Adds the latest attempt to the call's record. */
+  #log(failure: Pick<CallFailure, "error" | "handled"> | undefined): void {
+    const { call, attempt, sentAtMs } = this;
+    const { endpoint, tier } = this.pick as RoutePick;
+    const reason = this.#reason ?? call.plan.route.policy;
+    const record = {
+      attempt,
+      endpoint: endpoint.address,
+      reason: tier === "up" ? reason : `${reason}, ${tier}`,
+      startedAtMs: sentAtMs - call.startedMs,
+      elapsedMs: call.plan.core.turn.now() - sentAtMs,
+    };
+    if (endpoint.tag !== undefined) Object.assign(record, { tag: endpoint.tag });
+    if (failure === undefined) return call.log.attempt(record);
+    const { error, handled } = failure;
+    call.log.attempt(Object.assign(record, { code: error.code, message: error.message, handled }));
+  }
+}
+
+/** A server stores the reply of a `once` call until its deadline. A retry that came later would run the call again. */
+function needsDeadline({ name }: Method): RangeError {
+  return new RangeError(`Option timeoutMs: Infinity is not allowed for ${name}, since "once" calls need a deadline`);
+}
