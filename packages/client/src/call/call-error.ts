@@ -75,11 +75,6 @@ function formatMs(ms: number): string {
   return ms < 10 ? `${Math.round(ms * 10) / 10} ms` : `${Math.round(ms)} ms`;
 }
 
-/** The error of a call that failed with `failure`, then waited for a ready server until its deadline. */
-export function neverReady(failure: RpcError): RpcError {
-  return RpcError.with(failure, `No server was ready in time: ${failure.message}`, {});
-}
-
 /** The error of a call whose signal was aborted. */
 export function callerCancelled(reason: unknown): RpcError {
   return new RpcError("cancelled", "Cancelled by the caller", { cause: reason });

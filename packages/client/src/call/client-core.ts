@@ -34,6 +34,8 @@ import { type ClientOptions, type ResolvedClientOptions, resolveClientOptions } 
 import { ConcurrencyLimit } from "../policies/concurrency-limit.ts";
 import { mergeResilience, type MethodResilience, type ResilienceOptions } from "../options/resilience-options.ts";
 import { hedgeStalledCalls } from "./stalled-connection.ts";
+import type { ClientCall } from "./client-call.ts";
+import type { Dispatcher } from "./dispatcher.ts";
 import { RetryBudget } from "../policies/retry-budget.ts";
 import type { ResolvedEndpoint, Route, RouteOptions } from "../endpoints/route.ts";
 import { ServiceRoute } from "../endpoints/service-route.ts";
@@ -45,11 +47,6 @@ import type { StallMeter } from "../time/stall-meter.ts";
 import type { TurnClock } from "../time/turn-clock.ts";
 import { WaitLimit } from "../endpoints/wait-limit.ts";
 import { watchRegistry, type WatchRegistryOptions } from "../endpoints/watch-registry.ts";
-
-/** A call, or one of its dispatchers, that the client cancels when it closes. */
-interface Cancellable {
-  cancel(reason: RpcError): void;
-}
 
 /** State shared by all calls of a client: options, routes, channels, budgets, limits and counters. */
 export class ClientCore {
@@ -74,12 +71,13 @@ export class ClientCore {
     retries: 0,
     hedges: 0,
   };
-  /** Calls in retry backoff or not yet started. They are cancelled as soon as the client begins to close. */
-  readonly pausedCalls: Set<Cancellable> = new Set();
-  /** Calls that wait for their credentials. */
-  readonly awaitingCredentials: Set<Cancellable> = new Set();
+  /** Calls that wait before they are sent. They are cancelled as soon as the client begins to close. */
+  readonly waitingCalls: Set<ClientCall> = new Set();
+  /** Dispatchers in retry backoff. They too fail as soon as the client begins to close. */
+  readonly backingOff: Set<Dispatcher> = new Set();
+  readonly awaitingCredentials: Set<Dispatcher> = new Set();
   /** Open calls without a deadline. Tracked here because the deadline timer wheel does not hold them. */
-  readonly callsWithoutDeadline: Set<Cancellable> = new Set();
+  readonly callsWithoutDeadline: Set<ClientCall> = new Set();
   closed = false;
   inFlight = 0;
   /** Called when the last open call ends. Set while the client is closing. */
@@ -213,14 +211,14 @@ export class ClientCore {
     this.closed = true;
     this.#leaveProcess();
     const reason = new RpcError("cancelled", "The client was closed");
-    cancelAll(this.pausedCalls, reason);
+    for (const call of Array.from(this.waitingCalls)) call.cancel(reason);
+    for (const dispatcher of Array.from(this.backingOff)) dispatcher.fail(reason);
     for (const route of this.#routes.values()) route.giveUp(reason);
     for (const watch of this.#watches) watch.abort();
     if (this.inFlight > 0 && graceMs > 0) await this.#idle(graceMs);
     this.#channels.destroy(reason);
     for (const route of this.routes) route.close(reason);
-    cancelAll(this.pausedCalls, reason);
-    cancelAll(this.awaitingCredentials, reason);
+    for (const dispatcher of [...this.backingOff, ...this.awaitingCredentials]) dispatcher.fail(reason);
   }
 
   #idle(graceMs: number): Promise<void> {
@@ -336,10 +334,6 @@ export class ClientCore {
     const { registry } = target;
     for (const id of ids) this.#home.runInAsyncScope(callListener, undefined, () => registry.report?.(id, evidence));
   }
-}
-
-function cancelAll(calls: Iterable<Cancellable>, reason: RpcError): void {
-  for (const call of Array.from(calls)) call.cancel(reason);
 }
 
 /** Most distinct option sets that a client keeps state for. Proxies should be created once, not per call. */

@@ -12,28 +12,20 @@ import {
 } from "@pipit/core";
 import { assertIdempotencyKey, orEmptyStruct, untraced } from "@pipit/core/internal";
 import type { Route, RoutePick } from "../endpoints/route.ts";
-import { type Waiter, type WaitQueue, waitTimedOut } from "../endpoints/waiters.ts";
+import type { Waiter, WaitQueue } from "../endpoints/waiters.ts";
 import { checkOptionsOfCall, criticalityOf, idempotencyKeyOf, metadataOf } from "../options/call-options.ts";
 import { budgetForNestedCall, budgetForServer, callRetryBudget } from "../policies/retry-budget.ts";
 import { resultOf } from "../policies/retry-policy.ts";
-import { neverReady } from "./call-error.ts";
 import type { ClientCall } from "./client-call.ts";
 import { withTraceMetadata } from "./observed-call.ts";
 import { Retrier } from "./retrier.ts";
-
-/** A wait for an endpoint, a connection, credentials or the end of a backoff. */
-interface Wait {
-  /** Undefined for a backoff. */
-  readonly queue?: Pick<WaitQueue, "awaited" | "unavailableError">;
-  /** The error of an earlier attempt, which the call fails with if its deadline passes during this wait. */
-  readonly failure?: RpcError | undefined;
-  stop(): void;
-}
+import { nextRoute, waitsForReady } from "./routing.ts";
+import { backoffWait, credentialsWait, queueWait, type Wait } from "./waits.ts";
 
 /**
  * Makes the attempts of a call, one at a time: picks an endpoint, waits for a connection and credentials, sends the
  * request, and reports each outcome to the balancer exactly once. After a failure, its {@link Retrier} decides what
- * follows. It knows nothing of deadlines or signals; its call aborts it.
+ * follows. It does not watch the deadline or signals; its call aborts it. One state machine, and therefore long.
  */
 export class Dispatcher implements OutgoingCall, Waiter {
   readonly call: ClientCall;
@@ -51,6 +43,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
   retriesLeft: number = callRetryBudget;
   /** The group of endpoints in use: that of the call's tag, or the untagged one. */
   route: Route;
+  wait: Wait | undefined = undefined;
 
   // The latest attempt.
   pick: RoutePick | undefined = undefined;
@@ -70,7 +63,6 @@ export class Dispatcher implements OutgoingCall, Waiter {
   #stalledMs: number | undefined = undefined;
   /** For a hedge, the id of the endpoint that the first attempt went to. */
   #avoid: ReadonlySet<string> | undefined = undefined;
-  #wait: Wait | undefined = undefined;
   #retrier: Retrier | undefined = undefined;
 
   /**
@@ -139,13 +131,6 @@ export class Dispatcher implements OutgoingCall, Waiter {
     return this.isSent && this.connection?.server === undefined && this.connection?.heard !== true;
   }
 
-  /** Whether a call that found no server waits until one is ready. By default, only if a server may be restarting. */
-  get waitsForReady(): boolean {
-    const { options, plan } = this.call;
-    if (plan.core.closed) return false;
-    return options?.waitForReady ?? (plan.retries && plan.endpointId === undefined && this.route.mayReturn);
-  }
-
   /** Counts the call as in flight, adds its trace metadata, and takes its part of the parent's retry budget. */
   open(): void {
     const { call } = this;
@@ -188,27 +173,10 @@ export class Dispatcher implements OutgoingCall, Waiter {
     else this.sendTo(route.pickFirst(options?.hashKey, method), reason);
   }
 
-  /**
-   * The group of endpoints for the next attempt. Retries and hedges of a tagged call stay in the group of its first
-   * attempt as long as that group has an available endpoint.
-   *
-   * @param avoid ids of endpoints that do not count as available
-   */
-  nextRoute(avoid?: ReadonlySet<string>): Route {
-    const { options, plan, tag } = this.call;
-    if (tag === undefined) return plan.route;
-    const fallback = options?.tagFallback !== false;
-    if (plan.endpointId !== undefined) {
-      const group = plan.route.choose(tag, false);
-      return !fallback || group.endpoints.some(({ id }) => id === plan.endpointId) ? group : plan.route;
-    }
-    const hasChosen = this.pick !== undefined || this.#avoid !== undefined;
-    return hasChosen && this.route.isAvailable(avoid) ? this.route : plan.route.choose(tag, fallback, avoid);
-  }
-
   /** Moves to the {@link nextRoute}. The outcome of the previous attempt must have been reported. */
   chooseRoute(avoid?: ReadonlySet<string>): Route {
-    return (this.route = this.nextRoute(avoid));
+    const hasChosen = this.pick !== undefined || this.#avoid !== undefined;
+    return (this.route = nextRoute(this.call, hasChosen ? this.route : undefined, avoid));
   }
 
   /** Sends an attempt to the picked endpoint. If there is none, fails (with `failure`, if given) or waits. */
@@ -223,7 +191,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
     const waitsAnyway = !route.resolved || call.options?.waitForReady === true;
     if (call.plan.endpointId !== undefined) this.fail(error);
     else if (waitsAnyway && failure === undefined) this.waitIn(route);
-    else if (error.code === "unavailable" && this.waitsForReady) this.waitIn(route, error);
+    else if (error.code === "unavailable" && waitsForReady(call, route)) this.waitIn(route, error);
     else this.fail(error);
   }
 
@@ -268,29 +236,27 @@ export class Dispatcher implements OutgoingCall, Waiter {
 
   /** Gets the credentials for this attempt, if the client has any. Calls `again` if the connection is gone by then. */
   #authorize(connection: ClientConnection, again: (() => void) | undefined): void {
-    const { credentials, awaitingCredentials } = this.call.plan.core;
+    const { credentials } = this.call.plan.core;
     if (credentials === undefined) return this.#send(connection);
     const pick = this.pick as RoutePick;
     // Whether the connection is secure (encrypted or local) is known only when it is ready.
     if (connection.peer === undefined && connection.state === "connecting") return this.waitIn(pick.endpoint.channel);
     if (!this.#encodeRequest()) return;
-    const wait = { queue: { awaited: "its credentials" }, stop: () => void awaitingCredentials.delete(this) };
-    this.#wait = wait;
-    awaitingCredentials.add(this);
-    const send = (secrets: Metadata): void => {
-      if (this.#wait !== wait) return;
+    const pending = this.call.runAsCaller(() => credentials(this.method, connection));
+    this.wait = credentialsWait(this, pending, (secrets) => {
       this.#stopWaiting();
       this.metadata = secrets.setAll(this.#metadataWithoutCredentials);
       if (connection.available) this.#send(connection);
       else if (again === undefined) this.#connect(pick);
       else again();
-    };
-    const refuse = (error: unknown): void => this.fail(RpcError.from(error, "unauthenticated"));
-    this.call.runAsCaller(() => credentials(this.method, connection)).then(send, refuse);
+    });
+    // The user's function may have cancelled the call.
+    if (this.isOver) this.#stopWaiting();
   }
 
   #send(connection: ClientConnection): void {
-    const { core, streams } = this.call.plan;
+    const { plan, scope } = this.call;
+    const { core, streams } = plan;
     this.#state = "sent";
     this.attempt++;
     this.retriesLent = budgetForServer(this.retriesLeft);
@@ -301,7 +267,9 @@ export class Dispatcher implements OutgoingCall, Waiter {
     if (connection.state !== "connecting" && !streams) this.#stalledMs = core.stalls.begin(this.sentAtMs);
     try {
       if (this.idempotencyKey !== undefined) assertIdempotencyKey(this.idempotencyKey);
-      this.stream = connection.start(this);
+      // After a wait, this runs in another async context, in which a tracing agent would see the request.
+      this.stream =
+        scope === undefined ? connection.start(this) : scope.runInAsyncScope(connection.start, connection, this);
     } catch (error) {
       return this.#onNotSent(RpcError.from(error, "internal"));
     }
@@ -324,16 +292,10 @@ export class Dispatcher implements OutgoingCall, Waiter {
 
   /** Queues the call until an endpoint or a connection is available. Fails it if too many calls wait. */
   waitIn(queue: WaitQueue, failure?: RpcError): void {
-    const { log, plan } = this.call;
-    const { turn, waiting } = plan.core;
+    const { waiting } = this.call.plan.core;
     if (waiting.full) return this.fail(waiting.refusal());
     if (!this.#encodeRequest()) return;
-    const sinceMs = turn.now();
-    const stop = (): void => {
-      queue.leave(this);
-      log.waited(turn.now() - sinceMs);
-    };
-    this.#wait = { queue, failure, stop };
+    this.wait = queueWait(this, queue, failure);
     queue.wait(this);
   }
 
@@ -357,22 +319,15 @@ export class Dispatcher implements OutgoingCall, Waiter {
 
   /** Calls `next` after a backoff, unless the dispatcher ends or the client closes first. */
   backOff(delayMs: number, next: () => void): void {
-    const { clock, pausedCalls } = this.call.plan.core;
-    const cancelTimer = clock.after(delayMs, () => {
+    this.wait = backoffWait(this, delayMs, () => {
       this.#stopWaiting();
       next();
     });
-    const stop = (): void => {
-      cancelTimer();
-      pausedCalls.delete(this);
-    };
-    this.#wait = { stop };
-    pausedCalls.add(this);
   }
 
   #stopWaiting(): Wait["queue"] {
-    const wait = this.#wait;
-    this.#wait = undefined;
+    const { wait } = this;
+    this.wait = undefined;
     wait?.stop();
     return wait?.queue;
   }
@@ -387,15 +342,6 @@ export class Dispatcher implements OutgoingCall, Waiter {
     }
     // A getter of the request may also have cancelled the call.
     return !this.isOver;
-  }
-
-  /** The error for a call whose time is up now. */
-  timeoutError(text: string): RpcError {
-    const wait = this.#wait;
-    if (wait?.queue === undefined) return new RpcError("deadline_exceeded", text);
-    // With `waitForReady`, the fact that no endpoints are left is more useful than the last endpoint's error.
-    const hasLeft = this.call.options?.waitForReady === true && this.route.endpoints.length === 0;
-    return wait.failure === undefined || hasLeft ? waitTimedOut(text, wait.queue) : neverReady(wait.failure);
   }
 
   // Events from the connection.
@@ -473,16 +419,11 @@ export class Dispatcher implements OutgoingCall, Waiter {
 
   // Ending.
 
-  /** Ends without another attempt. Not for an attempt that is sent; see {@link abort}. */
+  /** Ends without another attempt, and notifies the call. */
   fail(error: RpcError): void {
     if (this.isOver) return;
     this.abort("cancelled");
     this.call.onFailure(this, error);
-  }
-
-  /** Called when the client closes during a backoff or a wait for credentials. */
-  cancel(error: RpcError): void {
-    this.fail(error);
   }
 
   /** Cancels the attempt, wait or backoff, without notifying the call. `result` is `failed` for a timeout. */

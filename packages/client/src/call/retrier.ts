@@ -3,6 +3,7 @@ import type { RoutePick } from "../endpoints/route.ts";
 import { isPinnedToInstance, judgeRetry, mayLackMethod, type PinningFacts } from "../policies/retry-policy.ts";
 import type { ClientCall } from "./client-call.ts";
 import type { Dispatcher } from "./dispatcher.ts";
+import { waitsForReady } from "./routing.ts";
 
 /**
  * How often a retry checks whether its new connection has identified the server process, in milliseconds. A
@@ -62,7 +63,7 @@ export class Retrier {
     const untried = plan.endpointId === undefined && route.hasUntried(this.#tried, plan.method);
     const unreachable = !wasReached(dispatcher.connection);
     const verdict = judgeRetry({ failure, ...facts, replayable, untried, unreachable, instance });
-    const waits = isRejected && dispatcher.waitsForReady && replayable && !isPinned;
+    const waits = isRejected && waitsForReady(this.#call, route) && replayable && !isPinned;
     if (verdict === "no" && !waits) return dispatcher.fail(error);
     dispatcher.prepareRetry();
     if (verdict === "elsewhere") {

@@ -5,6 +5,7 @@ import type { CallPlan } from "./call-plan.ts";
 import { ClientCall } from "./client-call.ts";
 import type { ClientCore } from "./client-core.ts";
 import type { Dispatcher } from "./dispatcher.ts";
+import { nextRoute } from "./routing.ts";
 
 /*
  * A stalled server may be dead or just paused. So idempotent calls stay open, and are also hedged to another server or
@@ -45,10 +46,11 @@ function mayRepeat({ otherDispatcher, plan, streams }: ClientCall): boolean {
 }
 
 function hasAlternative(dispatcher: Dispatcher, stalled: ClientConnection): boolean {
-  const { plan } = dispatcher.call;
+  const { call, route } = dispatcher;
+  const { plan } = call;
   const { channel, id } = (dispatcher.pick as RoutePick).endpoint;
   const mayLeave = plan.endpointId === undefined && !isPinned(plan);
-  return (mayLeave && dispatcher.nextRoute().hasOther(id, plan.method)) || channel.hasBetter(stalled);
+  return (mayLeave && nextRoute(call, route).hasOther(id, plan.method)) || channel.hasBetter(stalled);
 }
 
 /** Whether the call may be resent only to the same server process, since no other knows whether it already ran. */

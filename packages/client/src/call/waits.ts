@@ -1,0 +1,59 @@
+import { type Metadata, RpcError } from "@pipit/core";
+import { type WaitQueue, waitTimedOut } from "../endpoints/waiters.ts";
+import type { Dispatcher } from "./dispatcher.ts";
+
+/** A dispatcher's wait for an endpoint, a connection, credentials or the end of a backoff. */
+export interface Wait {
+  /** What is awaited. Undefined for a backoff. */
+  readonly queue?: Pick<WaitQueue, "awaited" | "unavailableError">;
+  /** The error of an earlier attempt, which the call fails with if its deadline passes during this wait. */
+  readonly failure?: RpcError | undefined;
+  stop(): void;
+}
+
+/** The wait of a dispatcher that is about to join `queue`. Its duration goes into the call's record. */
+export function queueWait(dispatcher: Dispatcher, queue: WaitQueue, failure: RpcError | undefined): Wait {
+  const { log, plan } = dispatcher.call;
+  const sinceMs = plan.core.turn.now();
+  const stop = (): void => {
+    queue.leave(dispatcher);
+    log.waited(plan.core.turn.now() - sinceMs);
+  };
+  return { queue, failure, stop };
+}
+
+/** Calls `onEnd` after a backoff. A client that begins to close fails the dispatcher at once. */
+export function backoffWait(dispatcher: Dispatcher, delayMs: number, onEnd: () => void): Wait {
+  const { clock, backingOff } = dispatcher.call.plan.core;
+  const cancelTimer = clock.after(delayMs, onEnd);
+  backingOff.add(dispatcher);
+  const stop = (): void => {
+    cancelTimer();
+    backingOff.delete(dispatcher);
+  };
+  return { stop };
+}
+
+/** Passes the credentials to `onEnd`, or fails the dispatcher. A closing client fails it after the grace period. */
+export function credentialsWait(
+  dispatcher: Dispatcher,
+  credentials: Promise<Metadata>,
+  onEnd: (secrets: Metadata) => void,
+): Wait {
+  const { awaitingCredentials } = dispatcher.call.plan.core;
+  awaitingCredentials.add(dispatcher);
+  credentials.then(
+    (secrets) => void (dispatcher.isOver || onEnd(secrets)),
+    (error: unknown) => dispatcher.fail(RpcError.from(error, "unauthenticated")),
+  );
+  return { queue: { awaited: "its credentials" }, stop: () => void awaitingCredentials.delete(dispatcher) };
+}
+
+/** The error of a call whose time is up, with the reason for its dispatcher's wait. */
+export function timeoutError({ call, route, wait }: Dispatcher, text: string): RpcError {
+  if (wait?.queue === undefined) return new RpcError("deadline_exceeded", text);
+  // With `waitForReady`, the fact that no endpoints are left is more useful than the last endpoint's error.
+  const hasLeft = call.options?.waitForReady === true && route.endpoints.length === 0;
+  if (wait.failure === undefined || hasLeft) return waitTimedOut(text, wait.queue);
+  return RpcError.with(wait.failure, `No server was ready in time: ${wait.failure.message}`, {});
+}
