@@ -88,8 +88,10 @@ function parseEndpoint(id: string, isHttp: boolean, toHttpUrl?: (target: string)
   }
   if (!isHttp && toHttpUrl === undefined) throw malformed(id, `expected "host:port", not a URL: ${needsHttp}`);
   if (/[@?#]/.test(url) || !URL.canParse(url)) throw malformed(id, 'expected a URL such as "https://host:port/prefix"');
-  const { protocol, hostname, port, href } = new URL(url);
-  return { id, address: `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`, url: href.replace(/\/+$/, "") };
+  const { protocol, hostname, port, pathname, href } = new URL(url);
+  // Over HTTP the path is a prefix. A WebSocket opens the path itself, and proxies tell `/rpc/` from `/rpc`.
+  const slash = isHttp || pathname === "/" ? "" : "/";
+  return { id, address: `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`, url: href.replace(/\/+$/, slash) };
 }
 
 /** Applies the option `serverName` to an address, which it sees as an instance with default values. */

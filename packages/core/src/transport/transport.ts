@@ -70,7 +70,7 @@ export interface ConnectOptions extends EndOptions {
   readonly proxy?: ByteConnectOptions["proxy"];
   /** @internal The client's option `authority`. */
   readonly authority?: string | undefined;
-  /** @internal The server's URL without a trailing slash, if the target is one; `//name:port` if DNS resolved it. */
+  /** @internal The target's URL, or `//name:port` if DNS resolved it. Has no trailing slash if the protocol is HTTP. */
   readonly url?: string | undefined;
   /** Longest time until the connection is ready, in milliseconds. */
   readonly connectTimeoutMs: number;

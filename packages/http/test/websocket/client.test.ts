@@ -110,7 +110,7 @@ test("a WebSocket class that throws, or the option proxy, fails the call with th
     throw new Error(`Mixed content: ${url}`);
   } as never;
   for (const [proxy, message] of [
-    [undefined, /Mixed content: wss:\/\/app.example\/rpc /],
+    [undefined, /Mixed content: wss:\/\/app.example\/rpc\/ /],
     [true, /does not support the option proxy/],
   ] as const) {
     const client = createClient({ target: "WSS://app.example/rpc/", transport: webSocket({ WebSocket }), proxy });
