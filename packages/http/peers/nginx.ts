@@ -113,3 +113,29 @@ test("nginx's error page is unavailable, and a stream that loses its server fail
   await assert.rejects(items.next(), { code: "unavailable" });
   await assert.rejects(plain.echo({ text: "x" }), { code: "unavailable", handled: "maybe", message: /status 502/ });
 });
+
+for (const name of ["HTTP/1.1 load balancer", "nginx", "HAProxy"] as const) {
+  test(`with trustedProxies, a client cannot choose its address, scheme or host [${name}]`, async () => {
+    const Caller = service("proxies.Caller", { describe: unary() });
+    await using server = createServer().handle(Caller, {
+      describe: (_, { peer, authority }) => ({
+        address: peer.address,
+        secure: peer.secure,
+        host: authority?.split(":")[0],
+      }),
+    });
+    const { port } = await server.listen({ transport: http({ trustedProxies: ["127.0.0.1"] }) });
+    await using proxy = await ReverseProxy.start(name, [port, port, port]);
+    const url = `http://127.0.0.1:${proxy.ports.plain}`;
+    const prefix = name === "HTTP/1.1 load balancer" ? "/rpc" : "/stock";
+    const httpVersion = prefix === "/rpc" ? "1.1" : "2";
+    await using client = createClient({ target: url + prefix, transport: http({ httpVersion }) });
+    const metadata = {
+      "x-forwarded-for": "203.0.113.7",
+      "x-forwarded-proto": "https",
+      "x-forwarded-host": "other.example",
+    };
+    const seen = await client.service(Caller).describe(null, { metadata, waitForReady: true, timeoutMs: 60_000 });
+    assert.deepEqual(seen, { address: "127.0.0.1:0", secure: false, host: "127.0.0.1" });
+  });
+}
