@@ -78,7 +78,8 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
       return true;
     case "generate": {
       const [first, ...services] = command.inputs;
-      const lossless = { ...options, optional: false, lossless: true };
+      const onWarning = (message: string): void => terminal.printError(message);
+      const lossless = { ...options, optional: false, lossless: true, onWarning };
       const text = isAddress(first)
         ? moduleOfProto(await protoOfRemote(at(first), services), lossless)
         : generateModule(command.inputs, lossless);

@@ -30,4 +30,10 @@ test("shop.gen.ts is up to date", async (t) => {
     ...out,
   ]);
   assert.ok(ok, output);
+  const unreadable = Array.from(output.matchAll(/^ {2}org\.acme\.shop\.Shop\$(.*)$/gm), ([, field]) => field);
+  const names = ["created", "sum", "steps", "sorted", "filled", "chosen", "switched"];
+  assert.deepEqual(
+    unreadable,
+    names.map((name) => `Computed.${name}`),
+  );
 });

@@ -51,6 +51,14 @@ export function generatedSuite(
       await assert.rejects(shop.search({}), { error: "closed", data: { code: 7, until: "Monday" } });
     });
 
+    await t.test("omitted fields have the values of their initializers, and null stays null", async () => {
+      const initial = await shop.inspectFilter(null);
+      assert.match(initial ?? "", /pageSize=Integer\[50\]/);
+      assert.equal(await shop.inspectFilter({}), initial);
+      const filter = await shop.clearSort([{ pageSize: 0, state: null }, null]);
+      assert.deepEqual([filter?.pageSize, filter?.state, filter?.sort, filter?.page], [0, null, null, 2]);
+    });
+
     await t.test("a misspelt field is an error", async () => {
       // @ts-expect-error the field is `limit`
       await assert.rejects(shop.search({ limt: 3 }), { code: "invalid_argument", message: /limt.*limit/ });
@@ -96,6 +104,8 @@ export function generatedSuite(
         tags: (given) => ({ data: given?.data?.toReversed() ?? null }),
         sample: () => null,
         inspect: (order) => shop.inspect(order),
+        inspectFilter: (filter) => shop.inspectFilter(filter),
+        clearSort: (request) => shop.clearSort(request),
         mirror: (point) => point,
         same: (value) => value,
         then_: () => ({}),

@@ -12,6 +12,7 @@ import {
   date,
   enumeration,
   f32,
+  f64,
   i16,
   i32,
   i8,
@@ -37,11 +38,13 @@ export const idl: EmbeddedIdl = {
   format: "java",
   files: {
     "org.acme.shop.Shop": `{
+  "clearSort": "clearSort(org.acme.shop.Shop$Filter, org.acme.shop.Shop$Computed)",
   "describe": "describe(long)",
   "describeWithIntArrayAndList": "describe(int[], java.util.List)",
   "describeWithString": "describe(java.lang.String)",
   "get": "get(java.lang.Object)",
   "inspect": "inspect(org.acme.shop.Shop$Order)",
+  "inspectFilter": "inspectFilter(org.acme.shop.Shop$Filter)",
   "mirror": "mirror(org.acme.shop.Shop$Point)",
   "same": "same(java.lang.Object)",
   "sample": "sample()",
@@ -214,6 +217,61 @@ export const StringArrayResult = message({
 export interface StringArrayResult extends Infer<typeof StringArrayResult> {}
 export interface StringArrayResultInput extends InferInput<typeof StringArrayResult> {}
 
+/** `org.acme.shop.Shop$Filter` */
+export const Filter = message({
+  page: optional(i32, { default: 2 }),
+  pageSize: optional(i32, { default: 50 }),
+  offset: optional(nullable(i32), { default: 5 }),
+  cursor: optional(int64, { default: 7n }),
+  region: optional(nullable(string), { default: "eu" }),
+  sort: optional(nullable(string), { default: "id" }),
+  prefix: optional(nullable(string), { default: "" }),
+  isExact: optional(bool, { default: true }),
+  isActive: optional(nullable(bool), { default: true }),
+  isDeleted: optional(nullable(bool), { default: false }),
+  separator: optional(string, { default: "," }),
+  small: optional(nullable(i16), { default: -300 }),
+  zero: implicit(i32),
+  boxedZero: optional(nullable(i32), { default: 0 }),
+  large: optional(i32, { default: 100000 }),
+  max: optional(int64, { default: 9223372036854775807n }),
+  min: optional(nullable(int64), { default: 1n }),
+  weight: optional(f64, { default: 0.25 }),
+  bound: optional(nullable(f64), { default: Infinity }),
+  ratio: optional(nullable(f32), { default: 0.10000000149011612 }),
+  state: optional(nullable(State), { default: "PAID" }),
+  day: optional(nullable(DayOfWeek), { default: "FRIDAY" }),
+  price: optional(nullable(BigDecimal), { default: () => ({ value: "10" }) }),
+  tags: optional(nullable(array(nullable(string))), { default: () => [] }),
+  ids: optional(nullable(set(nullable(int64))), { default: () => new Set() }),
+  labels: optional(nullable(record(nullable(string))), { default: () => ({}) }),
+  retries: optional(i32, { default: 3 }),
+}, { name: "org.acme.shop.Shop$Filter" });
+export interface Filter extends Infer<typeof Filter> {}
+export interface FilterInput extends InferInput<typeof Filter> {}
+
+/** `org.acme.shop.Shop$Computed` */
+export const Computed = message({
+  /** Has an initializer that Pipit cannot read. If omitted, Dubbo 3.3 reads null, 0 or false. */
+  created: implicit(nullable(date)),
+  /** Has an initializer that Pipit cannot read. If omitted, Dubbo 3.3 reads null, 0 or false. */
+  sum: implicit(i32),
+  /** Has an initializer that Pipit cannot read. If omitted, Dubbo 3.3 reads null, 0 or false. */
+  steps: implicit(nullable(array(i32, { name: "[int" }))),
+  /** Has an initializer that Pipit cannot read. If omitted, Dubbo 3.3 reads null, 0 or false. */
+  sorted: implicit(nullable(record(nullable(string)))),
+  /** Has an initializer that Pipit cannot read. If omitted, Dubbo 3.3 reads null, 0 or false. */
+  filled: implicit(nullable(array(nullable(string)))),
+  kept: optional(i32, { default: 4 }),
+  /** Has an initializer that Pipit cannot read. If omitted, Dubbo 3.3 reads null, 0 or false. */
+  chosen: implicit(i32),
+  /** Has an initializer that Pipit cannot read. If omitted, Dubbo 3.3 reads null, 0 or false. */
+  switched: implicit(i32),
+  given: implicit(nullable(string)),
+}, { name: "org.acme.shop.Shop$Computed" });
+export interface Computed extends Infer<typeof Computed> {}
+export interface ComputedInput extends InferInput<typeof Computed> {}
+
 /** `org.acme.shop.Shop$Point` */
 export const Point = message({
   x: optional(int64, { default: 0n }),
@@ -248,6 +306,10 @@ export const Shop = service("org.acme.shop.Shop", {
   inspect: unary(nullable(Order), nullable(string)),
   /** `Object same(Object value)` */
   same: unary(any, any),
+  /** `String inspectFilter(Filter filter)` */
+  inspectFilter: unary(nullable(Filter), nullable(string)),
+  /** `Filter clearSort(Filter filter, Computed unused)` */
+  clearSort: unary(tuple([nullable(Filter), nullable(Computed)]), nullable(Filter)),
   /** `Point mirror(Point point)` */
   mirror: unary(nullable(Point), nullable(Point)),
   /** `void then()` */

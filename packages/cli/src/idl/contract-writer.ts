@@ -14,6 +14,8 @@ export interface ImportOptions {
   readonly int64?: "bigint" | "number" | "string" | undefined;
   /** The folders in which imported files are searched first. */
   readonly includePaths?: readonly string[] | undefined;
+  /** Receives a message about something that the module cannot represent. */
+  readonly onWarning?: ((message: string) => void) | undefined;
 }
 
 /** The name of the codec for a signed 64-bit integer, for each value of `--int64`. */

@@ -267,14 +267,16 @@ export class ValueDecoder {
   }
 
   #field(field: FieldSchema, sent: unknown): unknown {
-    // Java sends null for an absent value.
-    const isAbsent = sent === undefined || (sent === null && field.optional === true);
+    const isNullable = typeof field.of === "object" && field.of.type === "nullable";
+    // Java sends null for an absent value. In a generated class, the default is an initializer, which null has replaced.
+    const keepsNull = this.#isLossless && isNullable && this.#defaults.has(field);
+    const isAbsent = sent === undefined || (sent === null && field.optional === true && !keepsNull);
     if (!isAbsent) return this.read(field.of, sent);
     if (field.optional === true) {
       const makeDefault = this.#defaults.get(field);
       return makeDefault === undefined ? absent : makeDefault();
     }
-    return typeof field.of === "object" && field.of.type === "nullable" ? null : this.read(field.of, undefined);
+    return isNullable ? null : this.read(field.of, undefined);
   }
 
   /** Converts a Java object to a tagged union value. The object's class name selects the union case. */

@@ -205,8 +205,8 @@ export class ValueEncoder {
   }
 
   /**
-   * Writes an object with the class and the further fields in `unknown`, if given. Omitted fields are not sent, so Java
-   * keeps their initial values, except those with an explicit default.
+   * Writes an object with the class and the further fields in `unknown`, if given. An omitted field is sent only if it has
+   * an explicit default. Otherwise Java reads its initial value, or zero from Dubbo 3.3 on.
    */
   #object(name: string, fields: readonly FieldSchema[], value: object, unknown: JavaObject | undefined): void {
     const object = value as Record<string, unknown>;

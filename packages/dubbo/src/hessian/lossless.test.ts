@@ -12,6 +12,7 @@ import {
   int64String,
   message,
   nullable,
+  optional,
   string,
   struct,
 } from "@pipit/codec";
@@ -42,7 +43,13 @@ test("a long may be given as a safe number or a string, if its codec permits it"
   assert.equal(hessian(int64String).decode(hessian(int64String).encode("-9007199254740993")), "-9007199254740993");
 });
 
-test("omitted fields of a message are not sent, so Java keeps their initial values", () => {
+test("an omitted field with a default is sent, and null does not become that default", () => {
+  const query = hessian(message({ sort: optional(nullable(string), { default: "id" }) }, { name: "a.Query" }));
+  assert.equal(hex(query.encode({})), hex(query.encode({ sort: "id" })));
+  assert.deepEqual(query.decode(query.encode({ sort: null })), { sort: null });
+});
+
+test("omitted fields of a message are not sent", () => {
   const OnlyName = struct({ name: nullable(string) }, { name: "a.User" });
   assert.equal(hex(hessian(User).encode({ name: null })), hex(hessian(OnlyName).encode({ name: null })));
   assert.deepEqual(hessian(User).decode(hessian(User).encode({})), { id: 0n, name: null });

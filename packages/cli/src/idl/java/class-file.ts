@@ -5,6 +5,7 @@ import { type JavaType, parseSignature, type Signature } from "./signature.ts";
 export const Access = {
   public: 0x1,
   static: 0x8,
+  final: 0x10,
   transient: 0x80,
   interface: 0x200,
   abstract: 0x400,
@@ -23,6 +24,8 @@ export interface Member {
   /** Empty unless the class was compiled with `javac -parameters`. */
   readonly parameterNames: readonly string[];
   readonly isDeprecated: boolean;
+  /** A method's bytecode. Only in a {@link ClassCode}. */
+  readonly code?: Buffer;
 }
 
 /** The declarations in a class file. */
@@ -36,11 +39,34 @@ export interface ClassFile {
   readonly methods: readonly Member[];
 }
 
+/** A number or string in the constant pool. A `long` is a bigint. */
+export type Constant = number | bigint | string;
+
+/** A field or method that an instruction refers to. */
+export interface Reference {
+  readonly owner: string;
+  readonly name: string;
+  readonly descriptor: Signature;
+}
+
+/** A class file with the bytecode of its methods, and the constant pool that the bytecode refers to. */
+export interface ClassCode extends ClassFile {
+  /** Undefined for other constants, such as classes. */
+  constantAt(index: number): Constant | undefined;
+  referenceAt(index: number): Reference;
+}
+
 /** The size of a constant pool entry after its tag, by tag. Tag 1 is a string, whose size varies. */
 const constantSizes = [0, 0, 0, 4, 4, 8, 8, 2, 2, 4, 4, 4, 4, 0, 0, 3, 2, 4, 4, 2, 2];
+const [stringTag, nameAndTypeTag] = [8, 12];
 
-/** Parses a class file of any Java version. @throws Error if it is malformed */
-export function parseClassFile(bytes: Buffer): ClassFile {
+/**
+ * Parses a class file of any Java version.
+ *
+ * @param withCode whether to return a {@link ClassCode}, which retains `bytes`
+ * @throws Error if the file is malformed
+ */
+export function parseClassFile(bytes: Buffer, withCode: boolean): ClassFile | ClassCode {
   if (bytes.readUInt32BE(0) !== 0xcafebabe) throw new Error("it is not a class file");
   let pos = 8;
   const u16 = (): number => bytes.readUInt16BE((pos += 2) - 2);
@@ -64,8 +90,7 @@ export function parseClassFile(bytes: Buffer): ClassFile {
   const [texts, signatures]: [string[], Signature[]] = [[], []];
   const text = (index = u16()): string => (texts[index] ??= readModifiedUtf8(bytes, constant(index, 1)));
   const signature = (index = u16()): Signature => (signatures[index] ??= parseSignature(text(index)));
-  const classType = (): JavaType => {
-    const index = u16();
+  const classType = (index = u16()): JavaType => {
     // Only `Object` and modules have no superclass.
     return { name: index === 0 ? "" : text(bytes.readUInt16BE(constant(index, 7))).replaceAll("/", "."), args: [] };
   };
@@ -75,7 +100,8 @@ export function parseClassFile(bytes: Buffer): ClassFile {
       const [name, end] = [text(), pos + 4 + bytes.readUInt32BE(pos)];
       pos += 4;
       if (name === "Signature") found.signature = signature();
-      else if (name === "Exceptions") found.exceptions = list(classType);
+      else if (name === "Exceptions") found.exceptions = list(() => classType());
+      else if (name === "Code" && withCode) found.code = bytes.subarray(pos + 8, pos + 8 + bytes.readUInt32BE(pos + 4));
       else if (name === "Deprecated") found.isDeprecated = true;
       else if (name === "EnclosingMethod") found.isLocal = true;
       else if (name === "MethodParameters") {
@@ -93,9 +119,37 @@ export function parseClassFile(bytes: Buffer): ClassFile {
     return { name, flags, descriptor, ...defaults, ...attributes() };
   };
   const [flags, { name }] = [u16(), classType()];
-  const erased: Signature = { variables: new Map(), parameters: [], types: [classType(), ...list(classType)] };
+  const erased: Signature = { variables: new Map(), parameters: [], types: [classType(), ...list(() => classType())] };
   const [fields, methods] = [list(member), list(member)];
-  return { name, flags, fields, methods, signature: erased, isLocal: false, ...attributes() };
+  const file: ClassFile = { name, flags, fields, methods, signature: erased, isLocal: false, ...attributes() };
+  if (!withCode) return file;
+  const constantAt = (index: number): Constant | undefined => {
+    const at = constants[index] ?? 0;
+    return bytes[at] === stringTag ? text(bytes.readUInt16BE(at + 1)) : readNumber(bytes, at);
+  };
+  const referenceAt = (index: number): Reference => {
+    const at = (constants[index] ?? 0) + 1;
+    const nameAndType = constant(bytes.readUInt16BE(at + 2), nameAndTypeTag);
+    const [name, descriptor] = [text(bytes.readUInt16BE(nameAndType)), signature(bytes.readUInt16BE(nameAndType + 2))];
+    return { owner: classType(bytes.readUInt16BE(at)).name, name, descriptor };
+  };
+  return { ...file, constantAt, referenceAt };
+}
+
+/** Reads the constant whose tag is at `pos`, if it is an int, float, long or double. */
+function readNumber(bytes: Buffer, pos: number): number | bigint | undefined {
+  switch (bytes[pos]) {
+    case 3:
+      return bytes.readInt32BE(pos + 1);
+    case 4:
+      return bytes.readFloatBE(pos + 1);
+    case 5:
+      return bytes.readBigInt64BE(pos + 1);
+    case 6:
+      return bytes.readDoubleBE(pos + 1);
+    default:
+      return undefined;
+  }
 }
 
 /** Decodes a length-prefixed string in Java's modified UTF-8, in which each UTF-16 code unit has 1 to 3 bytes. */

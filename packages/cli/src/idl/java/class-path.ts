@@ -1,7 +1,7 @@
 /** Finds Java classes in jars and class folders, as the JVM's class path does. */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { type ClassFile, parseClassFile } from "./class-file.ts";
+import { type ClassCode, type ClassFile, parseClassFile } from "./class-file.ts";
 import { type JavaType, resolver } from "./signature.ts";
 import { readZip, type ZipEntries } from "./zip.ts";
 
@@ -11,7 +11,7 @@ const maxNestedBytes = 1024 * 2 ** 20;
 
 /** The classes of some jars and folders. If several have the same class, the first wins. */
 export class ClassPath {
-  readonly #readers = new Map<string, () => ClassFile>();
+  readonly #readers = new Map<string, (withCode: boolean) => ClassFile>();
 
   /** Lists the classes of jars and folders, without parsing them yet. @throws Error if one cannot be read */
   constructor(paths: readonly string[]) {
@@ -29,8 +29,10 @@ export class ClassPath {
       const name = /^(?!META-INF)(?:(?:BOOT|WEB)-INF\/classes\/)?(.+)\.class$/s.exec(path)?.[1]?.replaceAll("/", ".");
       if (name === undefined || this.#readers.has(name)) continue;
       let file: ClassFile | undefined;
-      const parse = (): ClassFile => ({ ...parseClassFile(extract(maxClassBytes)), name });
-      this.#readers.set(name, () => (file ??= reading(`${path} in ${archive}`, parse)));
+      let code: ClassFile | undefined;
+      const parse = (withCode: boolean): ClassFile =>
+        reading(`${path} in ${archive}`, () => ({ ...parseClassFile(extract(maxClassBytes), withCode), name }));
+      this.#readers.set(name, (withCode) => (withCode ? (code ??= parse(true)) : (file ??= parse(false))));
     }
     let bytesLeft = maxNestedBytes;
     for (const [path, extract] of entries) {
@@ -48,7 +50,12 @@ export class ClassPath {
 
   /** Returns a class by its binary name, or undefined if it is missing. @throws Error if its file is malformed */
   get(name: string): ClassFile | undefined {
-    return this.#readers.get(name)?.();
+    return this.#readers.get(name)?.(false);
+  }
+
+  /** Like {@link get}, with the bytecode. Separate, so that {@link all} does not keep every class file in memory. */
+  codeOf(name: string): ClassCode | undefined {
+    return this.#readers.get(name)?.(true) as ClassCode | undefined;
   }
 
   /** Parses all classes, and returns them sorted by name. */

@@ -1,7 +1,8 @@
 /** Writes the module of `pipit generate` for Java interfaces. */
 import { basename } from "node:path";
 import { bracket, commented, type SourceText } from "../../text/source-text.ts";
-import { ContractWriter, type ImportOptions, type TypeModel } from "../contract-writer.ts";
+import { ContractWriter, type ImportOptions, literalOf, type TypeModel } from "../contract-writer.ts";
+import type { FieldDefault } from "./field-defaults.ts";
 import { embeddedFiles, type JavaMethod, readServices, typeName } from "./java-services.ts";
 import type { Declared, Shape } from "./java-types.ts";
 import { typeText } from "./signature.ts";
@@ -11,18 +12,22 @@ type Writer = ContractWriter<Declared>;
 /** The type of enum constants that are newer than the jar. Its brand keeps misspelt constants from compiling. */
 const unknownConstant = "UnknownConstant";
 
+const unreadableComment = "Has an initializer that Pipit cannot read. If omitted, Dubbo 3.3 reads null, 0 or false.";
+
 const model: TypeModel<Declared> = {
   constantNames({ type, kind }) {
     const prefix = kind === "unknownSubclass" ? "Other" : "";
     return [prefix + typeName(type), prefix + typeName(type, type.name.split(/[.$]/).slice(-2).join("."))];
   },
-  define(writer, { kind, type, members, constants }) {
+  define(writer, { kind, type, members, constants, unreadable }) {
     const options = `{ name: ${JSON.stringify(type.name)} }`;
     if (kind === "enumeration") {
       const texts = constants.map((constant) => JSON.stringify(constant));
       return bracket("javaEnum([", texts, `], ${options})`);
     }
-    const texts = Array.from(members, ([name, shape]) => writer.member(name, "", () => source(writer, shape)));
+    const texts = Array.from(members, ([name, shape]) =>
+      writer.member(name, unreadable.has(name) ? unreadableComment : "", () => source(writer, shape)),
+    );
     const open = `${writer.import(kind === "unknownSubclass" ? "message" : kind)}({`;
     return bracket(open, texts, kind === "union" ? "})" : `}, ${options})`);
   },
@@ -34,9 +39,10 @@ const model: TypeModel<Declared> = {
 /** Returns the source of a module with the contracts of the interfaces among `inputs`. */
 export function generateJava(inputs: readonly string[], options: ImportOptions): string {
   const java = readServices(inputs, options);
+  warnOfUnreadable(java.declared, options);
   const writer = new ContractWriter(model, java.declared, options);
   writer.embed("java", embeddedFiles(java));
-  writer.constant([unknownConstant]);
+  for (const name of [unknownConstant, "NaN", "Infinity"]) writer.constant([name]);
   if (java.declared.some(({ kind }) => kind === "enumeration")) declareEnumHelper(writer);
   const constants = Array.from(java.services.keys(), (name) => writer.constant([typeName({ name, args: [] })]));
   writer.reserve(java.declared);
@@ -73,10 +79,21 @@ function source(writer: Writer, shape: Shape): string {
   if (of === undefined) return writer.import(codec);
   const args = of.map((one) => source(writer, one));
   if (codec === "tuple") return writer.call(codec, `[${args.join(", ")}]`);
-  const texts = Object.entries(options ?? {}).map(([name, value]) => {
-    return `{ ${name}: ${typeof value === "bigint" ? `${value}n` : JSON.stringify(value)} }`;
-  });
+  const texts = Object.entries<FieldDefault>(options ?? {}).map(
+    ([name, value]) => `{ ${name}: ${valueSource(value)} }`,
+  );
   return writer.call(codec, ...args, ...texts);
+}
+
+function valueSource(value: FieldDefault): string {
+  if (typeof value === "object") return value.source;
+  return typeof value === "bigint" ? `${value}n` : (literalOf(value) as string);
+}
+
+function warnOfUnreadable(declared: readonly Declared[], { onWarning }: ImportOptions): void {
+  const fields = declared.flatMap(({ unreadable }) => Array.from(unreadable, ([name, owner]) => `  ${owner}.${name}`));
+  const text = "Cannot read the initializers of these fields. Always set them, or Dubbo 3.3 reads null, 0 or false:";
+  if (fields.length > 0) onWarning?.([text, ...new Set(fields)].join("\n"));
 }
 
 function declaredIn(shape: Shape): Declared[] {

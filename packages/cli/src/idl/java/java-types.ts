@@ -1,10 +1,16 @@
 /** Maps Java types to the codecs for what Dubbo's Hessian2 serialization sends. */
 import { Access, type ClassFile } from "./class-file.ts";
 import type { ClassPath } from "./class-path.ts";
+import { type FieldDefault, toDefault } from "./field-defaults.ts";
+import { initializersOf } from "./initializers.ts";
 import { type JavaType, objectType, resolver, simpleName, typeText } from "./signature.ts";
 
 /** A codec, as the name of its export in `pipit` with its arguments, or as a type that the module declares. */
-export type Shape = Declared | { readonly codec: string; readonly of?: readonly Shape[]; readonly options?: object };
+export type Shape =
+  | Declared
+  | { readonly codec: string; readonly of?: readonly Shape[]; readonly options?: ShapeOptions };
+
+type ShapeOptions = { readonly name: string } | { readonly default: FieldDefault };
 
 /** A Java class, with type arguments, that gets a constant in the generated module. */
 export interface Declared {
@@ -15,6 +21,8 @@ export interface Declared {
   readonly members: Map<string, Shape>;
   /** The constants of an enum. */
   readonly constants: string[];
+  /** The fields whose initializer cannot be read, each with the class that declares it. */
+  readonly unreadable: Map<string, string>;
 }
 
 /** Builds a table from groups of space-separated names. */
@@ -36,7 +44,7 @@ const scalars = table({
   uuid: "java.util.UUID",
 });
 
-const zeros: Readonly<Record<string, unknown>> = { bool: false, string: "\0", int64: 0n, int64String: "0" };
+const zeros: Readonly<Record<string, FieldDefault>> = { bool: false, string: "\0", int64: 0n, int64String: "0" };
 
 /** The element names that Hessian2 abbreviates in array types. */
 const arrayElements = table({ string: "java.lang.String", object: "java.lang.Object", date: "java.util.Date" });
@@ -157,14 +165,15 @@ export class JavaTypes {
     const known = this.declared.get(key);
     if (known !== undefined) return known;
     if (this.declared.size === maxDeclared) throw new Error(`The interfaces use more than ${maxDeclared} types`);
-    const declared: Declared = { kind, type, members: new Map(), constants: [] };
+    const declared: Declared = { kind, type, members: new Map(), constants: [], unreadable: new Map() };
     this.declared.set(key, declared);
     this.#unfilled.push(() => fill(declared));
     return declared;
   }
 
   /** Adds the serialized fields of a class, starting with those of its superclasses. */
-  #addFields({ type, members }: Declared): void {
+  #addFields({ type, members, unreadable }: Declared): void {
+    const initializerOf = initializersOf(this.#classes, type.name);
     const chain: [ClassFile, JavaType][] = [];
     for (const one of this.#classes.supertypes(type).values()) {
       const file = this.find(one.name, `the superclass of ${chain[0]?.[0].name}`);
@@ -178,15 +187,20 @@ export class JavaTypes {
         if (flags & (Access.static | Access.transient | Access.synthetic) || name === "$unknown") continue;
         const fieldType = resolve(signature.types[0]);
         const shape = this.#nonNull(fieldType, `${file.name}.${name}`);
-        const isZero = isRecord && isPrimitive(fieldType) && "codec" in shape;
-        // Java cannot construct a record without its primitive components. An explicit default is always sent.
-        if (isZero)
-          members.set(name, { codec: "optional", of: [shape], options: { default: zeros[shape.codec] ?? 0 } });
-        else
-          members.set(name, {
-            codec: "implicit",
-            of: [isPrimitive(fieldType) ? shape : { codec: "nullable", of: [shape] }],
-          });
+        const codec = "codec" in shape ? shape.codec : shape.kind;
+        const zero = isPrimitive(fieldType) ? (zeros[codec] ?? 0) : null;
+        const initializer = isRecord ? null : (initializerOf(file.name, name) ?? null);
+        const initial = initializer === null ? zero : toDefault(initializer, codec, fieldType.name);
+        if (initial === undefined) unreadable.set(name, file.name);
+        else unreadable.delete(name);
+        // Only an explicit default is sent for an omitted field. Dubbo 3.3 runs no initializers, and Java cannot
+        // construct a record without its primitive components.
+        const isSent = initial !== undefined && initial !== null && (isRecord || !Object.is(initial, zero));
+        const of = [isPrimitive(fieldType) ? shape : { codec: "nullable", of: [shape] }];
+        members.set(
+          name,
+          isSent ? { codec: "optional", of, options: { default: initial } } : { codec: "implicit", of },
+        );
       }
     }
   }

@@ -6,6 +6,7 @@ import { after, test } from "node:test";
 import { deflateRawSync } from "node:zlib";
 import type { Codec } from "@pipit/codec";
 import { generateModule } from "../../generate-command.ts";
+import { Op } from "./bytecode.ts";
 import { Access } from "./class-file.ts";
 import { loadJava } from "./load-java.ts";
 import { readZip } from "./zip.ts";
@@ -15,7 +16,9 @@ import { readZip } from "./zip.ts";
 const folder = mkdtempSync(join(tmpdir(), "pipit-java-"));
 after(() => rmSync(folder, { recursive: true }));
 
-type MemberSpec = readonly [name: string, signature: string, flags?: number];
+/** `code` gets a function that returns the index of a reference to a field or method of the class `a.Query`. */
+type MemberSpec = readonly [name: string, signature: string, flags?: number, code?: (ref: Ref) => number[]];
+type Ref = (name: string, descriptor: string) => number[];
 
 /** Builds a class file. Signatures also serve as descriptors, which the parser permits. */
 function classFile(
@@ -28,9 +31,36 @@ function classFile(
   const pool = [[1, 0, 1, 65], [7, 0, 1], [5, 0, 0, 0, 0, 0, 0, 0, 0], []];
   const text = (value: string): number[] =>
     u16(pool.push([1, ...u16(Buffer.byteLength(value)), ...Buffer.from(value)]));
+  const add = (...entry: number[]): number[] => u16(pool.push(entry));
+  const ref: Ref = (name, type) => add(9, ...add(7, ...text("a/Query")), ...add(12, ...text(name), ...text(type)));
+  const codeAttribute = (code: number[]): number[] => [
+    0,
+    1,
+    ...text("Code"),
+    0,
+    0,
+    ...u16(code.length + 12),
+    0,
+    9,
+    0,
+    9,
+    0,
+    0,
+    ...u16(code.length),
+    ...code,
+    0,
+    0,
+    0,
+    0,
+  ];
   const members = (all: readonly MemberSpec[]): number[] => [
     ...u16(all.length),
-    ...all.flatMap(([name, type, own = Access.public]) => [...u16(own), ...text(name), ...text(type), 0, 0]),
+    ...all.flatMap(([name, type, own = Access.public, code]) => [
+      ...u16(own),
+      ...text(name),
+      ...text(type),
+      ...(code === undefined ? [0, 0] : codeAttribute(code(ref))),
+    ]),
   ];
   const attributes = [0, 1, ...text("Signature"), 0, 0, 0, 2, ...text(signature)];
   const body = [...u16(flags), 0, 2, 0, 2, 0, 0, ...members(fields), ...members(methods), ...attributes];
@@ -174,4 +204,52 @@ test("builds contracts at run time, with zero defaults for the primitives of a r
   );
   const codec = contract?.methods["move"]?.request as Codec<unknown>;
   assert.deepEqual(codec.decode(codec.encode({ next: { x: 1 } })), { x: 0n, next: { x: 1n, next: null } });
+});
+
+/** The inputs for a class with the fields `size` and `tags`, and with these constructors. */
+function queryWith(...constructors: [descriptor: string, code: (ref: Ref) => number[]][]): string[] {
+  const methods = constructors.map(([descriptor, code]): MemberSpec => ["<init>", descriptor, Access.public, code]);
+  const query = classFile(
+    0,
+    object,
+    [
+      ["size", "I"],
+      ["tags", "Ljava/util/List;"],
+    ],
+    methods,
+  );
+  return [jar("query.jar", zip({ "a/Api.class": api(["find", "(La/Query;)V"]), "a/Query.class": query })), "a.Api"];
+}
+
+const [loadThis, loadFirstInt] = [0x2a, 0x1b];
+const setSize = (ref: Ref, ...push: number[]): number[] => [loadThis, ...push, Op.putfield, ...ref("size", "I")];
+
+test("makes a constant initializer the default, also at run time", () => {
+  const inputs = queryWith(["()V", (ref) => [...setSize(ref, Op.bipush, 20), Op.return]]);
+  assert.match(generate(...inputs), /size: optional\(i32, \{ default: 20 \}\),\s+tags: implicit/);
+  const codec = loadJava(inputs)[0]?.methods["find"]?.request as Codec<unknown>;
+  assert.deepEqual(codec.decode(codec.encode({})), { size: 20, tags: null });
+});
+
+test("takes no argument for an initializer, and no constant that only one of several constructors sets", () => {
+  const fromArgument = (ref: Ref): number[] => [...setSize(ref, loadFirstInt), Op.return];
+  const constant = (ref: Ref): number[] => [...setSize(ref, Op.bipush, 20), Op.return];
+  const text = generate(...queryWith(["(I)V", fromArgument], ["(J)V", constant]));
+  assert.match(text, /message\(\{\s+size: implicit\(i32\)/);
+});
+
+test("names the fields of a constructor that is corrupt or does not end", () => {
+  const corrupt: ((ref: Ref) => number[])[] = [
+    () => [Op.sipush, 1],
+    () => [Op.getstatic, 0xff, 0xff],
+    () => [Op.lookupswitch, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xf0],
+    (ref) => [loadThis, Op.invokespecial, ...ref("<init>", "()V")],
+  ];
+  for (const code of corrupt) {
+    const warnings: string[] = [];
+    const onWarning = (message: string): void => void warnings.push(message);
+    const text = generateModule(queryWith(["()V", code]), { optional: false, lossless: true, onWarning });
+    assert.match(text, /initializer that Pipit cannot read.*\s+size: implicit\(i32\)/);
+    assert.match(warnings.join(), /:\n {2}a\.Query\.size\n {2}a\.Query\.tags$/);
+  }
 });

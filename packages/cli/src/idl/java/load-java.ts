@@ -17,7 +17,9 @@ export function loadJava(inputs: readonly string[], options: Pick<ImportOptions,
     if ("kind" in shape) return known.get(shape) as codecs.AnyCodec;
     const [maker, args] = [makers[shape.codec] as Maker, shape.of?.map(codecOf)];
     if (args === undefined) return maker as unknown as codecs.AnyCodec;
-    return shape.codec === "tuple" ? maker(args) : maker(...args, shape.options);
+    if (shape.codec === "tuple") return maker(args);
+    const given = shape.options !== undefined && "default" in shape.options ? shape.options.default : undefined;
+    return maker(...args, typeof given === "object" ? { default: given.create } : shape.options);
   };
   for (const declared of java.declared) {
     const { kind, type, members, constants } = declared;

@@ -27,6 +27,11 @@ public interface Shop extends Repository<Shop.Order, Long> {
 
   Object same(Object value);
 
+  /** Lists the values of a filter, or of {@code new Filter()} for null. */
+  String inspectFilter(Filter filter);
+
+  Filter clearSort(Filter filter, Computed unused);
+
   Point mirror(Point point);
 
   void then();
@@ -93,6 +98,82 @@ public interface Shop extends Repository<Shop.Order, Long> {
   class Query implements Serializable {
     String text;
     int limit;
+  }
+
+  abstract class Paging implements Serializable {
+    static final Integer DEFAULT_OFFSET = 5;
+    int page = 1;
+    int pageSize = 20;
+    Integer offset = DEFAULT_OFFSET;
+    long cursor;
+    String region;
+
+    Paging(long cursor, String region) {
+      this.cursor = cursor;
+      this.region = region;
+    }
+
+    void setPage(int page) {
+      this.page = page;
+    }
+  }
+
+  /** Has field initializers, which Dubbo 3.3 does not run. */
+  class Filter extends Paging {
+    String sort = "id";
+    String prefix = "";
+    boolean isExact = true;
+    Boolean isActive = Boolean.TRUE;
+    Boolean isDeleted = false;
+    char separator = ',';
+    Short small = -300;
+    int zero = 0;
+    Integer boxedZero = 0;
+    int large = 100_000;
+    long max = Long.MAX_VALUE;
+    Long min = 1L;
+    double weight = 0.25;
+    Double bound = Double.POSITIVE_INFINITY;
+    Float ratio = 0.1f;
+    State state = State.PAID;
+    DayOfWeek day = DayOfWeek.FRIDAY;
+    BigDecimal price = BigDecimal.TEN;
+    List<String> tags = new ArrayList<>();
+    Set<Long> ids = new HashSet<>();
+    Map<String, String> labels = new HashMap<>(4);
+    int retries = defaultRetries(); // as Lombok's @Builder.Default
+
+    Filter() {
+      super(7, "eu");
+      setPage(2);
+      pageSize = 50;
+    }
+
+    private static int defaultRetries() {
+      return 3;
+    }
+  }
+
+  /** Only {@code kept} has an initializer that can be read. */
+  class Computed implements Serializable {
+    Date created = new Date();
+    int sum = Entity.count + 1;
+    int[] steps = {1, 2};
+    Map<String, String> sorted = new TreeMap<>();
+    List<String> filled = new ArrayList<>();
+    int kept = 4;
+    int chosen = Entity.count > 0 ? 1 : 2;
+    int switched;
+    String given;
+
+    Computed(String given) {
+      this.given = Objects.requireNonNull(given).trim();
+      filled.add("a");
+      switch (sum) {
+        case 1, 2, 3 -> switched = 1;
+        default -> switched = 2;
+      }
+    }
   }
 
   class Page<T> implements Serializable {

@@ -36,6 +36,15 @@ public class ShopImpl implements Shop {
     return result;
   }
 
+  public String inspectFilter(Filter filter) {
+    return dump(filter == null ? new Filter() : filter);
+  }
+
+  public Filter clearSort(Filter filter, Computed unused) {
+    filter.sort = null;
+    return filter;
+  }
+
   public String describe(long number) {
     return "long " + number;
   }
