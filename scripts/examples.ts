@@ -1,7 +1,7 @@
 // `npm run test:examples -- [NAME…] [--tarball FILE] [--screenshots FOLDER]` copies each project of examples/ to an
 // empty folder, installs the packed tarball there, and runs the commands of the project's README.
 import assert from "node:assert/strict";
-import { cpSync, readFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { test, type TestContext } from "node:test";
 import { parseArgs } from "node:util";
@@ -11,6 +11,31 @@ import { temporaryFolder } from "./support/consumer.ts";
 import { packPipit } from "./support/packing.ts";
 import { projectsUnder, root } from "./support/repository.ts";
 import { installedPython } from "./support/tools.ts";
+
+/** A Next.js route that reads the user from `cookies()` and from locals. With two slots, concurrent calls are queued. */
+const routeWithCookies = `
+import { cookies } from "next/headers";
+import type { NextRequest } from "next/server";
+import { createServer, serverStream, service, string, struct } from "pipit";
+import { createLocals, type HttpHandler, httpHandler } from "pipit/http";
+
+const Account = service("app.Account", { names: serverStream(struct({}), string) });
+const currentUser = async () => (await cookies()).get("user")?.value;
+const jar = createLocals((request: NextRequest) => request.cookies);
+
+let rpc: HttpHandler | undefined;
+function create() {
+  const limits = { maxConcurrentCalls: 2, maxQueueWaitMs: 60_000, overloadProtection: false };
+  const server = createServer({ ...limits, identify: currentUser }).handle(Account, {
+    async *names(_, context) {
+      yield context.user;
+      await new Promise((resolve) => setTimeout(resolve));
+      yield (await currentUser()) ?? "";
+      yield jar.get(context)?.get("user")?.value ?? "";
+    },
+  });
+  return httpHandler(server, { locals: jar });
+}`;
 
 /** The check of each project, by its folder name. It gets the installed copy. */
 const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestContext) => Promise<void>>> = {
@@ -58,6 +83,15 @@ const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestCon
   },
 
   async nextjs(shell, project) {
+    const variants = {
+      "top-level": "create().fetch",
+      "first-use": "(request: Request) => (rpc ??= create()).fetch(request)",
+    };
+    for (const [name, handler] of Object.entries(variants)) {
+      const route = join(project, "app", name, "[...path]");
+      mkdirSync(route, { recursive: true });
+      writeFileSync(join(route, "route.ts"), `${routeWithCookies}\nexport const POST = ${handler};\n`);
+    }
     await shell.run("NEXT_TELEMETRY_DISABLED=1 npm run build", project);
     const port = await freePort();
     await shell
@@ -70,6 +104,17 @@ const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestCon
     const headers = { "content-type": "application/connect+json" };
     const stream = await fetch(`${url}/countTo`, { method: "POST", headers, body: '\0\0\0\0\n{"last":2}' });
     assert.deepEqual((await stream.text()).match(/\{.*?\}/g), ['{"number":1}', '{"number":2}', "{}"]);
+
+    for (const name of Object.keys(variants)) {
+      const callAs = async (user: string): Promise<void> => {
+        const init = { method: "POST", headers: { ...headers, cookie: `user=${user}` }, body: "\0\0\0\0\x02{}" };
+        const body = await (await fetch(`${origin}/${name}/app.Account/names`, init)).text();
+        const seen = body.match(/ada|bob|unauthenticated/g);
+        assert.deepEqual(seen, user === "" ? ["unauthenticated"] : [user, user, user], `${name}: ${body}`);
+      };
+      await callAs("ada");
+      await Promise.all(Array.from({ length: 10 }, () => ["ada", "bob", ""].map(callAs)).flat());
+    }
   },
 
   async "python-grpc"(shell, project) {

@@ -71,6 +71,11 @@ const sources: readonly OptionSource[] = [
     name: "HttpHandlerOptions",
   },
   {
+    heading: "httpHandler(server, options)",
+    file: "packages/http/src/server/adapters/http-handler.ts",
+    name: "MountOptions",
+  },
+  {
     heading: "http(options) of a client",
     file: "packages/http/src/transport/http-client.ts",
     name: "ConnectClientOptions",

@@ -1,5 +1,6 @@
 /// <reference types="node" preserve="true" />
 export { http, type HttpOptions } from "./http.ts";
 export { type OpenApiDocument, type OpenApiOptions, toOpenApi } from "./openapi/to-open-api.ts";
-export { type HttpHandler, httpHandler } from "./server/adapters/http-handler.ts";
+export { createLocals, type Locals } from "./server/access/locals.ts";
+export { type HttpHandler, httpHandler, type MountOptions } from "./server/adapters/http-handler.ts";
 export type { HttpHandlerOptions } from "./server/options.ts";

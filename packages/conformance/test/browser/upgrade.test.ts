@@ -4,10 +4,22 @@ import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test, type TestContext } from "node:test";
-import { channel, createClient, type ServerOptions, service, tcp, unary } from "pipit";
+import {
+  channel,
+  type Context,
+  createClient,
+  Metadata,
+  RpcError,
+  type ServerOptions,
+  serverStream,
+  service,
+  tcp,
+  unary,
+} from "pipit";
 import { http, httpHandler, type HttpHandlerOptions } from "pipit/http";
 import { webSocket } from "pipit/http/client";
 import { tcpStreams } from "pipit/transport-tcp";
+import { warningsOf } from "../support/warnings.ts";
 import { webSocketOver } from "../support/web-socket-client.ts";
 import { Lab } from "./contract.ts";
 import { labServer } from "./lab-server.ts";
@@ -27,13 +39,13 @@ for (const place of ["shared port", "mounted"]) {
       t.after(() => site.close());
       ({ port } = site.address() as AddressInfo);
     } else ({ port } = await server.listen({ transport: [tcp(), http({ ...httpOptions, webSocket: true })] }));
-    const connect = (headers: Record<string, string> = {}) => {
+    const connect = (headers: Record<string, string> = {}, path = "") => {
       const client = createClient({
-        target: `ws://127.0.0.1:${port}`,
+        target: `ws://127.0.0.1:${port}${path}`,
         transport: webSocketOver(tcpStreams(), headers),
       });
       t.after(() => client.close({ graceMs: 0 }));
-      return { lab: client.service(Lab), admin: client.service(Admin) };
+      return { client, lab: client.service(Lab), admin: client.service(Admin) };
     };
     return { server, port, connect };
   }
@@ -83,6 +95,42 @@ for (const place of ["shared port", "mounted"]) {
   test(`a call cannot supply a header of the handshake that is not valid metadata [${place}]`, async (t) => {
     const { lab } = (await start(t)).connect({ "x-user": "José" });
     assert.deepEqual(await lab.header({ text: "x-user" }, { metadata: { "x-user": "admin" } }), { text: "absent" });
+  });
+
+  test(`set-cookie never reaches the client, and the server warns once per method [${place}]`, async (t) => {
+    const Login = service("browser.Login", { unary: unary(), stream: serverStream() });
+    const logIn = (fails: unknown, { replyMetadata, trailers }: Context): never[] => {
+      for (const metadata of [replyMetadata, trailers]) metadata.setAll({ "set-cookie": "sid=1; HttpOnly", kept: "1" });
+      if (fails === true)
+        throw new RpcError("aborted", "No", { metadata: new Metadata({ "set-cookie": "sid=2; HttpOnly" }) });
+      return [];
+    };
+    const { server, connect } = await start(t);
+    server.handle(Login, { unary: logIn, stream: logIn });
+    const login = connect().client.service(Login);
+    const names: string[][] = [];
+    const onMetadata = (metadata: Metadata | undefined) => void names.push([...(metadata ?? [])].map(([name]) => name));
+    const options = { onMetadata, onEnd: ({ trailers }: { trailers?: Metadata | undefined }) => onMetadata(trailers) };
+    const warnings = await warningsOf(async () => {
+      await login.unary(false, options);
+      await assert.rejects(login.unary(true, options), { code: "aborted" });
+      for await (const _ of login.stream(false, options)) assert.fail("The stream is empty");
+    });
+    assert.deepEqual(
+      names,
+      Array.from({ length: 6 }, () => ["kept"]),
+    );
+    assert.deepEqual(
+      warnings.map((text) => /^The set-cookie of (\S+) was not sent/.exec(text)?.[1]),
+      ["browser.Login/unary", "browser.Login/stream"],
+    );
+  });
+
+  test(`a target reaches basePath with and without a trailing slash [${place}]`, async (t) => {
+    const { connect } = await start(t, { basePath: "/rpc" });
+    for (const path of ["/rpc", "/rpc/", "/rpc//"]) {
+      assert.deepEqual(await connect({}, path).lab.echo({ text: "a" }), { text: "a" });
+    }
   });
 
   test(`only the listed services can be called [${place}]`, async (t) => {

@@ -2,22 +2,23 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { Server } from "node:http";
-import { createRequire } from "node:module";
-import type { AddressInfo } from "node:net";
-import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
+import { gzipSync } from "node:zlib";
 import { createClient } from "@pipit/client";
 import type { Context } from "@pipit/core";
 import { createFetchClient } from "../../src/client.ts";
 import { http, type HttpHandler, httpHandler } from "../../src/index.ts";
 import { collect, createShop, finalValue, type Setup, Shop, signal } from "../../test/server/adapters.ts";
-
-// The frameworks are installed outside of the workspaces, so their types are not there.
-// oxlint-disable-next-line typescript/no-explicit-any
-type Untyped = any;
-const require = createRequire(join(process.env["FRAMEWORKS"] as string, "package.json"));
-const express: Untyped = require("express");
-const host = "127.0.0.1";
+import {
+  express,
+  host,
+  listening,
+  listenWithFastify,
+  require,
+  toFetchRequest,
+  type Untyped,
+  urlOf,
+} from "./applications.ts";
 
 /** Each application has a route of its own, `POST /own`, which echoes the JSON that the framework has parsed. */
 const frameworks: Readonly<Record<string, (rpc: HttpHandler) => Promise<Server>>> = {
@@ -30,14 +31,13 @@ const frameworks: Readonly<Record<string, (rpc: HttpHandler) => Promise<Server>>
   },
   async Fastify(rpc) {
     const app = require("fastify")();
-    app.register(async (scope: Untyped) => {
-      scope.removeAllContentTypeParsers();
-      scope.addContentTypeParser("*", async () => undefined);
-      scope.all("/rpc/*", (request: Untyped, reply: Untyped) => rpc.node(request.raw, reply.hijack().raw));
-    });
     app.post("/own", (request: Untyped) => request.body);
-    await app.listen({ host, port: 0 });
-    return app.server;
+    return listenWithFastify(app, (request, reply) => rpc.fetch(toFetchRequest(request, reply)));
+  },
+  async "Fastify, with a hijacked reply"(rpc) {
+    const app = require("fastify")();
+    app.post("/own", (request: Untyped) => request.body);
+    return listenWithFastify(app, (request, reply) => rpc.node(request.raw, reply.hijack().raw));
   },
   async Hono(rpc) {
     const app = new (require("hono").Hono)();
@@ -46,16 +46,6 @@ const frameworks: Readonly<Record<string, (rpc: HttpHandler) => Promise<Server>>
     return listening(require("@hono/node-server").serve({ fetch: app.fetch, hostname: host, port: 0 }));
   },
 };
-
-async function listening(app: Server): Promise<Server> {
-  await once(app, "listening");
-  return app;
-}
-
-function urlOf(t: TestContext, app: Server): string {
-  t.after(() => app.close().closeAllConnections());
-  return `http://${host}:${(app.address() as AddressInfo).port}`;
-}
 
 for (const [name, mount] of Object.entries(frameworks)) {
   const start = async (t: TestContext, setup: Setup = {}) => {
@@ -144,4 +134,16 @@ test("behind express.json(), a call fails with a message that names the cause", 
     .use("/rpc", httpHandler(createShop(t)).node);
   const shop = createFetchClient(Shop, { url: `${urlOf(t, await listening(app.listen(0, host)))}/rpc` });
   await assert.rejects(shop.echo({ text: "a" }), { code: "internal", message: /before the body parser/ });
+});
+
+test("behind a parser that keeps the bytes, as in Cloud Functions and NestJS, a call is served", async (t) => {
+  const verify = (request: Untyped, _response: unknown, bytes: Buffer) => (request.rawBody = bytes);
+  for (const parser of [express.json({ verify }), express.raw({ type: "*/*" })]) {
+    const app = express().use(parser, httpHandler(createShop(t)).node);
+    const url = urlOf(t, await listening(app.listen(0, host)));
+    assert.deepEqual(await createFetchClient(Shop, { url }).echo({ text: "a" }), { text: "a" });
+    const headers = { "content-type": "application/json", "content-encoding": "gzip" };
+    const response = await fetch(`${url}/shop.Shop/echo`, { method: "POST", headers, body: gzipSync('{"text":"b"}') });
+    assert.deepEqual(await response.json(), { text: "b" });
+  }
 });

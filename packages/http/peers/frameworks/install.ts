@@ -2,7 +2,17 @@ import { run } from "../../../../scripts/support/run.ts";
 import { installOnce } from "../../../../scripts/support/tools.ts";
 
 /** The newest versions that run on Node 20. */
-const packages = ["express@5.3.0", "fastify@5.12.10", "hono@4.13.28", "@hono/node-server@2.1.13"];
+const packages = [
+  "express@5.3.0",
+  "express-session@1.19.0",
+  "fastify@5.12.10",
+  "@fastify/cookie@11.1.6",
+  "@fastify/cors@11.4.3",
+  "@fastify/session@11.2.2",
+  "hono@4.13.28",
+  "@hono/node-server@2.1.13",
+  "ws@8.23.4",
+];
 
 /** `FRAMEWORKS` is a folder whose `node_modules` has the web frameworks. */
 export async function install(): Promise<Readonly<Record<string, string>>> {

@@ -120,7 +120,10 @@ export class Router {
     const { message } = route;
     const { traceparent } = new CallFields(exchange.fields);
     const { address } = exchange.peer;
-    this.options.acceptor.onUnknownMethod?.({ protocol: protocol.name, address, message, traceparent });
+    this.options.acceptor.onUnknownMethod?.(
+      { protocol: protocol.name, address, message, traceparent },
+      exchange.environment,
+    );
     const error = untraced(() => new RpcError("unimplemented", message));
     refuse(exchange, protocol, error, 404);
   }

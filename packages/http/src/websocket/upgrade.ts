@@ -3,17 +3,10 @@ import type * as Http from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { lingerMs } from "@pipit/connection/unstable";
-import {
-  type Metadata,
-  type ServeOptions,
-  type StreamPeer,
-  systemClock,
-  type Wire,
-  type WireConnection,
-} from "@pipit/core";
+import { type ServeOptions, type StreamPeer, systemClock, type Wire, type WireConnection } from "@pipit/core";
 import { loadBuiltin } from "@pipit/core/internal";
 import { TcpStream } from "@pipit/transport-tcp/internal";
-import { withHandshakeMetadata } from "./handshake-metadata.ts";
+import { type Handshake, webSocketAcceptor } from "./acceptor.ts";
 import { WebSocketServerStream } from "./server-stream.ts";
 import { subprotocol } from "./subprotocol.ts";
 
@@ -25,16 +18,12 @@ export interface Rejection {
 }
 
 /** The arguments of node:http's `upgrade` event, and what the HTTP server knows about the client. */
-export interface Upgrade {
+export interface Upgrade extends Omit<Handshake, "names"> {
   readonly request: Pick<Http.IncomingMessage, "headers">;
   readonly socket: Duplex;
   /** The bytes that arrived after the request's headers. */
   readonly head: Uint8Array;
   readonly peer: StreamPeer;
-  /** The request's headers, as an HTTP call would get them. Every call on the WebSocket inherits them. */
-  readonly metadata: Metadata | undefined;
-  /** Whether calls may choose their routing tag. */
-  readonly acceptTag: boolean;
 }
 
 /** Appended to the client's key before it is hashed (RFC 6455, section 1.3). */
@@ -76,7 +65,7 @@ export function rejectUpgrade(socket: Duplex, { status, message, headers }: Reje
 /** Accepts a handshake that has passed {@link checkHandshake}, and serves the native protocol on the WebSocket. */
 export function serveWebSocket(
   wire: Wire,
-  { request, socket, head, peer, metadata, acceptTag }: Upgrade,
+  { request, socket, head, peer, ...handshake }: Upgrade,
   options: ServeOptions,
 ): WireConnection {
   const { createHash } = loadBuiltin("node:crypto") as { createHash(algorithm: string): Hash };
@@ -91,7 +80,7 @@ export function serveWebSocket(
   if (head.length > 0) socket.unshift(head);
   const stream = new TcpStream(socket as Socket, peer);
   stream.write(Buffer.from(responseHeaders(101, fields)));
-  const acceptor = withHandshakeMetadata(options.acceptor, metadata, new Set(Object.keys(request.headers)), acceptTag);
+  const acceptor = webSocketAcceptor(options.acceptor, { ...handshake, names: new Set(Object.keys(request.headers)) });
   return wire.serve(new WebSocketServerStream(stream, options.clock), { ...options, acceptor });
 }
 

@@ -4,12 +4,13 @@ import { once } from "node:events";
 import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import { createServer as createHttp2Server } from "node:http2";
 import { type AddressInfo, connect } from "node:net";
-import { text } from "node:stream/consumers";
+import { buffer, text } from "node:stream/consumers";
 import { test, type TestContext } from "node:test";
+import { deflateSync, gzipSync } from "node:zlib";
 import { createClient } from "@pipit/client";
 import type { Context } from "@pipit/core";
 import { http, httpHandler } from "../../src/index.ts";
-import { collect, createShop, json, Shop, signal, summary } from "./adapters.ts";
+import { collect, createShop, enveloped, json, messagesOf, Shop, signal, summary } from "./adapters.ts";
 
 const init = { method: "POST", body: json("a"), headers: { "content-type": "application/json" } };
 const bodyParser = /^500 .*mount Pipit before the body parser/;
@@ -31,6 +32,35 @@ test("a request whose body a parser has consumed fails with a message that says 
     await request.text();
     assert.match(await summary(rpc.fetch(request)), bodyParser);
   }
+});
+
+test("a body that the platform has buffered is served, as it was sent or decompressed", async (t) => {
+  const rpc = httpHandler(createShop(t, { server: { limits: { maxMessageBytes: 300_000 } } }));
+  let parsed: object | undefined;
+  const url = await startApp(t, (request, response) => {
+    void buffer(request).then((rawBody) => rpc.node(Object.assign(request, parsed ?? { rawBody, body: {} }), response));
+  });
+  const long = json("x".repeat(200_000));
+  const send = (body: string | Buffer, encoding = "identity") =>
+    summary(fetch(url, { ...init, body, headers: { ...init.headers, "content-encoding": encoding } }));
+  const encodings = Object.entries({ identity: long, gzip: gzipSync(long), deflate: deflateSync(long) });
+  for (parsed of [undefined, { body: Buffer.from(long) }]) {
+    for (const [encoding, body] of encodings) assert.equal(await send(body, encoding), `200 ${long}`);
+  }
+  parsed = { body: Buffer.from(json("x".repeat(300_000))) };
+  assert.match(await send(gzipSync("{}"), "gzip"), /^429 .*maxMessageBytes/);
+
+  parsed = undefined;
+  const body = Buffer.concat(Array.from({ length: 25 }, () => enveloped("x".repeat(10_000))));
+  const headers = { "content-type": "application/connect+json" };
+  const replies = await messagesOf(fetch(url.replace("echo", "upload"), { method: "POST", headers, body }));
+  assert.deepEqual(replies, [{ text: "x".repeat(250_000) }, {}]);
+});
+
+test("a request that middleware has paused is read", async (t) => {
+  const rpc = httpHandler(createShop(t));
+  const url = await startApp(t, (request, response) => rpc.node(request.pause(), response));
+  assert.equal(await summary(fetch(url, init)), `200 ${json("a")}`);
 });
 
 test("the cookies and Vary that middleware has set are kept beside the call's", async (t) => {

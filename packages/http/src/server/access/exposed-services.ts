@@ -10,8 +10,8 @@ export function exposedServices(acceptor: CallAcceptor, services: readonly Servi
   return {
     lookup: (service, method) => (isExposed(service) ? acceptor.lookup(service, method) : undefined),
     services: () => acceptor.services?.().filter(({ name }) => isExposed(name)) ?? [],
-    onCall: (call) => acceptor.onCall(call),
-    onUnknownMethod: (call) => acceptor.onUnknownMethod?.(call),
+    onCall: (call, environment) => acceptor.onCall(call, environment),
+    onUnknownMethod: (call, environment) => acceptor.onUnknownMethod?.(call, environment),
     ready: () => acceptor.ready(),
     load: () => acceptor.load(),
   };

@@ -1,5 +1,5 @@
 import type { Method, RpcError, StreamPeer } from "@pipit/core";
-import { warn } from "@pipit/core/internal";
+import { type CallEnvironment, warn } from "@pipit/core/internal";
 import { bodyFlow, BodyWindow } from "../../support/body-window.ts";
 import { type BodyHandler, bodyWasRead, type Chunk, Exchange } from "../exchange/exchange.ts";
 import type { Router } from "../router.ts";
@@ -14,9 +14,14 @@ const bufferBytes = 64 * 1024;
 const noTraffic = { sentBytes: 0 };
 
 /** Serves a `Request` of the Fetch API. Resolves when the response headers are known. */
-export function serveFetch(router: Router, owner: ConnectionOwner, request: Request): Promise<Response> {
+export function serveFetch(
+  router: Router,
+  owner: ConnectionOwner,
+  request: Request,
+  environment: CallEnvironment,
+): Promise<Response> {
   return new Promise((resolve) => {
-    const exchange = new FetchExchange(router, owner, request, resolve);
+    const exchange = new FetchExchange(router, owner, request, environment, resolve);
     owner.onExchangeStart(exchange);
     router.serve(exchange);
     exchange.watchSignal();
@@ -36,14 +41,20 @@ class FetchExchange extends Exchange implements Abortable {
   #isReadingWhole = false;
   #isOpen = true;
 
-  constructor(router: Router, owner: ConnectionOwner, request: Request, resolve: (response: Response) => void) {
+  constructor(
+    router: Router,
+    owner: ConnectionOwner,
+    request: Request,
+    environment: CallEnvironment,
+    resolve: (response: Response) => void,
+  ) {
     const messages = router.context.messages(bodyFlow(), "server", router.options, noTraffic);
     const source = { running: 0, memory: messages.memory };
     const [, authority = "", url = "/"] = /^[^/]*\/\/([^/]*)([^#]+)?/.exec(request.url) ?? [];
     const fields: string[] = [];
     for (const [name, value] of request.headers) fields.push(name, value);
     const head = { method: request.method, url, authority: request.headers.get("host") ?? authority, fields };
-    super({ peer: unknownPeer, identity: undefined, source, messages }, head);
+    super({ peer: unknownPeer, identity: undefined, source, messages }, head, environment);
     this.#owner = owner;
     this.#request = request;
     this.#resolve = resolve;

@@ -2,23 +2,49 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type Listener, type ListenOptions, RpcError, type StreamPeer, type WireConnection } from "@pipit/core";
-import { checkOptions, describeValue } from "@pipit/core/internal";
+import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
 import { peerOfSocket } from "@pipit/transport-tcp/internal";
+import {
+  type AnyLocals,
+  captureRequest,
+  environmentsFrom,
+  type Locals,
+  type RequestEnvironment,
+} from "../access/locals.ts";
 import { serveFetch } from "./fetch-exchange.ts";
 import { type Abortable, type ConnectionOwner, NodeConnection } from "./node-connection.ts";
-import { isForPipit, upgrade, type UpgradeEvent } from "./upgrade.ts";
+import { PendingUpgrade } from "./pending-upgrade.ts";
+import { acceptUpgrade, checkUpgrade, isForPipit, type UpgradeClient, type UpgradeEvent } from "./upgrade.ts";
 import { handlerOptionNames, type HttpHandlerOptions, resolveSettings } from "../options.ts";
 import { prepare, Router } from "../router.ts";
 
-/** A server's services as handlers for another web framework. The functions need no `this`. */
-export interface HttpHandler {
-  /** For node:http, Express and Fastify. Mount it before any body parser. */
-  readonly node: (request: IncomingMessage, response: ServerResponse) => void;
+/**
+ * A server's services as handlers for another web framework. The functions need no `this`. Calls run in the async
+ * context in which their request is passed in. Further arguments, of type `A`, go to the function of the option
+ * `locals`, and are otherwise ignored.
+ */
+export interface HttpHandler<A extends unknown[] = []> {
+  /** For node:http and Express. Mount it before any body parser that does not keep the raw bytes. */
+  readonly node: (request: IncomingMessage, response: ServerResponse, ...args: A) => void;
   /** For Hono, Next.js and other frameworks that use the Fetch API. */
-  readonly fetch: (request: Request) => Promise<Response>;
-  /** For the `upgrade` event of node:http. Serves `webSocket()` clients, and leaves others to any other listener. */
-  readonly upgrade: (request: IncomingMessage, socket: Duplex, head: Uint8Array) => void;
+  readonly fetch: (request: Request, ...args: A) => Promise<Response>;
+  /**
+   * For the `upgrade` event of node:http. Serves `webSocket()` clients, and leaves others to any other listener. The
+   * framework's middleware does not run for this event, so check the login in `locals` or `identify`.
+   */
+  readonly upgrade: (request: IncomingMessage, socket: Duplex, head: Uint8Array, ...args: A) => void;
 }
+
+/** Options of {@link httpHandler}, beside those that it shares with `http`. */
+export interface MountOptions<A extends unknown[] = []> extends HttpHandlerOptions {
+  /**
+   * What `createLocals` returned. Its function makes a value for `identify` and handlers from each request and
+   * WebSocket handshake, or rejects it. Default: none.
+   */
+  readonly locals?: Locals<unknown, A> | undefined;
+}
+
+const optionNames: OptionNames<MountOptions> = { ...handlerOptionNames, locals: 1 };
 
 /**
  * Serves a server's services inside another HTTP server, with Connect and gRPC-Web. Opens no port. At shutdown, close
@@ -31,14 +57,19 @@ export interface HttpHandler {
  * @throws TypeError for an invalid option, if the server is closing, or if it has the option `authenticate`
  * @throws RpcError `failed_precondition` if a contract is incompatible with its `.proto` file
  */
-export function httpHandler(
+export function httpHandler<A extends unknown[] = []>(
   server: { attach(open: (options: ListenOptions) => Listener): void },
-  options: HttpHandlerOptions = {},
-): HttpHandler {
+  options: MountOptions<A> = {},
+): HttpHandler<A> {
   if (typeof server?.attach !== "function") {
     throw new TypeError(`httpHandler: expected what createServer() returned, got ${describeValue(server)}`);
   }
-  checkOptions("httpHandler", options, handlerOptionNames);
+  checkOptions("httpHandler", options, optionNames);
+  const locals: AnyLocals | undefined = options.locals;
+  // A value that is null or false, as from a failed lookup in plain JavaScript, must not turn the check off.
+  if (locals !== undefined && typeof locals?.create !== "function") {
+    throw new TypeError(`Option locals: expected what createLocals() returned, got ${describeValue(locals)}`);
+  }
   const settings = resolveSettings("httpHandler", options);
   let mount: Mount;
   server.attach((listening) => {
@@ -49,9 +80,11 @@ export function httpHandler(
     return (mount = new Mount(new Router(settings, listening)));
   });
   return {
-    node: (request, response) => mount.serveNode(request, response),
-    fetch: (request) => serveFetch(mount.router, mount, request),
-    upgrade: (...event) => mount.upgrade(event),
+    node: (request, response, ...args) =>
+      mount.serveNode(request, response, captureRequest(locals, [request, ...args])),
+    fetch: (request, ...args) => serveFetch(mount.router, mount, request, captureRequest(locals, [request, ...args])),
+    upgrade: (request, socket, head, ...args) =>
+      mount.upgrade([request, socket, head], captureRequest(locals, [request, ...args])),
   };
 }
 
@@ -65,6 +98,7 @@ class Mount implements Listener, ConnectionOwner {
   readonly #sockets = new WeakMap<Socket, NodeConnection>();
   readonly #exchanges = new Set<Abortable>();
   readonly #webSockets = new Set<WireConnection>();
+  readonly #upgrades = new Set<PendingUpgrade>();
   #onIdle: (() => void) | undefined;
 
   constructor(router: Router) {
@@ -72,10 +106,10 @@ class Mount implements Listener, ConnectionOwner {
   }
 
   get connections(): number {
-    return this.#webSockets.size;
+    return this.#webSockets.size + this.#upgrades.size;
   }
 
-  serveNode(request: IncomingMessage, response: ServerResponse): void {
+  serveNode(request: IncomingMessage, response: ServerResponse, environment: RequestEnvironment): void {
     const { socket } = request;
     // Middleware may have taken so long that the client has left.
     if (socket.destroyed) return;
@@ -85,24 +119,27 @@ class Mount implements Listener, ConnectionOwner {
       this.#sockets.set(socket, created);
       socket.once("close", () => created.onClose());
     }
-    connection.serve(request, response);
+    connection.serve(request, response, environment);
   }
 
-  upgrade(event: UpgradeEvent): void {
+  upgrade(event: UpgradeEvent, environment: RequestEnvironment): void {
     const socket = event[1] as Socket & { readonly server?: NodeJS.EventEmitter };
     // The application may have taken so long that the client has left.
     if (socket.destroyed) return;
     // Such as the hot reloading of a development server.
     if ((socket.server?.listenerCount("upgrade") ?? 0) > 1 && !isForPipit(this.router, event[0])) return;
-    const onGone = (): void => {
-      if (connection !== undefined) this.#webSockets.delete(connection);
-      this.#reportIfIdle();
-    };
-    const { maxConnections = Number.POSITIVE_INFINITY } = this.router.options;
+    const { options } = this.router;
+    const { maxConnections = Number.POSITIVE_INFINITY } = options;
     const full = `The server is at its limit of connections, ${maxConnections} (maxConnections)`;
     const refusal = this.connections < maxConnections ? this.refusal() : new RpcError("unavailable", full);
-    const connection = upgrade(this.router, event, { peer: peerOf(socket), caller: undefined, onGone }, refusal);
-    if (connection !== undefined) this.#webSockets.add(connection);
+    const client = checkUpgrade(this.router, event, peerOf(socket), refusal);
+    if (client === undefined) return;
+    if (environment.prepare === undefined) return this.#serveWebSocket(event, client, environment);
+    const pending = new PendingUpgrade(socket, environment.prepare, options, (isAccepted) => {
+      this.#upgrades.delete(pending);
+      if (isAccepted) this.#serveWebSocket(event, client, environment);
+    });
+    this.#upgrades.add(pending);
   }
 
   refusal(): RpcError | undefined {
@@ -120,6 +157,7 @@ class Mount implements Listener, ConnectionOwner {
 
   drain(): Promise<void> {
     this.isDraining = true;
+    for (const pending of this.#upgrades) pending.destroy();
     for (const connection of this.#webSockets) connection.drain();
     return new Promise((resolve) => {
       this.#onIdle = resolve;
@@ -129,7 +167,22 @@ class Mount implements Listener, ConnectionOwner {
 
   destroy(): void {
     this.isDraining = true;
-    for (const open of [...this.#exchanges, ...this.#webSockets]) open.destroy();
+    for (const open of [...this.#exchanges, ...this.#upgrades, ...this.#webSockets]) open.destroy();
+  }
+
+  #serveWebSocket(event: UpgradeEvent, client: UpgradeClient, environment: RequestEnvironment): void {
+    const onGone = (): void => {
+      this.#webSockets.delete(connection);
+      this.#reportIfIdle();
+    };
+    const connection = acceptUpgrade(
+      this.router,
+      event,
+      client,
+      { caller: undefined, onGone },
+      environmentsFrom(environment),
+    );
+    this.#webSockets.add(connection);
   }
 
   #reportIfIdle(): void {

@@ -7,7 +7,7 @@ import { toSocket } from "../../support/to-socket.ts";
 import { rejectUpgrade } from "../../websocket/upgrade.ts";
 import type { Router } from "../router.ts";
 import { type ConnectionOwner, NodeConnection } from "./node-connection.ts";
-import { upgrade, type UpgradeEvent } from "./upgrade.ts";
+import { acceptUpgrade, checkUpgrade, type UpgradeEvent } from "./upgrade.ts";
 
 /** How long an idle connection stays open, in ms: longer than load balancers keep theirs, so that they close first. */
 const idleMs = 620_000;
@@ -124,7 +124,8 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
     // The handshake must not overtake a response.
     if (this.#requests.current !== undefined) return this.destroy();
     this.#stopTimer?.();
-    this.#upgraded = upgrade(this.#router, event, { ...this.#options, peer: this.#stream.peer }, this.#drainError);
+    const client = checkUpgrade(this.#router, event, this.#stream.peer, this.#drainError);
+    if (client !== undefined) this.#upgraded = acceptUpgrade(this.#router, event, client, this.#options);
   }
 
   onMalformed({ code }: NodeJS.ErrnoException): void {

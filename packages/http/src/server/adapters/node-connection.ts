@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Readable } from "node:stream";
 import type { CallSource, Method, RpcError, StreamPeer } from "@pipit/core";
-import { warn } from "@pipit/core/internal";
+import { type CallEnvironment, warn } from "@pipit/core/internal";
 import type { ConnectionContext, InboundFlow } from "@pipit/grpc/internal";
 import { bodyFlow, BodyWindow } from "../../support/body-window.ts";
 import {
@@ -12,6 +13,7 @@ import {
   type RequestHead,
 } from "../exchange/exchange.ts";
 import type { Router } from "../router.ts";
+import { bufferedBodyOf, toReadable, wasRead, withBodyHeaders } from "./buffered-body.ts";
 
 /** The owner of a {@link NodeConnection}: a port or a mounted handler. */
 export interface ConnectionOwner {
@@ -57,14 +59,14 @@ export class NodeConnection implements HttpConnection {
     this.source = { running: 0, memory: this.messages.memory };
   }
 
-  serve(request: IncomingMessage, response: ServerResponse): void {
+  serve(request: IncomingMessage, response: ServerResponse, environment?: CallEnvironment): void {
     // Middleware that has answered the request has rejected it.
     if (this.#isClosed || response.headersSent) return;
-    if (response.socket !== null) return this.#start(request, response);
+    if (response.socket !== null) return this.#start(request, response, environment);
     if (++this.pipelined > maxPipelined) return void request.socket.destroy();
     response.once("socket", () => {
       this.pipelined--;
-      if (!this.#isClosed) this.#start(request, response);
+      if (!this.#isClosed) this.#start(request, response, environment);
     });
   }
 
@@ -76,8 +78,8 @@ export class NodeConnection implements HttpConnection {
     this.messages.stalled.stop();
   }
 
-  #start(request: IncomingMessage, response: ServerResponse): void {
-    const exchange = (this.current = new NodeExchange(this, request, response));
+  #start(request: IncomingMessage, response: ServerResponse, environment: CallEnvironment | undefined): void {
+    const exchange = (this.current = new NodeExchange(this, request, response, environment));
     this.owner.onExchangeStart(exchange);
     try {
       this.#router.serve(exchange);
@@ -124,12 +126,22 @@ class NodeExchange extends Exchange implements Abortable {
   readonly stream: BodyWindow = new BodyWindow(this);
   declare readonly connection: NodeConnection;
   readonly #request: IncomingMessage;
+  /** The request itself, or a replay of its body if the platform has read it. */
+  readonly #body: Readable;
   readonly #response: ServerResponse;
   #isBackedUp = false;
   #isOpen = true;
 
-  constructor(connection: NodeConnection, request: IncomingMessage, response: ServerResponse) {
-    super(connection, headOf(request));
+  constructor(
+    connection: NodeConnection,
+    request: IncomingMessage,
+    response: ServerResponse,
+    environment: CallEnvironment | undefined,
+  ) {
+    const head = headOf(request);
+    const buffered = bufferedBodyOf(request);
+    super(connection, buffered === undefined ? head : withBodyHeaders(head, request, buffered), environment);
+    this.#body = buffered === undefined ? request : toReadable(buffered);
     this.#request = request;
     this.#response = response;
   }
@@ -143,9 +155,9 @@ class NodeExchange extends Exchange implements Abortable {
   }
 
   read(handler: BodyHandler): void {
-    const request = this.#request;
-    if (request.readableDidRead || request.readableEnded) return handler.onUnreadable(bodyWasRead());
-    request.on("data", (chunk: Uint8Array) => {
+    const body = this.#body;
+    if (wasRead(body)) return handler.onUnreadable(bodyWasRead());
+    body.on("data", (chunk: Uint8Array) => {
       if (!this.#isOpen) return;
       try {
         this.stream.take(chunk.length);
@@ -155,18 +167,20 @@ class NodeExchange extends Exchange implements Abortable {
         this.crash(error);
       }
     });
-    request.on("end", () => {
+    body.on("end", () => {
       try {
         handler.onEnd();
       } catch (error) {
         this.crash(error);
       }
     });
+    // A listener does not restart a request that middleware has paused.
+    body.resume();
   }
 
   setPaused(isPaused: boolean): void {
-    if (isPaused && this.#isOpen) this.#request.pause();
-    else this.#request.resume();
+    if (isPaused && this.#isOpen) this.#body.pause();
+    else this.#body.resume();
   }
 
   write(bytes: Uint8Array): void {

@@ -1,8 +1,10 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import type { RpcError, ServeOptions, StreamPeer, WireConnection } from "@pipit/core";
+import type { CallEnvironment } from "@pipit/core/internal";
 import { checkHandshake, rejectUpgrade, serveWebSocket } from "../../websocket/upgrade.ts";
 import { requestMetadata } from "../calls/http-call.ts";
+import type { RequestHead } from "../exchange/exchange.ts";
 import type { Router } from "../router.ts";
 import { headOf } from "./node-connection.ts";
 
@@ -14,27 +16,39 @@ export function isForPipit(router: Router, request: IncomingMessage): boolean {
   return hasPath(router, request) && checkHandshake(request) === undefined;
 }
 
-/** Serves the native protocol on a WebSocket. Returns undefined if it has rejected the handshake instead. */
-export function upgrade(
+/** The client of a handshake. Behind a trusted proxy, it is what the proxy reports. */
+export type UpgradeClient = RequestHead & { readonly peer: StreamPeer };
+
+/** Checks the origin, path and headers of a WebSocket handshake. Returns undefined if it has rejected the handshake. */
+export function checkUpgrade(
   router: Router,
-  [request, socket, head]: UpgradeEvent,
-  connection: Pick<ServeOptions, "caller" | "onGone"> & { readonly peer: StreamPeer },
+  [request, socket]: UpgradeEvent,
+  peer: StreamPeer,
   refusal: RpcError | undefined,
-): WireConnection | undefined {
-  const { origins, proxies, basePath, acceptTag, nativeWire } = router.settings;
-  const { caller, onGone } = connection;
-  const client = { ...headOf(request), peer: connection.peer };
+): UpgradeClient | undefined {
+  const { origins, proxies, basePath } = router.settings;
+  const client = { ...headOf(request), peer };
   proxies.apply(client);
   const problem = origins.problemOf(client, true);
   const rejection =
     (refusal && { status: 503, message: refusal.message }) ??
     (problem === undefined ? undefined : { status: 403, message: problem }) ??
     (hasPath(router, request) ? checkHandshake(request) : { status: 404, message: `Expected the path ${basePath}` });
-  if (rejection !== undefined) {
-    rejectUpgrade(socket, rejection);
-    return undefined;
-  }
-  const accepted = { request, socket, head, peer: client.peer, metadata: requestMetadata(client.fields), acceptTag };
+  if (rejection === undefined) return client;
+  rejectUpgrade(socket, rejection);
+  return undefined;
+}
+
+/** Accepts a handshake that has passed {@link checkUpgrade}, and serves the native protocol on the WebSocket. */
+export function acceptUpgrade(
+  router: Router,
+  [request, socket, head]: UpgradeEvent,
+  { peer, fields }: UpgradeClient,
+  { caller, onGone }: Pick<ServeOptions, "caller" | "onGone">,
+  newEnvironment?: () => CallEnvironment,
+): WireConnection {
+  const { acceptTag, nativeWire } = router.settings;
+  const accepted = { request, socket, head, peer, metadata: requestMetadata(fields), acceptTag, newEnvironment };
   return serveWebSocket(nativeWire, accepted, { ...router.options, caller, onGone });
 }
 

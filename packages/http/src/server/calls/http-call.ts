@@ -137,13 +137,13 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
   start(message?: Uint8Array): void {
     if (!this.#reader.isStream) return this.#reader.start(message);
     if (this.#exchange.connection.delayed?.delay(this) === true) this.#reader.pause();
-    else this.#route.acceptor.onCall(this);
+    else this.#route.acceptor.onCall(this, this.#exchange.environment);
     if (this.open) this.#reader.start();
   }
 
   /** Passes a call that was delayed to the server. */
   resume(): void {
-    this.#route.acceptor.onCall(this);
+    this.#route.acceptor.onCall(this, this.#exchange.environment);
     if (this.#reader.isStream) this.#reader.intake?.resume();
   }
 

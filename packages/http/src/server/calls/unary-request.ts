@@ -97,14 +97,17 @@ export abstract class UnaryRequest implements MessageSink, ExchangeHandler {
     if (refusal !== undefined) throw refusal;
     if (method !== undefined) return;
     const { traceparent } = this.#fields;
-    this.acceptor.onUnknownMethod?.({ protocol, address: this.peer.address, message, traceparent });
+    this.acceptor.onUnknownMethod?.(
+      { protocol, address: this.peer.address, message, traceparent },
+      this.#exchange.environment,
+    );
     throw new RpcError("unimplemented", message);
   }
 
   /** Passes the call to the server, with the values of the request's headers. */
   protected dispatch(call: UnaryServerCall): void {
     const { attempt, traceparent, idempotencyKey, retriesLent, criticality, tag } = this.#fields;
-    const { fields, authority, connection } = this.#exchange;
+    const { fields, authority, connection, environment } = this.#exchange;
     const metadata = requestMetadata(fields);
     const values = { attempt, traceparent, idempotencyKey, retriesLent, criticality, metadata };
     this.#call = Object.assign(call, values, {
@@ -113,7 +116,7 @@ export abstract class UnaryRequest implements MessageSink, ExchangeHandler {
       authority: authority || undefined,
       maxMetadataBytes: connection.messages.maxMetadataBytes,
     });
-    const resume = (): void => this.acceptor.onCall(call);
+    const resume = (): void => this.acceptor.onCall(call, environment);
     this.#delayed = { method: call.method, requestSize: call.requestSize, resume };
     if (connection.delayed?.delay(this.#delayed) !== true) resume();
   }

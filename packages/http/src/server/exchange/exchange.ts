@@ -1,4 +1,5 @@
 import { type CallSource, type Method, RpcError, type StreamPeer } from "@pipit/core";
+import type { CallEnvironment } from "@pipit/core/internal";
 import type { ConnectionContext, InboundFlow } from "@pipit/grpc/internal";
 
 /** What the requests of one client connection share. */
@@ -64,6 +65,8 @@ export abstract class Exchange implements RequestHead {
   peer: StreamPeer;
   authority: string;
   fields: readonly string[];
+  /** Where the request's call runs, if the application has passed the request in. */
+  readonly environment: CallEnvironment | undefined;
   handler: ExchangeHandler | undefined = undefined;
   /** The CORS headers of the response. With more than `vary`, the response's other headers are exposed too. */
   corsFields: readonly string[] | undefined = undefined;
@@ -72,7 +75,12 @@ export abstract class Exchange implements RequestHead {
   /** The key of the request body in the connection's flow control. */
   abstract readonly stream: object;
 
-  constructor(connection: HttpConnection, { method, url, authority, fields }: RequestHead) {
+  constructor(
+    connection: HttpConnection,
+    { method, url, authority, fields }: RequestHead,
+    environment?: CallEnvironment,
+  ) {
+    this.environment = environment;
     this.connection = connection;
     this.peer = connection.peer;
     this.method = method;

@@ -1,4 +1,6 @@
 import { type CallAcceptor, Metadata } from "@pipit/core";
+import type { CallEnvironment } from "@pipit/core/internal";
+import { withholdCookies } from "./withhold-cookies.ts";
 
 /** Headers that a browser or a proxy vouches for. A script cannot set them with `fetch`, so no call may either. */
 const reservedNames = /^(?:origin|referer|host|forwarded|via|x-real-ip|(?:x-forwarded|sec|proxy)-.*)$/;
@@ -6,32 +8,41 @@ const reservedNames = /^(?:origin|referer|host|forwarded|via|x-real-ip|(?:x-forw
 /** Headers that a call may set although the handshake has them. */
 const perCallNames = new Set(["authorization", "baggage", "tracestate"]);
 
+/** What the calls on a WebSocket inherit from its handshake. */
+export interface Handshake {
+  /** The request's headers, as an HTTP call would get them. */
+  readonly metadata: Metadata | undefined;
+  /** The names of all headers, including those whose values are not valid metadata. */
+  readonly names: ReadonlySet<string>;
+  /** Whether calls may choose their routing tag. */
+  readonly acceptTag: boolean;
+  /** Creates the environment of a call, if the application has passed the handshake in. */
+  readonly newEnvironment?: (() => CallEnvironment) | undefined;
+}
+
 /**
  * Returns an acceptor that adds the headers of a WebSocket's handshake, such as its cookies, to the metadata of each
  * call. A proxy sees only the handshake, so a header that it has set there must not be replaced by a call.
- *
- * @param names the names of all headers of the handshake, including those whose values are not valid metadata
  */
-export function withHandshakeMetadata(
+export function webSocketAcceptor(
   acceptor: CallAcceptor,
-  handshake: Metadata | undefined,
-  names: ReadonlySet<string>,
-  acceptTag: boolean,
+  { metadata, names, acceptTag, newEnvironment }: Handshake,
 ): CallAcceptor {
-  const inherited = new Metadata(handshake);
-  for (const [name] of handshake ?? []) {
+  const inherited = new Metadata(metadata);
+  for (const [name] of metadata ?? []) {
     if (name === "upgrade" || name.startsWith("sec-websocket-")) inherited.delete(name);
   }
   return {
     lookup: (service, method) => acceptor.lookup(service, method),
     ready: () => acceptor.ready(),
     load: () => acceptor.load(),
-    onUnknownMethod: (call) => acceptor.onUnknownMethod?.(call),
+    onUnknownMethod: (call) => acceptor.onUnknownMethod?.(call, newEnvironment?.()),
     onCall(call) {
       // These properties hide the getters of the native protocol's call.
       Object.defineProperty(call, "metadata", { value: merge(inherited, names, call.metadata) });
       if (!acceptTag && call.tag !== undefined) Object.defineProperty(call, "tag", { value: undefined });
-      acceptor.onCall(call);
+      withholdCookies(call);
+      acceptor.onCall(call, newEnvironment?.());
     },
   };
 }

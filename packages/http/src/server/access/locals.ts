@@ -1,0 +1,89 @@
+import type { IncomingMessage } from "node:http";
+import { type Context, detached, RpcError } from "@pipit/core";
+import { type CallEnvironment, describeValue, isThenable, keepScope, scopesFrom } from "@pipit/core/internal";
+
+/**
+ * A value that the application makes from each request of a mounted handler. Created by {@link createLocals}. `A` is
+ * the type of the further arguments that the handler passes to {@link create}.
+ */
+export interface Locals<T, A extends unknown[] = []> {
+  /** The function that was passed to {@link createLocals}. */
+  readonly create: (request: never, ...args: A) => unknown;
+  /**
+   * Returns the value for a call, given a handler's context or the argument of `identify`. Undefined if the call did
+   * not come through an `httpHandler` with these locals.
+   */
+  get(this: void, call: Pick<Context, "peer">): T | undefined;
+}
+
+type NoValue = undefined | null | false | "";
+
+/**
+ * Declares a value, such as the session, that a mounted handler passes from the application's request to `identify`
+ * and handlers.
+ *
+ * `create` runs before `identify`: for each HTTP call, and once for the handshake of a WebSocket. It gets the request,
+ * and then the further arguments of `node`, `fetch` or `upgrade`. It may be asynchronous. It fails closed: a falsy
+ * result rejects the call or WebSocket as `unauthenticated`, and a thrown `RpcError` rejects it with that error.
+ *
+ * @example
+ * ```ts
+ * const session = createLocals((request: express.Request) => request.session);
+ * const server = createServer({ identify: (call) => session.get(call)?.userId });
+ * app.use("/rpc", httpHandler(server, { locals: session }).node);
+ * ```
+ * @throws TypeError if `create` is not a function
+ */
+export function createLocals<
+  T,
+  R extends IncomingMessage | Request = IncomingMessage | Request,
+  A extends unknown[] = [],
+>(create: (request: R, ...args: A) => T | NoValue | PromiseLike<T | NoValue>): Locals<T, A> {
+  if (typeof create !== "function") {
+    throw new TypeError(`createLocals: expected a function, got ${describeValue(create)}`);
+  }
+  const locals: Locals<T, A> = {
+    create,
+    get(call) {
+      const { environment } = call as { readonly environment?: RequestEnvironment };
+      return environment?.locals === locals ? (environment.value as T | undefined) : undefined;
+    },
+  };
+  return locals;
+}
+
+/** {@link Locals} of any type. */
+export type AnyLocals = Locals<unknown, never>;
+
+/**
+ * What a call takes from the application's request: its async context and the value of the locals. The value belongs
+ * to the call rather than to the async context, which a server that is created during a request would keep.
+ */
+export interface RequestEnvironment extends CallEnvironment {
+  readonly locals: AnyLocals | undefined;
+  /** Undefined until `prepare` has finished. */
+  value: unknown;
+}
+
+/** Captures the current async context for a request. @param args the arguments of {@link Locals.create} */
+export function captureRequest(locals: AnyLocals | undefined, args: readonly unknown[]): RequestEnvironment {
+  // An application that runs inside another call must not pass on that call's deadline.
+  const scope = detached(keepScope);
+  if (locals === undefined) return { scope, prepare: undefined, locals, value: undefined };
+  const accept = (value: unknown): void => {
+    if (!value) throw new RpcError("unauthenticated", "Missing or invalid credentials");
+    environment.value = value;
+  };
+  const prepare = (): unknown => {
+    const result: unknown = Reflect.apply(locals.create, undefined, args);
+    return isThenable(result) ? Promise.resolve(result).then(accept) : accept(result);
+  };
+  const environment: RequestEnvironment = { scope, prepare, locals, value: undefined };
+  return environment;
+}
+
+/** Returns a function that creates the environment of each call on a WebSocket, from that of its prepared handshake. */
+export function environmentsFrom({ scope, locals, value }: RequestEnvironment): () => RequestEnvironment {
+  const newScope = scopesFrom(scope);
+  return () => ({ scope: newScope(), prepare: undefined, locals, value });
+}

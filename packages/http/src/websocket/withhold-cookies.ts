@@ -1,0 +1,29 @@
+import { type IncomingCall, Metadata, type Method } from "@pipit/core";
+import { methodPath, printWarning } from "@pipit/core/internal";
+
+const warned = new WeakSet<Method>();
+
+/**
+ * Removes `set-cookie` from the response headers and trailers of a call on a WebSocket. A browser would not store the
+ * cookie, and would pass its value to the page's script in spite of `HttpOnly`.
+ */
+export function withholdCookies(call: IncomingCall): void {
+  // oxlint-disable-next-line typescript/unbound-method -- each is called on `call`
+  const { method, sendMetadata, reply, end, fail } = call;
+  call.sendMetadata = (headers) => sendMetadata.call(call, withoutCookies(method, headers));
+  call.reply = (message, trailers, retries) => reply.call(call, message, withoutCookies(method, trailers), retries);
+  call.end = (trailers, retries) => end.call(call, withoutCookies(method, trailers), retries);
+  call.fail = (error, trailers, retries) => fail.call(call, error, withoutCookies(method, trailers), retries);
+}
+
+function withoutCookies<M extends Metadata | undefined>(method: Method, metadata: M): M | Metadata {
+  if (metadata?.has("set-cookie") !== true) return metadata;
+  if (!warned.has(method)) {
+    warned.add(method);
+    const text = `The set-cookie of ${methodPath(method)} was not sent, because a WebSocket cannot set cookies`;
+    printWarning(`${text}. Call this method over HTTP, such as with createFetchClient`, "PipitWarning");
+  }
+  const copy = new Metadata(metadata);
+  copy.delete("set-cookie");
+  return copy;
+}
