@@ -5,8 +5,7 @@ export { UnaryClientCall, UnaryClientConnection } from "./calls/unary-client.ts"
 export { UnaryServerCall, UnaryServerConnection } from "./calls/unary-server.ts";
 export { BaseClientConnection } from "./lifecycle/client-connection.ts";
 export { FloodGuard } from "./limits/flood-guard.ts";
-export { BytePool, HeldBytes } from "./limits/held-bytes.ts";
-export { MemoryAccount, type Reservation } from "./limits/memory-budget.ts";
+export { deadlockMs, MemoryAccount, memoryInUse, type Purpose, type Reservation } from "./limits/memory-budget.ts";
 export { receiveLimitName, receiveLimitOf, sendLimitOf, tooLongToSend } from "./limits/message-size.ts";
 export { ReadGate } from "./limits/read-gate.ts";
 export { ProtocolFault } from "./limits/protocol-fault.ts";

@@ -145,6 +145,20 @@ test("unsent replies delay new calls of all kinds, and refuse none", async () =>
   assert.equal((await clock.runUntil(long)).length, 3 * miB);
 });
 
+test("a response stream is refused if it would wait for the readers of paused streams", async () => {
+  const { clock, serve, client } = grpcWorld();
+  const address = await serve((server) => server.handle(Files, files().handlers), {
+    limits: { maxUnsentBytes: 64 * kiB },
+  });
+  const service = client(address, { retries: false }).service(Files);
+  const readers = times(2, () => service.read(miB, noDeadline));
+  await clock.runUntil(Promise.all(readers.map((reader) => reader.next())));
+  await clock.advance(100);
+  await assert.rejects(clock.runUntil(service.read(kiB, noDeadline).next()), { code: "resource_exhausted" });
+  await clock.runUntil(Promise.all(readers.map(async (reader) => reader.return?.())));
+  assert.equal((await clock.runUntil(service.get(kiB))).length, kiB);
+});
+
 test("a slow reader of compressed messages applies backpressure by their decompressed size", async () => {
   const world = grpcWorld();
   const { clock, serve, client, settle } = world;

@@ -1,4 +1,4 @@
-import { BytePool, SlabPool } from "@pipit/connection/unstable";
+import { SlabPool } from "@pipit/connection/unstable";
 import { type ByteTransport, encodeMessage, type Transport } from "@pipit/core";
 import { ConfirmedMethods } from "./session/bindings/confirmed-methods.ts";
 import { SchemaPool } from "./session/bindings/foreign-schemas.ts";
@@ -9,13 +9,11 @@ import type { Compression } from "./system/compression.ts";
 /** The write buffer pool. Shared by all transports, since each may have just one mostly idle connection. */
 const slabs = new SlabPool();
 
-/** Counts unread stream items across all connections, for `limits.maxProcessUnreadBytes`. */
-const unread = new BytePool();
 const schemas = new SchemaPool();
 
 /** Returns the state that all connections of a transport share, at clients and servers. */
 export function transportContext(compression: Compression | undefined): TransportContext {
-  return { slabs, unread, schemas, compression };
+  return { slabs, schemas, compression };
 }
 
 /** Creates the client half of the native protocol. A bundle that uses only this half contains no server code. */

@@ -251,8 +251,10 @@ test("unread items of an ended stream no longer use credit, and reading them lat
   maxBytes = Number.POSITIVE_INFINITY;
   const open = Array.from({ length: 10 }, start);
   await pair.clock.advance(1000);
-  const held = open.reduce((sum, { call }) => sum + call.items.length * itemBytes, 0);
-  assert.ok(held > 0.7 * mebibyte && held <= mebibyte + itemBytes, `${held} bytes`);
+  // Each caller waits for its first item, which therefore arrives even without credit.
+  assert.ok(open.every(({ call }) => call.items.length > 0));
+  const held = open.reduce((sum, { call }) => sum + (call.items.length - 1) * itemBytes, 0);
+  assert.ok(held > 0.6 * mebibyte && held <= mebibyte, `${held} bytes`);
   assert.ok(open.every(({ call }) => call.end === undefined));
 });
 

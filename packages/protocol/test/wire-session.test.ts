@@ -131,7 +131,7 @@ test("both ends send exactly the bytes of the session in the specification", asy
   assert.deepEqual(lines, documented());
 });
 
-test("the session in the specification contains every kind of frame except chunks, windows and pings", () => {
+test("the session in the specification contains every kind of frame except chunks, stream windows, pings and offers", () => {
   const types = new Set(
     documented()
       .filter(([, hex]) => hex.length > 16)
@@ -139,6 +139,6 @@ test("the session in the specification contains every kind of frame except chunk
   );
   assert.deepEqual(
     [...types].sort((a, b) => a - b),
-    [0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 15, 16, 17, 18],
+    [0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 15, 16, 17, 18],
   );
 });

@@ -1,6 +1,6 @@
 import { type InterceptorReply, RpcError, streamsOutput } from "@pipit/core";
 import { contextEnabled, isThenable, orEmptyStruct, runInContext, type Validator } from "@pipit/core/internal";
-import { decodeAndCharge, mustWaitToDecode, waitToDecode } from "./call/decoded-requests.ts";
+import { decodeAndCharge, mustWaitToDecode, waitToDecode } from "./call/request-memory.ts";
 import { endStream, endWithReply, endWith } from "./call/end-call.ts";
 import { hasInterceptors, intercept, resultOf } from "./call/interceptor-chain.ts";
 import { ReplyPump } from "./call/reply-pump.ts";
@@ -14,7 +14,7 @@ import type { ServerCall } from "./call/server-call.ts";
  * promise, timer or AbortController. Otherwise the call is subscribed to cancellation and its deadline.
  */
 export function runCall(call: ServerCall, host: OnceHost): void {
-  if (call.open && mustWaitToDecode(call.incoming)) runWhenMemoryIsFree(call, host);
+  if (call.open && mustWaitToDecode(call)) runWhenMemoryIsFree(call, host);
   else runNow(call, host);
 }
 
@@ -36,7 +36,7 @@ function runNow(call: ServerCall, host: OnceHost): void {
 function runHandler(call: ServerCall, takeRequest?: () => unknown): void {
   let input: unknown;
   try {
-    input = takeRequest === undefined ? (call.requests ?? decodeAndCharge(call.incoming)) : takeRequest();
+    input = takeRequest === undefined ? (call.requests ?? decodeAndCharge(call)) : takeRequest();
   } catch (error) {
     return rejectRequest(call, error);
   }

@@ -46,7 +46,6 @@ import type { ReplyStore } from "./once/reply-store.ts";
 import type { OnceHost } from "./once/run-once.ts";
 import { QueuedCall } from "./admission/queued-call.ts";
 import { runCall } from "./run-call.ts";
-import { releaseDecoded } from "./call/decoded-requests.ts";
 import { chargeRequest, releaseRequest } from "./call/request-memory.ts";
 import { type CallHost, ServerCall } from "./call/server-call.ts";
 
@@ -200,9 +199,10 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   #enter(call: ServerCall): void {
-    const { entry, incoming } = call;
-    chargeRequest(incoming);
+    const { entry } = call;
     if (callStart.hasSubscribers) publishStart(call);
+    const outOfMemory = chargeRequest(call);
+    if (outOfMemory !== undefined) return this.#reject(call, outOfMemory);
     if (!entry.isPlain && streamsInput(entry.method)) {
       // Items may arrive before the handler starts. The stream's flow control window limits them.
       call.openRequests();
@@ -359,8 +359,7 @@ function publishStart(call: ServerCall): void {
 }
 
 function reportEnd(call: ServerCall): void {
-  releaseRequest(call.incoming);
-  releaseDecoded(call.incoming);
+  releaseRequest(call);
   call.endObserving();
   if (callEnd.hasSubscribers) publishEnd(call);
 }

@@ -11,6 +11,7 @@ import { retryGuarantee } from "./4-retries.ts";
 import { onceGuarantee } from "./5-once.ts";
 import { onceReplayGuarantee } from "./5-once-replays.ts";
 import { backpressureGuarantee } from "./6-backpressure.ts";
+import { progressGuarantee } from "./6-progress.ts";
 import { drainGuarantee } from "./7-drain.ts";
 import { errorDetailsGuarantee } from "./8-error-details.ts";
 import { unexpectedErrorGuarantee } from "./9-unexpected-errors.ts";
@@ -24,6 +25,7 @@ export const guarantees: readonly Guarantee[] = [
   onceGuarantee,
   onceReplayGuarantee,
   backpressureGuarantee,
+  progressGuarantee,
   drainGuarantee,
   errorDetailsGuarantee,
   unexpectedErrorGuarantee,

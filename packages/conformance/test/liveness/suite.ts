@@ -1,8 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { memoryInUse } from "@pipit/connection/unstable";
+// oxlint-disable-next-line no-restricted-imports -- the server does not export its counters
+import { heapInUse } from "../../../server/src/call/request-memory.ts";
 import { protocols } from "../support/protocols.ts";
 import { scenarioOf } from "./scenario.ts";
 import { simulate, simulateSmallHeap } from "./simulation.ts";
+
+function processCounters(): Record<string, number> {
+  return { ...memoryInUse(), ...heapInUse() };
+}
 
 /** Runs the seeds from 1 to a protocol's count. `SEEDS=7,42` runs those instead, and prints their scenarios. */
 export function testLiveness(seedCounts: Readonly<Record<keyof typeof protocols, number>>): void {
@@ -15,7 +22,7 @@ export function testLiveness(seedCounts: Readonly<Record<keyof typeof protocols,
       for (const seed of chosen ?? Array.from({ length }, (_, index) => index + 1)) {
         const scenario = scenarioOf(seed, { hasStreams: !protocol.cannot.includes("streams") });
         if (chosen !== undefined) console.log(JSON.stringify(scenario));
-        const found = await simulate(scenario, protocol);
+        const found = await simulate(scenario, protocol, processCounters);
         if (found.length > 0) faults.push(`seed ${seed}: ${found.join("; ")}`);
       }
       assert.deepEqual(faults, []);

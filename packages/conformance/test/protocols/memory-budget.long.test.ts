@@ -153,6 +153,48 @@ for (const name of ["native", "grpc", "thrift", "dubbo", "http1", "http2"] as co
     );
   });
 
+  check(`${name}: nested calls that wait for their parents' memory fail quickly`, transport, async (world) => {
+    const limits = { maxProcessReassemblyBytes: mebibyte };
+    const inner = world.client(await world.listen(serve(world.server({ limits }), {})));
+    const parents = deferred();
+    const outer = serve(world.server({ limits }), {
+      async put(request: Request) {
+        await parents.promise;
+        return inner.call(put, request);
+      },
+    });
+    const address = await world.listen(outer);
+    const chunk = new Uint8Array(600_000);
+    const ends = Promise.allSettled(times(3, () => world.client(address).call(put, { chunk }, longTimeout)));
+    await world.pass(100);
+    const startMs = world.clock.now();
+    parents.resolve();
+    const failures = (await world.run(ends)).flatMap((end) => (end.status === "rejected" ? [end.reason.code] : []));
+    assert.deepEqual(new Set(failures), new Set(["resource_exhausted"]));
+    assert.ok(world.clock.now() - startMs < 20_000);
+    await world.run(putAll(world, address, 1, 600_000));
+  });
+
+  if (name !== "thrift" && name !== "http1") {
+    check(`${name}: cancellations reach the handlers that hold the budget`, transport, async (world) => {
+      const server = serve(world.server(smallBudget), {
+        put: (_: Request, { signal }: { signal: AbortSignal }) =>
+          new Promise((_resolve, reject) => signal.addEventListener("abort", () => reject(signal.reason))),
+      });
+      const client = world.client(await world.listen(server));
+      const controller = new AbortController();
+      const options = { ...longTimeout, signal: controller.signal };
+      const ends = Promise.allSettled(times(12, () => client.call(put, { chunk: new Uint8Array(500_000) }, options)));
+      await world.pass(1000);
+      assert.ok(server.stats().inFlight >= 3 && server.stats().inFlight < 12);
+      controller.abort();
+      await world.run(ends);
+      // Without flow control, the server must first find that waiting does not end.
+      await world.pass(name === "dubbo" ? 11_000 : 100);
+      assert.equal(server.stats().inFlight, 0);
+    });
+  }
+
   check(`${name}: replies of nested calls do not wait for running calls`, transport, async (world) => {
     const inner = world.client(await world.listen(serve(world.server(smallBudget), {})), smallBudget);
     const outer = serve(world.server(smallBudget), {

@@ -53,7 +53,7 @@ export class FrameInput implements StallTarget {
     splitter.push(chunk);
     if (splitter.heldBytes !== heldIfIncomplete) this.frames++;
     if (splitter.heldBytes === this.#heldBytes) return;
-    this.memory.take(splitter.heldBytes - this.#heldBytes);
+    this.memory.addBuffered(splitter.heldBytes - this.#heldBytes);
     this.#heldBytes = splitter.heldBytes;
     if (!this.memory.exceedsReplyLimit(0)) return;
     const max = this.memory.limitBytes;

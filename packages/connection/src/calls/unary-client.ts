@@ -84,7 +84,7 @@ export abstract class UnaryClientConnection<C extends UnaryClientCall = UnaryCli
     super(streams, address, options);
     this.maxMessageBytes = receiveLimitOf(options.limits);
     this.maxSendBytes = sendLimitOf(options.limits);
-    this.session = new FrameInput((message) => this.fault(message), new MemoryAccount(options.limits, "client"));
+    this.session = new FrameInput((message) => this.fault(message), new MemoryAccount(options, "client"));
     this.#binaryProtocol = framing.binaryProtocol;
     const { firstBatchBytes = 32 * 1024 } = framing;
     const flush = (): void => this.output.flush();

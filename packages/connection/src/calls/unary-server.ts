@@ -173,9 +173,9 @@ export abstract class UnaryServerConnection<C extends UnaryServerCall = UnarySer
     this.identity = options.caller;
     this.maxMessageBytes = receiveLimitOf(options.limits);
     this.maxSendBytes = sendLimitOf(options.limits);
-    const memory = new MemoryAccount(options.limits, "server");
+    const memory = new MemoryAccount(options, "server");
     this.source = { running: 0, memory };
-    this.gate = new ReadGate(memory, options.clock, this);
+    this.gate = new ReadGate(memory, "call", options.clock, this);
     this.session = new FrameInput((message) => this.fault(message), memory);
     const { firstBatchBytes = 4 * 1024 } = framing;
     const flush = (): void => this.output.flush();

@@ -1,17 +1,23 @@
-import { defaultLimits, detached, type SessionLimits } from "@pipit/core";
-import { heapStatistics, warn } from "@pipit/core/internal";
+import { type Clock, defaultLimits, detached, type SessionLimits } from "@pipit/core";
+import { type ChargedCall, heapStatistics, warn } from "@pipit/core/internal";
 
 /*
- * The memory budget of the process, shared by all protocols. Each connection has an account. Receivers apply
- * backpressure when the budget is exhausted: they withhold credit, pause reading or delay decompression.
+ * The memory accounting of all protocols. Each connection has an account in the budget of the process. A receiver
+ * reserves memory before it lets a long message arrive or decompresses one, and the sender waits meanwhile.
  *
  * - Fairness: a connection gets more only while it holds less than is free, so it leaves room for others.
- * - Progress: if partial messages have filled the budget, one reservation at a time is still granted.
+ * - Progress: beyond that, one reservation at a time is still granted: always for an item that a reader waits for, and
+ *   for a request unless running calls hold the budget. Unread items therefore delay nothing that is needed now.
+ * - No deadlock: if the budget is held by calls that may never end by themselves, waiting requests are received and
+ *   refused. That also lets the cancellations through that are queued behind them.
  * - Replies have their own pool, because running calls may wait for the replies of nested calls.
  */
 
 /** Bytes that a connection may hold even if the memory budget is exhausted, so that small calls never wait. */
 const guaranteedBytes = 128 * 1024;
+
+/** Items that no reader waits for yet are received only into this fraction of the budget. */
+const prefetchFraction = 3 / 4;
 
 /**
  * Once half of the budget is used, a connection reserves at most this fraction of the rest ahead of time. Otherwise a
@@ -19,36 +25,71 @@ const guaranteedBytes = 128 * 1024;
  */
 const reservableFraction = 1 / 16;
 
-/** The limits that a {@link MemoryAccount} uses. */
-export type MemoryLimits = Pick<SessionLimits, "maxReassemblyBytes" | "maxProcessReassemblyBytes">;
+/** Requests are refused once they have waited this many milliseconds for calls that may never end by themselves. */
+export const deadlockMs = 5000;
+
+/**
+ * What memory is reserved for:
+ *
+ * - `call`: the only request or reply of a call
+ * - `demand`: a stream item that its reader waits for. It is consumed on arrival, so it holds the memory only briefly
+ * - `prefetch`: any other stream item
+ * - `unknown`: whatever comes next on a paused connection, a request or an item
+ */
+export type Purpose = "call" | "demand" | "prefetch" | "unknown";
 
 /** A reservation of bytes in the process-wide memory budget, for a message that is received or decompressed. */
 export interface Reservation {
   /** Whether the reserved memory may be used. False while the reservation waits, and after its release. */
   readonly isGranted: boolean;
+  /** Turns a waiting `prefetch` into a `demand`, because the reader now waits for the item. */
+  demand(): void;
   /** Returns the reserved bytes to the memory budget, or cancels the wait for them. Later invocations do nothing. */
   release(): void;
 }
 
 interface Request extends Reservation {
   isGranted: boolean;
+  purpose: Purpose;
   readonly bytes: number;
   readonly onGranted: () => void;
 }
 
-/** The memory totals of all connections on one side of the process: requests at servers, or replies at clients. */
-class Pool {
-  heldBytes = 0;
-  /** The part of `heldBytes` that only the application can free: requests of running calls, and unread stream items. */
-  retainedBytes = 0;
-  /** The number of memory reservations that are granted and not yet released. */
+/** The memory that one connection holds, or all connections on one side of the process. */
+class Usage {
+  /** Bytes of messages that are partly received, or wait to be delivered. */
+  bufferedBytes = 0;
+  /** Bytes of granted reservations. */
+  reservedBytes = 0;
+  /** Bytes of stream items that are delivered, but not read by the application. */
+  unreadBytes = 0;
+  /** Bytes of the requests of queued and running calls. */
+  requestBytes = 0;
+  /** Bytes of flow-control credit that peers may use without a reservation: see {@link MemoryAccount.lend}. */
+  lentBytes = 0;
+  /** The number of reservations that are granted and not yet released. */
   granted = 0;
-  /** The connections' memory accounts that wait for a reservation, in round-robin order. */
+}
+
+/** The totals of one side of the process: requests at servers, or replies at clients. */
+class Pool extends Usage {
+  /** The accounts that wait for a reservation, in round-robin order. */
   readonly waiting = new Set<MemoryAccount>();
+  /** The calls whose requests are charged, oldest first. */
+  readonly calls = new Map<ChargedCall, { readonly account: MemoryAccount; readonly sequence: number }>();
+  nextSequence = 0;
   isWakeScheduled = false;
 }
 
 const pools = { server: /* @__PURE__ */ new Pool(), client: /* @__PURE__ */ new Pool() };
+
+/** The counters of the memory budget, summed over clients and servers. All are zero once the connections are idle. */
+export function memoryInUse(): Readonly<Usage> & { readonly waiting: number; readonly calls: number } {
+  const { server, client } = pools;
+  const total = new Usage();
+  for (const name of Object.keys(total) as (keyof Usage)[]) total[name] = server[name] + client[name];
+  return { ...total, waiting: server.waiting.size + client.waiting.size, calls: server.calls.size };
+}
 
 let defaultBytes: number | undefined;
 
@@ -60,21 +101,23 @@ function defaultBudgetBytes(): number {
 
 /** One connection's part of the memory budget of the process. */
 export class MemoryAccount {
-  readonly #limits: MemoryLimits;
+  /** No items are prefetched while the connection has this many unread bytes. */
+  maxUnreadBytes: number = Number.POSITIVE_INFINITY;
+  /** Whether the connection has paused reading for lack of memory, so that cancellations cannot arrive. */
+  isPaused = false;
+  readonly #limits: SessionLimits;
+  readonly #clock: Clock;
   readonly #pool: Pool;
-  /** Bytes that the connection holds in the memory budget for partial messages and granted reservations. */
-  #bufferedBytes = 0;
-  /** Bytes of granted reservations. */
-  #reservedBytes = 0;
-  #unreadBytes = 0;
-  #runningBytes = 0;
-  /** The connection's memory reservations that are not granted yet, in order of arrival. Created on demand. */
-  #waiting: Set<Request> | undefined;
-  #granted = 0;
+  readonly #own = new Usage();
+  /** The reservations that are not granted yet: a queue for each purpose, in round-robin order. Created on demand. */
+  #waiting: Map<Purpose, Set<Request>> | undefined;
+  #cancelDeadlockCheck: (() => void) | undefined;
+  #wasDeadlocked = false;
   #closed = false;
 
-  constructor(limits: MemoryLimits, side: "client" | "server") {
+  constructor({ limits, clock }: { readonly limits: SessionLimits; readonly clock: Clock }, side: "client" | "server") {
     this.#limits = limits;
+    this.#clock = clock;
     this.#pool = pools[side];
   }
 
@@ -91,12 +134,16 @@ export class MemoryAccount {
   }
 
   get heldBytes(): number {
-    return this.#bufferedBytes + this.#unreadBytes + this.#runningBytes;
+    return this.#heldBy(this.#own);
+  }
+
+  get unreadBytes(): number {
+    return this.#own.unreadBytes;
   }
 
   /** Whether the connection has used up its share of the budget, so that the peer must be slowed down. */
   get isExhausted(): boolean {
-    return this.heldBytes > guaranteedBytes && !this.#hasShare();
+    return this.heldBytes > guaranteedBytes && !this.#hasShare(this.limitBytes);
   }
 
   /** Whether any connection is waiting for a reservation in the process-wide memory budget. */
@@ -106,7 +153,38 @@ export class MemoryAccount {
 
   /** Whether all connections together hold more than twice the process-wide memory budget. */
   get isOverdrawn(): boolean {
-    return this.#pool.heldBytes > 2 * this.limitBytes;
+    return this.#heldBy(this.#pool) > 2 * this.limitBytes;
+  }
+
+  /** Whether flow-control windows must be kept small. */
+  get isHigh(): boolean {
+    return this.isExhausted || this.exceedsUnread(1 / 2, this.#own.bufferedBytes);
+  }
+
+  /** Whether stream windows may grow: only while the process has at most half of `maxProcessUnreadBytes` unread. */
+  get mayGrowWindows(): boolean {
+    return processUnreadBytes() * 2 <= this.#limits.maxProcessUnreadBytes;
+  }
+
+  /** Whether so much is held that a peer must not use a flow-control window any more which is being reduced. */
+  get isCritical(): boolean {
+    const { maxProcessUnreadBytes, streamWindowBytes } = this.#limits;
+    if (this.#own.bufferedBytes + this.#own.unreadBytes <= streamWindowBytes) return false;
+    return this.#pool.bufferedBytes + processUnreadBytes() > maxProcessUnreadBytes + this.limitBytes;
+  }
+
+  /** Whether requests have waited for memory that is held by calls which may never end by themselves. */
+  get isDeadlocked(): boolean {
+    return this.#wasDeadlocked && this.#pool.requestBytes + this.#own.requestBytes > this.limitBytes;
+  }
+
+  /**
+   * Whether the unread items of the process, with `moreBytes`, exceed a fraction of `maxProcessUnreadBytes`. Always false
+   * for a connection that holds no more than one stream window, which is not slowed down for the sake of others.
+   */
+  exceedsUnread(fraction: number, moreBytes = 0): boolean {
+    if (this.#own.unreadBytes + moreBytes <= this.#limits.streamWindowBytes) return false;
+    return processUnreadBytes() + moreBytes > this.#limits.maxProcessUnreadBytes * fraction;
   }
 
   /** Whether the peer may start a message of `bytes` while other messages totalling `begunBytes` are incomplete. */
@@ -122,39 +200,53 @@ export class MemoryAccount {
   exceedsReplyLimit(bytes: number): boolean {
     const max = this.#limits.maxProcessReassemblyBytes;
     const isSet = this.#pool === pools.client && max !== defaultLimits.maxProcessReassemblyBytes;
-    return isSet && this.#pool.heldBytes + bytes > max;
+    return isSet && this.#heldBy(this.#pool) + bytes > max;
   }
 
-  /** Charges received, buffered bytes to the memory budget, even if the budget is exhausted. */
-  take(bytes: number): void {
+  /** Charges received, buffered bytes, even if the budget is exhausted. Negative `bytes` are returned. */
+  addBuffered(bytes: number): void {
+    if (!this.#closed) this.#add("bufferedBytes", bytes);
+  }
+
+  /** Charges stream items that are delivered but not read. Negative `bytes` are returned. */
+  addUnread(bytes: number): void {
     if (this.#closed) return;
-    this.#bufferedBytes += bytes;
-    this.#add(bytes, 0);
+    this.#own.unreadBytes += bytes;
+    this.#pool.unreadBytes += bytes;
+    if (bytes >= 0) return;
+    MemoryAccount.#scheduleWake(pools.server);
+    MemoryAccount.#scheduleWake(pools.client);
   }
 
-  giveBack(bytes: number): void {
-    this.take(-bytes);
+  /** Charges the request of a queued or running call. */
+  startCall(bytes: number, call?: ChargedCall): void {
+    if (call !== undefined) this.#pool.calls.set(call, { account: this, sequence: this.#pool.nextSequence++ });
+    this.#add("requestBytes", bytes);
   }
 
-  /** Charges unread stream items to the memory budget. Not at clients, where a slow reader would block other calls. */
-  takeUnread(bytes: number): void {
-    if (this.#closed || this.#pool === pools.client) return;
-    this.#unreadBytes += bytes;
-    this.#add(bytes, bytes);
+  endCall(bytes: number, call?: ChargedCall): void {
+    if (call !== undefined) this.#pool.calls.delete(call);
+    this.#add("requestBytes", -bytes);
   }
 
-  giveBackUnread(bytes: number): void {
-    this.takeUnread(-bytes);
+  /** Whether a received request of `bytes` must be refused, to end a deadlock. */
+  refuses(bytes: number): boolean {
+    return this.isDeadlocked && this.#own.requestBytes + bytes > guaranteedBytes;
   }
 
-  /** Charges the request of a queued or running call to the memory budget. */
-  startCall(bytes: number): void {
-    this.#runningBytes += bytes;
-    this.#add(bytes, bytes);
+  /**
+   * The most flow-control credit that the connection may lend to its peer now. Servers lend only from the first half
+   * of the budget, and a connection gets a part of what is left there.
+   */
+  get lendableBytes(): number {
+    const unreadBytes = (this.#limits.maxProcessUnreadBytes - processUnreadBytes()) / 4;
+    if (this.#pool === pools.client) return unreadBytes;
+    return Math.min(unreadBytes, (this.#freeOf(this.limitBytes / 2) + this.#own.lentBytes) / 4);
   }
 
-  endCall(bytes: number): void {
-    this.startCall(-bytes);
+  /** Sets aside `bytes` in all for messages that the peer has flow-control credit for. */
+  lend(bytes: number): void {
+    if (!this.#closed && this.#pool === pools.server) this.#add("lentBytes", bytes - this.#own.lentBytes);
   }
 
   /**
@@ -162,80 +254,156 @@ export class MemoryAccount {
    * to finish without waiting for another one.
    * @param onGranted runs later if the reservation is not granted at once
    */
-  reserve(bytes: number, onGranted: () => void): Reservation {
-    const request: Request = { isGranted: false, bytes, onGranted, release: () => this.#release(request) };
+  reserve(bytes: number, purpose: Purpose, onGranted: () => void): Reservation {
+    const request: Request = {
+      isGranted: false,
+      purpose,
+      bytes,
+      onGranted,
+      demand: () => this.#demand(request),
+      release: () => this.#release(request),
+    };
     if (this.#closed) return request;
-    const isFirst = this.#waiting === undefined || this.#waiting.size === 0;
     // While others wait for bytes that were just freed, a new reservation must not overtake them.
-    if (this.#isGuaranteed(bytes) || (isFirst && !this.#pool.isWakeScheduled && this.#mayGrant())) this.#grant(request);
-    else {
-      (this.#waiting ??= new Set()).add(request);
-      this.#pool.waiting.add(this);
-    }
+    const isNext = this.#waiting?.has(purpose) !== true && !this.#pool.isWakeScheduled;
+    if (this.#isGuaranteed(request) || (isNext && this.#mayGrant(purpose))) this.#grant(request);
+    else this.#enqueue(request);
     return request;
   }
 
   /** Returns a closed connection's bytes to the memory budget, except requests of running calls, which outlive it. */
   close(): void {
     if (this.#closed) return;
-    this.giveBack(this.#bufferedBytes);
-    this.giveBackUnread(this.#unreadBytes);
+    this.addUnread(-this.#own.unreadBytes);
+    for (const name of ["bufferedBytes", "reservedBytes", "lentBytes", "granted"] as const) {
+      this.#add(name, -this.#own[name]);
+    }
     this.#closed = true;
-    this.#pool.granted -= this.#granted;
     this.#pool.waiting.delete(this);
     this.#waiting = undefined;
-    this.#scheduleWake();
+    this.#cancelDeadlockCheck?.();
   }
 
-  #hasShare(): boolean {
-    return this.heldBytes < this.limitBytes - this.#pool.heldBytes;
+  /** The bytes that count in the budget. Unread items do not at clients, where only the application can free them. */
+  #heldBy({ bufferedBytes, reservedBytes, requestBytes, unreadBytes }: Usage): number {
+    return bufferedBytes + reservedBytes + requestBytes + (this.#pool === pools.server ? unreadBytes : 0);
   }
 
-  #isGuaranteed(bytes: number): boolean {
-    return this.heldBytes + bytes <= guaranteedBytes;
+  #freeOf(limitBytes: number): number {
+    return limitBytes - this.#heldBy(this.#pool) - this.#pool.lentBytes;
   }
 
-  #mayGrant(): boolean {
-    if (this.#granted > 0 && this.#bufferedBytes >= this.maxPartialBytes) return false;
-    const freeBytes = this.limitBytes - this.#pool.heldBytes;
-    const isScarce = freeBytes < this.limitBytes / 2;
-    if (this.#granted > 0 && isScarce && this.#reservedBytes > freeBytes * reservableFraction) return false;
-    if (this.#hasShare()) return true;
-    const { granted, retainedBytes } = this.#pool;
-    const ownBytes = this.#unreadBytes + this.#runningBytes;
-    return granted === 0 && retainedBytes + ownBytes <= this.limitBytes;
+  #hasShare(limitBytes: number): boolean {
+    return this.heldBytes < this.#freeOf(limitBytes);
+  }
+
+  #isGuaranteed({ bytes, purpose }: Request): boolean {
+    return this.heldBytes + bytes <= guaranteedBytes && (purpose !== "prefetch" || this.#mayPrefetch());
+  }
+
+  #mayPrefetch(): boolean {
+    return this.#own.unreadBytes + this.#own.reservedBytes < this.maxUnreadBytes && !this.exceedsUnread(1);
+  }
+
+  #mayGrant(purpose: Purpose): boolean {
+    const [own, pool] = [this.#own, this.#pool];
+    if (purpose === "prefetch" && !this.#mayPrefetch()) return false;
+    const limitBytes = this.limitBytes * (purpose === "prefetch" ? prefetchFraction : 1);
+    if (own.granted > 0) {
+      if (own.bufferedBytes + own.reservedBytes >= this.maxPartialBytes) return false;
+      const freeBytes = this.limitBytes - this.#heldBy(pool);
+      if (freeBytes < this.limitBytes / 2 && own.reservedBytes > freeBytes * reservableFraction) return false;
+    }
+    if (this.#hasShare(limitBytes)) return true;
+    if (pool.granted > 0) return false;
+    if (purpose === "demand" || (purpose !== "prefetch" && this.isDeadlocked)) return true;
+    const itemBytes = purpose === "call" || pool === pools.client ? 0 : pool.unreadBytes + own.unreadBytes;
+    return pool.requestBytes + own.requestBytes + itemBytes <= limitBytes;
   }
 
   #grant(request: Request): void {
     request.isGranted = true;
-    this.#granted++;
-    this.#pool.granted++;
-    this.#reservedBytes += request.bytes;
-    this.take(request.bytes);
+    this.#add("granted", 1);
+    this.#add("reservedBytes", request.bytes);
   }
 
   #release(request: Request): void {
     const { isGranted } = request;
     request.isGranted = false;
     if (this.#closed) return;
-    if (isGranted) {
-      this.#granted--;
-      this.#pool.granted--;
-      this.#reservedBytes -= request.bytes;
-      this.giveBack(request.bytes);
-    } else if (this.#waiting?.delete(request) === true && this.#waiting.size === 0) this.#pool.waiting.delete(this);
-    this.#scheduleWake();
+    if (!isGranted) return void this.#dequeue(request);
+    this.#add("granted", -1);
+    this.#add("reservedBytes", -request.bytes);
   }
 
-  #add(bytes: number, retainedBytes: number): void {
-    this.#pool.heldBytes += bytes;
-    this.#pool.retainedBytes += retainedBytes;
-    if (bytes < 0) this.#scheduleWake();
+  #demand(request: Request): void {
+    if (request.purpose !== "prefetch" || !this.#dequeue(request)) return;
+    request.purpose = "demand";
+    this.#enqueue(request);
+    MemoryAccount.#scheduleWake(this.#pool);
+  }
+
+  #enqueue(request: Request): void {
+    const waiting = (this.#waiting ??= new Map<Purpose, Set<Request>>());
+    waiting.set(request.purpose, (waiting.get(request.purpose) ?? new Set<Request>()).add(request));
+    this.#pool.waiting.add(this);
+    if (this.#cancelDeadlockCheck === undefined) this.#checkDeadlockLater();
+  }
+
+  /** Removes a reservation from its queue. Returns false if it was not waiting. */
+  #dequeue(request: Request): boolean {
+    const queue = this.#waiting?.get(request.purpose);
+    if (queue?.delete(request) !== true) return false;
+    if (queue.size === 0) this.#waiting?.delete(request.purpose);
+    if (this.#waiting?.size === 0) this.#pool.waiting.delete(this);
+    // The next reservation of the queue may be smaller.
+    MemoryAccount.#scheduleWake(this.#pool);
+    return true;
+  }
+
+  /** Checks whether the calls that hold the budget now still do after {@link deadlockMs}, and may never end. */
+  #checkDeadlockLater(): void {
+    const hasRequests = this.#waiting?.has("call") === true || this.#waiting?.has("unknown") === true;
+    if (!hasRequests && !this.#wasDeadlocked) return;
+    const { calls, nextSequence } = this.#pool;
+    const check = (): void => {
+      let stuckBytes = 0;
+      for (const [call, { account, sequence }] of calls) {
+        if (sequence >= nextSequence) break;
+        // A connection's own bytes count twice, as in its share of the budget.
+        if (call.mayNeverEnd || (account.isPaused && call.mayAwaitCancellation))
+          stuckBytes += call.bytes * (account === this ? 2 : 1);
+      }
+      this.#wasDeadlocked = stuckBytes > this.limitBytes;
+      this.#cancelDeadlockCheck = undefined;
+      this.#checkDeadlockLater();
+      MemoryAccount.#scheduleWake(this.#pool);
+    };
+    this.#cancelDeadlockCheck = this.#clock.after(deadlockMs, check, { background: true });
+  }
+
+  #add(name: keyof Usage, amount: number): void {
+    this.#own[name] += amount;
+    this.#pool[name] += amount;
+    if (amount < 0) MemoryAccount.#scheduleWake(this.#pool);
+  }
+
+  /** Grants the first waiting reservation that can be granted, and moves its queue and its account to the end. */
+  #grantNext(): Request | undefined {
+    for (const [purpose, queue] of this.#waiting ?? []) {
+      const request = queue.values().next().value as Request;
+      if (!this.#isGuaranteed(request) && !this.#mayGrant(purpose)) continue;
+      this.#dequeue(request);
+      if (this.#waiting?.delete(purpose) === true) this.#waiting.set(purpose, queue);
+      if (this.#pool.waiting.delete(this)) this.#pool.waiting.add(this);
+      this.#grant(request);
+      return request;
+    }
+    return undefined;
   }
 
   /** Grants waiting memory reservations in a microtask, since bytes are often freed while a frame is being parsed. */
-  #scheduleWake(): void {
-    const pool = this.#pool;
+  static #scheduleWake(pool: Pool): void {
     if (pool.isWakeScheduled || pool.waiting.size === 0) return;
     pool.isWakeScheduled = true;
     detached(() => void Promise.resolve().then(() => MemoryAccount.#wake(pool)));
@@ -245,15 +413,8 @@ export class MemoryAccount {
     const granted: Request[] = [];
     // An account that is added again comes last, and this loop visits it again.
     for (const account of pool.waiting) {
-      const waiting = account.#waiting;
-      const request = waiting?.values().next().value;
-      if (waiting === undefined || request === undefined) continue;
-      if (!account.#isGuaranteed(request.bytes) && !account.#mayGrant()) continue;
-      waiting.delete(request);
-      pool.waiting.delete(account);
-      if (waiting.size > 0) pool.waiting.add(account);
-      account.#grant(request);
-      granted.push(request);
+      const request = account.#grantNext();
+      if (request !== undefined) granted.push(request);
     }
     pool.isWakeScheduled = false;
     for (const request of granted) {
@@ -265,4 +426,8 @@ export class MemoryAccount {
       }
     }
   }
+}
+
+function processUnreadBytes(): number {
+  return pools.server.unreadBytes + pools.client.unreadBytes;
 }

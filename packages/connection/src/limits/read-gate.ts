@@ -1,5 +1,6 @@
 import type { Clock } from "@pipit/core";
-import type { MemoryAccount, Reservation } from "./memory-budget.ts";
+import { afterReads } from "@pipit/core/internal";
+import type { MemoryAccount, Purpose, Reservation } from "./memory-budget.ts";
 
 /**
  * Bytes that a connection may still buffer once its share of the memory budget is exhausted, before reading pauses.
@@ -34,8 +35,8 @@ export interface GatedConnection {
  * message.
  */
 export class ReadGate {
-  isPaused = false;
   readonly #memory: MemoryAccount;
+  readonly #purpose: Purpose;
   readonly #clock: Clock;
   readonly #connection: GatedConnection;
   /** Bytes read from the socket since the connection exhausted its share of the memory budget. */
@@ -46,10 +47,16 @@ export class ReadGate {
   #completedBeforeTurn = 0;
   #cancelTimer: (() => void) | undefined;
 
-  constructor(memory: MemoryAccount, clock: Clock, connection: GatedConnection) {
+  /** Creates the gate of a connection. @param purpose `call` if the protocol has no streams, otherwise `unknown` */
+  constructor(memory: MemoryAccount, purpose: Purpose, clock: Clock, connection: GatedConnection) {
     this.#memory = memory;
+    this.#purpose = purpose;
     this.#clock = clock;
     this.#connection = connection;
+  }
+
+  get isPaused(): boolean {
+    return this.#memory.isPaused;
   }
 
   /** Pauses reading if the connection has exhausted its share of the memory budget. Call it after each read. */
@@ -78,10 +85,10 @@ export class ReadGate {
   }
 
   #awaitTurn(): void {
-    const turn = this.#memory.reserve(0, () => this.#beginTurn());
+    const turn = this.#memory.reserve(0, this.#purpose, () => this.#beginTurn());
     this.#turn = turn;
     if (turn.isGranted) return this.#beginTurn();
-    this.isPaused = this.#connection.setPaused(true);
+    this.#memory.isPaused = this.#connection.setPaused(true);
     if (!this.isPaused) this.#endTurn();
   }
 
@@ -99,7 +106,7 @@ export class ReadGate {
       else if (this.#overBytes - before >= minTurnBytes || !this.#memory.isContended) this.#expectProgress();
       else this.#connection.fault("Peer stalled: a message arrives too slowly while others wait for memory");
     };
-    this.#cancelTimer = this.#clock.after(turnPeriodMs, check, { background: true });
+    this.#cancelTimer = afterReads(this.#clock, turnPeriodMs, check);
   }
 
   #endTurn(): void {
@@ -111,7 +118,7 @@ export class ReadGate {
 
   #resume(): void {
     if (!this.isPaused) return;
-    this.isPaused = false;
+    this.#memory.isPaused = false;
     this.#connection.setPaused(false);
   }
 }

@@ -46,11 +46,11 @@ export interface SessionLimits extends ConnectionLimits {
   readonly streamWindowBytes: number;
   /** Largest flow control window that a stream grows to on a high-latency path, in bytes. Default 16 MiB. */
   readonly maxStreamWindowBytes: number;
-  /** Flow control window of a connection, in bytes. Default 32 MiB, and never less than 1 MiB. */
+  /** Most unread stream items of a connection, in bytes. Default 32 MiB, and never less than 1 MiB. */
   readonly connectionWindowBytes: number;
   /**
-   * Bytes of unread stream items in the whole process. Windows stop growing at half of it. Default 256 MiB. Beyond any
-   * other value, a new item fails its native stream if its connection holds more than `streamWindowBytes`.
+   * Bytes of unread stream items in the whole process. Windows stop growing at half of it. Beyond it, a connection that
+   * holds more than `streamWindowBytes` receives items only for readers that wait. Default 256 MiB.
    */
   readonly maxProcessUnreadBytes: number;
   /** Most bytes buffered for a slow peer before reading from that peer pauses. Default 16 MiB, at least 64 KiB. */

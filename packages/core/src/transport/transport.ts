@@ -331,7 +331,23 @@ export interface CallSource {
   /** Number of running calls on the connection. Only the server's {@link CallAcceptor} changes it. */
   running: number;
   /** The connection's part of the memory budget. The server charges it for {@link IncomingCall.requestSize}. */
-  readonly memory?: { startCall(bytes: number): void; endCall(bytes: number): void } | undefined;
+  readonly memory?:
+    | {
+        startCall(bytes: number, call?: ChargedCall): void;
+        endCall(bytes: number, call?: ChargedCall): void;
+        /** Whether a request of `bytes` must be refused, because waiting for memory would never end. */
+        refuses?(bytes: number): boolean;
+      }
+    | undefined;
+}
+
+/** A queued or running call whose request counts in the memory budget. */
+export interface ChargedCall {
+  readonly bytes: number;
+  /** Whether the call waits for others: it is a stream, or has made a nested call that is still open. */
+  readonly mayNeverEnd: boolean;
+  /** Whether the handler may run until it is cancelled, which a connection that has paused reading would not notice. */
+  readonly mayAwaitCancellation: boolean;
 }
 
 /** Events of one call at the server. */

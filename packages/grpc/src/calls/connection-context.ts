@@ -1,8 +1,8 @@
 import type { Reader } from "@pipit/codec";
+import type { MemoryAccount } from "@pipit/connection/unstable";
 import type { Http2Session } from "../http2/http2-session.ts";
 import type { ReceiveWindow } from "../http2/receive-window.ts";
 import type { Compress, Decompress } from "../rules/compression.ts";
-import type { ConnectionMemory } from "./connection-memory.ts";
 import type { StalledMessages } from "./stalled-messages.ts";
 
 /** Flow control of received bytes: that of an HTTP/2 session, or a substitute that pauses an HTTP/1.1 body. */
@@ -26,7 +26,7 @@ export interface ConnectionContext<Session = Http2Session> {
   readonly streamWindowBytes: number;
   /** The longest wait for END_STREAM after a call's only request message, in milliseconds. */
   readonly endTimeoutMs: number;
-  readonly memory: ConnectionMemory;
+  readonly memory: MemoryAccount;
   readonly stalled: StalledMessages;
   readonly decompress: Decompress;
   readonly compress: Compress;

@@ -74,18 +74,20 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   #later: (() => void)[] | undefined;
   /** Whether delivery of received messages is on hold, until a decompression ends or {@link resume} is called. */
   #isBusy = false;
-  /** A decompression that waits for the stream's reader, or until less is unread in the process. */
+  /** A decompression that waits for the stream's reader. */
   #blocked: (() => void) | undefined;
   /** Bytes received since `silentMs` was last reset. */
   #progressBytes = 0;
   #hasMessage = false;
   #isAwaitingEnd = false;
   #isDropped = false;
-  #onNotFull: (() => void) | undefined;
+  /** Whether the stream's reader waits for a message. */
+  #isDemanded: boolean;
 
   constructor(call: MessageReceiver<InboundFlow, object>) {
     this.#call = call;
     this.#context = call.context;
+    this.#isDemanded = call.context.side === "client";
   }
 
   get maxMessageBytes(): number {
@@ -181,7 +183,13 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   chargeDecoded(bytes: number): void {
     if (this.#isDropped) return;
     this.#decodedBytes += bytes;
-    this.#context.memory.takeUnread(bytes);
+    this.#context.memory.addUnread(bytes);
+  }
+
+  /** The reader waits for a message, which therefore no longer waits for other streams to be read. */
+  demand(): void {
+    this.#isDemanded = true;
+    this.#reservation?.demand();
   }
 
   /** Returns flow-control credit for consumed messages. */
@@ -197,7 +205,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
       bytes >= this.#unreadBytes ? this.#decodedBytes : Math.floor((this.#decodedBytes * bytes) / this.#unreadBytes);
     this.#unreadBytes -= bytes;
     this.#decodedBytes -= decodedBytes;
-    this.#context.memory.giveBackUnread(bytes + decodedBytes);
+    this.#context.memory.addUnread(-bytes - decodedBytes);
     this.#context.session.consume(this.#call.stream, bytes);
     this.#proceed();
   }
@@ -205,7 +213,6 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   /** Discards all undelivered data and frees its memory, after the call has ended or has started with its request. */
   drop(): void {
     if (this.#isDropped) return;
-    const { memory } = this.#context;
     this.#isDropped = true;
     this.#partial = undefined;
     this.#later = undefined;
@@ -213,8 +220,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     this.#queuedBytes = 0;
     this.#count();
     this.#expand(-this.#expansionBytes);
-    memory.giveBackUnread(this.#unreadBytes + this.#decodedBytes);
-    if (this.#onNotFull !== undefined) memory.cancelWait(this.#onNotFull);
+    this.#context.memory.addUnread(-this.#unreadBytes - this.#decodedBytes);
     if (this.#isAwaitingEnd) this.#context.stalled.delete(this);
     // A running decompression keeps its reservation until it is done, so that resets cannot start unbounded work.
     if (!this.#isBusy || this.#reservation?.isGranted !== true) this.#unreserve();
@@ -245,7 +251,8 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     const charge = Math.max(wireBytes, end - start);
     if (charge > wireBytes) session.window.charge(call.stream, charge - wireBytes);
     this.#unreadBytes += charge;
-    memory.takeUnread(charge);
+    this.#isDemanded = false;
+    memory.addUnread(charge);
     this.#unreserve();
     call.deliver(bytes, start, end, charge);
   }
@@ -259,12 +266,13 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   /** Updates the memory budget with the bytes that are buffered. */
   #count(): void {
     const bytes = this.#queuedBytes + (this.#partial?.heldBytes ?? 0);
-    if (bytes !== this.#countedBytes) this.#context.memory.take(bytes - this.#countedBytes);
+    if (bytes !== this.#countedBytes) this.#context.memory.addBuffered(bytes - this.#countedBytes);
     this.#countedBytes = bytes;
   }
 
   #reserve(bytes: number, onGranted: () => void): void {
-    this.#reservation = this.#context.memory.reserve(bytes, onGranted);
+    const purpose = this.#call.isStream ? (this.#isDemanded ? "demand" : "prefetch") : "call";
+    this.#reservation = this.#context.memory.reserve(bytes, purpose, onGranted);
     if (this.#reservation.isGranted) onGranted();
   }
 
@@ -275,20 +283,12 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     if (!this.#isAwaitingEnd) this.#context.stalled.delete(this);
   }
 
-  /** Resumes the decompression or the partly received message that waited for the stream's reader or for memory. */
+  /** Resumes the decompression or the partly received message that waited for the stream's reader. */
   #proceed(): void {
     const blocked = this.#blocked;
     this.#blocked = undefined;
     if (blocked === undefined) this.#reservePartial();
     else blocked();
-  }
-
-  /** Whether the stream must wait because unread data exceeds `maxProcessUnreadBytes`. If so, it resumes by itself. */
-  #waitsForProcess(): boolean {
-    const { memory } = this.#context;
-    if (!this.#call.isStream || !memory.isFull) return false;
-    memory.whenNotFull((this.#onNotFull ??= () => this.#proceed()));
-    return true;
   }
 
   /** Reserves memory for the rest of a long message once earlier ones are consumed, then grants the peer credit. */
@@ -297,7 +297,6 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     if (partial === undefined || partial.expectedBytes <= maxUnreservedBytes) return;
     if (!this.#call.isStream && this.#hasMessage) throw secondMessage();
     if (this.#reservation !== undefined || this.#later !== undefined || this.#unreadBytes > 0) return;
-    if (this.#waitsForProcess()) return;
     this.#reserve(partial.expectedBytes - partial.heldBytes, () => {
       this.#context.stalled.add(this);
       this.#context.session.window.request(this.#call.stream, partial.expectedBytes - partial.heldBytes);
@@ -307,7 +306,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   /** Decompresses a message, once the stream's reader has caught up and memory is reserved for the result. */
   #decompress(compressed: Uint8Array): void {
     this.#isBusy = true;
-    if (this.#unreadBytes >= this.#context.streamWindowBytes || this.#waitsForProcess()) {
+    if (this.#unreadBytes >= this.#context.streamWindowBytes) {
       this.#blocked = () => this.#decompress(compressed);
       return;
     }

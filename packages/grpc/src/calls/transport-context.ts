@@ -1,4 +1,4 @@
-import { receiveLimitOf, sendLimitOf } from "@pipit/connection/unstable";
+import { MemoryAccount, receiveLimitOf, sendLimitOf } from "@pipit/connection/unstable";
 import { Reader } from "@pipit/codec";
 import type { CallAcceptor, EndOptions } from "@pipit/core";
 import { getOrInsert } from "@pipit/core/internal";
@@ -6,7 +6,6 @@ import type { Compress, Decompress } from "../rules/compression.ts";
 import { zlibCompress, zlibDecompress } from "../rules/system-compression.ts";
 import type { Formats, FoundMethod } from "../formats/formats.ts";
 import type { ConnectionContext, InboundFlow } from "./connection-context.ts";
-import { ConnectionMemory } from "./connection-memory.ts";
 import { http2Limits } from "./http2-limits.ts";
 import { StalledMessages } from "./stalled-messages.ts";
 
@@ -70,7 +69,7 @@ export class TransportContext {
     { clock, limits }: EndOptions,
     traffic: { readonly sentBytes: number },
   ): ConnectionContext<Session> {
-    const memory = new ConnectionMemory(limits, side, clock);
+    const memory = new MemoryAccount({ limits, clock }, side);
     session.window.pressure = memory;
     return {
       session,

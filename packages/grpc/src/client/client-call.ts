@@ -223,6 +223,10 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     receiveData(this, bytes, start, end);
   }
 
+  demand(): void {
+    this.intake?.demand();
+  }
+
   release(bytes: number): void {
     this.intake?.release(bytes);
   }

@@ -25,11 +25,9 @@ export interface MemoryPressure {
   readonly isHigh: boolean;
   /** Whether memory is so far above the limit that DATA which ignores the reduced window is no longer tolerated. */
   readonly isCritical: boolean;
-  /** Receives the connection's total of unread bytes when it changes. */
-  onUnread(bytes: number): void;
 }
 
-const noPressure: MemoryPressure = { isHigh: false, isCritical: false, onUnread: () => undefined };
+const noPressure: MemoryPressure = { isHigh: false, isCritical: false };
 
 /** The session's state that a {@link ReceiveWindow} reads. */
 export interface WindowHost {
@@ -114,7 +112,6 @@ export class ReceiveWindow {
   takeFor(stream: Http2Stream, bytes: number): boolean {
     stream.creditBytes -= bytes;
     if (stream.neededBytes > 0) stream.neededBytes = Math.max(0, stream.neededBytes - bytes);
-    // Not `charge`, since `adjust` reports the total once per read.
     stream.unreadBytes += bytes;
     this.#unreadBytes += bytes;
     const isEnforced = this.receivedBytes > this.#enforcedFromBytes || (this.#isReduced() && this.pressure.isCritical);
@@ -126,7 +123,7 @@ export class ReceiveWindow {
   charge(stream: Http2Stream, bytes: number): void {
     if (stream.closed) return;
     stream.unreadBytes += bytes;
-    this.#addUnread(bytes);
+    this.#unreadBytes += bytes;
   }
 
   /** Returns flow-control credit for a stream's consumed DATA. */
@@ -134,7 +131,7 @@ export class ReceiveWindow {
     const consumed = Math.min(bytes, stream.unreadBytes);
     if (consumed === 0) return;
     stream.unreadBytes -= consumed;
-    this.#addUnread(-consumed);
+    this.#unreadBytes -= consumed;
     // Most calls end before their window needs any attention.
     const isUntouched =
       stream.tuning === undefined && Math.abs(stream.creditBytes) < this.#initialBytes * updateFraction;
@@ -151,7 +148,7 @@ export class ReceiveWindow {
 
   /** Removes a closed stream's unread bytes and window growth from the connection's flow-control totals. */
   drop(stream: Http2Stream): void {
-    if (stream.unreadBytes > 0) this.#addUnread(-stream.unreadBytes);
+    this.#unreadBytes -= stream.unreadBytes;
     stream.unreadBytes = 0;
     if (stream.tuning !== undefined) this.#grownBytes -= stream.tuning.grownBytes;
   }
@@ -159,7 +156,6 @@ export class ReceiveWindow {
   /** Reduces or restores the initial window of all streams, according to the memory in use. Call after each read. */
   adjust(): void {
     const { receivedAtMs } = this.#host;
-    this.pressure.onUnread(this.#unreadBytes);
     const share = (this.#unreadBytes + this.expansionBytes) / this.#connectionBytes;
     if (this.#isReduced()) {
       if (share > 1 / 4 || this.pressure.isHigh || receivedAtMs - this.#reducedAtMs < minReducedMs) return;
@@ -176,11 +172,6 @@ export class ReceiveWindow {
 
   #isReduced(): boolean {
     return this.#initialBytes < this.#limits.streamWindowBytes;
-  }
-
-  #addUnread(bytes: number): void {
-    this.#unreadBytes += bytes;
-    this.pressure.onUnread(this.#unreadBytes);
   }
 
   /** Whether `bytes` in `elapsedMs` is a rate at which a window of `windowBytes` limits the throughput. */

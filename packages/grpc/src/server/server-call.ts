@@ -272,6 +272,10 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     return true;
   }
 
+  demand(): void {
+    if (this.open) (this.intake ??= new MessageIntake(this)).demand();
+  }
+
   release(bytes: number): void {
     this.intake?.release(bytes);
   }

@@ -84,7 +84,7 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     }
     this.messages = context.messages(this.session, "server", options, this.traffic);
     this.source = { running: 0, memory: this.messages.memory };
-    this.delayed = new DelayedCalls(this.session, this.messages.memory, limits.maxUnsentBytes);
+    this.delayed = new DelayedCalls(this.session, this.messages.memory, options);
   }
 
   /** The response headers for compressed replies. */

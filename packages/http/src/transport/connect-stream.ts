@@ -92,6 +92,10 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
     else this.#compression.inOrder(() => this.exchange.end());
   }
 
+  demand(): void {
+    this.intake.demand();
+  }
+
   override release(bytes: number): void {
     this.intake.release(bytes);
   }
@@ -119,6 +123,8 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
       else if (this.#replyCount++ > 0) throw secondMessage();
       else this.#reply = this.decode(bytes, start, end);
       this.release(charge);
+      // The outcome follows, which the caller waits for.
+      this.demand();
     } catch (error) {
       this.onUnreadable(RpcError.from(error));
     }

@@ -250,6 +250,7 @@ export class ClientSession extends Session<StreamAtClient> {
   #onAccepted(stream: StreamAtClient | undefined): void {
     if (stream?.call === undefined) return;
     this.#requests.keepCopy(stream);
+    if (streamsOutput(stream.binding.method) && (stream.state?.receivedBytes ?? 0) === 0) this.demand(stream);
     stream.call.onAccepted();
   }
 
@@ -283,6 +284,10 @@ export class ClientSession extends Session<StreamAtClient> {
   override deliver(stream: StreamAtClient, message: Reader, charge: number): void {
     if (charge > 0) this.#decodeItem(stream, message, charge);
     else this.#decodeReply(stream, message);
+  }
+
+  protected override sendsItems(stream: StreamAtClient): boolean {
+    return stream.binding.streamsInput;
   }
 
   override compresses(stream: StreamAtClient): boolean {
@@ -333,6 +338,7 @@ export class ClientSession extends Session<StreamAtClient> {
     } catch (error) {
       return this.#failAndCancel(stream, error as RpcError);
     }
+    if (stream.call !== undefined) this.countDelivered(stream, charge);
     call.onItem(item, charge);
   }
 

@@ -30,7 +30,7 @@ export class EarlyCalls {
   add(stream: StreamAtServer): void {
     if (this.#waiting.size === 0 && this.#streams.count <= this.#maxStreams) return this.#start(stream);
     this.#waiting.add(stream);
-    this.#memory.takeUnread(stream.requestSize);
+    this.#memory.startCall(stream.requestSize);
     this.#schedule();
   }
 
@@ -45,7 +45,7 @@ export class EarlyCalls {
   }
 
   #remove(stream: StreamAtServer): void {
-    if (this.#waiting.delete(stream)) this.#memory.giveBackUnread(stream.requestSize);
+    if (this.#waiting.delete(stream)) this.#memory.endCall(stream.requestSize);
   }
 
   /** Schedules the start of calls queued beyond `maxStreams`. Uses a microtask, since a frame may be half written. */

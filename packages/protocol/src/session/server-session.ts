@@ -18,7 +18,7 @@ import { type ServerBinding, ServerBindings } from "./bindings/server-bindings.t
 import { EarlyCalls } from "./early-calls.ts";
 import { StreamAtServer } from "./stream-at-server.ts";
 import { Session, type SessionOptions } from "./session.ts";
-import { Flag, FrameType, frameHeadBytes, initialLimits, slotMask } from "./frames/constants.ts";
+import { Flag, FrameType, frameHeadBytes, initialLimits, maxFreeRequestBytes, slotMask } from "./frames/constants.ts";
 
 /** Connection-level events of a server session. */
 export interface ServerSessionEvents {
@@ -29,6 +29,8 @@ export interface ServerSessionEvents {
   onIdle(): void;
   /** Called when a call that holds memory needs a window update from the client to go on. */
   onNeedsInput(): void;
+  /** Called when memory was reserved for an offered message, so that the client must send it. */
+  onGrant(): void;
 }
 
 /** The interval between load reports on a connection, in milliseconds. */
@@ -120,6 +122,15 @@ export class ServerSession extends Session<StreamAtServer> {
   #needsInput(stream: StreamAtServer): boolean {
     const holdsMemory = stream.requestSize > smallRequestBytes || (stream.state?.deliveredBytes ?? 0) > 0;
     return holdsMemory && !this.hasCredit(stream);
+  }
+
+  override grant(stream: StreamAtServer): void {
+    super.grant(stream);
+    this.#events.onGrant();
+  }
+
+  protected override sendsItems(stream: StreamAtServer): boolean {
+    return stream.binding.streamsOutput;
   }
 
   override compresses(stream: StreamAtServer): boolean {
@@ -288,22 +299,24 @@ export class ServerSession extends Session<StreamAtServer> {
     if ((streamId & slotMask) >= maxStreams || this.streams.isTaken(streamId)) throw badSlot(streamId, maxStreams);
     this.#openedCount++;
     const bound = this.#bindings.of(readVarint(reader));
-    const flags = readFlags(reader, requestFlags);
+    const flags = readFlags(reader, requestFlags, this.negotiatedFlags);
     const leftMs = (flags & Flag.deadline) === 0 ? Number.POSITIVE_INFINITY : readVarint(reader);
     const refusal = bound.refusal ?? this.#bindings.refusalOf(bound.method);
     if (refusal !== undefined) return this.#refuseRequest(streamId, refusal, flags, reader);
     const stream = new StreamAtServer(this, streamId, bound as ServerBinding, this.receivedAtMs + leftMs);
     this.streams.add(stream);
-    // Fast path: most requests are a message with a deadline and no other fields.
+    // Fast path: most requests are a short message with a deadline and no other fields.
     const isCommon = flags === (Flag.message | Flag.deadline) && !stream.streamsInput;
-    if (isCommon && !this.exceedsLimit(reader)) this.#dispatch(stream, reader);
+    if (isCommon && reader.end - reader.pos <= maxFreeRequestBytes && !this.exceedsLimit(reader))
+      this.#dispatch(stream, reader);
     else this.#open(stream, flags, reader);
   }
 
   #refuseRequest(streamId: number, refusal: RpcError, flags: number, reader: Reader): void {
     this.#writeEnd(FrameType.refused, streamId, refusal, undefined, undefined, 0);
-    if (refusal.code !== "unimplemented") return;
     const head = (flags & Flag.fields) === 0 ? undefined : readRequestFields(reader, this.limits.maxMetadataBytes);
+    if ((flags & Flag.message) !== 0) this.readRequest(undefined, flags);
+    if (refusal.code !== "unimplemented") return;
     const call = { protocol: "pipit", address: this.peer.address, message: refusal.message };
     this.#acceptor.onUnknownMethod?.({ ...call, traceparent: head?.traceparent });
   }
@@ -315,7 +328,7 @@ export class ServerSession extends Session<StreamAtServer> {
       return this.#start(stream);
     }
     if ((flags & Flag.message) === 0) throw new ProtocolFault("Call without its message");
-    this.readMessage(stream, flags, 0);
+    this.readRequest(stream, flags);
   }
 
   override deliver(stream: StreamAtServer, message: Reader, charge: number): void {
@@ -384,10 +397,7 @@ export class ServerSession extends Session<StreamAtServer> {
     } catch (error) {
       return this.#reject(stream, error as RpcError);
     }
-    if (!stream.ended) {
-      this.stateOf(stream).deliveredBytes += charge;
-      this.memory.takeUnread(charge);
-    }
+    if (!stream.ended) this.countDelivered(stream, charge);
     stream.handler?.onItem(item, charge);
   }
 

@@ -1,9 +1,8 @@
 import { Reader } from "@pipit/codec";
 import { concatBytes, copyBytes } from "@pipit/codec/internal";
-import { maxMetadataBytes, type ByteStream, RpcError, type SessionLimits } from "@pipit/core";
+import { maxMetadataBytes, type ByteStream, type Clock, RpcError, type SessionLimits } from "@pipit/core";
 import type { MessageType } from "@pipit/core/internal";
 import {
-  type BytePool,
   FloodGuard,
   MemoryAccount,
   ProtocolFault,
@@ -15,10 +14,15 @@ import type { Compression } from "../system/compression.ts";
 import { readVarint, writeVarint } from "./frames/bytes.ts";
 import { writeGoAway } from "./frames/failure-frame.ts";
 import { FlowControl } from "./flow/flow-control.ts";
+import { Demands } from "./flow/demands.ts";
+import { ReceiveCredit } from "./flow/receive-credit.ts";
+import { SendCredit } from "./flow/send-credit.ts";
 import { isPlain, itemFlags, readFlags } from "./frames/frame-flags.ts";
 import { FrameParser, type FrameSink } from "./frames/frame-parser.ts";
 import { IncomingMessages, type MessageSink, wholeBytes } from "./messages/incoming-messages.ts";
+import { minCompressedBytes } from "./messages/compression.ts";
 import {
+  bulkOf,
   type FrameStart,
   isSending,
   type MessageOwner,
@@ -30,15 +34,18 @@ import type { SchemaPool } from "./bindings/foreign-schemas.ts";
 import { readMark, readTrafficMark } from "./flow/pace-mark.ts";
 import { Pings } from "./pings.ts";
 import { assertCommonVersion, decodePreface, encodePreface, matchMagic, type Preface } from "./frames/preface.ts";
-import { type SessionStream, StreamState, type Waiting } from "./messages/stream-state.ts";
+import { type Assembly, type SessionStream, StreamState, type Waiting } from "./messages/stream-state.ts";
 import { StreamTable } from "./stream-table.ts";
 import {
   firstSkippableType,
+  Flag,
   FrameType,
   frameHeadBytes,
   keepalivePing,
   magic,
+  maxFreeRequestBytes,
   measuringPing,
+  offersFeature,
 } from "./frames/constants.ts";
 
 /*
@@ -66,8 +73,6 @@ export interface SessionHost {
 /** State that all sessions of one transport share. */
 export interface TransportContext {
   readonly slabs: SlabPool;
-  /** Counts the bytes of received stream messages that the application has not consumed, across all connections. */
-  readonly unread: BytePool;
   readonly schemas: SchemaPool;
   /** The message compressor. If undefined, nothing is compressed, and the handshake must not offer compression. */
   readonly compression: Compression | undefined;
@@ -76,6 +81,7 @@ export interface TransportContext {
 /** Constructor options of a {@link Session}. */
 export interface SessionOptions extends TransportContext {
   readonly host: SessionHost;
+  readonly clock: Clock;
   readonly limits: SessionLimits;
   readonly preface: Preface;
 }
@@ -100,9 +106,16 @@ export abstract class Session<S extends SessionStream = SessionStream>
   protected readonly outgoing: OutgoingMessages<S>;
   protected readonly flood: FloodGuard;
   protected readonly reader: Reader = new Reader();
+  /** The flags that requests and items may have because of the features that both sides support. */
+  protected negotiatedFlags = 0;
   readonly #parser = new FrameParser();
   readonly #incoming: IncomingMessages<S>;
   readonly #flow: FlowControl;
+  readonly #sendCredit = new SendCredit();
+  /** The credit given to the peer. Undefined unless both sides support offers and demands. */
+  #receiveCredit: ReceiveCredit | undefined;
+  /** Created when a reader first waits, if the peer supports demands. */
+  #demands: Demands<S> | undefined;
   readonly #pings: Pings;
   /** Streams whose producers are blocked by backpressure: see {@link writable}. */
   protected readonly blocked: Set<S> = new Set<S>();
@@ -115,16 +128,16 @@ export abstract class Session<S extends SessionStream = SessionStream>
   #magicRead = 0;
 
   constructor(options: SessionOptions, end: "client" | "server") {
-    const { compression, limits, unread } = options;
+    const { compression, limits } = options;
     this.host = options.host;
     this.limits = limits;
     this.#isClient = end === "client";
-    this.memory = new MemoryAccount(limits, end);
+    this.memory = new MemoryAccount(options, end);
     this.output = new Output(options.slabs, this, end);
-    this.outgoing = new OutgoingMessages(this, this.output, limits, compression);
+    this.outgoing = new OutgoingMessages(this, this.output, this.#sendCredit, limits, compression);
     this.#incoming = new IncomingMessages(this, this.memory, limits, compression);
     this.flood = new FloodGuard(limits);
-    this.#flow = new FlowControl(limits, unread);
+    this.#flow = new FlowControl(limits, this.memory);
     this.#pings = new Pings(this.output);
     this.output.append(encodePreface(options.preface));
   }
@@ -142,7 +155,17 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   /** Whether a long message is partly received or partly sent. */
   get unfinished(): boolean {
-    return this.#incoming.unfinished || this.output.hasBulk;
+    return this.#incoming.unfinished || this.output.hasBulk || (this.#isClient && this.oldestGranted !== undefined);
+  }
+
+  /** Whether the peer offers messages that there is no memory for, so that reading never needs to pause. */
+  get hasOffers(): boolean {
+    return this.#receiveCredit !== undefined;
+  }
+
+  /** The offered message that the peer must send first, among those that were granted. */
+  get oldestGranted(): Assembly | undefined {
+    return this.#incoming.oldestGranted;
   }
 
   /** Whether a frame or a long message is partly received. */
@@ -216,7 +239,17 @@ export abstract class Session<S extends SessionStream = SessionStream>
       case FrameType.connectionWindow:
         this.flood.countControl(this.receivedAtMs);
         // Only if credit was exhausted: otherwise each of these small frames could make us poll thousands of streams.
-        if (this.#flow.onConnectionCredit(readVarint(reader))) this.onRoom();
+        if (
+          this.hasOffers ? this.#sendCredit.add(readVarint(reader)) : this.#flow.onConnectionCredit(readVarint(reader))
+        )
+          this.onRoom();
+        return;
+      case FrameType.grant:
+      case FrameType.demand:
+      case FrameType.windowReturn:
+        if (this.#receiveCredit === undefined) throw new ProtocolFault(`Frame of unknown type ${type}`);
+        if (!this.#handleOffers(type, this.streams.find(streamId), this.#receiveCredit))
+          this.flood.countControl(this.receivedAtMs);
         return;
       case FrameType.ping:
         this.flood.countControl(this.receivedAtMs);
@@ -232,6 +265,24 @@ export abstract class Session<S extends SessionStream = SessionStream>
       default:
         if (type < firstSkippableType) throw new ProtocolFault(`Frame of unknown type ${type}`);
     }
+  }
+
+  /** Handles a grant, demand or window return. Returns whether it let a message go, and so is no part of a flood. */
+  #handleOffers(type: number, stream: S | undefined, credit: ReceiveCredit): boolean {
+    if (type === FrameType.grant) return stream !== undefined && this.outgoing.onGrant(stream);
+    const bytes = readVarint(this.reader);
+    if (type === FrameType.windowReturn) {
+      credit.onReturn(bytes);
+      this.#renewCredit();
+      return false;
+    }
+    if (stream === undefined) return false;
+    const state = this.stateOf(stream);
+    // If more was sent, the demanded item is on its way.
+    if (state.mustSend || bytes !== state.sentBytes) return false;
+    state.mustSend = true;
+    this.#wake(stream);
+    return true;
   }
 
   /** Wakes the producers that are blocked by backpressure, if there is capacity again. */
@@ -253,6 +304,8 @@ export abstract class Session<S extends SessionStream = SessionStream>
   abstract deliver(stream: S, message: Reader, charge: number): void;
   abstract refuseMessage(stream: S, error: RpcError): void;
   abstract rejectMessage(stream: S, error: RpcError): void;
+  /** Whether this side sends items on the stream, rather than a single request or reply. */
+  protected abstract sendsItems(stream: S): boolean;
   abstract compresses(stream: S): boolean;
   abstract onSkipped(stream: S): void;
   /** Called when backpressure on a stream ends, so that it can send messages again. */
@@ -276,6 +329,37 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.#wake(stream);
   }
 
+  costOf(stream: S, size: number): number {
+    if (this.sendsItems(stream)) return size + frameHeadBytes;
+    return this.#isClient && size > maxFreeRequestBytes ? size : 0;
+  }
+
+  onPaid(state: StreamState): void {
+    if (this.#sendCredit.settle(state)) this.onRoom();
+  }
+
+  grant(stream: S): void {
+    if (this.closed) return;
+    this.output.end(this.output.begin(FrameType.grant, stream.id));
+  }
+
+  /** Records that a stream's reader waits for an item, which then gets memory and credit before unread ones. */
+  demand(stream: S): void {
+    const state = this.stateOf(stream);
+    state.isDemanded = true;
+    (state.decompression ?? state.assembly?.reservation)?.demand();
+    if (!this.hasOffers || this.closed) return;
+    this.#demands ??= new Demands<S>(({ id }, receivedBytes) => this.#writeNumber(FrameType.demand, id, receivedBytes));
+    this.#demands.add(stream, state);
+    this.#sendDemands();
+  }
+
+  /** Returns the connection credit that an idle connection does not need, so that the peer can give it to others. */
+  returnCredit(): void {
+    const bytes = this.#sendCredit.takeSurplus();
+    if (bytes > 0 && !this.closed) this.#writeNumber(FrameType.windowReturn, 0, bytes);
+  }
+
   /** Runs `action` now, or once all complete messages have been decompressed and delivered. */
   afterDecompression(action: () => void): void {
     this.#incoming.afterDecompression(action);
@@ -291,7 +375,8 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   /** Whether the flow-control windows let the stream send an item. */
   protected hasCredit(stream: S): boolean {
-    return this.#flow.maySend(this.stateOf(stream));
+    const state = this.stateOf(stream);
+    return this.#flow.maySend(state) && this.#sendCredit.maySend(state);
   }
 
   /** Called when backpressure stops a stream's producer. */
@@ -299,7 +384,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   /** Whether one more item may be sent on the stream now; if not, `onWritable` follows. */
   protected writable(stream: S): boolean {
-    if (this.#flow.maySend(this.stateOf(stream)) && !isSending(stream) && !this.output.full) return true;
+    if (this.hasCredit(stream) && !isSending(stream) && !this.output.full) return true;
     this.blocked.add(stream);
     this.onBlocked(stream);
     return false;
@@ -315,9 +400,12 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   #drop(stream: S, state: StreamState): void {
     this.blocked.delete(stream);
-    this.#incoming.drop(state);
+    this.#demands?.delete(stream, state);
+    this.#incoming.dropAll(state);
     this.#consume(state);
-    if (isSending(stream) && this.#flow.takeBack(this.outgoing.drop(state))) this.onRoom();
+    if (!isSending(stream)) return;
+    const isUnblocked = this.#sendCredit.settle(state);
+    if (this.#flow.takeBack(this.outgoing.drop(state)) || isUnblocked) this.onRoom();
   }
 
   /** Returns a stream's unconsumed bytes to the connection's receive window, without dropping its outgoing message. */
@@ -329,8 +417,17 @@ export abstract class Session<S extends SessionStream = SessionStream>
   #consume(state: StreamState, bytes: number = state.unconsumed): void {
     const delivered = Math.min(bytes, state.deliveredBytes);
     state.deliveredBytes -= delivered;
-    this.memory.giveBackUnread(delivered);
+    if (delivered > 0) this.memory.addUnread(-delivered);
     this.#giveConnectionCredit(this.#flow.consume(state, bytes));
+    this.#renewCredit();
+  }
+
+  /** Counts an item as unread. Call it right before the item is passed to the application. */
+  protected countDelivered(stream: S, charge: number): void {
+    const state = this.stateOf(stream);
+    state.isDemanded = false;
+    state.deliveredBytes += charge;
+    this.memory.addUnread(charge);
   }
 
   /** Records that received messages were consumed, and sends due window updates (for the stream only if `open`). */
@@ -340,7 +437,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.#consume(state, bytes);
     if (!open || this.closed || !flow.isRenewalDue(state)) return;
     if (flow.measure(state, this.host.nowMs())) this.#pings.send(measuringPing);
-    this.#writeWindow(FrameType.window, stream.id, flow.renew(state));
+    this.#writeNumber(FrameType.window, stream.id, flow.renew(state));
   }
 
   /** Sends a stream message. @throws RpcError if it cannot be encoded or is too long; the stream is unchanged then */
@@ -348,12 +445,16 @@ export abstract class Session<S extends SessionStream = SessionStream>
     const start = this.#beginItem(stream);
     const again = compress || this.outgoing.isBusy ? this.#itemLater(stream) : undefined;
     const charge = frameHeadBytes + this.outgoing.write(stream, start, start + frameHeadBytes, type, item, again);
-    this.#flow.spend(this.stateOf(stream), charge);
+    const state = this.stateOf(stream);
+    this.#flow.spend(state, charge);
     if (!isSending(stream)) this.output.countItem(charge);
     else {
       const packing = compressionOf(stream);
       if (packing !== undefined) packing.charge = charge;
+      if (bulkOf(stream)?.isOffered !== false) this.#sendCredit.hold(state, charge);
     }
+    state.sentBytes += charge;
+    state.mustSend = false;
     this.flood.countWork(1); // allows the peer the control frames that an item causes, such as credit
     this.output.flushItemsEarly();
   }
@@ -402,29 +503,77 @@ export abstract class Session<S extends SessionStream = SessionStream>
   protected readItem(stream: S): void {
     this.flood.countWork(1);
     const { reader } = this;
-    const flags = readFlags(reader, itemFlags);
+    const flags = readFlags(reader, itemFlags, this.negotiatedFlags);
     const charge = wholeBytes(reader, flags) + frameHeadBytes;
-    this.#flow.take(this.stateOf(stream), charge);
+    const state = this.stateOf(stream);
+    this.#flow.take(state, charge);
+    this.#takeCredit(flags, charge, state.isDemandSent, true);
+    state.receivedBytes += charge;
+    this.#demands?.delete(stream, state);
+    const excess = this.hasOffers ? undefined : this.#unreadExcess(state);
+    if (excess === undefined) this.readMessage(stream, flags, charge);
+    else this.rejectMessage(stream, new RpcError("resource_exhausted", `Rejected ${charge} streamed bytes: ${excess}`));
+    this.#renewCredit();
+  }
+
+  /** Why an item must be rejected whose sender cannot be made to wait; undefined if there is memory for it. */
+  #unreadExcess({ isDemanded }: StreamState): string | undefined {
     if (this.#flow.holdsTooMuch) {
       const held = `more than ${this.limits.maxProcessUnreadBytes} bytes of unread stream items`;
-      const text = `Rejected ${charge} streamed bytes: the process holds ${held} (limits.maxProcessUnreadBytes)`;
-      return this.rejectMessage(stream, new RpcError("resource_exhausted", text));
+      return `the process holds ${held} (limits.maxProcessUnreadBytes)`;
     }
-    this.readMessage(stream, flags, charge);
+    const isRefused = !isDemanded && this.memory.isDeadlocked;
+    return isRefused ? "other calls hold the memory budget (limits.maxProcessReassemblyBytes)" : undefined;
+  }
+
+  /** Reads the request in the current frame, or only returns its credit if its call was refused. */
+  protected readRequest(stream: S | undefined, flags: number): void {
+    const size = wholeBytes(this.reader, flags);
+    this.#takeCredit(flags, size > maxFreeRequestBytes ? size : 0, false, false);
+    if (stream !== undefined) this.readMessage(stream, flags, 0);
+    this.#renewCredit();
+  }
+
+  /** Counts a received message in the connection's credit. @throws ProtocolFault if the peer may not send it */
+  #takeCredit(flags: number, cost: number, isDemanded: boolean, isItem: boolean): void {
+    const credit = this.#receiveCredit;
+    const isCompressed = (flags & Flag.compressed) !== 0;
+    if ((flags & Flag.withoutCredit) === 0) {
+      // The minimum bounds the number of items that wait to be decompressed.
+      return credit?.take(isItem && isCompressed ? Math.max(cost, minCompressedBytes) : cost);
+    }
+    if ((flags & Flag.chunked) !== 0) credit?.onOffer(cost, isItem);
+    else if (!isDemanded || isCompressed) {
+      throw new ProtocolFault("A message without credit is neither offered nor demanded");
+    }
+  }
+
+  /** Gives the peer the credit that is due. If it has none left, demands the items that readers wait for. */
+  #renewCredit(): void {
+    if (this.#receiveCredit === undefined || this.closed) return;
+    const { begunBytes, offeredItemBytes } = this.#incoming;
+    this.#giveConnectionCredit(this.#receiveCredit.renew(begunBytes, this.#flow.unconsumedBytes - offeredItemBytes));
+    this.#sendDemands();
+  }
+
+  #sendDemands(): void {
+    if ((this.#receiveCredit?.bytes ?? 0) <= this.#incoming.offeredItemBytes) this.#demands?.send();
   }
 
   /** Discards a message for a stream that has ended, and returns its bytes to the connection's receive window. */
   protected dropItem(): void {
     const { reader } = this;
-    const flags = readFlags(reader, itemFlags);
-    this.#giveConnectionCredit(this.#flow.takeLate(wholeBytes(reader, flags) + frameHeadBytes));
+    const flags = readFlags(reader, itemFlags, this.negotiatedFlags);
+    const charge = wholeBytes(reader, flags) + frameHeadBytes;
+    this.#takeCredit(flags, charge, true, true);
+    this.#giveConnectionCredit(this.#flow.takeLate(charge));
+    this.#renewCredit();
   }
 
   /** The connection is closed: releases everything that is held for it. */
   protected releaseAll(): void {
     this.closed = true;
     this.memory.close();
-    this.#flow.close();
   }
 
   /** Reports a protocol error or version mismatch to the peer, and closes the connection. */
@@ -465,8 +614,19 @@ export abstract class Session<S extends SessionStream = SessionStream>
     const preface = decodePreface(bytes, start, end);
     assertCommonVersion(preface);
     this.peerPreface = preface;
-    this.outgoing.onPreface(preface);
     this.#flow.onPeerWindows(preface.streamWindowBytes, preface.connectionWindowBytes);
+    if ((preface.features & offersFeature) !== 0) {
+      this.negotiatedFlags = Flag.withoutCredit;
+      this.#flow.disableConnectionWindow();
+      this.#receiveCredit = new ReceiveCredit(
+        this.memory,
+        this.#flow.windowBytes,
+        this.#isClient ? "client" : "server",
+      );
+      this.#renewCredit();
+    }
+    this.#sendCredit.onPreface(this.hasOffers);
+    this.outgoing.onPreface(preface);
     this.onPreface(preface);
     this.onRoom();
   }
@@ -496,15 +656,16 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.#incoming.addChunk(stream, state, assembly, bytes.subarray(start, end));
     // Allows the peer a few more control frames, such as its pace marks, per 64 KiB.
     this.flood.countWork((assembly.buffer.size >>> 16) - (filled >>> 16));
+    if (state.assembly === undefined) this.#renewCredit();
   }
 
   #giveConnectionCredit(credit: number): void {
-    if (credit > 0 && !this.closed) this.#writeWindow(FrameType.connectionWindow, 0, credit);
+    if (credit > 0 && !this.closed) this.#writeNumber(FrameType.connectionWindow, 0, credit);
   }
 
-  #writeWindow(type: number, streamId: number, credit: number): void {
+  #writeNumber(type: number, streamId: number, value: number): void {
     const start = this.output.begin(type, streamId);
-    writeVarint(this.output.writer, credit);
+    writeVarint(this.output.writer, value);
     this.output.end(start);
   }
 }

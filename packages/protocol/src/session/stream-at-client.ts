@@ -51,6 +51,11 @@ export class StreamAtClient implements SessionStream, OutgoingStream {
     if (this.call !== undefined) this.#session.endInput(this);
   }
 
+  demand(): void {
+    // The session demands the first item by itself, once the server has accepted the call.
+    if (this.call !== undefined && (this.state?.receivedBytes ?? 0) > 0) this.#session.demand(this);
+  }
+
   release(bytes: number): void {
     this.#session.consumed(this, bytes);
   }

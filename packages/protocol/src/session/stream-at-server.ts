@@ -126,6 +126,10 @@ export class StreamAtServer implements SessionStream, IncomingCall {
     if (!this.ended) this.#session.sendItem(this, item);
   }
 
+  demand(): void {
+    if (!this.ended) this.#session.demand(this);
+  }
+
   release(bytes: number): void {
     this.#session.consumed(this, bytes);
   }

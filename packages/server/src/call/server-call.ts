@@ -279,6 +279,11 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
     return (this.#dependents?.size ?? 0) > 0;
   }
 
+  /** Whether the handler has asked for the call's abort signal. */
+  get usesSignal(): boolean {
+    return this.#controller !== undefined;
+  }
+
   // The steps of a call, in their order.
 
   /** Notifies the observer of the call, then calls `next`. The call's functions then run in the observer's `run` hook. */

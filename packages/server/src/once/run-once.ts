@@ -1,6 +1,6 @@
-import { encodeMessage, type IncomingCall, isRpcError, RpcError } from "@pipit/core";
+import { encodeMessage, isRpcError, RpcError } from "@pipit/core";
 import { assertIdempotencyKey, describeValue, isThenable, methodPath } from "@pipit/core/internal";
-import { decodeAndCharge } from "../call/decoded-requests.ts";
+import { decodeAndCharge } from "../call/request-memory.ts";
 import { awaitHook } from "../call/await-hook.ts";
 import { sha256Hex } from "./digest.ts";
 import { valueDigest } from "./value-digest.ts";
@@ -40,7 +40,7 @@ export function runOnce(call: ServerCall, host: OnceHost, runHandler: RunHandler
     const caller = host.callerOf(call);
     // Decoding releases the bytes, so they are hashed first.
     const requestDigest = incoming.requestDigest ?? sha256Hex(incoming.requestBytes);
-    request = decode(incoming);
+    request = decode(call);
     claim = host.replyStore.claim({
       caller,
       owner: caller === "" ? `host ${hostOf(call.peer.address)}` : `caller ${caller}`,
@@ -73,9 +73,10 @@ interface DecodedRequest {
 }
 
 /** Decodes and hashes a `once` call's request. Errors are deferred, so a retry can still get its stored reply. */
-function decode(incoming: IncomingCall): DecodedRequest {
+function decode(call: ServerCall): DecodedRequest {
+  const { incoming } = call;
   try {
-    const value = decodeAndCharge(incoming);
+    const value = decodeAndCharge(call);
     // Without a key there is no retry to compare with, and a protocol with its own digest defines equality itself.
     const needsDigest = incoming.idempotencyKey !== undefined && incoming.requestDigest === undefined;
     return { take: () => value, digest: needsDigest ? valueDigest(value) : undefined };

@@ -192,6 +192,10 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
   /** HTTP has no such signal. Response headers would be too early, since the handler may still add metadata. */
   accept(): void {}
 
+  demand(): void {
+    this.#reader.demand();
+  }
+
   release(bytes: number): void {
     this.#reader.release(bytes);
   }

@@ -97,6 +97,11 @@ export class BodyReader implements BodyHandler, MessageReceiver<InboundFlow, obj
     this.context.stalled.delete(this);
   }
 
+  /** The handler waits for an item. */
+  demand(): void {
+    if (this.isReading) this.#intake.demand();
+  }
+
   /** Returns flow-control credit for consumed items. */
   release(bytes: number): void {
     this.intake?.release(bytes);

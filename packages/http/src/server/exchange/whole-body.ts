@@ -45,7 +45,7 @@ export class WholeBody {
     const grant = (): void => session.window.request(this.#exchange.stream, this.#totalBytes - this.#buffer.size + 1);
     const mostBytes = this.#hasLength ? Number.POSITIVE_INFINITY : memory.limitBytes * reservedFraction;
     this.#reservedBytes = Math.min(this.#totalBytes - size, mostBytes);
-    this.#reservation = memory.reserve(this.#reservedBytes, grant);
+    this.#reservation = memory.reserve(this.#reservedBytes, "call", grant);
     if (this.#reservation.isGranted) grant();
   }
 
@@ -63,7 +63,7 @@ export class WholeBody {
   #charge(bytes: number): void {
     const change = Math.max(0, bytes) - this.#chargedBytes;
     this.#chargedBytes += change;
-    if (change !== 0) this.#exchange.connection.messages.memory.take(change);
+    if (change !== 0) this.#exchange.connection.messages.memory.addBuffered(change);
   }
 }
 

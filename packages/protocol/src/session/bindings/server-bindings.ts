@@ -1,5 +1,5 @@
 import type { Decoder, Reader, Writer } from "@pipit/codec";
-import { type CallAcceptor, type Method, RpcError, streamsInput } from "@pipit/core";
+import { type CallAcceptor, type Method, RpcError, streamsInput, streamsOutput } from "@pipit/core";
 import { type MethodTypes, typesOf } from "@pipit/core/internal";
 import { ProtocolFault } from "@pipit/connection/unstable";
 import { type BindFrame, readBind, type ReplyDescriptions, writeReplyDescriptions } from "./binding-frames.ts";
@@ -19,6 +19,7 @@ export interface ServerBinding {
   readonly requestDecoder: Decoder<unknown>;
   /** Whether requests arrive as a stream. */
   readonly streamsInput: boolean;
+  readonly streamsOutput: boolean;
 }
 
 /** A client's method registration that the server has refused, with the error for calls of that method. */
@@ -118,7 +119,14 @@ export class ServerBindings {
     const { requestDecoder, toSend } = resolveAtServer(method, frame);
     if (toSend !== undefined) this.#sentSchemas.take(sentSchemas(toSend));
     const types = typesOf(method);
-    const binding = { refusal: undefined, method, types, requestDecoder, streamsInput: streamsInput(method) };
+    const binding = {
+      refusal: undefined,
+      method,
+      types,
+      requestDecoder,
+      streamsInput: streamsInput(method),
+      streamsOutput: streamsOutput(method),
+    };
     return { binding, toSend };
   }
 }

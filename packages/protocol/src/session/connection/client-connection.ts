@@ -12,6 +12,7 @@ import {
 } from "@pipit/core";
 import type { ConfirmedMethods } from "../bindings/confirmed-methods.ts";
 import { ClientSession, type ClientSessionEvents } from "../client-session.ts";
+import { offersFeature } from "../frames/constants.ts";
 import { ownPreface, type Preface } from "../frames/preface.ts";
 import { featuresOf } from "../messages/compression.ts";
 import type { SessionHost, TransportContext } from "../session.ts";
@@ -35,9 +36,9 @@ export class SessionClientConnection
     confirmed: ConfirmedMethods,
   ) {
     super(streams, address, options);
-    const { limits } = options;
-    const preface = ownPreface(limits, anonymous, featuresOf(context.compression));
-    this.session = new ClientSession({ host: this, limits, ...context, preface }, this, confirmed);
+    const { clock, limits } = options;
+    const preface = ownPreface(limits, anonymous, featuresOf(context.compression) | offersFeature);
+    this.session = new ClientSession({ host: this, clock, limits, ...context, preface }, this, confirmed);
   }
 
   get openCalls(): number {
@@ -98,14 +99,16 @@ export class SessionClientConnection
   }
 
   ping(): boolean {
+    if (this.nowMs() - this.receivedAtMs >= this.options.limits.keepaliveMs) this.session.returnCredit();
     this.session.ping();
     return true;
   }
 
   /** Lets the socket keep the process alive only while keepalive runs, so that an idle client does not block exit. */
   onKeepaliveChange(isRunning: boolean): void {
-    if (isRunning) this.stream?.ref?.();
-    else this.stream?.unref?.();
+    if (isRunning) return this.stream?.ref?.();
+    this.session.returnCredit();
+    this.stream?.unref?.();
   }
 
   nowMs(): number {

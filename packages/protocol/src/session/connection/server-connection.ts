@@ -11,6 +11,8 @@ import {
   unreadTimeoutMs,
 } from "@pipit/connection/unstable";
 import { type ByteStream, RpcError, type ServeOptions } from "@pipit/core";
+import { GrantTimeout } from "./grant-timeout.ts";
+import { offersFeature } from "../frames/constants.ts";
 import { ownPreface } from "../frames/preface.ts";
 import { featuresOf } from "../messages/compression.ts";
 import { ServerSession, type ServerSessionEvents } from "../server-session.ts";
@@ -29,16 +31,17 @@ export class SessionServerConnection
   protected override readonly gate: ReadGate;
   /** The bytes received so far from a client of another protocol, such as HTTP. Undefined for Pipit clients. */
   #foreign: Uint8Array | undefined;
+  #grantTimeout: GrantTimeout | undefined;
   #isDraining = false;
   /** Whether a call was accepted before draining began, so that the client may have replies to read. */
   #hasServed = false;
 
   constructor(stream: ByteStream, options: ServeOptions, context: TransportContext) {
     super(stream, options);
-    const { limits, acceptor } = options;
-    const preface = ownPreface(limits, options.identity, featuresOf(context.compression));
-    this.session = new ServerSession({ host: this, limits, ...context, preface }, acceptor, stream.peer, this);
-    this.gate = new ReadGate(this.session.memory, options.clock, this);
+    const { clock, limits, acceptor } = options;
+    const preface = ownPreface(limits, options.identity, featuresOf(context.compression) | offersFeature);
+    this.session = new ServerSession({ host: this, clock, limits, ...context, preface }, acceptor, stream.peer, this);
+    this.gate = new ReadGate(this.session.memory, "unknown", clock, this);
     this.session.identity = options.caller;
     this.checkStall();
   }
@@ -123,6 +126,10 @@ export class SessionServerConnection
     if (this.gate.isPaused) this.gate.open();
   }
 
+  onGrant(): void {
+    (this.#grantTimeout ??= new GrantTimeout(this.options.clock, this.session, this.traffic)).start();
+  }
+
   fault(message: string): void {
     this.session.fault(message);
   }
@@ -145,7 +152,7 @@ export class SessionServerConnection
     if (this.#foreign !== undefined) return this.onForeign(concatBytes(this.#foreign, chunk));
     this.session.receive(chunk, this.options.clock.now(), isBorrowed);
     if (this.busy) this.keepalive.start();
-    if (!this.closed) this.gate.onRead(chunk.length);
+    if (!this.closed && !this.session.hasOffers) this.gate.onRead(chunk.length);
   }
 
   protected flush(): void {
@@ -153,6 +160,7 @@ export class SessionServerConnection
   }
 
   protected endCalls(reason: RpcError): void {
+    this.#grantTimeout?.stop();
     this.session.end(reason);
   }
 

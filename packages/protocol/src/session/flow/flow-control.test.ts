@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BytePool, ProtocolFault } from "@pipit/connection/unstable";
+import { MemoryAccount, ProtocolFault } from "@pipit/connection/unstable";
+import { defaultLimits, systemClock } from "@pipit/core";
 import { FlowControl, type StreamCredit } from "./flow-control.ts";
 import { StreamState } from "../messages/stream-state.ts";
 
@@ -8,18 +9,27 @@ const kibibyte = 1024;
 const streamBytes = 256 * kibibyte;
 const connectionBytes = 1024 * kibibyte;
 const limits = {
+  ...defaultLimits,
   streamWindowBytes: streamBytes,
   maxStreamWindowBytes: 16 * streamBytes,
   connectionWindowBytes: connectionBytes,
   maxProcessUnreadBytes: 256 * connectionBytes,
 };
 
+function account(ownLimits = limits): MemoryAccount {
+  return new MemoryAccount({ limits: ownLimits, clock: systemClock }, "client");
+}
+
+function flowControl(): FlowControl {
+  return new FlowControl(limits, account());
+}
+
 function open(flow: FlowControl): StreamCredit {
   return new StreamState(flow.streamWindowBytes);
 }
 
 test("one item may be larger than the credit, and the next one waits for credit of stream and connection", () => {
-  const flow = new FlowControl(limits, new BytePool());
+  const flow = flowControl();
   const [large, other] = [open(flow), open(flow)];
   assert.ok(flow.maySend(large));
   flow.spend(large, 4 * connectionBytes);
@@ -32,7 +42,7 @@ test("one item may be larger than the credit, and the next one waits for credit 
 });
 
 test("credit for the connection lets streams go on only if it had none", () => {
-  const flow = new FlowControl(limits, new BytePool());
+  const flow = flowControl();
   assert.equal(flow.onConnectionCredit(1), false);
   flow.spend(open(flow), connectionBytes + 2);
   assert.equal(flow.onConnectionCredit(1), false);
@@ -41,7 +51,7 @@ test("credit for the connection lets streams go on only if it had none", () => {
 });
 
 test("an item without credit of its stream or its connection is a fault", () => {
-  const flow = new FlowControl(limits, new BytePool());
+  const flow = flowControl();
   const stream = open(flow);
   flow.take(stream, streamBytes);
   assert.throws(() => flow.take(stream, 1), ProtocolFault);
@@ -50,7 +60,7 @@ test("an item without credit of its stream or its connection is a fault", () => 
 });
 
 test("credit above the limit is a fault, also if several frames add up to it", () => {
-  const flow = new FlowControl(limits, new BytePool());
+  const flow = flowControl();
   assert.throws(() => flow.onConnectionCredit(2 ** 40 + 1), ProtocolFault);
   flow.onConnectionCredit(2 ** 39);
   assert.throws(() => flow.onConnectionCredit(2 ** 39), ProtocolFault);
@@ -58,7 +68,7 @@ test("credit above the limit is a fault, also if several frames add up to it", (
 });
 
 test("a stream returns no more credit than it has received items, and the rest when it ends", () => {
-  const flow = new FlowControl(limits, new BytePool());
+  const flow = flowControl();
   const stream = open(flow);
   flow.take(stream, connectionBytes / 4 - 2);
   assert.equal(flow.consume(stream, 1), 0);
@@ -78,8 +88,8 @@ interface Link {
 }
 
 class Wire {
-  readonly sender = new FlowControl(limits, new BytePool());
-  readonly receiver = new FlowControl(limits, new BytePool());
+  readonly sender = flowControl();
+  readonly receiver = flowControl();
   readonly links: readonly Link[] = Array.from({ length: 4 }, () => ({
     sender: open(this.sender),
     receiver: open(this.receiver),
@@ -159,7 +169,7 @@ for (const seed of [1, 2, 3, 4, 5, 6, 7, 8]) {
 }
 
 test("credit of a connection is returned when it reaches a quarter of the window", () => {
-  const flow = new FlowControl(limits, new BytePool());
+  const flow = flowControl();
   const stream = open(flow);
   for (let i = 1; i <= 100; i++) {
     flow.take(stream, 10_000);
@@ -171,7 +181,7 @@ test("credit of a connection is returned when it reaches a quarter of the window
 });
 
 test("a stream that was opened before the peer's preface gets the whole window that this grants", () => {
-  const flow = new FlowControl(limits, new BytePool());
+  const flow = flowControl();
   const stream = open(flow);
   flow.spend(stream, streamBytes);
   assert.equal(flow.maySend(stream), false);
@@ -183,7 +193,7 @@ test("a stream that was opened before the peer's preface gets the whole window t
 });
 
 test("a window is never smaller than the one that applies before the peer's preface", () => {
-  const flow = new FlowControl(limits, new BytePool());
+  const flow = flowControl();
   flow.onPeerWindows(1, 1);
   const stream = open(flow);
   flow.spend(stream, streamBytes - 1);
@@ -193,26 +203,22 @@ test("a window is never smaller than the one that applies before the peer's pref
 });
 
 test("above the limit of the process, a connection with more than one window of unread items may keep no more, until some are read", () => {
-  const pool = new BytePool();
   const few = { ...limits, maxProcessUnreadBytes: 3 * streamBytes };
-  const [greedy, modest] = [new FlowControl(few, pool), new FlowControl(few, pool)];
+  const [greedyMemory, modestMemory] = [account(few), account(few)];
+  const [greedy, modest] = [new FlowControl(few, greedyMemory), new FlowControl(few, modestMemory)];
   const streams = [open(greedy), open(greedy), open(greedy)] as const;
   for (const stream of streams) greedy.take(stream, streamBytes - 1);
   assert.equal(greedy.holdsTooMuch, false);
-  const other = open(modest);
-  modest.take(other, streamBytes);
+  modest.take(open(modest), streamBytes);
+  modestMemory.addUnread(streamBytes);
   assert.deepEqual([greedy.holdsTooMuch, modest.holdsTooMuch], [true, false]);
   greedy.consume(streams[0]);
   assert.equal(greedy.holdsTooMuch, false);
-  greedy.close();
-  modest.consume(other, 1);
-  greedy.consume(streams[1]);
-  assert.equal(pool.heldBytes, streamBytes - 1);
+  modestMemory.close();
 });
 
 test("no window grows while the unread items of the process are above half of their limit", () => {
-  const pool = new BytePool();
-  const flow = new FlowControl(limits, pool);
+  const flow = flowControl();
   let nowMs = 0;
   const useUp = (stream: StreamCredit): void => {
     flow.take(stream, stream.windowBytes / 2);
@@ -223,8 +229,8 @@ test("no window grows while the unread items of the process are above half of th
   const [old, late] = [open(flow), open(flow)];
   for (let i = 0; i < 10; i++) useUp(old);
   assert.ok(old.windowBytes > streamBytes);
-  const others = new FlowControl(limits, pool);
-  others.take(open(others), limits.maxProcessUnreadBytes / 2 + 1);
+  const others = account();
+  others.addUnread(limits.maxProcessUnreadBytes / 2 + 1);
   const { windowBytes } = old;
   for (let i = 0; i < 10; i++) useUp(old);
   useUp(late);

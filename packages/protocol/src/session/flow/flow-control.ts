@@ -1,15 +1,16 @@
 import { defaultLimits, type SessionLimits } from "@pipit/core";
-import { type BytePool, HeldBytes, ProtocolFault } from "@pipit/connection/unstable";
+import { type MemoryAccount, ProtocolFault } from "@pipit/connection/unstable";
 import { type RenewedWindow, WindowGrowth } from "./window-growth.ts";
 import { initialLimits } from "../frames/constants.ts";
 
 /*
  * Flow control for streamed items (specification, "Flow control"). Each item uses credit of its stream and of the
- * connection, and consuming the item returns the credit. This file only computes: the session sends the frames.
+ * connection, and consuming the item returns the credit. With a peer that supports offers, `SendCredit` and
+ * `ReceiveCredit` replace the connection's window. This file only computes: the session sends the frames.
  */
 
 /** The maximum flow-control credit in bytes that a peer may grant. More is a bug, or an overflow attack. */
-const maxCredit = 2 ** 40;
+export const maxCredit: number = 2 ** 40;
 
 /** The flow-control state of one stream: its credit (the bytes that may still be sent) in both directions. */
 export interface StreamCredit extends RenewedWindow {
@@ -36,10 +37,12 @@ export class FlowControl {
   /** Initial receive window of each stream. */
   readonly streamWindowBytes: number;
   readonly #maxStreamWindowBytes: number;
-  readonly #windowBytes: number;
+  /** The receive window of the connection. */
+  readonly windowBytes: number;
   /** Bytes of stream messages received on this connection that the application has not consumed yet. */
-  readonly #unread: HeldBytes;
-  readonly #maxUnreadBytes: number;
+  unconsumedBytes = 0;
+  readonly #memory: MemoryAccount;
+  readonly #hasUnreadLimit: boolean;
   /** The initial send window of every stream. Not stored per stream, since streams may open before the handshake. */
   #firstSendCredit: number = initialLimits.streamWindowBytes;
   #sendCredit: number = initialLimits.connectionWindowBytes;
@@ -48,13 +51,18 @@ export class FlowControl {
   /** The receive window auto-tuner. Created when half a window is first used, as most connections stream little. */
   #growth: WindowGrowth | undefined;
 
-  constructor(limits: FlowLimits, pool: BytePool) {
-    this.#unread = new HeldBytes(pool);
-    this.#maxUnreadBytes = limits.maxProcessUnreadBytes;
+  constructor(limits: FlowLimits, memory: MemoryAccount) {
+    this.#memory = memory;
+    this.#hasUnreadLimit = limits.maxProcessUnreadBytes !== defaultLimits.maxProcessUnreadBytes;
     this.streamWindowBytes = Math.max(initialLimits.streamWindowBytes, limits.streamWindowBytes);
     this.#maxStreamWindowBytes = limits.maxStreamWindowBytes;
-    this.#windowBytes = Math.max(initialLimits.connectionWindowBytes, limits.connectionWindowBytes);
-    this.#receiveCredit = this.#windowBytes;
+    this.windowBytes = Math.max(initialLimits.connectionWindowBytes, limits.connectionWindowBytes);
+    this.#receiveCredit = this.windowBytes;
+  }
+
+  /** Stops limiting items by the connection's window, in both directions. */
+  disableConnectionWindow(): void {
+    this.#sendCredit = this.#receiveCredit = Number.POSITIVE_INFINITY;
   }
 
   // Sending.
@@ -109,7 +117,7 @@ export class FlowControl {
     stream.receiveCredit -= bytes;
     this.#receiveCredit -= bytes;
     stream.unconsumed += bytes;
-    this.#unread.take(bytes);
+    this.unconsumedBytes += bytes;
   }
 
   /**
@@ -117,13 +125,7 @@ export class FlowControl {
    * window of them. Always false for the default limit, where the memory budget applies backpressure instead.
    */
   get holdsTooMuch(): boolean {
-    if (this.#maxUnreadBytes === defaultLimits.maxProcessUnreadBytes) return false;
-    return this.#unread.pool.heldBytes > this.#maxUnreadBytes && this.#unread.heldBytes > this.streamWindowBytes;
-  }
-
-  /** Releases a closed connection's unread message bytes from the process-wide memory limit. */
-  close(): void {
-    this.#unread.close();
+    return this.#hasUnreadLimit && this.#memory.exceedsUnread(1, this.unconsumedBytes - this.#memory.unreadBytes);
   }
 
   /** Counts a message for an ended stream in flow control. Returns the connection window update to send, or 0. */
@@ -137,7 +139,7 @@ export class FlowControl {
     const consumed = Math.min(bytes, stream.unconsumed);
     stream.unconsumed -= consumed;
     stream.unreleased += consumed;
-    this.#unread.giveBack(consumed);
+    this.unconsumedBytes -= consumed;
     return this.#giveBack(consumed);
   }
 
@@ -148,7 +150,7 @@ export class FlowControl {
 
   /** Auto-tunes the receive window size before a window update. Returns whether to send a ping to measure the RTT. */
   measure(stream: StreamCredit, nowMs: number): boolean {
-    if (!this.#mayGrow()) return false;
+    if (!this.#memory.mayGrowWindows) return false;
     this.#growth ??= new WindowGrowth(this.streamWindowBytes, this.#maxStreamWindowBytes);
     return this.#growth.renew(stream, nowMs);
   }
@@ -161,7 +163,7 @@ export class FlowControl {
   /** Refills a stream's receive window, growing it if auto-tuning allows. Returns the window update in bytes. */
   renew(stream: StreamCredit): number {
     const grown = this.#growth?.windowBytes ?? 0;
-    const windowBytes = grown > stream.windowBytes && this.#mayGrow() ? grown : stream.windowBytes;
+    const windowBytes = grown > stream.windowBytes && this.#memory.mayGrowWindows ? grown : stream.windowBytes;
     const credit = stream.unreleased + windowBytes - stream.windowBytes;
     stream.windowBytes = windowBytes;
     stream.unreleased = 0;
@@ -169,15 +171,11 @@ export class FlowControl {
     return credit;
   }
 
-  /** Whether windows may grow: only while the process holds at most half of `maxProcessUnreadBytes`. */
-  #mayGrow(): boolean {
-    return this.#unread.pool.heldBytes * 2 <= this.#maxUnreadBytes;
-  }
-
   /** Accumulates consumed bytes up to a quarter of the connection window. Returns the window update to send, or 0. */
   #giveBack(bytes: number): number {
+    if (this.#receiveCredit === Number.POSITIVE_INFINITY) return 0;
     this.#unreleased += bytes;
-    if (this.#unreleased * 4 < this.#windowBytes) return 0;
+    if (this.#unreleased * 4 < this.windowBytes) return 0;
     const credit = this.#unreleased;
     this.#unreleased = 0;
     this.#receiveCredit += credit;

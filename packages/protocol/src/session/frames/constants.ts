@@ -56,6 +56,9 @@ export const FrameType = {
   bind: 0x11,
   bound: 0x12,
   load: 0x13,
+  grant: 0x14,
+  demand: 0x15,
+  windowReturn: 0x16,
   schemaLimit: 0x80,
 } as const;
 
@@ -82,7 +85,18 @@ export const Flag = {
   deadline: 0x08,
   /** Frame flag: the message is compressed. The header then has a u8 algorithm and the u32 uncompressed size. */
   compressed: 0x10,
+  /** Frame flag: the message uses no connection credit. A long one is an offer, and a short one was demanded. */
+  withoutCredit: 0x20,
 } as const;
+
+/** The preface's feature bit for offers and demands (section "Offers and demands"). */
+export const offersFeature = 0x08;
+
+/** With {@link offersFeature}: the connection credit that each side starts with, whatever the preface's window is. */
+export const initialCreditBytes = 262_144;
+
+/** With {@link offersFeature}: requests of up to this size need no connection credit. */
+export const maxFreeRequestBytes = 1024;
 
 /** Ids of the optional fields in a request's header. */
 export const RequestField = {

@@ -13,10 +13,16 @@ export const itemFlags: KnownFlags = { frame: "item", mask: Flag.message | Flag.
 export const replyFlags: KnownFlags = { frame: "reply", mask: itemFlags.mask | Flag.fields };
 export const requestFlags: KnownFlags = { frame: "request", mask: replyFlags.mask | Flag.deadline };
 
-/** Reads a frame's flags. @throws ProtocolFault for an unknown flag, since the data it announces cannot be skipped */
-export function readFlags(reader: Reader, known: KnownFlags): number {
+/**
+ * Reads a frame's flags.
+ *
+ * @param negotiated further flags that the features of the connection allow
+ * @throws ProtocolFault for an unknown flag, since the data it announces cannot be skipped
+ */
+export function readFlags(reader: Reader, known: KnownFlags, negotiated = 0): number {
   const flags = readByte(reader);
-  if ((flags & ~known.mask) !== 0) throw unknownFlags(flags, known);
+  const mask = known.mask | negotiated;
+  if ((flags & ~mask) !== 0) throw unknownFlags(flags, { ...known, mask });
   return flags;
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Reader, Writer } from "@pipit/codec";
-import { defaultLimits, type RpcError, type SessionLimits } from "@pipit/core";
+import { defaultLimits, type RpcError, type SessionLimits, systemClock } from "@pipit/core";
 import { MemoryAccount, ProtocolFault } from "@pipit/connection/unstable";
 import { appendBytes } from "@pipit/codec/internal";
 import type { Compression } from "../../system/compression.ts";
@@ -36,7 +36,7 @@ class Receiver implements MessageSink<Stream> {
       unpack: (_algorithm, bytes, size, done) =>
         void this.unpacking.push(() => done(bytes[0] === 0 ? undefined : new Uint8Array(size).fill(bytes[0] ?? 0))),
     };
-    this.memory = new MemoryAccount({ ...defaultLimits, ...limits }, "server");
+    this.memory = new MemoryAccount({ limits: { ...defaultLimits, ...limits }, clock: systemClock }, "server");
     this.incoming = new IncomingMessages(this, this.memory, { ...defaultLimits, ...limits }, compression);
   }
 
@@ -60,6 +60,10 @@ class Receiver implements MessageSink<Stream> {
 
   isOpen(stream: Stream): boolean {
     return stream.open;
+  }
+
+  grant(): void {
+    assert.fail("Nothing is offered here");
   }
 
   fault(message: string): void {

@@ -1,13 +1,13 @@
 import { Reader } from "@pipit/codec";
 import { RpcError, type SessionLimits } from "@pipit/core";
 import { warn } from "@pipit/core/internal";
-import { type MemoryAccount, ProtocolFault, ReassemblyBuffer } from "@pipit/connection/unstable";
+import { type MemoryAccount, ProtocolFault, type Purpose, ReassemblyBuffer } from "@pipit/connection/unstable";
 import type { Compression } from "../../system/compression.ts";
 import { allocate, copyBytes } from "@pipit/codec/internal";
 import { readByte, readU32 } from "../frames/bytes.ts";
 import { isPlain } from "../frames/frame-flags.ts";
 import { algorithmOf, type CompressionHeader } from "./compression.ts";
-import { reassemblyExcess } from "./reassembly.ts";
+import { reassemblyExcess, sizeExcess } from "./reassembly.ts";
 import type { Assembly, SessionStream, StreamState, Waiting } from "./stream-state.ts";
 import { Flag } from "../frames/constants.ts";
 
@@ -32,6 +32,8 @@ export interface MessageSink<S extends SessionStream> {
   isOpen(stream: S): boolean;
   /** Called once a non-streamed request or reply that was rejected, corrupt or cancelled has been fully discarded. */
   onSkipped(stream: S): void;
+  /** Lets the peer send the chunks of the message that it has offered. */
+  grant(stream: S): void;
   /** Reports a protocol error in a frame whose processing was deferred. */
   fault(message: string): void;
 }
@@ -50,12 +52,16 @@ export function wholeBytes(reader: Reader, flags: number): number {
 export class IncomingMessages<S extends SessionStream> {
   /** The number of long messages that have arrived in full. */
   completed = 0;
+  /** Total size, in bytes, of the partly received messages that were sent without an offer. */
+  begunBytes = 0;
+  /** The total cost of the items that are offered, and not granted yet. */
+  offeredItemBytes = 0;
+  /** The offered messages whose chunks are awaited, in the order of their grants. Created on demand. */
+  #granted: Set<Assembly> | undefined;
   readonly #sink: MessageSink<S>;
   readonly #memory: MemoryAccount;
   readonly #limits: SessionLimits;
   readonly #compression: Compression | undefined;
-  /** Total size, in bytes, that the peer has announced for the messages that are only partly received. */
-  #begunBytes = 0;
   /** The number of streams that have a message in decompression. */
   #decompressing = 0;
   #afterDecompression: (() => void)[] | undefined;
@@ -72,9 +78,14 @@ export class IncomingMessages<S extends SessionStream> {
     this.#compression = compression;
   }
 
-  /** Whether a message is partly received. Complete messages that are being decompressed do not count. */
+  /** Whether a message is partly received. Offered messages and those being decompressed do not count. */
   get unfinished(): boolean {
-    return this.#begunBytes > 0;
+    return this.begunBytes > 0;
+  }
+
+  /** The incomplete message that has had its grant for longest. A sender must send that one first. */
+  get oldestGranted(): Assembly | undefined {
+    return this.#granted?.values().next().value;
   }
 
   /** Runs `action` now, or once all complete messages have been decompressed and delivered. */
@@ -101,7 +112,10 @@ export class IncomingMessages<S extends SessionStream> {
     if (packed !== undefined && size >= packed.bytes)
       throw new ProtocolFault("Compressed message is no smaller than its declared uncompressed size");
     const totalBytes = packed?.bytes ?? size;
-    const excess = reassemblyExcess(this.#memory, this.#limits, this.#begunBytes, totalBytes, isChunked ? size : 0);
+    const isOffered = isChunked && (flags & Flag.withoutCredit) !== 0;
+    const excess =
+      sizeExcess(this.#limits, totalBytes) ??
+      (isOffered ? undefined : reassemblyExcess(this.#memory, this.begunBytes, totalBytes, isChunked ? size : 0));
     if (excess !== undefined) {
       const error = new RpcError("resource_exhausted", excess, { handled: "no" });
       if (charge > 0) return this.#sink.rejectMessage(stream, error);
@@ -111,8 +125,15 @@ export class IncomingMessages<S extends SessionStream> {
       return;
     }
     if (isChunked) {
-      state.assembly = { buffer: new ReassemblyBuffer(allocate), totalBytes: size, charge, packed };
-      this.#begunBytes += size;
+      state.assembly = {
+        buffer: new ReassemblyBuffer(allocate),
+        totalBytes: size,
+        charge,
+        packed,
+        reservation: undefined,
+      };
+      if (isOffered) this.#reserve(stream, state, state.assembly);
+      else this.begunBytes += size;
     } else if (packed !== undefined) {
       this.#decompress(stream, state, copyBytes(reader.bytes, reader.pos, size), packed, charge);
     }
@@ -120,12 +141,13 @@ export class IncomingMessages<S extends SessionStream> {
 
   /** Adds a chunk to a long message. @throws ProtocolFault if the chunk exceeds the announced size */
   addChunk(stream: S, state: StreamState, assembly: Assembly, part: Uint8Array): void {
-    const { buffer, totalBytes, packed, charge } = assembly;
+    const { buffer, totalBytes, packed, charge, reservation } = assembly;
+    if (reservation?.isGranted === false) throw new ProtocolFault("Chunk of an offered message before its grant");
     if (part.length === 0 || buffer.size + part.length > totalBytes)
       throw new ProtocolFault("Message chunk does not match the announced message size");
     buffer.append(part, 0, part.length, totalBytes);
     // Only bytes that have arrived are charged, so that announcing messages takes nothing from other connections.
-    this.#memory.take(part.length);
+    if (reservation === undefined) this.#memory.addBuffered(part.length);
     if (buffer.size < totalBytes) return;
     this.completed++;
     this.drop(state);
@@ -146,7 +168,7 @@ export class IncomingMessages<S extends SessionStream> {
     const arriving = stream.state?.arriving;
     if (arriving === undefined) return this.#sink.deliver(stream, message, charge);
     const { bytes, pos, end } = message;
-    this.#memory.take(end - pos);
+    this.#memory.addBuffered(end - pos);
     arriving.push({
       heldBytes: end - pos,
       read: () => this.#sink.deliver(stream, new Reader(bytes, pos, end), charge),
@@ -158,9 +180,31 @@ export class IncomingMessages<S extends SessionStream> {
     const { assembly } = state;
     if (assembly === undefined) return;
     if (assembly.charge === 0) state.unwantedBytes = assembly.totalBytes - assembly.buffer.size;
-    this.#memory.giveBack(assembly.buffer.size);
     state.assembly = undefined;
-    this.#begunBytes -= assembly.totalBytes;
+    if (assembly.reservation === undefined) {
+      this.#memory.addBuffered(-assembly.buffer.size);
+      this.begunBytes -= assembly.totalBytes;
+    } else if (this.#granted?.delete(assembly) !== true) this.offeredItemBytes -= assembly.charge;
+    assembly.reservation?.release();
+  }
+
+  /** Drops the messages of a stream that has ended, also those that wait for memory to be decompressed. */
+  dropAll(state: StreamState): void {
+    this.drop(state);
+    // A demand is granted whatever else holds memory, and then finds the stream closed.
+    state.decompression?.demand();
+  }
+
+  /** Grants an offered message once memory is reserved for it. */
+  #reserve(stream: S, state: StreamState, assembly: Assembly): void {
+    const grant = (): void => {
+      this.offeredItemBytes -= assembly.charge;
+      (this.#granted ??= new Set()).add(assembly);
+      this.#sink.grant(stream);
+    };
+    this.offeredItemBytes += assembly.charge;
+    assembly.reservation = this.#memory.reserve(assembly.totalBytes, purposeOf(state, assembly.charge), grant);
+    if (assembly.reservation.isGranted) grant();
   }
 
   #readCompressionHeader(reader: Reader): CompressionHeader {
@@ -171,11 +215,12 @@ export class IncomingMessages<S extends SessionStream> {
   /** Decompresses one message at a time per stream, when the memory budget allows, to at most its announced size. */
   #decompress(stream: S, state: StreamState, bytes: Uint8Array, packed: CompressionHeader, charge: number): void {
     const heldBytes = bytes.length + waitingBytes;
-    this.#memory.take(heldBytes);
+    this.#memory.addBuffered(heldBytes);
     if (state.arriving !== undefined) {
       state.arriving.push({ heldBytes, read: () => this.#decompress(stream, state, bytes, packed, charge) });
       return;
     }
+    const purpose = purposeOf(state, charge);
     state.arriving = [];
     this.#decompressing++;
     const done = (message: Uint8Array | undefined): void => {
@@ -185,7 +230,7 @@ export class IncomingMessages<S extends SessionStream> {
         if (charge === 0) this.#sink.onSkipped(stream);
       };
       const waiting = state.arriving ?? [];
-      state.arriving = undefined;
+      state.arriving = state.decompression = undefined;
       reservation.release();
       this.#catchUp(stream, [{ heldBytes, read: first }, ...waiting]);
       if (--this.#decompressing > 0) return;
@@ -195,7 +240,8 @@ export class IncomingMessages<S extends SessionStream> {
       if (this.#sink.isOpen(stream)) this.#compression?.unpack(packed.algorithm, bytes, packed.bytes, done);
       else done(undefined);
     };
-    const reservation = this.#memory.reserve(packed.bytes, start);
+    const reservation = this.#memory.reserve(packed.bytes, purpose, start);
+    state.decompression = reservation;
     if (reservation.isGranted) start();
   }
 
@@ -205,7 +251,7 @@ export class IncomingMessages<S extends SessionStream> {
       for (const [at, next] of waiting.entries()) {
         const unpacking: Waiting[] | undefined = stream.state?.arriving;
         if (unpacking !== undefined) return void unpacking.push(...waiting.slice(at));
-        this.#memory.giveBack(next.heldBytes);
+        this.#memory.addBuffered(-next.heldBytes);
         if (this.#sink.isOpen(stream)) next.read();
       }
     } catch (error) {
@@ -215,4 +261,10 @@ export class IncomingMessages<S extends SessionStream> {
       this.#sink.fault("Failed to process a decompressed message");
     }
   }
+}
+
+/** What the memory for a stream's newest message is needed for. `charge` is 0 unless the message is an item. */
+function purposeOf({ isDemanded, arriving }: StreamState, charge: number): Purpose {
+  if (charge === 0) return "call";
+  return isDemanded && arriving === undefined ? "demand" : "prefetch";
 }

@@ -5,6 +5,7 @@ import { RpcError, type SessionLimits } from "@pipit/core";
 import type { MessageType } from "@pipit/core/internal";
 import type { Compression, CompressionAlgorithm } from "../../system/compression.ts";
 import { BulkSend } from "../output/bulk-send.ts";
+import type { SendCredit } from "../flow/send-credit.ts";
 import { writeByte, writeU32 } from "../frames/bytes.ts";
 import type { Output } from "../output/output.ts";
 import { minCompressedBytes, numberOf, type PendingCompression, sharedAlgorithm } from "./compression.ts";
@@ -15,7 +16,8 @@ import { chunkBytes, Flag } from "../frames/constants.ts";
 /*
  * Sends messages. A short message is encoded directly into its frame; a long one ("bulk") follows in chunks. Methods
  * can request compression (specification, "Messages and chunks" and "Compression"). While a long or compressed message
- * is in progress, later frames of its stream wait.
+ * is in progress, later frames of its stream wait. A message without connection credit is offered: its chunks wait for
+ * the receiver's grant (specification, "Offers and demands").
  */
 
 /** Bytes to reserve for the codec's prefix (type and length) when a message is a plain `Uint8Array`. */
@@ -46,6 +48,10 @@ export interface FrameStart {
 export interface MessageOwner<S extends SessionStream> {
   readonly closed: boolean;
   stateOf(stream: S): StreamState;
+  /** The connection credit that a message of `size` bytes needs on this stream. */
+  costOf(stream: S, size: number): number;
+  /** Called when a message of the stream no longer waits for connection credit or a grant. */
+  onPaid(state: StreamState): void;
   /** Whether the stream's method asks for compression. */
   compresses(stream: S): boolean;
   /** Fails a call whose compressed message cannot be sent, as when its metadata has meanwhile become too large. */
@@ -76,6 +82,7 @@ export function bulkOf({ state }: SessionStream): BulkSend | undefined {
 export class OutgoingMessages<S extends SessionStream> {
   readonly #source: MessageOwner<S>;
   readonly #output: Output;
+  readonly #credit: SendCredit;
   readonly #compression: Compression | undefined;
   /** The compression algorithm that both sides support; undefined before the handshake, or if there is none. */
   #algorithm: CompressionAlgorithm | undefined;
@@ -85,8 +92,17 @@ export class OutgoingMessages<S extends SessionStream> {
   /** The long messages that are being sent, with the memory that the receiver needs for each. Created on demand. */
   #begun: Map<BulkSend, number> | undefined;
   #queue: Map<PendingCompression, Queued> | undefined;
+  /** The granted messages of more than one chunk. They are sent one after the other, to free the peer's memory soon. */
+  #granted: Set<BulkSend> | undefined;
 
-  constructor(source: MessageOwner<S>, output: Output, limits: SessionLimits, compression: Compression | undefined) {
+  constructor(
+    source: MessageOwner<S>,
+    output: Output,
+    credit: SendCredit,
+    limits: SessionLimits,
+    compression: Compression | undefined,
+  ) {
+    this.#credit = credit;
     this.#source = source;
     this.#output = output;
     this.#maxMessageBytes = sendLimitOf(limits);
@@ -94,15 +110,27 @@ export class OutgoingMessages<S extends SessionStream> {
     this.#compression = compression;
   }
 
-  /** Whether long messages are being sent. A new long message may then be queued, so {@link write} needs `again`. */
+  /** Whether a new message may be queued, behind long ones or until the preface, so that {@link write} needs `again`. */
   get isBusy(): boolean {
-    return this.#begun !== undefined && this.#begun.size > 0;
+    return !this.#credit.isKnown || (this.#begun !== undefined && this.#begun.size > 0);
   }
 
   /** Applies the message size limit and compression algorithms from the peer's preface. */
   onPreface({ features, maxMessageBytes }: Preface): void {
     this.#algorithm = sharedAlgorithm(this.#compression, features);
     this.#maxMessageBytes = maxMessageBytes;
+    this.#beginQueued();
+  }
+
+  /** Sends the chunks of a stream's offered message. Returns false if it has none. */
+  onGrant(stream: S): boolean {
+    const bulk = bulkOf(stream);
+    if (bulk?.isOffered !== true) return false;
+    bulk.isOffered = false;
+    if (bulk.body.length <= chunkBytes || (this.#granted ??= new Set()).add(bulk).size === 1)
+      this.#output.sendBulk(bulk);
+    this.#source.onPaid(this.#source.stateOf(stream));
+    return true;
   }
 
   /**
@@ -133,7 +161,7 @@ export class OutgoingMessages<S extends SessionStream> {
       throw this.#takeBack(start, error);
     }
     const size = output.writer.pos - bodyStart;
-    if (size <= chunkBytes && again === undefined && size <= this.#maxSendBytes) {
+    if (size <= chunkBytes && again === undefined && size <= this.#maxSendBytes && this.#trySpend(stream, size)) {
       output.end(start);
       return size;
     }
@@ -182,7 +210,8 @@ export class OutgoingMessages<S extends SessionStream> {
     if (size > this.#maxSendBytes) throw this.#takeBack(start, tooLongToSend(size, this.#maxSendBytes));
     const mayCompress = again !== undefined && this.#algorithm !== undefined && size >= minCompressedBytes;
     const packs = mayCompress && this.#source.compresses(stream);
-    if (size <= chunkBytes && !packs) {
+    const isShort = size <= chunkBytes && !packs;
+    if (isShort && (this.#trySpend(stream, size) || this.#answersDemand(stream, flagsAt))) {
       if (apart !== undefined) {
         appendBytes(output.writer, apart.bytes.subarray(0, size));
         output.dropApart(apart);
@@ -190,7 +219,7 @@ export class OutgoingMessages<S extends SessionStream> {
       output.end(start);
       return size;
     }
-    if (size > this.#maxMessageBytes) {
+    if (!isShort && size > this.#maxMessageBytes) {
       const limit = `the peer accepts at most ${this.#maxMessageBytes} (its ${receiveLimitName})`;
       output.undo(start);
       throw new RpcError("resource_exhausted", `Message of ${size} bytes: ${limit}`, { handled: "no" });
@@ -202,8 +231,12 @@ export class OutgoingMessages<S extends SessionStream> {
       return size;
     }
     const body = apart === undefined ? output.takeBody(bodyStart) : apart.bytes.subarray(0, size);
-    if (again === undefined || this.#isNext(size)) this.#startBulk(stream, start, flagsAt, body, apart, size);
-    else {
+    const mayBegin = this.#credit.isKnown
+      ? isShort || this.#isNext(size)
+      : this.#isNext(size) && this.#credit.covers(this.#source.costOf(stream, size));
+    if (again === undefined || mayBegin) {
+      this.#startBulk(stream, start, flagsAt, body, apart, size, this.#trySpend(stream, size));
+    } else {
       output.undo(start);
       const pending: PendingCompression = { body, charge: 0 };
       this.#source.stateOf(stream).sending = pending;
@@ -226,7 +259,7 @@ export class OutgoingMessages<S extends SessionStream> {
     if (sending === undefined) return 0;
     if (sending instanceof BulkSend) {
       this.#output.dropBulk(sending);
-      this.#begun?.delete(sending);
+      this.#remove(sending);
     } else this.#queue?.delete(sending);
     this.#beginQueued();
     return sending instanceof BulkSend ? 0 : sending.charge;
@@ -261,16 +294,45 @@ export class OutgoingMessages<S extends SessionStream> {
     const { start, flagsAt } = begun;
     const { writer } = this.#output;
     if (message !== body && this.#algorithm !== undefined) {
-      writer.bytes[flagsAt] = (writer.bytes[flagsAt] ?? 0) | Flag.compressed;
+      this.#setFlags(flagsAt, Flag.compressed);
       writeByte(writer, numberOf(this.#algorithm));
       writeU32(writer, body.length);
     }
-    if (message.length > chunkBytes) {
-      return this.#startBulk(stream, start, flagsAt, message, undefined, receiverBytes(body, message));
+    const isPaid = this.#trySpend(stream, body.length);
+    if (message.length > chunkBytes || !isPaid) {
+      this.#startBulk(stream, start, flagsAt, message, undefined, receiverBytes(body, message), isPaid);
+    } else {
+      appendBytes(writer, message);
+      this.#output.end(start);
     }
-    appendBytes(writer, message);
-    this.#output.end(start);
-    this.#done(stream);
+    const state = this.#source.stateOf(stream);
+    const isDone = !(state.sending instanceof BulkSend);
+    if (isPaid) this.#source.onPaid(state);
+    if (isDone) this.#done(stream);
+  }
+
+  #trySpend(stream: S, size: number): boolean {
+    return this.#credit.trySpend(this.#source.costOf(stream, size));
+  }
+
+  /** Whether the peer has demanded the item, so that it needs no credit if it is short. Marks the frame if so. */
+  #answersDemand({ state }: S, flagsAt: number): boolean {
+    if (state?.mustSend === true) this.#setFlags(flagsAt, Flag.withoutCredit);
+    return state?.mustSend === true;
+  }
+
+  #setFlags(flagsAt: number, flags: number): void {
+    const { bytes } = this.#output.writer;
+    bytes[flagsAt] = (bytes[flagsAt] ?? 0) | flags;
+  }
+
+  /** Forgets a long message that is sent or dropped, and starts the granted message that waited for it. */
+  #remove(bulk: BulkSend): void {
+    this.#begun?.delete(bulk);
+    const wasSending = this.#granted?.values().next().value === bulk;
+    this.#granted?.delete(bulk);
+    const next = wasSending ? this.#granted?.values().next().value : undefined;
+    if (next !== undefined) this.#output.sendBulk(next);
   }
 
   /** Whether a new long message may start sending at once: no other is queued, and the peer can buffer it. */
@@ -291,13 +353,13 @@ export class OutgoingMessages<S extends SessionStream> {
 
   #beginQueued(): void {
     for (const [pending, { bytes, begin }] of this.#queue ?? []) {
-      if (this.#source.closed || !this.#fits(bytes)) return;
+      if (this.#source.closed || !this.#credit.isKnown || !this.#fits(bytes)) return;
       this.#queue?.delete(pending);
       begin();
     }
   }
 
-  /** Completes the frame as the header of a long message, and sends `body` after it in chunks. */
+  /** Completes the frame as the header of a long message, and sends `body` in chunks: now if `isPaid`, or once granted. */
   #startBulk(
     stream: S,
     start: number,
@@ -305,19 +367,21 @@ export class OutgoingMessages<S extends SessionStream> {
     body: Uint8Array,
     apart: Writer | undefined,
     neededBytes: number,
+    isPaid: boolean,
   ): void {
     const output = this.#output;
-    const { writer } = output;
-    writer.bytes[flagsAt] = (writer.bytes[flagsAt] ?? 0) | Flag.chunked;
-    writeU32(writer, body.length);
+    this.#setFlags(flagsAt, isPaid ? Flag.chunked : Flag.chunked | Flag.withoutCredit);
+    writeU32(output.writer, body.length);
     output.end(start);
     const bulk = new BulkSend(stream.id, body, apart, () => {
-      this.#begun?.delete(bulk);
+      this.#remove(bulk);
       this.#beginQueued();
       this.#done(stream);
     });
-    (this.#begun ??= new Map()).set(bulk, neededBytes);
     this.#source.stateOf(stream).sending = bulk;
+    bulk.isOffered = !isPaid;
+    if (!isPaid) return;
+    (this.#begun ??= new Map()).set(bulk, neededBytes);
     output.sendBulk(bulk);
   }
 

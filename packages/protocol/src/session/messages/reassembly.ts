@@ -1,8 +1,18 @@
 import type { SessionLimits } from "@pipit/core";
 import type { MemoryAccount } from "@pipit/connection/unstable";
 
+/** Why a message of `totalBytes`, after reassembly and decompression, is too large; undefined if it is not. */
+export function sizeExcess(
+  { maxMessageBytes, maxReceiveMessageBytes: maxBytes = maxMessageBytes }: SessionLimits,
+  totalBytes: number,
+): string | undefined {
+  if (totalBytes <= maxBytes) return undefined;
+  const option = maxBytes === maxMessageBytes ? "maxMessageBytes" : "maxReceiveMessageBytes";
+  return `Message of ${totalBytes} bytes: at most ${maxBytes} are accepted (limits.${option} of the receiver)`;
+}
+
 /**
- * Why a long or compressed message must be rejected; undefined if it is within the limits.
+ * Why there is no memory for a message that arrives without an offer; undefined if there is.
  *
  * @param begunBytes the announced sizes of the connection's other partly received messages
  * @param totalBytes the size of the message after reassembly and decompression
@@ -10,16 +20,10 @@ import type { MemoryAccount } from "@pipit/connection/unstable";
  */
 export function reassemblyExcess(
   memory: MemoryAccount,
-  { maxMessageBytes, maxReceiveMessageBytes: maxBytes = maxMessageBytes }: SessionLimits,
   begunBytes: number,
   totalBytes: number,
   chunkedBytes: number,
 ): string | undefined {
-  if (totalBytes > maxBytes) {
-    const option = maxBytes === maxMessageBytes ? "maxMessageBytes" : "maxReceiveMessageBytes";
-    const bound = `at most ${maxBytes} are accepted (limits.${option} of the receiver)`;
-    return `Message of ${totalBytes} bytes: ${bound}`;
-  }
   // Chunks of all begun messages share the socket, so the receiver cannot make only some of them wait.
   if (!memory.mayBegin(begunBytes, chunkedBytes)) {
     const bound = `at most ${memory.maxPartialBytes} are held (limits.maxReassemblyBytes of the receiver)`;

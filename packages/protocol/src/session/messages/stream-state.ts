@@ -1,6 +1,7 @@
-import type { ReassemblyBuffer } from "@pipit/connection/unstable";
+import type { ReassemblyBuffer, Reservation } from "@pipit/connection/unstable";
 import type { BulkSend } from "../output/bulk-send.ts";
 import type { StreamCredit } from "../flow/flow-control.ts";
+import type { SendingStream } from "../flow/send-credit.ts";
 import type { CompressionHeader, PendingCompression } from "./compression.ts";
 import type { ReplyHeader } from "../frames/reply-header.ts";
 
@@ -13,6 +14,8 @@ export interface Assembly {
   readonly charge: number;
   /** The algorithm and uncompressed size of the message, if it is compressed. */
   readonly packed: CompressionHeader | undefined;
+  /** The memory for the message if it was offered. Its chunks follow once the reservation is granted. */
+  reservation: Reservation | undefined;
 }
 
 /** A frame that arrived while an earlier message of its stream was being decompressed. */
@@ -32,7 +35,7 @@ export interface SessionStream {
 }
 
 /** The state of a stream with items or large messages: its flow-control credit, and the messages in progress. */
-export class StreamState implements StreamCredit {
+export class StreamState implements StreamCredit, SendingStream {
   sendBalance = 0;
   receiveCredit: number;
   windowBytes: number;
@@ -41,7 +44,18 @@ export class StreamState implements StreamCredit {
   unconsumed = 0;
   /** The part of `unconsumed` that has been delivered, and counts in the memory budget. */
   deliveredBytes = 0;
+  /** The total cost of the items sent, and of those received. A demand frame refers to the next item by it. */
+  sentBytes = 0;
+  receivedBytes = 0;
+  mustSend = false;
+  unpaid: SendingStream["unpaid"];
+  /** Whether the stream's reader waits for an item. */
+  isDemanded = false;
+  /** Whether a demand frame was sent for the stream's next item. */
+  isDemandSent = false;
   assembly: Assembly | undefined;
+  /** The memory for the message that is decompressed next. */
+  decompression: Reservation | undefined;
   /** Bytes still to be discarded of a rejected or dropped request or reply. The stream ends after them. */
   unwantedBytes = 0;
   /** The outgoing message in progress: waiting, with its frame not yet written, or being sent in chunks. */

@@ -6,6 +6,8 @@ export class BulkSend {
   readonly streamId: number;
   readonly body: Uint8Array;
   sent = 0;
+  /** Whether the message was offered, and its chunks wait for the receiver's grant. */
+  isOffered = false;
   /** Whether the message's buffer must be kept after sending, not reused, because a retry may resend the message. */
   kept = false;
   /** The pooled buffer that holds the encoded message, to be reused after sending. Undefined if not pooled. */
