@@ -1,6 +1,5 @@
 import { type Clock, RpcError, systemClock } from "@pipit/core";
-import { printWarning } from "@pipit/core/internal";
-import { ExpiryQueue } from "./expiry-queue.ts";
+import { DeadlineHeap, type HeapEntry, printWarning } from "@pipit/core/internal";
 import { mayTake } from "../admission/fair-share.ts";
 import {
   isSameRequest,
@@ -34,7 +33,7 @@ const defaultMaxEntries = 150_000;
 /** Default memory limit of the reply store. Its entries must fit into a heap of 256 MB beside the application. */
 const defaultMaxBytes = 160 * 1024 * 1024;
 /** Bytes that a reply store entry takes besides its key and reply: objects, digests, indexes. Measured on Node 20. */
-const entryOverheadBytes = 560;
+const entryOverheadBytes = 592;
 /** Memory of a reply besides its content: the object, a `Uint8Array` and its `ArrayBuffer`. */
 const replyOverheadBytes = 280;
 /** Milliseconds that a stored reply is kept past its call's deadline, to allow for network delay. */
@@ -62,20 +61,18 @@ interface Running extends RequestDigests {
 }
 
 /** The reply store's entry for a finished call, with its reply, or {@link droppedReply} if the reply was evicted. */
-interface Finished extends RequestDigests {
+interface Finished extends RequestDigests, HeapEntry {
   readonly key: string;
   readonly share: Share;
   /** Estimated memory of the store entry without its reply, in bytes. */
   readonly weightBytes: number;
   reply: StoredReply;
   readonly replyBytes: number;
-  readonly expiresAtMs: number;
 }
 
 /** A stored reply with its call's deadline. After that no caller waits for it, so it may be evicted to free memory. */
-interface Unread {
+interface Unread extends HeapEntry {
   readonly finished: Finished;
-  readonly expiresAtMs: number;
 }
 
 /** The error that replaces a reply evicted from the store. Retries get it, and the handler does not run again. */
@@ -108,9 +105,9 @@ class MemoryReplyStore implements ReplyStore {
   readonly #running = new Map<string, Running>();
   readonly #finished = new Map<string, Finished>();
   /** The reply store's entries of finished calls, ordered by expiry time, which depends on each call's deadline. */
-  readonly #expiring = new ExpiryQueue<Finished>();
+  readonly #expiring = new DeadlineHeap<Finished>();
   /** The stored replies, ordered by their call's deadline, after which they may be evicted to free memory. */
-  readonly #replies = new ExpiryQueue<Unread>();
+  readonly #replies = new DeadlineHeap<Unread>();
   /** How many entries and bytes each caller holds in the reply store. Callers without entries are removed. */
   readonly #shares = new Map<string, Share>();
   #bytes = 0;
@@ -160,6 +157,7 @@ class MemoryReplyStore implements ReplyStore {
       replyOverheadBytes +
       (reply.type === "reply" ? reply.bytes.length : reply.message.length * 2 + (reply.data?.length ?? 0));
     this.#running.delete(key);
+    const expiresAtMs = Math.max(now + this.#ttlMs, Number.isFinite(deadlineMs) ? deadlineMs + deadlineMarginMs : 0);
     const finished: Finished = {
       key,
       share,
@@ -168,11 +166,13 @@ class MemoryReplyStore implements ReplyStore {
       weightBytes,
       reply: ownCopy(reply),
       replyBytes,
-      expiresAtMs: Math.max(now + this.#ttlMs, Number.isFinite(deadlineMs) ? deadlineMs + deadlineMarginMs : 0),
+      atMs: expiresAtMs,
+      order: 0,
+      slot: -1,
     };
     this.#finished.set(key, finished);
-    this.#expiring.add(finished);
-    this.#replies.add({ finished, expiresAtMs: Math.min(deadlineMs, finished.expiresAtMs) });
+    this.#expiring.set(finished, expiresAtMs);
+    this.#replies.set({ finished, atMs: expiresAtMs, order: 0, slot: -1 }, Math.min(deadlineMs, expiresAtMs));
     this.#charge(share, 0, replyBytes);
     if (!this.#hasWarned) this.#warnIfNearlyFull();
     for (const { resolve } of waiting.splice(0)) resolve(reply);
@@ -202,13 +202,15 @@ class MemoryReplyStore implements ReplyStore {
 
   /** Removes the expired idempotency keys and their replies from the reply store. */
   #expire(now: number): void {
-    while ((this.#expiring.first?.expiresAtMs ?? Number.POSITIVE_INFINITY) <= now) {
-      const finished = this.#expiring.takeFirst() as Finished;
+    while ((this.#expiring.first?.atMs ?? Number.POSITIVE_INFINITY) <= now) {
+      const finished = this.#expiring.first as Finished;
+      this.#expiring.cancel(finished);
       this.#finished.delete(finished.key);
       this.#dropReply(finished);
       this.#charge(finished.share, -1, -finished.weightBytes);
     }
-    while (this.#replies.first?.finished.reply === droppedReply) this.#replies.takeFirst();
+    const replies = this.#replies;
+    while (replies.first?.finished.reply === droppedReply) replies.cancel(replies.first);
   }
 
   /** Whether the reply store has space for another entry of this caller. Evicts old replies to make space if needed. */
@@ -217,8 +219,8 @@ class MemoryReplyStore implements ReplyStore {
     if (!mayTake(share.entries, freeEntries, this.#maxEntries)) return false;
     while (!mayTake(share.bytes, this.#maxBytes - this.#bytes, this.#maxBytes, weightBytes)) {
       const oldest = this.#replies.first;
-      if (oldest === undefined || oldest.expiresAtMs > now) return false;
-      this.#replies.takeFirst();
+      if (oldest === undefined || oldest.atMs > now) return false;
+      this.#replies.cancel(oldest);
       this.#dropReply(oldest.finished);
     }
     return true;
@@ -240,7 +242,7 @@ class MemoryReplyStore implements ReplyStore {
 
   #untilExpiry(now: number): number {
     const { first } = this.#expiring;
-    return first === undefined ? this.#ttlMs : Math.max(1, Math.ceil(first.expiresAtMs - now));
+    return first === undefined ? this.#ttlMs : Math.max(1, Math.ceil(first.atMs - now));
   }
 }
 
