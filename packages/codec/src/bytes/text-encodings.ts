@@ -198,7 +198,7 @@ export function writeUtf8(bytes: Uint8Array, pos: number, text: string): number 
 /** Decodes `bytes[start..end]` as Latin-1. */
 export function readLatin1(bytes: Uint8Array, start: number, end: number): string {
   const size = end - start;
-  if (size <= 12) return readTiny(bytes, start, size);
+  if (size <= 12) return readShortLatin1(bytes, start, size);
   if (native !== undefined) return native.latin1Slice.call(bytes, start, end);
   let text = "";
   for (let at = start; at < end; at += pieceBytes) {
@@ -208,7 +208,7 @@ export function readLatin1(bytes: Uint8Array, start: number, end: number): strin
 }
 
 /** Decodes a Latin-1 string of up to 12 bytes in JavaScript, which is faster than a native call. */
-function readTiny(bytes: Uint8Array, at: number, size: number): string {
+function readShortLatin1(bytes: Uint8Array, at: number, size: number): string {
   const a = bytes[at] as number;
   const b = bytes[at + 1] as number;
   const c = bytes[at + 2] as number;
@@ -227,5 +227,5 @@ function readTiny(bytes: Uint8Array, at: number, size: number): string {
   if (size === 6) return String.fromCharCode(a, b, c, d, e, f);
   if (size === 7) return String.fromCharCode(a, b, c, d, e, f, g);
   const head = String.fromCharCode(a, b, c, d, e, f, g, h);
-  return size === 8 ? head : head + readTiny(bytes, at + 8, size - 8);
+  return size === 8 ? head : head + readShortLatin1(bytes, at + 8, size - 8);
 }

@@ -163,7 +163,7 @@ function readArray(info: number, at: number, place: Place): unknown[] {
   const length = readLength(info, at, 1);
   chargeMemory(length > 0 && length <= tinyArray ? objectWords + length : grownArrayWords(length));
   if (length > 0 && length <= tinyArray && path === undefined) {
-    const tiny = readTiny(length, place);
+    const tiny = readShortArray(length, place);
     leave();
     return tiny;
   }
@@ -189,7 +189,7 @@ function readArray(info: number, at: number, place: Place): unknown[] {
  * Reads up to four items into an array literal, which has an exact size. A growing array allocates 17 slots at once,
  * which adds up for geometry with a million coordinate pairs.
  */
-function readTiny(length: number, place: Place): unknown[] {
+function readShortArray(length: number, place: Place): unknown[] {
   const a = readItem(place);
   if (length === 1) return [a];
   const b = readItem(place);
