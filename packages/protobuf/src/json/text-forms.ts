@@ -1,9 +1,6 @@
 /** The text forms of numbers, bytes and well-known types in ProtoJSON: https://protobuf.dev/programming-guides/json/ */
-import { expected, fail, readLatin1 } from "@pipit/codec/internal";
+import { expected, fail, fromBase64, toBase64 } from "@pipit/codec/internal";
 import { camelCase } from "../proto/model/names.ts";
-
-declare function atob(base64: string): string;
-declare function btoa(latin1: string): string;
 
 const decimal = /^(-?(?:0|[1-9]\d*))(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 
@@ -38,21 +35,13 @@ export function printReal(value: number, type: "float" | "double"): string {
   return String(value);
 }
 
-/** Decodes standard or URL-safe base64, with or without padding. */
+/** Decodes standard or URL-safe base64, with or without padding. Ignores line breaks and spaces. */
 export function parseBytes(text: string): Uint8Array {
-  let latin1: string;
-  try {
-    latin1 = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
-  } catch {
-    expected("base64", text);
-  }
-  const bytes = new Uint8Array(latin1.length);
-  for (let i = 0; i < bytes.length; i++) bytes[i] = latin1.charCodeAt(i);
-  return bytes;
+  return fromBase64(text.replaceAll(/[\t\n\f\r ]/g, "")) ?? expected("base64", text);
 }
 
 export function printBytes(bytes: Uint8Array): string {
-  return `"${btoa(readLatin1(bytes, 0, bytes.length))}"`;
+  return `"${toBase64(bytes)}"`;
 }
 
 type Time = readonly [seconds: number, nanos: number];
