@@ -10,7 +10,7 @@ import { bracket, format, type SourceText, surround } from "./text/source-text.t
 
 /** Returns the source of a TypeScript module that exports the contracts. */
 export function contractSource(contracts: readonly Service[]): string {
-  const writer = new ContractWriter();
+  const writer = new SchemaSourceWriter();
   const services = contracts.map((contract) => writer.service(contract));
   return [writer.imports(), ...writer.types, ...services].join("\n\n");
 }
@@ -44,7 +44,7 @@ interface NamedType {
   annotation: string;
 }
 
-class ContractWriter {
+class SchemaSourceWriter {
   /** The declarations of named types, each after its dependencies. */
   readonly types: string[] = [];
   readonly #imports = new Set<string>();
