@@ -68,6 +68,7 @@ export {
   type OptionNames,
 } from "./support/check-options.ts";
 export { getOrInsert } from "./support/get-or-insert.ts";
+export { formatAddress, isLoopback, plainIp } from "./support/ip-address.ts";
 export { assertStep, isThenable } from "./support/iteration.ts";
 export { rejectNacos } from "./support/reject-nacos.ts";
 export { toHex } from "./support/to-hex.ts";

@@ -1,7 +1,7 @@
 // For Pipit's other transports. Not public API: any release may change it.
 export { TcpStream } from "./sockets/tcp-stream.ts";
 export { lookUp } from "./sockets/look-up.ts";
-export { formatAddress, isLoopback, parseAddress, plainIp } from "./support/address.ts";
+export { parseAddress } from "./support/address.ts";
 export { builtin } from "./support/builtin.ts";
 export { connectError, listenError, platformCode } from "./support/node-error.ts";
 export { peerOfSocket } from "./sockets/listen.ts";

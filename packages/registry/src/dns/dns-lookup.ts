@@ -1,5 +1,5 @@
-import { startPeerTimeout, syncResult } from "@pipit/core/internal";
-import { ipVersion, joinHostPort, parseAddress } from "../support/address.ts";
+import { formatAddress, startPeerTimeout, syncResult } from "@pipit/core/internal";
+import { ipVersion, parseAddress } from "../support/address.ts";
 import type { Clock } from "../system/clock.ts";
 import { type CachedAnswer, type DnsOutcome, nothingCached, updateCachedAnswer } from "./dns-cached-answer.ts";
 import { withoutDot } from "./search-domains.ts";
@@ -217,7 +217,7 @@ export class DnsLookup {
         const records = this.#knownAddresses.get(`${family} ${name}`)?.records;
         if (records === undefined) unknown = true;
         for (const { address } of records ?? []) {
-          const id = joinHostPort(address, port);
+          const id = formatAddress(address, port);
           if (found.has(id)) continue;
           priorities.add(priority);
           const rank = priorities.size - 1;

@@ -1,6 +1,5 @@
-import { nodeAead } from "@pipit/core/internal";
+import { formatAddress, nodeAead } from "@pipit/core/internal";
 import type { Random } from "@pipit/core";
-import { joinHostPort } from "../support/address.ts";
 import type { Clock } from "../system/clock.ts";
 import { defaultTiming, type GossipConfig, type GossipTiming } from "../gossip/interface/config.ts";
 import { GossipCore } from "../gossip/core.ts";
@@ -82,7 +81,7 @@ export class GossipNode {
     const { id, advertise, generation, cluster, keys, member, timing, random, clock } = this.#options;
     const config: GossipConfig = {
       id,
-      address: joinHostPort(advertise, this.#port),
+      address: formatAddress(advertise, this.#port),
       generation,
       cluster,
       member,
@@ -222,7 +221,7 @@ function bindError(error: unknown, host: string, port: number): unknown {
   const { code } = error as { readonly code?: string };
   const reason = code === undefined ? undefined : reasons[code];
   if (reason === undefined) return error;
-  return Object.assign(new Error(`Cannot open gossip on ${joinHostPort(host, port)}: ${reason}`, { cause: error }), {
+  return Object.assign(new Error(`Cannot open gossip on ${formatAddress(host, port)}: ${reason}`, { cause: error }), {
     code,
   });
 }

@@ -7,10 +7,10 @@ import {
   systemRandom,
   type WatchOptions,
 } from "@pipit/core";
-import { checkKeys, checkOptions, toHex } from "@pipit/core/internal";
+import { checkKeys, checkOptions, formatAddress, isLoopback, toHex } from "@pipit/core/internal";
 import { bindContext } from "../support/bind-context.ts";
 import { guardListener } from "../support/user-function.ts";
-import { isLoopback, joinHostPort, parseIpPort } from "../support/address.ts";
+import { parseIpPort } from "../support/address.ts";
 import { builtin } from "../system/builtin.ts";
 import type { Clock } from "../system/clock.ts";
 import type { GossipEvent, MemberView } from "../gossip/interface/types.ts";
@@ -275,7 +275,7 @@ class SocketGossipRegistry implements GossipRegistry {
 
   #join(node: GossipNode): void {
     const { seeds = [], lookup = lookupAll, joinTimeoutMs = defaultJoinTimeoutMs } = this.#options;
-    const self = joinHostPort(this.#advertise, node.port);
+    const self = formatAddress(this.#advertise, node.port);
     if (typeof seeds !== "function" && seeds.every((seed) => seed === self)) return this.#joinWait.end();
     this.#joinWait.start(joinTimeoutMs);
     this.#seedResolver = new SeedResolver({

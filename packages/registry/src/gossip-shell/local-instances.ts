@@ -1,7 +1,8 @@
 import type { Instance, Lease, Registration } from "@pipit/core";
+import { isLoopback } from "@pipit/core/internal";
 import type { GossipCore } from "../gossip/core.ts";
 import type { MemberView } from "../gossip/interface/types.ts";
-import { isLocal, isLoopback } from "../support/address.ts";
+import { isLocal } from "../support/address.ts";
 import { assertReachable, createInstance } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
 import { encodeInstance, instanceKey } from "./instance-record.ts";

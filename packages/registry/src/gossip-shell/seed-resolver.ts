@@ -1,4 +1,5 @@
-import { ipVersion, joinHostPort, parseAddress } from "../support/address.ts";
+import { formatAddress } from "@pipit/core/internal";
+import { ipVersion, parseAddress } from "../support/address.ts";
 import { callWithTimeout } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
 
@@ -73,11 +74,11 @@ export class SeedResolver {
   async #resolve(text: string): Promise<string[]> {
     try {
       const { host, port } = parseAddress(text);
-      if (ipVersion(host) !== 0) return [joinHostPort(host, port)];
+      if (ipVersion(host) !== 0) return [formatAddress(host, port)];
       const { lookup, clock } = this.#options;
       const found = await callWithTimeout("Option lookup", () => lookup(host), clock);
       this.#failing.delete(text);
-      return found.map((address) => joinHostPort(address, port));
+      return found.map((address) => formatAddress(address, port));
     } catch (error) {
       this.#fail(text, error);
       return [];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { formatAddress } from "@pipit/core/internal";
 import type { RemoteEntry } from "../remote/driver.ts";
-import { joinHostPort } from "../support/address.ts";
 import { type EndpointSlice, mergeSlices, readSlice, type SliceEndpoint } from "./endpoint-slice.ts";
 import { parseKubernetesService } from "./service-name.ts";
 
@@ -103,5 +103,5 @@ function read(
 }
 
 function show({ instance: { id, host, port }, draining }: RemoteEntry): string {
-  return `${id} ${joinHostPort(host, port)} ${draining ? "draining" : "up"}`;
+  return `${id} ${formatAddress(host, port)} ${draining ? "draining" : "up"}`;
 }

@@ -1,6 +1,6 @@
+import { formatAddress } from "@pipit/core/internal";
 import { createInstance } from "../instances/instance.ts";
 import type { WatchListener, RemoteEntry } from "../remote/driver.ts";
-import { joinHostPort } from "../support/address.ts";
 import type { KubernetesService } from "./service-name.ts";
 
 /** The parts of an `EndpointSlice` (`discovery.k8s.io/v1`) that are used here. */
@@ -92,7 +92,7 @@ export function mergeSlices(
     const { id, host, port } = entry.instance;
     if (isAnonymous && (merged.get(id)?.entry.instance.port ?? port) !== port) {
       // Another process on the same host.
-      const instance = { ...entry.instance, id: joinHostPort(host, port) };
+      const instance = { ...entry.instance, id: formatAddress(host, port) };
       endpoint = { ...endpoint, entry: { ...entry, instance } };
     }
     const known = merged.get(endpoint.entry.instance.id);

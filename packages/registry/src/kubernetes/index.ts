@@ -1,8 +1,8 @@
 /// <reference types="node" preserve="true" />
 import type { Registry } from "@pipit/core";
+import { formatAddress } from "@pipit/core/internal";
 import { bindContext } from "../support/bind-context.ts";
 import { builtin } from "../system/builtin.ts";
-import { joinHostPort } from "../support/address.ts";
 import { HttpClient, parseEndpoint } from "../remote/http-client.ts";
 import { checkRemoteOptions, type RemoteRegistryOptions } from "../remote/options.ts";
 import { remoteRegistry } from "../remote/remote-registry.ts";
@@ -101,7 +101,7 @@ export function kubernetesRegistry(options: KubernetesRegistryOptions = {}): Reg
 /** Returns the URL of the in-cluster Kubernetes API server. @throws TypeError if the process is not in a pod */
 function podServer(): string {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = "443" } = process.env;
-  if (host !== undefined && host !== "") return `https://${joinHostPort(host, Number(port))}`;
+  if (host !== undefined && host !== "") return `https://${formatAddress(host, Number(port))}`;
   throw new TypeError("Not running in a Kubernetes pod (KUBERNETES_SERVICE_HOST is not set): set option server");
 }
 

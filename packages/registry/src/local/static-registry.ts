@@ -1,5 +1,6 @@
 import type { InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
-import { joinHostPort, parseAddress } from "../support/address.ts";
+import { formatAddress } from "@pipit/core/internal";
+import { parseAddress } from "../support/address.ts";
 import { createInstance } from "../instances/instance.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 
@@ -63,6 +64,6 @@ class StaticRegistry implements Registry {
 
 function createView(service: string, address: StaticAddress): InstanceView {
   const given: StaticInstance = typeof address === "string" ? parseAddress(address) : address;
-  const id = given.id ?? (given.port === 0 ? given.host : joinHostPort(given.host, given.port));
+  const id = given.id ?? (given.port === 0 ? given.host : formatAddress(given.host, given.port));
   return Object.freeze({ ...createInstance({ ...given, id, service }, 1), state: "up" });
 }

@@ -1,4 +1,4 @@
-import { rejectNacos } from "@pipit/core/internal";
+import { isLoopback, rejectNacos } from "@pipit/core/internal";
 import { builtin } from "../system/builtin.ts";
 
 /**
@@ -30,11 +30,6 @@ export function parseIpPort(text: string): { host: string; port: number } | unde
   return { host, port };
 }
 
-/** Formats a host and port as `host:port`, with an IPv6 address in brackets. The inverse of {@link parseAddress}. */
-export function joinHostPort(host: string, port: number): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
-}
-
 /** 4 or 6 for an IP address of that version, 0 for anything else. */
 export function ipVersion(host: string): number {
   return builtin("node:net").isIP(host);
@@ -43,9 +38,4 @@ export function ipVersion(host: string): number {
 /** Whether only processes of the same machine can connect to the host. */
 export function isLocal(host: string): boolean {
   return isLoopback(host) || host === "localhost" || host.startsWith("unix:");
-}
-
-/** Whether the IP address is a loopback address. */
-export function isLoopback(address: string): boolean {
-  return address.startsWith("127.") || address === "::1";
 }

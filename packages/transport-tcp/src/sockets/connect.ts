@@ -1,8 +1,8 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { ByteConnectOptions, ByteStream } from "@pipit/core";
-import { messageOf } from "@pipit/core/internal";
-import { formatAddress, isLoopback, parseAddress, type TcpAddress } from "../support/address.ts";
+import { formatAddress, isLoopback, messageOf } from "@pipit/core/internal";
+import { parseAddress, type TcpAddress } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
 import { type Attempt, happyEyeballs } from "./happy-eyeballs.ts";
 import { certificateHost } from "../support/host-name.ts";

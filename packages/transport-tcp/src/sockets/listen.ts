@@ -1,8 +1,7 @@
 import type { ListenOptions, Server, Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { type ByteListener, type ByteListenOptions, type ByteStream, type ListenAddress, RpcError } from "@pipit/core";
-import { describeValue } from "@pipit/core/internal";
-import { formatAddress, isLoopback, plainIp } from "../support/address.ts";
+import { describeValue, formatAddress, isLoopback, plainIp } from "@pipit/core/internal";
 import { builtin } from "../support/builtin.ts";
 import { type BindAddress, listenError, platformCode } from "../support/node-error.ts";
 import { peerCertificate } from "../tls/peer-certificate.ts";

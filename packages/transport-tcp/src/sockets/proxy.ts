@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { ByteConnectOptions } from "@pipit/core";
-import { formatAddress } from "../support/address.ts";
+import { formatAddress } from "@pipit/core/internal";
 import { builtin } from "../support/builtin.ts";
 import { certificateHost } from "../support/host-name.ts";
 

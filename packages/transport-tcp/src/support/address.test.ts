@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatAddress, isLoopback, parseAddress, plainIp } from "./address.ts";
+import { formatAddress, isLoopback, plainIp } from "@pipit/core/internal";
+import { parseAddress } from "./address.ts";
 
 test("host:port, [v6]:port and unix:/path are read", () => {
   for (const [address, parsed] of [

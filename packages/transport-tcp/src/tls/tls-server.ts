@@ -1,8 +1,7 @@
 import type { Socket } from "node:net";
 import type { Server as TlsServer, TlsOptions as TlsServerOptions, TLSSocket } from "node:tls";
 import type { Clock } from "@pipit/core";
-import { startPeerTimeout } from "@pipit/core/internal";
-import { formatAddress, plainIp } from "../support/address.ts";
+import { formatAddress, plainIp, startPeerTimeout } from "@pipit/core/internal";
 import { builtin } from "../support/builtin.ts";
 import { certificateHost } from "../support/host-name.ts";
 import { ignoredCertificateError, streamError } from "../support/node-error.ts";

@@ -1,6 +1,6 @@
 import type { UnaryServerCall } from "@pipit/connection/unstable";
 import { type ListenAddress, type Listener, type ListenOptions, RpcError } from "@pipit/core";
-import { formatAddress } from "@pipit/transport-tcp/internal";
+import { formatAddress } from "@pipit/core/internal";
 import type { DatagramHandler, DatagramSocket, DatagramSockets, SocketAddress } from "../sockets/sockets.ts";
 
 /** How long a draining server still runs one-way calls, in milliseconds. Their senders would not learn of a refusal. */

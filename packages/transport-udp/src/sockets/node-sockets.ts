@@ -1,4 +1,5 @@
 import { RpcError, systemClock } from "@pipit/core";
+import { formatAddress } from "@pipit/core/internal";
 import * as net from "@pipit/transport-tcp/internal";
 import { ReceiveBatch } from "./receive-batch.ts";
 import type { DatagramHandler, DatagramSocket, DatagramSockets, SocketAddress } from "./sockets.ts";
@@ -21,7 +22,7 @@ export const nodeSockets: DatagramSockets = {
   async bind({ host = "127.0.0.1", port = 0, path }, handler) {
     if (path !== undefined) throw noUnixSockets();
     return open("bind", host, port, handler).catch((error: unknown) => {
-      throw net.listenError({ address: net.formatAddress(host, port), host, port, path }, error);
+      throw net.listenError({ address: formatAddress(host, port), host, port, path }, error);
     });
   },
 };

@@ -1,5 +1,5 @@
 import type { ListenAddress, StreamPeer } from "@pipit/core";
-import { formatAddress, isLoopback, plainIp } from "@pipit/transport-tcp/internal";
+import { formatAddress, isLoopback, plainIp } from "@pipit/core/internal";
 
 /** The IP address and port of a socket. */
 export interface SocketAddress {
