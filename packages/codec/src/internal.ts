@@ -79,7 +79,7 @@ export {
 export { type MaybeChecked, validatingDecoder, withValidation } from "./formats/with-validation.ts";
 
 // The JSON form of contracts.
-export { fromBase64, toBase64 } from "./json/base64.ts";
+export { fromBase64, toBase64, toUnpaddedBase64 } from "./json/base64.ts";
 export { jsonConverter } from "./json/converter.ts";
 export { type JsonCodec, jsonCodec } from "./json/json-codec.ts";
 export { nonFinite } from "./json/leaves.ts";

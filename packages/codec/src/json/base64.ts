@@ -20,6 +20,11 @@ export function toBase64({ buffer, byteOffset, byteLength }: ArrayBufferView): s
   return btoa(latin1);
 }
 
+/** Encodes bytes in the standard alphabet, without padding, as in the `-bin` headers of gRPC and Connect. */
+export function toUnpaddedBase64(bytes: ArrayBufferView): string {
+  return toBase64(bytes).replace(/==?$/, "");
+}
+
 /** Decodes the standard or the URL-safe alphabet, with or without padding. Returns `undefined` for invalid text. */
 export function fromBase64(text: string): Uint8Array | undefined {
   if (!/^[\w+/-]*={0,2}$/.test(text) || (text.endsWith("=") ? text.length % 4 > 0 : text.length % 4 === 1)) return;

@@ -1,3 +1,4 @@
+import { toUnpaddedBase64 } from "@pipit/codec/internal";
 import { Metadata, RpcError } from "@pipit/core";
 import { eachValue, lowerCaseName } from "@pipit/core/internal";
 
@@ -39,7 +40,13 @@ export function metadataToFields(metadata: Metadata | undefined, isLenient = fal
   for (const [name, value] of eachValue(metadata)) {
     const problem = problemOf(name, value, protocol);
     // HTTP/2 forbids surrounding spaces, and Node drops such fields.
-    if (problem === undefined) fields.push(name, name.endsWith("-bin") ? toBase64(value) : (value as string).trim());
+    if (problem === undefined)
+      fields.push(
+        name,
+        name.endsWith("-bin")
+          ? toUnpaddedBase64(typeof value === "string" ? Buffer.from(value) : value)
+          : (value as string).trim(),
+      );
     else if (!isLenient) throw refused(name, protocol, problem);
   }
   return fields;
@@ -83,12 +90,6 @@ export function fieldsToMetadata(fields: readonly string[], except?: string, isP
 /** Copies metadata for one call to modify, since calls with identical headers share the parsed metadata. */
 export function ownCopy(metadata: Metadata | undefined): Metadata | undefined {
   return metadata && new Metadata(metadata);
-}
-
-export function toBase64(value: string | Uint8Array): string {
-  const bytes =
-    typeof value === "string" ? Buffer.from(value) : Buffer.from(value.buffer, value.byteOffset, value.length);
-  return bytes.toString("base64").replace(/=+$/, "");
 }
 
 /** Decodes padded or unpadded base64. Of several comma-separated values, decodes the first. */

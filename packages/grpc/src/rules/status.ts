@@ -1,7 +1,8 @@
+import { toUnpaddedBase64 } from "@pipit/codec/internal";
 import { type Code, codeFromNumber, codeToNumber } from "@pipit/core";
 import { fieldOf } from "./header-fields.ts";
 import { decodeStatusText, encodeStatusText } from "./status-text.ts";
-import { fromBase64, toBase64 } from "./metadata.ts";
+import { fromBase64 } from "./metadata.ts";
 
 /** The status of a call, from `grpc-status`, `grpc-message` and `grpc-status-details-bin`. */
 export interface GrpcStatus {
@@ -36,7 +37,7 @@ export function statusToFields(
 ): string[] {
   const fields = ["grpc-status", String(codeToNumber(code))];
   if (message !== "") fields.push("grpc-message", encodeStatusText(cutMessage(message, maxBytes)));
-  if (details !== undefined) fields.push("grpc-status-details-bin", toBase64(details));
+  if (details !== undefined) fields.push("grpc-status-details-bin", toUnpaddedBase64(details));
   return fields;
 }
 

@@ -1,7 +1,6 @@
-import { fromBase64 } from "@pipit/codec/internal";
+import { fromBase64, toUnpaddedBase64 } from "@pipit/codec/internal";
 import type { Code, ErrorDetail } from "@pipit/core";
 import { codeFromName, codeToName } from "./codes.ts";
-import { toUnpaddedBase64 } from "./headers.ts";
 
 /* Errors as JSON: https://connectrpc.com/docs/protocol#error-end-stream */
 

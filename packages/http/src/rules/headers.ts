@@ -1,5 +1,3 @@
-import { toBase64 } from "@pipit/codec/internal";
-
 /** The names of Connect's headers, and of Pipit's additions. */
 export const ConnectHeader = {
   /** Its value is always `1`. Optional in requests. */
@@ -46,9 +44,4 @@ export function parseRetryAfterMs(text: string | null | undefined): number | und
 /** Whether a header belongs to Connect or to HTTP's description of a body, and is therefore not metadata. */
 export function isProtocolHeader(name: string): boolean {
   return name.startsWith("connect-") || name === "content-encoding" || name === "trailer" || name === "expect";
-}
-
-/** Encodes the value of a `-bin` header or of an error detail. */
-export function toUnpaddedBase64(bytes: Uint8Array): string {
-  return toBase64(bytes).replace(/==?$/, "");
 }

@@ -1,7 +1,7 @@
-import { fromBase64 } from "@pipit/codec/internal";
+import { fromBase64, toUnpaddedBase64 } from "@pipit/codec/internal";
 import { Metadata, RpcError } from "@pipit/core";
 import { eachValue, lowerCaseName } from "@pipit/core/internal";
-import { isProtocolHeader, toUnpaddedBase64, trailerPrefix } from "./headers.ts";
+import { isProtocolHeader, trailerPrefix } from "./headers.ts";
 
 /* Metadata for clients that use `fetch`, which validates headers itself. On Node.js, gRPC's rules apply. */
 
