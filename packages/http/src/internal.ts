@@ -4,5 +4,5 @@ export { type ProtocolHost, UnaryRequest } from "./server/calls/unary-request.ts
 export type { Exchange } from "./server/exchange/exchange.ts";
 export type { HttpProtocol } from "./server/options.ts";
 export type { RequestTemplate } from "./transport/exchange.ts";
-export { type CallOwner, HttpCall } from "./transport/http-call.ts";
+export { type CallOwner, HttpClientCall } from "./transport/http-call.ts";
 export { userAgentField } from "./transport/http-client.ts";

@@ -11,7 +11,7 @@ import {
 import type { ConnectStatus } from "../rules/errors.ts";
 import { ConnectHeader, mediaTypeOf } from "../rules/headers.ts";
 import type { RequestTemplate } from "./exchange.ts";
-import { type CallOwner, HttpCall } from "./http-call.ts";
+import { type CallOwner, HttpClientCall } from "./http-call.ts";
 
 /** How the calls of one method are encoded. */
 export interface ConnectMethod extends RequestTemplate {
@@ -20,7 +20,7 @@ export interface ConnectMethod extends RequestTemplate {
 }
 
 /** A call in the Connect protocol whose request and response are each one message. */
-export class ConnectCall extends HttpCall {
+export class ConnectCall extends HttpClientCall {
   protected readonly method: ConnectMethod;
   /** The request message while it waits to be compressed. */
   #uncompressed: Uint8Array | undefined;

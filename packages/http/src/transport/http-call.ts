@@ -38,7 +38,7 @@ export interface HttpResponse {
 }
 
 /** A client call as one HTTP exchange, whose response body is collected. A subclass encodes and decodes the bodies. */
-export abstract class HttpCall implements OutgoingStream, ExchangeHandler {
+export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler {
   readonly template: RequestTemplate;
   body: Uint8Array | undefined;
   /** Whether the call still reports events: it has not ended, and was not cancelled. */

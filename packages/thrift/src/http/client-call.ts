@@ -1,6 +1,6 @@
 import { rawMessages } from "@pipit/connection/unstable";
 import { type OutgoingCall, RpcError } from "@pipit/core";
-import { type CallOwner, HttpCall, type RequestTemplate } from "@pipit/http/internal";
+import { type CallOwner, HttpClientCall, type RequestTemplate } from "@pipit/http/internal";
 import { HeadReader, MessageType } from "../protocol/message-head.ts";
 import { type ReplyTarget, settleCall } from "../transport/client-call.ts";
 import type { MethodFormat } from "../transport/formats.ts";
@@ -8,7 +8,7 @@ import type { ThriftContext } from "../transport/thrift-context.ts";
 import { encodeMessage } from "./message.ts";
 
 /** A Thrift call as one POST request. The exchange pairs it with its reply, so the sequence id is always 0. */
-export class ThriftHttpCall extends HttpCall {
+export class ThriftHttpCall extends HttpClientCall {
   readonly #context: ThriftContext;
   readonly #format: MethodFormat;
 
