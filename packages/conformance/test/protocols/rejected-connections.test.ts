@@ -20,6 +20,17 @@ for (const [name, { transport }] of Object.entries(protocols)) {
     await world.end();
   });
 
+  test(`a client with a raised metadata limit does not keep reconnecting when it is rejected [${name}]`, async () => {
+    const world = makeWorld();
+    const authenticate = (): never => assert.fail("rejected");
+    const address = await world.listen(world.server({ authenticate }).handle(Probe, { plain: echo } as never));
+    const client = world.client(address, { limits: { maxMetadataBytes: 16_384 } });
+    const error = await world.run(failure(client.service(Probe).plain({ text: "" })));
+    assert.equal(error.code, "unavailable");
+    assert.ok(world.faults.connectCount < 10, `${world.faults.connectCount} connections`);
+    await world.end();
+  });
+
   for (const pauseMs of [0, 3, 100]) {
     test(`a graceful restart loses no call of callers that pause for ${pauseMs} ms [${name}]`, async () => {
       const world = makeWorld();

@@ -25,6 +25,8 @@ export class SessionClientConnection
   implements ClientConnection, SessionHost, ClientSessionEvents, KeepaliveTarget
 {
   server: ServerIdentity | undefined = undefined;
+  /** With a raised metadata limit, calls wait for the server's preface. */
+  awaitsHandshake: boolean = this.options.limits.maxMetadataBytes !== undefined;
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this.options.limits, this);
   protected readonly session: ClientSession;
 
@@ -67,9 +69,9 @@ export class SessionClientConnection
     return this.server === undefined ? " before responding; check the port, and whether it accepts this client" : "";
   }
 
-  /** Always true: an orderly close by the server is not a connection failure, although open calls still fail. */
+  /** An orderly close by the server is not a connection failure, unless calls are waiting for its preface. */
   protected override get expectsEnd(): boolean {
-    return true;
+    return this.isClosing || !this.awaitsHandshake;
   }
 
   start(call: OutgoingCall): OutgoingStream {
@@ -125,6 +127,7 @@ export class SessionClientConnection
   }
 
   onPreface({ identity }: Preface): void {
+    this.awaitsHandshake = false;
     this.server = identity.id === "" ? undefined : identity;
     this.stopStallTimer();
   }
