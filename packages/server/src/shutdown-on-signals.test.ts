@@ -43,9 +43,9 @@ test("a server that waits for running calls says so after two seconds", async (t
   await clock.advance(1999);
   assert.equal(write.mock.callCount(), 0);
   await clock.advance(1);
-  const told = write.mock.calls.map(({ arguments: [text] }) => String(text)).join("");
+  const written = write.mock.calls.map(({ arguments: [text] }) => String(text)).join("");
   write.mock.restore();
-  assert.match(told, /Waiting up to 5000 ms for 3 running calls\. Another signal ends/);
+  assert.match(written, /Waiting up to 5000 ms for 3 running calls\. Another signal ends/);
 });
 
 test("if the process still runs two seconds after the server has closed, stderr says what keeps it alive, and what to do", async (t) => {
@@ -58,7 +58,7 @@ test("if the process still runs two seconds after the server has closed, stderr 
   await clock.advance(1999);
   assert.equal(write.mock.callCount(), 0);
   await clock.advance(1);
-  const told = write.mock.calls.map(({ arguments: [text] }) => String(text)).join("");
+  const written = write.mock.calls.map(({ arguments: [text] }) => String(text)).join("");
   write.mock.restore();
-  assert.match(told, /keep the process alive: \w+.*onClosed: \(\) => registry\.close\(\)/);
+  assert.match(written, /keep the process alive: \w+.*onClosed: \(\) => registry\.close\(\)/);
 });

@@ -202,11 +202,11 @@ export const onceGuarantee: Guarantee = (it) => {
   }, async (world) => {
     for (const code of ["unavailable", "resource_exhausted", "permission_denied"] as const) {
       const runs: string[] = [];
-      let turnedAway = 0;
+      let attempts = 0;
       const server = world
         .server()
         .use((request, next) => {
-          if (turnedAway++ > 0) return next(request);
+          if (attempts++ > 0) return next(request);
           throw new RpcError(code, "warming up");
         })
         .handle(Probe, {
@@ -228,17 +228,17 @@ export const onceGuarantee: Guarantee = (it) => {
   it("a call that an interceptor refused is retried, and its handler runs once", {
     needs: ["once", "server identity"],
   }, async (world) => {
-    let [turnedAway, runs] = [0, 0];
+    let [attempts, runs] = [0, 0];
     const server = world
       .server()
       .use((request, next) => {
-        if (turnedAway++ > 0) return next(request);
+        if (attempts++ > 0) return next(request);
         throw new RpcError("unavailable", "warming up");
       })
       .handle(Probe, { once: ({ text }: { text: string }) => (runs++, { text }) } as never);
     const client = world.client(await world.listen(server));
     assert.deepEqual(await world.run(client.call(Probe.methods.once, { text: "a" })), { text: "a" });
-    assert.deepEqual([turnedAway, runs], [2, 1]);
+    assert.deepEqual([attempts, runs], [2, 1]);
   });
 
   it("an interceptor that has refused a call cannot run its handler afterwards", {

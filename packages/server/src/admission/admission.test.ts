@@ -66,7 +66,7 @@ test("a call whose predicted wait is longer than its time left is refused at onc
   const { admission, call, set, free } = rig({ queue: 100, waitMs: 10_000 });
   admission.enter(call("running"));
   for (let index = 0; index < 20; index++) admission.enter(call(`w${index}`));
-  // A place becomes free every 100 ms.
+  // A slot becomes free every 100 ms.
   for (let at = 100; at <= 1000; at += 100) {
     set(at);
     free();
@@ -207,7 +207,7 @@ test("with random calls, as many run as the limit and the shares allow, and neve
   }
 });
 
-test("a full queue makes room for connections with fewer waiting calls, and connections take turns", () => {
+test("a full queue makes space for connections with fewer waiting calls, and connections take turns", () => {
   const { admission, arrive, end, evicted } = crowd({ max: 2, queue: 6 });
   const greedy = { running: 0 };
   const modest = { running: 0 };

@@ -62,16 +62,16 @@ test("k connections that take turns get equally many slots, and leave about 1 / 
   }
 });
 
-test("a connection may take a place whenever one with more slots may", () => {
+test("a connection may take a slot whenever one with more slots may", () => {
   for (let held = 1; held < 200; held++) {
     for (let free = 0; free < 200; free++) assert.ok(mayTake(held - 1, free, 200) || !mayTake(held, free, 200));
   }
 });
 
-test("a connection without a place gets one if any is free", () => {
+test("a connection without a slot gets one if any is free", () => {
   for (const total of [1, 17, 300, 8192, 1e6]) assert.deepEqual([mayTake(0, 1, total), take(1, total)], [true, 1]);
 });
 
-test("no connection may take a place if none is free", () => {
+test("no connection may take a slot if none is free", () => {
   assert.deepEqual([mayTake(0, 0, 9), mayTake(0, 8, 9, 9), mayTake(0, 9, 9, 9)], [false, false, true]);
 });

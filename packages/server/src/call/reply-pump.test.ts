@@ -8,7 +8,7 @@ const Feed = service("pump.Feed", { items: serverStream<string, number>() });
 
 const cancelled = new RpcError("cancelled", "The caller cancelled the call");
 
-/** Cancels a call whose iterator has a `next()` under way. Gives how many calls held a place then, and once `next()` has ended by `end`. */
+/** Cancels a call whose iterator has a `next()` under way. Gives how many calls held a slot then, and once `next()` has ended by `end`. */
 async function slotsHeld(
   back: (() => unknown) | undefined,
   end: (settle: PromiseWithEnds) => void,

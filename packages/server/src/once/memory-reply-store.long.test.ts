@@ -20,7 +20,7 @@ function loadedStore(t: TestContext, options: MemoryReplyStoreOptions = {}, keyL
     const names = { caller: "ada", owner: "caller ada", method: "example.Shop/pay", key };
     return store.claim({ ...names, ...digests, remainingMs: 10_000 }) as ReplyClaim;
   };
-  /** Makes a new call. Returns whether the store had room. */
+  /** Makes a new call. Returns whether the store had capacity. */
   const call = (bytes: Uint8Array): boolean => {
     const answer = claim(calls++);
     if (answer.type === "claimed") void answer.commit({ type: "reply", bytes });

@@ -37,7 +37,7 @@ test("a key is claimed once; later claims wait for its reply, then get it", asyn
   assert.deepEqual(store.claim(request), { type: "replied", reply });
 });
 
-test("a released key can be claimed again, takes no room, and calls that wait for it are told to retry", async () => {
+test("a released key can be claimed again, takes no space, and calls that wait for it get a retryable error", async () => {
   const store = memoryReplyStore({ clock: virtualClock(), maxEntries: 1 });
   const first = claimed(store.claim(request));
   const second = store.claim(request) as ReplyClaim;
@@ -49,7 +49,7 @@ test("a released key can be claimed again, takes no room, and calls that wait fo
   assert.deepEqual(store.claim(request), { type: "replied", reply });
 });
 
-test("at most 64 repeated calls wait for a running one, and the oldest beyond that are told to retry", async () => {
+test("at most 64 repeated calls wait for a running one, and the oldest beyond that get a retryable error", async () => {
   const store = memoryReplyStore({ clock: virtualClock() });
   const first = claimed(store.claim(request));
   const replies = Array.from({ length: 66 }, () => {
@@ -148,7 +148,7 @@ test("20 calls a second with replies of 10 kB fill no store, however long they g
   }
 });
 
-test("a caller can fill only its share of the store, by entries or bytes, and has room again when its entries expire", async () => {
+test("a caller can fill only its share of the store, by entries or bytes, and has capacity again when its entries expire", async () => {
   const clock = virtualClock();
   const reply = { type: "reply", bytes: new Uint8Array(1000) } as const;
   for (const options of [{ maxEntries: 100 }, { maxBytes: 200_000 }]) {
@@ -200,7 +200,7 @@ test("the time of a claim does not depend on the number of running calls", () =>
   assert.ok(many < few + 100, `${few} steps beside 10 calls, ${many} beside 1,000`);
 });
 
-test("options that leave no room at all are refused by name", () => {
+test("options that leave no capacity at all are refused by name", () => {
   for (const name of ["ttlMs", "maxEntries", "maxBytes"]) {
     for (const value of [0, -1, Number.NaN])
       assert.throws(() => memoryReplyStore({ [name]: value }), { name: "RangeError", message: new RegExp(name) });

@@ -108,7 +108,7 @@ test("callers whom callerKey does not name are refused, and get no reply of each
   await server.close();
 });
 
-test("a stored reply that cannot be sent fails each call that repeats it, and keeps no place", async () => {
+test("a stored reply that cannot be sent fails each call that repeats it, and frees its slot", async () => {
   const reported: string[] = [];
   const server = createServer({ ...inSameTurn, onError: (error) => void reported.push(String(error)) });
   server.handle(Orders, { place: () => "longer than the caller takes" });
@@ -178,7 +178,7 @@ test("a once call that is cancelled while its key is claimed does not run, and r
   await server.close();
 });
 
-test("a store that answers no claim fails its call, and ends neither the server nor the call's place", async () => {
+test("a store that answers no claim fails its call, and neither crashes the server nor leaks a slot", async () => {
   const answers: unknown[] = [undefined, null, "claimed", { type: "yes" }, { type: "running" }, { type: "replied" }];
   let answer: unknown;
   const reported: unknown[] = [];
@@ -198,7 +198,7 @@ test("a store that answers no claim fails its call, and ends neither the server 
   await server.close();
 });
 
-test("a store gets what the handler threw, may have the call sent again, and tells the log why it failed", async () => {
+test("a store gets what the handler threw, may have the call sent again, and logs why it failed", async () => {
   const conflict = new Error("Two calls wait for each other");
   const broken = new Error("Lost 10.0.0.7");
   const reported: unknown[] = [];
@@ -223,7 +223,7 @@ test("a store gets what the handler threw, may have the call sent again, and tel
   await server.close();
 });
 
-test("the error of a handler that was told to stop is stored, unless a transaction takes back what it did", async () => {
+test("the error of a handler that was cancelled is stored, unless a transaction rolls back its writes", async () => {
   const done: string[] = [];
   let transaction: unknown;
   const [commit, release] = [(): void => void done.push("commit"), (): void => void done.push("release")];
