@@ -18,9 +18,10 @@ export interface HttpHandlerOptions {
   readonly services?: readonly Service[] | undefined;
   /**
    * Server: other origins whose pages may call, with cookies, such as `https://app.example` (CORS). `"*"` admits every
-   * origin, without cookies and without WebSockets. Default: only the server's own origin.
+   * origin, without cookies and without WebSockets. A function admits the origins for which it returns `true`. Default:
+   * only the server's own origin.
    */
-  readonly origins?: readonly string[] | undefined;
+  readonly origins?: readonly string[] | ((origin: string) => boolean) | undefined;
   /** Server: the `safe` unary methods that can also be called with GET, or `true` for all of them. Default: none. */
   readonly get?: boolean | readonly Method[] | undefined;
   /**
@@ -90,7 +91,12 @@ export interface HttpSettings {
 /** @throws TypeError for an invalid option; the errors of `grpc()` for a `.proto` file */
 export function resolveSettings(where: string, options: HttpHandlerOptions, only?: HttpProtocol): HttpSettings {
   const { proto, includePaths, services, origins = [], get = false, basePath, trustedProxies = [] } = options;
-  const lists = { services, origins, trustedProxies, get: typeof get === "boolean" ? [] : get };
+  const lists = {
+    services,
+    origins: typeof origins === "function" ? [] : origins,
+    trustedProxies,
+    get: typeof get === "boolean" ? [] : get,
+  };
   for (const [name, list = []] of Object.entries(lists)) {
     if (!Array.isArray(list)) throw new TypeError(`Option ${name}: expected an array, got ${describeValue(list)}`);
   }

@@ -77,7 +77,8 @@ export class Router {
     const queryAt = url.indexOf("?");
     const path = queryAt < 0 ? url : url.slice(0, queryAt);
     const query = verb === "POST" ? undefined : new URLSearchParams(url.slice(path.length));
-    if ((verb === "GET" || verb === "HEAD") && query?.has("encoding") !== true) {
+    const isGet = verb === "GET" || verb === "HEAD";
+    if (isGet && query?.has("encoding") !== true) {
       const name = basePath === undefined || path.startsWith(`${basePath}/`) ? path.slice(path.lastIndexOf("/")) : path;
       const status = probeStatus(name, this.options.acceptor.ready());
       const text = status === 200 ? "ok\n" : "draining\n";
@@ -88,7 +89,7 @@ export class Router {
     if (problem !== undefined) return new Rejection(403, problem, ["vary", "origin"]);
     exchange.corsFields = origins.corsFields(exchange);
     if (verb === "OPTIONS") return answerPreflight(exchange);
-    if (query !== undefined && (verb !== "GET" || !query.has("encoding"))) return notPost(verb);
+    if (query !== undefined && (!isGet || !query.has("encoding"))) return notPost(verb);
 
     const given =
       query === undefined ? fieldOf(exchange.fields, "content-type") : `application/${query.get("encoding")}`;

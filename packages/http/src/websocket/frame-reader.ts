@@ -4,6 +4,9 @@ import { ProtocolFault } from "@pipit/connection/unstable";
 /** Frame types (RFC 6455, section 5.2). */
 export const Opcode = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const;
 
+/** Close codes (RFC 6455, section 7.4.1). */
+export const CloseCode = { normal: 1000, protocolError: 1002, unsupportedData: 1003, invalidPayload: 1007 } as const;
+
 const maxControlBytes = 125;
 const maxHeaderBytes = 14;
 
@@ -18,6 +21,8 @@ export class FrameReader {
   isClosed = false;
   /** The client's violation of the protocol, if any. Later input is ignored. */
   fault: ProtocolFault | undefined;
+  /** The close code that reports {@link fault}. */
+  faultCode: number = CloseCode.protocolError;
   readonly #header = Buffer.alloc(maxHeaderBytes);
   readonly #control = Buffer.alloc(maxControlBytes);
   /** The number of bytes received of the current frame's header, and that header's size as far as it is known. */
@@ -63,7 +68,10 @@ export class FrameReader {
       if (opcode === Opcode.close && length === 1) return "truncated close code";
       return isFinal && length <= maxControlBytes ? undefined : "fragmented or oversized control frame";
     }
-    if (opcode === Opcode.text) return "expected binary messages, got text";
+    if (opcode === Opcode.text) {
+      this.faultCode = CloseCode.unsupportedData;
+      return "expected binary messages, got text";
+    }
     if (opcode !== (this.#isInMessage ? Opcode.continuation : Opcode.binary)) return `unexpected opcode ${opcode}`;
     this.#isInMessage = !isFinal;
     return undefined;
@@ -97,6 +105,10 @@ export class FrameReader {
   #endFrame(): void {
     if (this.#opcode === Opcode.ping) this.ping = copyBytes(this.#control, 0, this.#payloadSize);
     this.isClosed = this.#opcode === Opcode.close;
+    if (this.isClosed && !isUtf8(this.#control.subarray(2, this.#payloadSize))) {
+      this.faultCode = CloseCode.invalidPayload;
+      this.#fail("the close reason is not UTF-8");
+    }
     this.#headerRead = 0;
     this.#headerSize = 2;
   }
@@ -104,4 +116,8 @@ export class FrameReader {
   #fail(problem: string | undefined): void {
     if (problem !== undefined) this.fault = new ProtocolFault(`Invalid WebSocket frame: ${problem}`);
   }
+}
+
+function isUtf8(bytes: Buffer): boolean {
+  return Buffer.from(bytes.toString()).equals(bytes);
 }

@@ -1,15 +1,11 @@
 import type { ByteStream, ByteStreamHandler, Clock, StreamPeer } from "@pipit/core";
-import { FrameReader, Opcode } from "./frame-reader.ts";
+import { CloseCode, FrameReader, Opcode } from "./frame-reader.ts";
 
 /**
  * The interval of WebSocket pings, in milliseconds. The native keepalive runs only while calls are open. These pings
  * keep proxies from closing an idle connection (nginx does after 60 s), and make TCP notice a client that has vanished.
  */
 const pingIntervalMs = 25_000;
-
-/** Close codes (RFC 6455, section 7.4.1). */
-const normalClosure = 1000;
-const protocolError = 1002;
 
 /** The server's end of a WebSocket, after the handshake. Each write is a binary message; a close frame ends a half. */
 export class WebSocketServerStream implements ByteStream, ByteStreamHandler {
@@ -55,7 +51,7 @@ export class WebSocketServerStream implements ByteStream, ByteStreamHandler {
   }
 
   end(): void {
-    this.#sendClose(normalClosure, "");
+    this.#sendClose(CloseCode.normal, "");
   }
 
   destroy(error?: Error): void {
@@ -74,8 +70,8 @@ export class WebSocketServerStream implements ByteStream, ByteStreamHandler {
     const bytes = this.#reader.read(chunk);
     if (bytes.length > 0) this.#handler?.onData(bytes);
     this.#answerPing();
-    const { fault, isClosed } = this.#reader;
-    if (fault !== undefined) this.#sendClose(protocolError, fault.message);
+    const { fault, faultCode, isClosed } = this.#reader;
+    if (fault !== undefined) this.#sendClose(faultCode, fault.message);
     if (fault !== undefined || isClosed) this.onEnd();
   }
 

@@ -92,6 +92,35 @@ describeAdapters((start, adapter) => {
     );
   });
 
+  test("an origin matches with and without its default port", async (t) => {
+    const { send } = await start(t, {
+      http: { origins: [`${app}:443`, "http://other.example:443"], trustedProxies: ["127.0.0.1"] },
+    });
+    assert.equal((await send("echo", { headers: { origin: app } })).headers.get("access-control-allow-origin"), app);
+    assert.match(await summary(send("echo", { headers: { origin: "http://other.example" } })), /^403 /);
+    const headers = { origin: "https://own.example", "x-forwarded-host": "own.example:443" };
+    assert.equal(await summary(send("echo", { headers })), ok);
+  });
+
+  test("a function admits only the origins for which it returns true, and never null", async (t) => {
+    const verdicts: Record<string, () => unknown> = {
+      [app]: () => true,
+      null: () => true,
+      "https://no.example": () => false,
+      "https://truthy.example": () => "yes",
+      "https://async.example": async () => true,
+      "https://bug.example": () => assert.fail("A bug in the option origins"),
+    };
+    const { send } = await start(t, { http: { origins: (origin) => verdicts[origin]?.() as boolean } });
+    for (const origin of Object.keys(verdicts)) {
+      const { status, headers } = await send("echo", { headers: { origin } });
+      assert.deepEqual(
+        [status, headers.get("access-control-allow-origin"), headers.get("vary")],
+        origin === app ? [200, app, "origin"] : [403, null, "origin"],
+      );
+    }
+  });
+
   test("X-Forwarded headers count only from listed proxies, and a forwarded call does not count as local", async (t) => {
     const handlers = {
       echo: (_: unknown, { peer, metadata }: Context) =>
@@ -196,6 +225,18 @@ describeAdapters((start, adapter) => {
       const { headers } = await send(`read?encoding=json&message=${encodeURIComponent(json(text))}`, { method: "GET" });
       assert.equal(headers.get("cache-control"), expected);
     }
+  });
+
+  test("HEAD gets the headers of GET, and only where GET is allowed", async (t) => {
+    const { send } = await start(t, { http: { get: true } });
+    const query = `?encoding=json&message=${encodeURIComponent(json("a"))}`;
+    const response = await send(`read${query}`, { method: "HEAD" });
+    assert.deepEqual(
+      ["content-length", "cache-control"].map((name) => response.headers.get(name)),
+      ["12", "no-store"],
+    );
+    assert.equal(await summary(response), "200 ");
+    assert.equal(await summary(send(`echo${query}`, { method: "HEAD" })), "405 ");
   });
 
   test("a caller chooses a routing tag only if the server accepts tags", async (t) => {

@@ -81,6 +81,20 @@ describeAdapters((start) => {
     assert.match(await summary(send("echo", { headers: { "content-type": "application/grpc" } })), /^415 .*grpc\(\)/);
   });
 
+  test("corrupt gzip is the client's fault, and metadata that cannot be sent is the handler's", async (t) => {
+    const echo = (request: { text: string }, context: Context) => {
+      context[request.text as "replyMetadata" | "trailers"].set("city", "Zürich");
+      return request;
+    };
+    const { send } = await start(t, { handlers: { echo }, server: { onError: () => undefined } });
+    for (const body of [json("a"), gzipSync(json("a")).subarray(0, 15)]) {
+      assert.match(await summary(send("read", { body, headers: { "content-encoding": "gzip" } })), /^400 .*decompress/);
+    }
+    for (const part of ["replyMetadata", "trailers"]) {
+      assert.match(await summary(send("echo", { body: json(part) })), /^500 .*city.*printable ASCII/);
+    }
+  });
+
   test("the path selects the dialect of JSON, and a header breaks a tie", async (t) => {
     const without = await start(t);
     const { send } = await start(t, { http: { proto: greeterProto } });

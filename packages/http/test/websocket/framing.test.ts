@@ -32,10 +32,11 @@ test("writes at the boundaries of the length encodings are single binary frames"
   );
 });
 
-for (const [problem, bytes] of [
+for (const [problem, bytes, code = 1002] of [
   ["the frame is not masked", Buffer.of(0x82, 1, 65)],
   ["reserved bits are set, but no extension was negotiated", clientFrame(0xc2, text("a"))],
-  ["expected binary messages, got text", clientFrame(0x81, text("a"))],
+  ["expected binary messages, got text", clientFrame(0x81, text("a")), 1003],
+  ["the close reason is not UTF-8", clientFrame(0x88, Buffer.of(3, 232, 0xff)), 1007],
   ["unexpected opcode 3", clientFrame(0x83, text("a"))],
   ["unexpected opcode 11", clientFrame(0x8b, text("a"))],
   ["unexpected opcode 0", clientFrame(0x80, text("a"))],
@@ -45,14 +46,14 @@ for (const [problem, bytes] of [
   ["truncated close code", clientFrame(0x88, text("a"))],
   ["invalid frame length", Buffer.from("82ff800000000000000000000000", "hex")],
 ] as const) {
-  test(`a violation closes with code 1002 and its cause: ${problem}`, () => {
+  test(`a violation closes with code ${code} and its cause: ${problem}`, () => {
     const { stream, sent, events, received } = scriptedServer();
     stream.onData(Buffer.concat([clientFrame(0x82, text("before")), bytes]));
     stream.onData(clientFrame(0x82, text("after")));
     stream.onClose(undefined);
     const message = `Invalid WebSocket frame: ${problem}`;
     assert.equal(received().toString(), "before");
-    assert.deepEqual(sent(), [{ opcode: 8, payload: Buffer.concat([Buffer.of(3, 234), text(message)]) }]);
+    assert.deepEqual(sent(), [{ opcode: 8, payload: Buffer.concat([Buffer.of(code >> 8, code), text(message)]) }]);
     assert.deepEqual(events, ["socket end", "end", `close ${message}`]);
   });
 }

@@ -1,8 +1,12 @@
+import { syncResult, warn } from "@pipit/core/internal";
 import { fieldOf } from "@pipit/grpc/internal";
 import type { Exchange } from "../exchange/exchange.ts";
 
 /** What the origin check reads of a request. */
 type Request = Pick<Exchange, "fields" | "authority" | "peer">;
+
+/** Also matches the schemes of apps and browser extensions, for which `URL` has no origin. */
+const originPattern = /^[a-z][a-z\d+.-]*:\/\/[a-z\d._:[\]-]+$/;
 
 /** How long a browser may cache the answer to a preflight, in seconds. Chromium allows no more. */
 const preflightSeconds = 7200;
@@ -10,16 +14,18 @@ const preflightSeconds = 7200;
 /** Decides which web pages may call the server: those of its own origin, and those of the listed origins. */
 export class OriginPolicy {
   readonly #listed: ReadonlySet<string>;
+  readonly #matches: ((origin: string) => boolean) | undefined;
 
   /** @throws TypeError for an entry that is neither an origin nor `*` */
-  constructor(origins: readonly string[]) {
-    for (const origin of origins) {
-      // Also the schemes of apps and browser extensions, for which `URL` has no origin.
-      if (origin === "*" || /^[a-z][a-z\d+.-]*:\/\/[a-z\d._:[\]-]+$/.test(origin)) continue;
+  constructor(origins: readonly string[] | ((origin: string) => boolean)) {
+    const listed = typeof origins === "function" ? [] : origins;
+    for (const origin of listed) {
+      if (origin === "*" || originPattern.test(origin)) continue;
       const expected = 'expected "*" or an origin in lower case and without a path, such as https://app.example';
       throw new TypeError(`Option origins: ${expected}, got ${JSON.stringify(origin)}`);
     }
-    this.#listed = new Set(origins);
+    this.#listed = new Set(listed.map(withoutDefaultPort));
+    this.#matches = typeof origins === "function" ? origins : undefined;
   }
 
   /**
@@ -35,10 +41,13 @@ export class OriginPolicy {
       const isForeign = site === "cross-site" || site === "same-site";
       return isForeign ? "A request from another site must be made with fetch(), from an allowed origin" : undefined;
     }
-    if (site === "same-origin" || this.#listed.has(origin) || (!isWebSocket && this.#listed.has("*"))) return undefined;
+    if (site === "same-origin" || this.#admits(origin) || (!isWebSocket && this.#listed.has("*"))) return undefined;
     const { authority, peer } = request;
     // Without TLS here, a proxy may have ended it.
-    const isOwn = origin === `https://${authority}` || (origin === `http://${authority}` && !usesTls(peer));
+    const schemes = usesTls(peer) ? ["https"] : ["https", "http"];
+    const isOwn = schemes.some(
+      (scheme) => withoutDefaultPort(`${scheme}://${authority}`) === withoutDefaultPort(origin),
+    );
     if (isOwn && site === undefined) return undefined;
     return (
       `Origin ${origin} may not call ${authority}: add it to the option origins. ` +
@@ -48,12 +57,25 @@ export class OriginPolicy {
 
   /** The CORS headers of the response to an allowed request; undefined if CORS is off. */
   corsFields({ fields }: Request): readonly string[] | undefined {
-    if (this.#listed.size === 0) return undefined;
+    if (this.#listed.size === 0 && this.#matches === undefined) return undefined;
     const origin = fieldOf(fields, "origin") ?? "";
-    if (this.#listed.has(origin)) {
+    if (this.#admits(origin)) {
       return ["vary", "origin", "access-control-allow-origin", origin, "access-control-allow-credentials", "true"];
     }
     return this.#listed.has("*") ? ["vary", "origin", "access-control-allow-origin", "*"] : ["vary", "origin"];
+  }
+
+  /** Whether pages of an origin may call with cookies. Fails closed if the application's function fails. */
+  #admits(origin: string): boolean {
+    const matches = this.#matches;
+    if (matches === undefined) return this.#listed.has(origin);
+    try {
+      // Any site can make a page whose origin is "null".
+      return originPattern.test(origin) && syncResult<unknown>("Option origins", matches(origin)) === true;
+    } catch (error) {
+      warn(error);
+      return false;
+    }
   }
 }
 
@@ -65,6 +87,11 @@ export function answerPreflight(exchange: Exchange): void {
   fields.push(...(exchange.corsFields ?? []));
   exchange.corsFields = undefined;
   exchange.respond(204, fields);
+}
+
+/** Browsers leave the default port out of an origin (RFC 6454, section 6.2). */
+function withoutDefaultPort(origin: string): string {
+  return origin.replace(/^(?:(https:.*):443|(http:.*):80)$/, "$1$2");
 }
 
 /** A Unix socket is secure too, but says nothing about the page's scheme. */

@@ -201,7 +201,7 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
   }
 
   sendMetadata(metadata: Metadata): void {
-    if (this.open) this.#responder.sendHeaders(withoutProtocolHeaders(metadataToFields(metadata)));
+    if (this.open) this.#responder.sendHeaders(withoutProtocolHeaders(headerFields(metadata)));
   }
 
   send(item: unknown): void {
@@ -213,14 +213,14 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
   reply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
     // Trailers that cannot be sent are the handler's error, so they are validated before the reply is written.
-    const fields = replyFields(trailers, this.retriesLent - retriesReturned);
+    const fields = trailerFields(trailers, this.retriesLent - retriesReturned);
     this.send(message);
     if (this.#close()) this.#responder.end(undefined, fields);
   }
 
   end(trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
-    const fields = replyFields(trailers, this.retriesLent - retriesReturned);
+    const fields = trailerFields(trailers, this.retriesLent - retriesReturned);
     // A one-way call has an empty message as its reply.
     if (this.method.kind === "oneway") this.#responder.send(this.#route.protocol.isJson ? "{}" : "");
     if (this.#close()) this.#responder.end(undefined, fields);
@@ -286,6 +286,27 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
     if (size > maxSendBytes) throw tooLongToSend(size, maxSendBytes);
     return encoded;
   }
+}
+
+function headerFields(metadata: Metadata): readonly string[] {
+  try {
+    return metadataToFields(metadata);
+  } catch (error) {
+    throw asHandlerFault(error);
+  }
+}
+
+function trailerFields(trailers: Metadata | undefined, retriesUsed: number): readonly string[] {
+  try {
+    return replyFields(trailers, retriesUsed);
+  } catch (error) {
+    throw asHandlerFault(error);
+  }
+}
+
+/** Reply metadata that HTTP cannot carry is not the client's fault, so it must not get status 400. */
+function asHandlerFault(error: unknown): RpcError {
+  return new RpcError("internal", RpcError.from(error).message);
 }
 
 /** The reason with which a call is cancelled when its exchange ends early. */

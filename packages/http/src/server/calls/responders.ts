@@ -71,7 +71,7 @@ class UnaryResponder implements Responder {
       // Metadata cannot have these prefixes, so the field is one of Pipit's own.
       fields.push(/^(?:pipit|grpc)-/.test(name) ? name : trailerPrefix + name, trailers[i + 1] as string);
     }
-    if (exchange.method === "GET") {
+    if (exchange.method !== "POST") {
       fields.push("vary", "accept-encoding, pipit-json");
       // Otherwise a shared cache may give one user's reply to another (RFC 9111, section 4.2.2).
       if (fieldOf(fields, "cache-control") === undefined) fields.push("cache-control", "no-store");

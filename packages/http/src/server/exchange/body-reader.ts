@@ -151,7 +151,7 @@ export class BodyReader implements BodyHandler, MessageReceiver<InboundFlow, obj
   onUnreadable(error: RpcError): void {
     if (!this.isReading) return;
     this.stop();
-    this.#sink.onUnreadable(error);
+    this.#sink.onUnreadable(isCorruptInput(error) ? new RpcError("invalid_argument", error.message) : error);
   }
 
   checkSilence(): void {
@@ -197,6 +197,11 @@ export class BodyReader implements BodyHandler, MessageReceiver<InboundFlow, obj
     this.stop();
     this.#sink.onMessage(message, 0, message.length, 0);
   }
+}
+
+/** Whether zlib rejected the client's bytes. gRPC reports that as `internal`, which HTTP would turn into status 500. */
+function isCorruptInput({ cause }: RpcError): boolean {
+  return /^Z_(?:DATA_ERROR|BUF_ERROR|NEED_DICT)$/.test((cause as NodeJS.ErrnoException | undefined)?.code ?? "");
 }
 
 /** Decodes base64 that may have padding in the middle, since gRPC-Web encodes each write separately. */
