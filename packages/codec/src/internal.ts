@@ -2,7 +2,7 @@
  * Building blocks for Pipit's other wire formats, so that all formats reject the same values with the same errors. Not
  * public API: any release may change them.
  */
-export { classNameOf, describeValue, fieldSegment } from "./bytes/codec-error.ts";
+export { classNameOf, describeValue, fieldSegment, pathKeys } from "./bytes/codec-error.ts";
 export {
   boxedWords,
   chargeMemory,

@@ -50,6 +50,7 @@ export {
   RpcError,
   type RpcErrorOptions,
 } from "./errors/rpc-error.ts";
+export { issuesOf, type ValidationIssue } from "./errors/validation-issues.ts";
 export type {
   Interceptor,
   InterceptorReply,

@@ -131,6 +131,7 @@ export {
   type InterceptorReply,
   type InterceptorRequest,
   isRpcError,
+  issuesOf,
   Metadata,
   type MetadataInit,
   type Next,
@@ -142,6 +143,7 @@ export {
   type RpcErrorOptions,
   type ServerCallWatch,
   type UnknownCall,
+  type ValidationIssue,
 } from "@pipit/core";
 
 // Servers.

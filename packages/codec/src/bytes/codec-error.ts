@@ -87,6 +87,20 @@ export function fieldSegment(name: string): string {
   return /^[A-Za-z_$][\w$]{0,63}$/.test(name) ? `.${name}` : `[${quote(name, 64)}]`;
 }
 
+/** Parses an error path, such as `$.orders[3]["odd key"][number 1.5]`, into its keys. */
+export function pathKeys(path: string): PropertyKey[] {
+  const keys = path.matchAll(/\.([\w$]+)|\[(?:\w+ )?([-+.\de]+|"(?:[^"\\]|\\.)*")\]/g);
+  return Array.from(keys, ([, name, json]) => name ?? parseKey(json as string));
+}
+
+function parseKey(json: string): PropertyKey {
+  try {
+    return JSON.parse(json) as PropertyKey;
+  } catch {
+    return json;
+  }
+}
+
 /** Returns the built-in class of a value, such as `Object`, `Map` or `Date`. Works across realms. */
 export function classNameOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice(8, -1);

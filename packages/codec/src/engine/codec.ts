@@ -1,7 +1,7 @@
 import { interpretDecode, interpretEncode, planOf, Slabs, Writer } from "#binary";
 import { defaultCompiler } from "#compiler";
 import { childDef } from "./children.ts";
-import { type CodecError, isCodecError } from "../bytes/codec-error.ts";
+import { type CodecError, isCodecError, pathKeys } from "../bytes/codec-error.ts";
 import { type Compiled, compile } from "./compile.ts";
 import { mayCompile } from "./may-compile.ts";
 import { toCodecError } from "../bytes/fault.ts";
@@ -183,12 +183,6 @@ class SchemaCodec {
       },
     };
   }
-}
-
-/** Parses an error path, such as `$.orders[3]["odd key"][number 1.5]`, into its keys. */
-function pathKeys(path: string): PropertyKey[] {
-  const keys = path.matchAll(/\.([\w$]+)|\[(?:\w+ )?([-+.\de]+|"(?:[^"\\]|\\.)*")\]/g);
-  return Array.from(keys, ([, name, json]) => name ?? (JSON.parse(json as string) as PropertyKey));
 }
 
 /** Creates the codec for a declaration, cast to the public type `C`. */

@@ -14,6 +14,7 @@ import { createThriftTransport } from "../../../thrift/src/transport/create-thri
 import { IdlFormats } from "../../../thrift/src/transport/idl-formats.ts";
 import {
   checked,
+  issuesOf,
   memoryReplyStore,
   optional,
   type ReplyStore,
@@ -179,6 +180,7 @@ const validation: Guarantee = (it) => {
       const error = await world.run(failure(call({ text: "bad" })));
       assert.equal(error.code, "invalid_argument");
       assert.match(error.message, /Request \$\.text: unknown/);
+      assert.deepEqual(issuesOf(error), [{ path: ["text"], message: "unknown" }]);
       assert.deepEqual(log, []);
     }
   });
@@ -324,6 +326,7 @@ const validation: Guarantee = (it) => {
     assert.equal(error.code, "internal");
     assert.ok(error.message.includes(`Reply failed validation, error id ${log[0]?.id}`));
     assert.match(log[0]?.error.message ?? "", /\$\.name: Invalid email/);
+    assert.deepEqual(issuesOf(error), []);
     assert.ok(!received.includes(secret));
   });
 };

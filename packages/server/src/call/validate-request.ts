@@ -1,5 +1,5 @@
 import { isRpcError, RpcError } from "@pipit/core";
-import { describeIssues, type ItemStream, type Validator } from "@pipit/core/internal";
+import { describeIssues, type ItemStream, type Validator, issuesDetail } from "@pipit/core/internal";
 import type { Validation } from "@pipit/codec/internal";
 import type { ServerCall } from "./server-call.ts";
 
@@ -49,7 +49,9 @@ export function validateRequest(
 
 function requireValid(result: Awaited<Validation>): ValidRequest {
   if (result.issues === undefined) return result;
-  throw new RpcError("invalid_argument", `Request ${describeIssues(result.issues)}`);
+  throw new RpcError("invalid_argument", `Request ${describeIssues(result.issues)}`, {
+    details: [issuesDetail(result.issues)],
+  });
 }
 
 /** Converts a validator's exception to the caller's error. Only an `RpcError` is exposed; others are just logged. */

@@ -195,7 +195,7 @@ const unsendable: Readonly<Record<string, readonly [schema: object, message: unk
   collections: [cases["collections of Zod"]?.[0] as object, nested(entity()), nested(name)],
   "a getter that throws": [
     Name,
-    Object.defineProperty({ ...row }, "team", { enumerable: true, get: assert.fail }),
+    Object.defineProperty({ ...row }, "team", { enumerable: true, get: () => assert.fail() }),
     name,
   ],
 };

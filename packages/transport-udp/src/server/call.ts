@@ -7,6 +7,7 @@ import {
   RpcError,
   type SessionLimits,
   type StreamPeer,
+  issuesOf,
 } from "@pipit/core";
 import { decodeMessage, typesOf } from "@pipit/core/internal";
 import * as native from "@pipit/protocol/internal";
@@ -86,6 +87,9 @@ export class UdpServerCall extends UnaryServerCall<CallOwner> {
     try {
       if (this.open) this.connection.respond(type, writer);
     } catch {
+      // A validation error's details only repeat its message, which may fit without them.
+      if (issuesOf(error).length > 0)
+        return this.writeError(RpcError.with(error, error.message, { details: [] }), isRefused, trailers, returned);
       this.connection.respond(type, shortError(error, " (truncated; use TCP for larger errors)", retriesUsed, denied));
     }
   }
