@@ -42,6 +42,9 @@ export {
 export { readerFor } from "./engine/reader-for.ts";
 export { childrenOf, isNullAbsent, type TypeGraph, typeGraphOf } from "./engine/schema.ts";
 export { AsyncSchemaError, requireSync, runSchema, runSchemas, type Validation } from "./engine/run-schema.ts";
+export { needsBigint } from "./engine/needs-bigint.ts";
+export { exactForm, formsOf, lossOf, lossyForm, markLoss, unmark } from "./engine/value-forms.ts";
+export { exactAny } from "./kinds/any.ts";
 export { type Checks, issuePath } from "./kinds/checked.ts";
 
 // Shared by the Protobuf and Thrift codecs.
@@ -82,6 +85,7 @@ export { type MaybeChecked, validatingDecoder, withValidation } from "./formats/
 export { fromBase64, toBase64, toUnpaddedBase64 } from "./json/base64.ts";
 export { jsonConverter } from "./json/converter.ts";
 export { type JsonCodec, jsonCodec } from "./json/json-codec.ts";
-export { nonFinite } from "./json/leaves.ts";
+export { nonFinite, omitted } from "./json/leaves.ts";
+export { jsonVariants, typedMark } from "./json/typed-json.ts";
 export { compositeJsonSchema, leafJsonSchemas } from "./schemas/json-schema.ts";
 export { shortHash } from "./schemas/fingerprint.ts";

@@ -33,6 +33,8 @@ export interface CborEncodeOptions {
   readonly deterministic?: boolean | undefined;
   /** Whether a class instance with a `toJSON` method is encoded as that method's result. Default `true`. */
   readonly toJSON?: boolean | undefined;
+  /** Whether a bigint in the safe integer range is a bignum, so that it differs from a number. Default `false`. */
+  readonly marksBigints?: boolean | undefined;
   /** The maximum nesting depth of arrays, maps and tags. Default {@link cborMaxDepth}. */
   readonly maxDepth?: number | undefined;
 }
@@ -49,6 +51,7 @@ const majorSimple = 0xe0;
 let writer: Writer;
 let deterministic = false;
 let usesToJson = true;
+let marksBigints = false;
 /** Whether `Object.prototype` has enumerable properties, which must not be encoded as fields of every object. */
 let prototypeHasKeys = false;
 /** The object at which CBOR encoding exceeded the depth limit. If it is its own ancestor, the value is circular. */
@@ -68,10 +71,11 @@ let cyclePath: string[] | undefined;
  */
 export function encodeCbor(target: Writer, value: unknown, options?: CborEncodeOptions): void {
   const start = target.pos;
-  const outer = [writer, deterministic, usesToJson, prototypeHasKeys, deepest, cyclePath] as const;
+  const outer = [writer, deterministic, usesToJson, marksBigints, prototypeHasKeys, deepest, cyclePath] as const;
   writer = target;
   deterministic = options?.deterministic === true;
   usesToJson = options?.toJSON !== false;
+  marksBigints = options?.marksBigints === true;
   prototypeHasKeys = hasEnumerable(Object.prototype);
   deepest = cyclePath = undefined;
   try {
@@ -80,7 +84,7 @@ export function encodeCbor(target: Writer, value: unknown, options?: CborEncodeO
     target.pos = start;
     throw toCodecError(error);
   } finally {
-    [writer, deterministic, usesToJson, prototypeHasKeys, deepest, cyclePath] = outer;
+    [writer, deterministic, usesToJson, marksBigints, prototypeHasKeys, deepest, cyclePath] = outer;
   }
 }
 
@@ -352,10 +356,12 @@ function putFloat(bytes: Uint8Array, view: DataView, pos: number, value: number)
 }
 
 function writeBigint(value: bigint): void {
-  if (BigInt.asUintN(64, value) === value) return writeInteger64(0, value);
+  const isMarked = marksBigints && Number.isSafeInteger(Number(value));
+  if (!isMarked && BigInt.asUintN(64, value) === value) return writeInteger64(0, value);
   const negative = value < 0n;
   const argument = negative ? ~value : value;
-  if (BigInt.asUintN(64, argument) === argument) return writeInteger64(negative ? majorNegative : 0, argument);
+  if (!isMarked && BigInt.asUintN(64, argument) === argument)
+    return writeInteger64(negative ? majorNegative : 0, argument);
   let hex = argument.toString(16);
   if (hex.length & 1) hex = `0${hex}`;
   const size = hex.length / 2;

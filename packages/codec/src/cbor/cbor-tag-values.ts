@@ -24,12 +24,18 @@ export function dateOf(seconds: unknown): Date | undefined {
   return Number.isNaN(date.getTime()) ? undefined : date;
 }
 
-/** Converts big-endian `digits` to an integer: a `number` if that is exact, otherwise a `bigint`. */
+/** Whether bignums in the safe integer range stay bigints, and how many have so far. */
+export const smallBignums: { areKept: boolean; count: number } = { areKept: false, count: 0 };
+
+/** Converts big-endian `digits` to an integer: a `number` if that is exact and {@link smallBignums} allows it. */
 export function toInteger(digits: Uint8Array, negative: boolean): number | bigint {
   let hex = "0x0";
   for (const byte of digits) hex += (byte + 0x100).toString(16).slice(1);
   const value = negative ? -1n - BigInt(hex) : BigInt(hex);
-  return Number.isSafeInteger(Number(value)) ? Number(value) : value;
+  if (!Number.isSafeInteger(Number(value))) return value;
+  if (!smallBignums.areKept) return Number(value);
+  smallBignums.count++;
+  return value;
 }
 
 /** Whether the CBOR tag `kind + 64` denotes a supported typed array (RFC 8746). */

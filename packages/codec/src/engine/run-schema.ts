@@ -1,6 +1,7 @@
 import { isSyncZod } from "#compiler";
 import { guardZod } from "./guard-zod.ts";
 import type { StandardIssue, StandardResult, StandardSchemaV1 } from "./types.ts";
+import { concernsLoss, formsOf, lossOf } from "./value-forms.ts";
 
 /** The result of a validation. If it is asynchronous, it is a native promise, whatever the validator returned. */
 export type Validation = StandardResult<unknown> | Promise<StandardResult<unknown>>;
@@ -24,8 +25,18 @@ export function runSchemas(schemas: readonly StandardSchemaV1[], value: unknown,
   return result;
 }
 
-/** Validates with one schema, as {@link runSchemas} does. */
+/** Validates with one schema, as {@link runSchemas} does. Tries both forms of a message that has two. */
 export function runSchema(schema: StandardSchemaV1, value: unknown, canWait = false): Validation {
+  // A server's transports get a placeholder schema of Pipit's, which must leave the choice to the real one.
+  if (lossOf(value) === undefined || schema["~standard"].vendor === "pipit") return runOnce(schema, value, canWait);
+  const [first, second] = formsOf(value);
+  const proceed = (result: StandardResult<unknown>): Validation =>
+    result.issues?.some((issue) => concernsLoss(issue, value)) ? runOnce(schema, second, canWait) : result;
+  const result = runOnce(schema, first, canWait);
+  return result instanceof Promise ? result.then(proceed) : proceed(result);
+}
+
+function runOnce(schema: StandardSchemaV1, value: unknown, canWait: boolean): Validation {
   // Zod's `~standard.validate` tries a synchronous run first, and starts again when it meets an async refinement.
   if (isZod(schema)) {
     const async = mayWait(schema);

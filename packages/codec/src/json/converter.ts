@@ -28,14 +28,19 @@ export interface TypedInput {
   checkKeys(object: object, names: readonly string[]): void;
 }
 
-/** Creates the converter of a type, from JSON if `isRead` and to JSON otherwise. It throws a `Fault`. */
-export function jsonConverter(graph: TypeGraph, isRead: boolean, typed?: TypedInput): Convert {
+/**
+ * Creates the converter of a type, from JSON if `isRead` and to JSON otherwise. It throws a `Fault`.
+ *
+ * @param convertAny converts the values of type `any`. Default: they must be plain JSON
+ */
+export function jsonConverter(graph: TypeGraph, isRead: boolean, typed?: TypedInput, convertAny?: Convert): Convert {
   /** Whether the JSON may come from another version of the contract. */
   const evolves = isRead && typed === undefined;
   const known = new Map<Schema, Convert>();
   return converterOf(graph.schema);
 
   function converterOf(schema: Schema): Convert {
+    if (schema === "any" && convertAny !== undefined) return convertAny;
     if (typeof schema === "string") {
       const leaf = leafConverter(schema, isRead, graph.acceptsNumbers);
       return typed?.leaf(schema, leaf) ?? leaf;
@@ -87,7 +92,7 @@ export function jsonConverter(graph: TypeGraph, isRead: boolean, typed?: TypedIn
       let i = 0;
       try {
         for (; i < result.length; i++)
-          if ((result[i] = (converters[isTuple ? i : 0] as Convert)(items[i], depth)) === undefined)
+          if ((result[i] = (converters[isTuple ? i : 0] as Convert)(items[i], depth)) === undefined && !isRead)
             fail("type", "JSON cannot represent undefined in an array");
       } catch (error) {
         throw withSegment(error, `[${i}]`);

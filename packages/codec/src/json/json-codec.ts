@@ -6,6 +6,7 @@ import type { Writer } from "../bytes/writer.ts";
 import { type TypeGraph, typeGraphOf } from "../engine/schema.ts";
 import { validatingDecoder } from "../formats/with-validation.ts";
 import { jsonConverter } from "./converter.ts";
+import type { Convert } from "./leaves.ts";
 
 /**
  * Encodes and decodes one type of message as JSON (docs/json.md). `undefined` is the empty text, and the empty text
@@ -32,30 +33,52 @@ const codecs = new WeakMap<object, JsonCodec>();
 /** Returns the JSON codec of a message type: a codec, a Standard Schema, or `undefined` for any value. Cached. */
 export function jsonCodec(source: unknown): JsonCodec {
   const key = source ?? untyped;
-  if (!codecs.has(key)) codecs.set(key, createJsonCodec(source ?? undefined));
+  if (!codecs.has(key)) codecs.set(key, createJsonCodec(source ?? undefined, strictText(graphOf(source))));
   return codecs.get(key) as JsonCodec;
 }
 
-function createJsonCodec(source: object | undefined): JsonCodec {
-  const graph = typeGraphOf(source) ?? untyped;
-  const [read, write] = [jsonConverter(graph, true), jsonConverter(graph, false)];
+/** The conversions of one type, without validation. They throw a `Fault`. */
+export interface JsonText {
+  readonly toJson: Convert;
+  readonly fromJson: Convert;
+  readonly write: (value: unknown) => string;
+  readonly read: (text: string) => unknown;
+}
+
+/** The type graph of a message type. That of a Standard Schema is `any`. */
+export function graphOf(source: unknown): TypeGraph {
+  return typeGraphOf(source) ?? untyped;
+}
+
+/** The conversions in which a value of type `any` must be plain JSON. */
+export function strictText(graph: TypeGraph): JsonText {
+  const [fromJson, toJson] = [jsonConverter(graph, true), jsonConverter(graph, false)];
   const isStruct = typeof graph.schema === "object" && graph.schema.type === "struct";
+  return {
+    toJson,
+    fromJson,
+    write: (value) => JSON.stringify(toJson(value, 0)) ?? "",
+    read: (text) => fromJson(text === "" ? (isStruct ? {} : undefined) : parseJson(text), 0),
+  };
+}
+
+/** Adds the validator of a message type, UTF-8 and `CodecError`s to its conversions. */
+export function createJsonCodec(source: object | undefined, { toJson, fromJson, write, read }: JsonText): JsonCodec {
   const identity = (value: unknown): unknown => value;
   const unchanged = { decode: identity, decodeFrom: identity };
   const validator = source === undefined ? unchanged : validatingDecoder(source, unchanged);
 
   // Validators run outside of `attempt`: what they throw may be confidential, and must not become a `CodecError`.
   const decoder =
-    <T>(jsonOf: (input: T) => unknown) =>
+    <T>(valueOf: (input: T) => unknown) =>
     (input: T): unknown =>
-      validator.decode(attempt(() => read(jsonOf(input), 0)) as never);
-  const parseText = (text: string): unknown => (text === "" ? (isStruct ? {} : undefined) : parseJson(text));
-  const stringify = (value: unknown): string => attempt(() => JSON.stringify(write(value, 0))) ?? "";
+      validator.decode(attempt(() => valueOf(input)) as never);
+  const stringify = (value: unknown): string => attempt(() => write(value));
   return {
-    toJson: (value) => attempt(() => write(value, 0)),
-    fromJson: decoder(identity),
+    toJson: (value) => attempt(() => toJson(value, 0)),
+    fromJson: decoder((json) => fromJson(json, 0)),
     stringify,
-    parse: decoder((text) => parseText(typeof text === "string" ? text : readUtf8(text, 0, text.length))),
+    parse: decoder((text) => read(typeof text === "string" ? text : readUtf8(text, 0, text.length))),
     encodeTo(writer, value) {
       const text = stringify(value);
       writer.reserve(3 * text.length);
@@ -64,7 +87,7 @@ function createJsonCodec(source: object | undefined): JsonCodec {
     decodeFrom: decoder((reader: Reader) => {
       const { bytes, pos, end } = reader;
       reader.pos = end;
-      return parseText(readUtf8(bytes, pos, end));
+      return read(readUtf8(bytes, pos, end));
     }),
   };
 }
@@ -80,7 +103,8 @@ function attempt<T>(work: () => T): T {
 /** An upper bound of the machine words that `JSON.parse` allocates per character. */
 const maxWordsPerCharacter = 5;
 
-function parseJson(text: string): unknown {
+/** Parses JSON within the limit on the decoded size. @throws Fault */
+export function parseJson(text: string): unknown {
   // `JSON.parse` cannot be stopped, so text that could exceed the limit on the decoded size is measured first.
   if (text.length * maxWordsPerCharacter > decodedSize.wordsLeft) {
     const words = parsedWords(text);

@@ -73,13 +73,17 @@ export function readBytes(json: unknown): Uint8Array {
 /** RFC 3339, section 5.6, and the six-digit years of `Date.prototype.toISOString`. */
 const dateTime = /^((?:\d{4}|[+-]\d{6})-\d\d-(\d\d))T(?!24)\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/i;
 
-function readDate(json: unknown): Date {
+/** Parses a date and time with a time zone. */
+export function readDate(json: unknown): Date {
   const [text = "", day, dayOfMonth] = (typeof json === "string" && dateTime.exec(json)) || [];
   const date = new Date(text.toUpperCase());
   // V8 reads February 30 as a day in March.
   const isValid = !Number.isNaN(date.getTime()) && new Date(day as string).getUTCDate() === Number(dayOfMonth);
   return isValid ? date : expected('a date such as "2030-01-31T12:00:00Z"', json);
 }
+
+/** Counts the `undefined` properties that JSON has dropped from values of type `any`. Only differences have a meaning. */
+export const omitted: { count: number } = { count: 0 };
 
 /** Throws unless a value of type `any` survives JSON. Without a schema, a date would arrive as a string. */
 function checkPlain(given: unknown, isRead: boolean, depth: number): void {
@@ -98,6 +102,7 @@ function checkPlain(given: unknown, isRead: boolean, depth: number): void {
     for (; i < length; i++) {
       const member = value[keys?.[i] ?? i];
       if (isArray || member !== undefined) checkPlain(member, isRead, depth + 1);
+      else omitted.count++;
     }
   } catch (error) {
     throw withSegment(error, keys === undefined ? `[${i}]` : fieldSegment(keys[i] as string));

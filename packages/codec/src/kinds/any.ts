@@ -2,11 +2,13 @@ import { assertOptions } from "../engine/assert-options.ts";
 import { readCbor } from "../cbor/cbor-decode.ts";
 import { type CborEncodeOptions, encodeCbor, decodedForm, decodedPrimitive } from "../cbor/cbor-encode.ts";
 import type { CborInput } from "../cbor/cbor-input.ts";
+import { smallBignums } from "../cbor/cbor-tag-values.ts";
 import { makeCodec } from "../engine/codec.ts";
 import { fail } from "../bytes/fault.ts";
 import type { Node } from "../engine/node.ts";
 import { type DecodeState, type EncodeState, writeVarint } from "../engine/state.ts";
 import type { CodecFor } from "../engine/types.ts";
+import { markLoss } from "../engine/value-forms.ts";
 import type { Writer } from "../bytes/writer.ts";
 
 /** Options of {@link cbor}. */
@@ -102,3 +104,28 @@ export const any: CodecFor<unknown> = /* @__PURE__ */ makeCodec<CodecFor<unknown
   build: () => anyNode(),
   describe: () => "any",
 });
+
+/**
+ * {@link any} for a whole message of a Standard Schema. A small bigint is sent as a bignum, and decodes to a bigint;
+ * `any` reads the same bytes as a number. Decoded messages are for `runSchema` or `exactForm`.
+ */
+export const exactAny: CodecFor<unknown> = /* @__PURE__ */ makeCodec<CodecFor<unknown>>({
+  kind: "any",
+  build() {
+    const options = { marksBigints: true };
+    const encode = (writer: Writer, value: unknown): void => encodeCbor(writer, value, options);
+    return { ...anyNode(), wholeMessage: { encode, decode: decodeExact } };
+  },
+  describe: () => "any",
+});
+
+function decodeExact(from: DecodeState): unknown {
+  const before = smallBignums.count;
+  smallBignums.areKept = true;
+  try {
+    const value = decodeAny(from, from.end, from.views);
+    return smallBignums.count === before ? value : markLoss(value, "bigint");
+  } finally {
+    smallBignums.areKept = false;
+  }
+}

@@ -1,17 +1,7 @@
-/*
- * Finds the fields that a validator declares and a codec lacks. Standard Schema cannot list fields, so this reads the
- * documented properties of Zod's and Valibot's schemas, or else the Standard JSON Schema, which ArkType has.
- */
 import { fieldSegment } from "../bytes/codec-error.ts";
 import { type Schema, typeGraphOf } from "../engine/schema.ts";
 import type { StandardSchemaV1 } from "../engine/types.ts";
-
-type Members = Readonly<Record<string, unknown>>;
-
-/** The properties in which a validator has an object's fields, a collection's items, and schemas of the same value. */
-const fieldNames = ["shape", "entries", "properties"];
-const itemNames = ["element", "item", "items", "valueType", "valueSchema", "value", "additionalProperties"];
-const innerNames = ["innerType", "in", "unwrap", "removeDefault", "wrapped", "options", "anyOf", "left", "right"];
+import { type Members, partsOf } from "../engine/validator-parts.ts";
 
 /** Ends the search in a validator that is endless. */
 const maxSteps = 2000;
@@ -30,8 +20,8 @@ export function missingFields(codec: object, validator: StandardSchemaV1): strin
       pending.push([type.of, part, path]);
       continue;
     }
-    const [fields] = membersOf(part, fieldNames);
-    const [item] = membersOf(part, itemNames);
+    const [fields] = partsOf(part, "fields");
+    const [item] = partsOf(part, "items");
     if (type.type === "struct" && fields !== undefined) {
       for (const [name, member] of Object.entries(fields as Members)) {
         const field = type.fields.find((one) => one.name === name);
@@ -40,26 +30,16 @@ export function missingFields(codec: object, validator: StandardSchemaV1): strin
       }
     } else if (item !== undefined && /^(?:array|set|map|record)$/.test(type.type)) {
       pending.push([(type as { readonly of: Schema }).of, item, `${path}[]`]);
-    } else for (const inner of new Set(membersOf(part, innerNames).flat())) pending.push([type, inner, path]);
+    } else for (const inner of partsOf(part, "inner")) pending.push([type, inner, path]);
   }
   return [...missing];
 }
 
+/** The validator itself if its parts can be read, or else its Standard JSON Schema, which ArkType has. */
 function describe(validator: StandardSchemaV1): unknown {
   const { vendor, jsonSchema } = validator["~standard"] as { vendor: string; jsonSchema?: Members };
   if (vendor === "zod" || jsonSchema === undefined) return validator;
   // ArkType otherwise throws for a type that JSON lacks.
   const libraryOptions = { fallback: ({ base }: Members) => base };
   return (jsonSchema["input"] as (options: object) => unknown)({ target: "draft-2020-12", libraryOptions });
-}
-
-/** The objects that a part of a validator has under these names, as properties or as the results of methods. */
-function membersOf(part: unknown, names: readonly string[]): unknown[] {
-  if (typeof part !== "object" || part === null) return [];
-  return names
-    .map((name): unknown => {
-      const member = ((part as Members)["def"] as Members | undefined)?.[name] ?? (part as Members)[name];
-      return typeof member === "function" ? member.call(part) : member;
-    })
-    .filter((member) => typeof member === "object" && member !== null);
 }

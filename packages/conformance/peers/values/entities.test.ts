@@ -11,9 +11,12 @@ import { load, type Untyped } from "./libraries.ts";
 const [{ DataSource, EntitySchema }, { type }] = await Promise.all([load("typeorm"), load("arktype")]);
 const secret = "hunter2";
 
-class User {}
-class Post {}
-class Team {}
+class Entity {
+  declare name: string;
+}
+class User extends Entity {}
+class Post extends Entity {}
+class Team extends Entity {}
 const columns = { id: { type: Number, primary: true, generated: true }, name: { type: String } };
 const database = await new DataSource({
   type: "sqljs",

@@ -1,5 +1,5 @@
 import { any, CodecError, Reader } from "@pipit/codec";
-import { plainCopy } from "@pipit/codec/internal";
+import { plainCopy, exactAny, unmark } from "@pipit/codec/internal";
 import type { Method } from "./contract.ts";
 import { RpcError } from "../errors/rpc-error.ts";
 import { decodeMessage, type MessageType, typesOf } from "./message-type.ts";
@@ -28,6 +28,10 @@ export function encodeMessage(method: Method, part: MessagePart, value: unknown)
  * @throws RpcError `internal` if the bytes are not a valid message of this method
  */
 export function decodeMessageBytes(method: Method, part: MessagePart, bytes: Uint8Array): unknown {
+  return unmark(decodeUnvalidated(method, part, bytes));
+}
+
+function decodeUnvalidated(method: Method, part: MessagePart, bytes: Uint8Array): unknown {
   // The message was validated before, so a Standard Schema need not run again.
   const { codec } = typeOf(method, part);
   const type: MessageType = { codec, schema: undefined, longBytes: 0, validate: undefined };
@@ -40,8 +44,9 @@ export function decodeMessageBytes(method: Method, part: MessagePart, bytes: Uin
  * @throws RpcError `invalid_argument` with the path of the invalid value
  */
 export function asReceived(method: Method, part: MessagePart, value: unknown): unknown {
-  const copy = typeOf(method, part).codec === any ? plainCopy(value) : undefined;
-  return copy ?? decodeMessageBytes(method, part, encodeMessage(method, part, value));
+  const { codec } = typeOf(method, part);
+  const copy = codec === any || codec === exactAny ? plainCopy(value) : undefined;
+  return copy ?? decodeUnvalidated(method, part, encodeMessage(method, part, value));
 }
 
 function typeOf(method: Method, part: MessagePart): MessageType {

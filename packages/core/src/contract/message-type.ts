@@ -8,7 +8,7 @@ import {
   type Schema,
   type StandardSchemaV1,
 } from "@pipit/codec";
-import { AsyncSchemaError, readerFor, requireSync, runSchema, unknownKey } from "@pipit/codec/internal";
+import { AsyncSchemaError, readerFor, requireSync, runSchema, unknownKey, exactAny } from "@pipit/codec/internal";
 import type { MessageSource, Method } from "./contract.ts";
 import { beginDecoding, endDecoding, tooLargeError } from "./decoded-size.ts";
 import { RpcError } from "../errors/rpc-error.ts";
@@ -97,7 +97,12 @@ const anyType = { codec: any, schema: undefined, validate: undefined };
 function messageType(source: MessageSource | undefined): MessageType {
   if (source === undefined) return { ...anyType, longBytes: 0 };
   if (isCodec(source)) return new CodecType(source);
-  return { ...anyType, longBytes: 0, validate: (value) => validated(source as StandardSchemaV1, value) };
+  return {
+    ...anyType,
+    codec: exactAny,
+    longBytes: 0,
+    validate: (value) => validated(source as StandardSchemaV1, value),
+  };
 }
 
 function validated(schema: StandardSchemaV1, value: unknown): unknown {

@@ -1,6 +1,16 @@
 import type { Codec, StandardIssue, StandardSchemaV1 } from "@pipit/codec";
-import { type Checks, issuePath, runSchemas, type Validation } from "@pipit/codec/internal";
+import {
+  type Checks,
+  issuePath,
+  runSchemas,
+  type Validation,
+  exactForm,
+  lossOf,
+  needsBigint,
+  unmark,
+} from "@pipit/codec/internal";
 import type { MessageSource } from "./contract.ts";
+import { maxIssues } from "../errors/validation-issues.ts";
 
 /** The validation of one kind of message, separated from its encoding. */
 export interface Validator {
@@ -26,10 +36,13 @@ export function validatorOf(source: unknown): Validator | undefined {
     ? (source as { readonly "~checks"?: Checks })["~checks"]
     : { codec: acceptsAll, schemas: [source as StandardSchemaV1] };
   if (checks === undefined) return undefined;
-  return {
-    unvalidated: checks.codec as MessageSource,
-    validate: (value, canWait) => runSchemas(checks.schemas, value, canWait),
-  };
+  const { codec, schemas } = checks;
+  function validate(value: unknown, canWait?: boolean): Validation {
+    // Only the schemas of requests may have side effects.
+    const isExact = canWait === true && lossOf(value) === "bigint" && needsBigint(schemas, exactForm(value));
+    return runSchemas(schemas, isExact ? unmark(value) : value, canWait);
+  }
+  return { unvalidated: codec as MessageSource, validate };
 }
 
 /** Whether a message type is a codec with its own encoding, rather than a Standard Schema, which is sent as CBOR. */
@@ -40,7 +53,7 @@ export function isCodec(source: MessageSource): source is Codec<unknown, unknown
 /** Formats the first eight validation issues with their paths, such as `$.lines[0].price: Too small`. */
 export function describeIssues(issues: readonly StandardIssue[]): string {
   return issues
-    .slice(0, 8)
+    .slice(0, maxIssues)
     .map((issue) => `${issuePath(issue)}: ${issue.message}`)
     .join("; ");
 }

@@ -4,7 +4,7 @@
  */
 import type { StandardIssue } from "@pipit/codec";
 import { concatBytes, issuePath, pathKeys } from "@pipit/codec/internal";
-import { type ErrorDetail, isRpcError } from "./rpc-error.ts";
+import { type ErrorDetail, isRpcError, messageOf} from "./rpc-error.ts";
 
 /** One reason why a request is invalid. */
 export interface ValidationIssue {
@@ -46,7 +46,7 @@ export function issuesDetail(issues: readonly StandardIssue[]): ErrorDetail {
   let value: Uint8Array = new Uint8Array(0);
   for (const issue of issues.slice(0, maxIssues)) {
     const field = issuePath(issue).replace(/^\$\.?/, "");
-    const message = String(issue.message as unknown);
+    const message = messageOf(issue.message);
     const description = message.length > maxMessageLength ? `${message.slice(0, maxMessageLength)}…` : message;
     const violation = writeField(1, concatBytes(writeText(1, field), writeText(2, description)));
     if (value.length + violation.length <= maxDetailBytes) value = concatBytes(value, violation);

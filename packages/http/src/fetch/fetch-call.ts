@@ -1,4 +1,4 @@
-import { jsonCodec } from "@pipit/codec/internal";
+import { type JsonCodec, jsonVariants } from "@pipit/codec/internal";
 import { parseCount, parseHandled, PipitHeader } from "@pipit/connection/unstable";
 import {
   type Code,
@@ -38,6 +38,7 @@ import {
 } from "../rules/errors.ts";
 import { ConnectHeader, connectMediaType, formatTimeoutMs, mediaTypeOf, parseRetryAfterMs } from "../rules/headers.ts";
 import { appendMetadata, metadataOf, splitTrailers } from "../rules/metadata.ts";
+import { hasUntypedMessages, parseTypedParameter, stringifyRequest, toHttpRequest } from "../rules/typed-json.ts";
 import { bodyReader, type ReadBytes } from "./body-reader.ts";
 import type { FetchCallOptions, FetchSettings, HeaderValues } from "./options.ts";
 
@@ -168,7 +169,7 @@ export class FetchCall {
     const headers = new Headers();
     let message: Uint8Array<ArrayBuffer>;
     try {
-      message = new TextEncoder().encode(jsonCodec(method.request).stringify(orEmptyStruct(request, method.request)));
+      message = new TextEncoder().encode(stringifyRequest(method.request, orEmptyStruct(request, method.request)));
       appendMetadata(headers, new Metadata(metadata));
       if (method.idempotency === "once") {
         // Browsers resend a request if a reused connection fails, so every call needs a key.
@@ -179,6 +180,8 @@ export class FetchCall {
     } catch (cause) {
       throw new RpcError("invalid_argument", messageOf(cause), { cause });
     }
+    let contentType = connectMediaType("json", isStream);
+    if (hasUntypedMessages(method)) [contentType, message] = toHttpRequest(message, contentType);
     assertSize("Request", message.length, this.#settings.maxMessageBytes);
     try {
       for (const [name, value] of entriesOf((typeof common === "function" ? await common() : common) ?? {}))
@@ -188,7 +191,7 @@ export class FetchCall {
       // The message of `cause` may quote a token.
       throw new RpcError("unauthenticated", "Option headers failed, or gave an invalid header", { cause });
     }
-    headers.set("content-type", connectMediaType("json", isStream));
+    headers.set("content-type", contentType);
     headers.set(ConnectHeader.version, "1");
     headers.set(ConnectHeader.dialect, "contract");
     return { headers, body: isStream ? toEnvelope(0, message) : message };
@@ -244,11 +247,13 @@ export class FetchCall {
     }
     if (mediaType !== connectMediaType("json", isStream))
       throw new RpcError("unknown", `The response has the content type "${mediaType}": check the option url`);
+    const { typed, unmarked } = jsonVariants(this.#method.response);
     if (!isStream) {
+      const codec = parseTypedParameter(response.headers.get("content-type")) === undefined ? typed : unmarked;
       const body = await read(maxMessageBytes + 1);
       this.#handled = "yes";
       assertSize("Reply", body.length, maxMessageBytes);
-      return this.#method.kind === "oneway" ? undefined : decode(this.#method.response, body, "Reply");
+      return this.#method.kind === "oneway" ? undefined : decode(codec, body, "Reply");
     }
     for (;;) {
       const prefix = await readExactly(read, envelopePrefixBytes);
@@ -259,7 +264,7 @@ export class FetchCall {
       assertSize("Reply", size, isEnd ? maxErrorBytes : maxMessageBytes);
       const message = await readExactly(read, size);
       if (isEnd) return this.#endStream(message, read);
-      yield decode(this.#method.response, message, "Reply");
+      yield decode(typed, message, "Reply");
     }
   }
 
@@ -290,7 +295,7 @@ export class FetchCall {
     for (const [error, source] of Object.entries(this.#method.errors)) {
       const detail = details.find(({ typeUrl }) => typeUrl === typeUrlPrefix + declaredErrorType(error));
       if (detail !== undefined)
-        declared ??= { error, data: decode(source, detail.value, `Data of the error ${error}`) };
+        declared ??= { error, data: decode(jsonVariants(source).typed, detail.value, `Data of the error ${error}`) };
     }
     return new RpcError(code, text, {
       ...declared,
@@ -351,10 +356,10 @@ async function readExactly(read: ReadBytes, size: number): Promise<Uint8Array> {
   return bytes;
 }
 
-function decode(source: unknown, bytes: Uint8Array, what: string): unknown {
+function decode(codec: JsonCodec, bytes: Uint8Array, what: string): unknown {
   const outer = beginDecoding();
   try {
-    return jsonCodec(source).parse(bytes);
+    return codec.parse(bytes);
   } catch (error) {
     throw notDecoded(error, "internal", what);
   } finally {

@@ -1,12 +1,12 @@
 import { Reader, Writer } from "@pipit/codec";
-import { jsonCodec, readUtf8, toCodecError, writeUtf8 } from "@pipit/codec/internal";
+import { readUtf8, toCodecError, writeUtf8 } from "@pipit/codec/internal";
 import type { MessageFormat } from "@pipit/connection/unstable";
 import type { Method } from "@pipit/core";
 import { getOrInsert } from "@pipit/core/internal";
 import type { MethodFormat, ProtoFormats } from "@pipit/grpc/internal";
 import type { Proto, ProtoMessage } from "@pipit/protobuf";
 import { jsonTranscoder } from "@pipit/protobuf/internal";
-import { declaredErrorType } from "../rules/errors.ts";
+import { clientFormat, type HttpFormat, strictFormat } from "./contract-formats.ts";
 
 /** How messages are encoded: as JSON that follows the contract, or as the ProtoJSON or Protobuf of a `.proto` file. */
 export type Dialect = "contract" | "protojson" | "proto";
@@ -26,9 +26,9 @@ export class HttpFormats {
   }
 
   /** @throws RpcError `failed_precondition` if the dialect needs a `.proto`, and it is missing or incompatible */
-  of(method: Method, dialect: Dialect): MethodFormat {
+  of(method: Method, dialect: Dialect): HttpFormat {
     if (dialect === "proto") return this.protos.of(method);
-    const create = (): MethodFormat => (dialect === "contract" ? contractFormat(method) : this.#protoJson(method));
+    const create = (): MethodFormat => (dialect === "contract" ? clientFormat(method) : this.#protoJson(method));
     return getOrInsert(this.#known[dialect], method, create);
   }
 
@@ -37,22 +37,10 @@ export class HttpFormats {
     const binary = this.protos.of(method);
     const protos = this.protos.protosOf(method);
     const rpc = protos[0]?.services.get(method.service)?.methods.find(({ name }) => binary.path.endsWith(`/${name}`));
-    if (rpc === undefined) return contractFormat(method);
+    if (rpc === undefined) return strictFormat(method);
     const request = protoJsonFormat(binary.request, rpc.request, protos);
     return { ...binary, request, response: protoJsonFormat(binary.response, rpc.response, protos) };
   }
-}
-
-function contractFormat(method: Method): MethodFormat {
-  const errors = Object.entries(method.errors).map(
-    ([name, source]) => [name, { type: declaredErrorType(name), format: jsonCodec(source) }] as const,
-  );
-  return {
-    path: `/${encodeURIComponent(method.service)}/${encodeURIComponent(method.name)}`,
-    request: jsonCodec(method.request),
-    response: jsonCodec(method.response),
-    errors: new Map(errors),
-  };
 }
 
 /** Converts by way of the wire format. Ignores unknown fields, as Connect's other implementations do. */

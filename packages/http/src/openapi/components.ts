@@ -9,6 +9,7 @@ import {
   typeGraphOf,
   unknownKey,
 } from "@pipit/codec/internal";
+import { libraryOptions } from "./library-options.ts";
 
 type Composite = Exclude<Schema, string | { readonly type: "ref" }>;
 
@@ -48,7 +49,7 @@ export class Components {
     const graph = typeGraphOf(source);
     if (graph !== undefined) return this.#ofCodec(graph.schema, graph, hint);
     // The receiver runs the validator, so a message has the form of its input.
-    const options = { target: "draft-2020-12", libraryOptions: { unrepresentable: "any" } };
+    const options = { target: "draft-2020-12", libraryOptions };
     const root = (source as JsonSchemaSource | undefined)?.["~standard"].jsonSchema?.input(options);
     return root === undefined ? {} : this.#ofJsonSchema(root, hint);
   }

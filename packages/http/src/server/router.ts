@@ -2,6 +2,7 @@ import { PipitHeader, probeStatus } from "@pipit/connection/unstable";
 import { type CallAcceptor, type ListenOptions, type Method, RpcError, streamsInput, streamsOutput } from "@pipit/core";
 import { methodPath, untraced, warn } from "@pipit/core/internal";
 import { CallFields, failureFields, fieldOf, noMethodText, TransportContext } from "@pipit/grpc/internal";
+import { serverFormat } from "../formats/contract-formats.ts";
 import type { Dialect } from "../formats/http-formats.ts";
 import { ConnectHeader, mediaTypeOf } from "../rules/headers.ts";
 import { exposedServices } from "./access/exposed-services.ts";
@@ -164,7 +165,8 @@ export class Router {
         `Unsupported ${protocol.encodingHeader} "${encoding}": expected gzip or deflate`,
       );
     }
-    const format = formats.of(method, dialect);
+    let format = formats.of(method, dialect);
+    if (format.typedResponse) format = serverFormat(method, fieldOf(fields, "content-type"), isPipitClient(fields));
     return { acceptor, method, dialect, format, protocol, encoding, deadlineMs: clock.now() + timeoutMs, acceptTag };
   }
 

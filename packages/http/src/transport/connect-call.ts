@@ -1,21 +1,16 @@
 import { decodeReply, rawMessages } from "@pipit/connection/unstable";
-import { type OutgoingCall, RpcError } from "@pipit/core";
-import {
-  declaredError,
-  encodeForLater,
-  fieldOf,
-  type MethodFormat,
-  noMethodText,
-  type EndFields,
-} from "@pipit/grpc/internal";
+import { type OutgoingCall, RpcError, streamsInput } from "@pipit/core";
+import { declaredError, encodeForLater, fieldOf, noMethodText, type EndFields } from "@pipit/grpc/internal";
+import type { HttpFormat } from "../formats/contract-formats.ts";
 import type { ConnectStatus } from "../rules/errors.ts";
 import { ConnectHeader, mediaTypeOf } from "../rules/headers.ts";
+import { parseTypedParameter, toHttpRequest, typedParameter } from "../rules/typed-json.ts";
 import type { RequestTemplate } from "./exchange.ts";
 import { type CallOwner, HttpClientCall } from "./http-call.ts";
 
 /** How the calls of one method are encoded. */
 export interface ConnectMethod extends RequestTemplate {
-  readonly format: MethodFormat;
+  readonly format: HttpFormat;
   readonly mediaType: string;
 }
 
@@ -28,6 +23,8 @@ export class ConnectCall extends HttpClientCall {
   constructor(owner: CallOwner, call: OutgoingCall, method: ConnectMethod) {
     super(owner, call, method);
     this.method = method;
+    if (method.format.typedResponse !== undefined && streamsInput(call.method))
+      this.ownFields.push("content-type", method.mediaType + typedParameter);
   }
 
   /** Sends the request, with gzip if it has at least `minCompressedBytes`. @throws RpcError if encoding fails */
@@ -61,11 +58,17 @@ export class ConnectCall extends HttpClientCall {
   protected encodeRequest(): Uint8Array {
     const { request, requestBytes } = this.call;
     const format = requestBytes === undefined ? this.method.format.request : rawMessages;
-    return encodeForLater(this.owner.context, format, requestBytes ?? request, "invalid_argument");
+    const bytes = encodeForLater(this.owner.context, format, requestBytes ?? request, "invalid_argument");
+    if (this.method.format.typedResponse === undefined) return bytes;
+    const [contentType, message] = toHttpRequest(bytes, this.method.mediaType);
+    this.ownFields.push("content-type", contentType);
+    return message;
   }
 
   protected decode(bytes: Uint8Array, start: number, end: number): unknown {
-    return decodeReply(this.call, this.owner.context.reader, this.method.format.response, bytes, start, end);
+    const { response, typedResponse } = this.method.format;
+    const isTyped = typedResponse && parseTypedParameter(fieldOf(this.response.fields, "content-type")) !== undefined;
+    return decodeReply(this.call, this.owner.context.reader, isTyped ? typedResponse : response, bytes, start, end);
   }
 
   protected onBody(body: Uint8Array): void {

@@ -110,7 +110,9 @@ export function createConnectClient(
     const format = formats.of(method, dialect);
     const mediaType = connectMediaType(dialect === "proto" ? "proto" : "json", isStreaming(method));
     const accept = isStreaming(method) ? ConnectHeader.streamAcceptEncoding : "accept-encoding";
-    const fields = ["content-type", mediaType, ConnectHeader.version, "1", accept, "gzip", ...agent];
+    const fields = [ConnectHeader.version, "1", accept, "gzip", ...agent];
+    // Otherwise each request sets the content type, which depends on its value.
+    if (format.typedResponse === undefined) fields.unshift("content-type", mediaType);
     if (dialect === "contract") fields.push(ConnectHeader.dialect, "contract");
     return { path: format.path, fields, format, mediaType };
   }

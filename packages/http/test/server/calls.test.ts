@@ -113,13 +113,13 @@ describeAdapters((start) => {
     assert.equal(await summary(send("/hello.Greeter/SayHello", proto)), "200 \n\x01a");
   });
 
-  test("64-bit integers are strings, and values that JSON would change are refused", async (t) => {
+  test("64-bit integers and dates are strings", async (t) => {
     const { send } = await start(t, { server: { onError() {} }, handlers: { untyped: () => ({ at: new Date(0) }) } });
     const stock = (id: string) => summary(send("stock", { body: `{"id":${id},"blob":"AQI="}` }));
     assert.equal(await stock('"18446744073709551615"'), '200 {"id":"18446744073709551615","blob":"AQI="}');
     assert.equal(await stock("7"), '200 {"id":"7","blob":"AQI="}');
     assert.match(await stock("9007199254740993"), /^400 .*\$\.id/);
-    assert.match(await summary(send("untyped")), /^500 /);
+    assert.match(await summary(send("untyped")), /^200 {"at":"1970-01-01T00:00:00.000Z"}$/);
   });
 
   test("trailers are prefixed headers, the end envelope, or gRPC-Web's last frame", async (t) => {

@@ -1,3 +1,5 @@
+import { any } from "@pipit/codec";
+import { lossOf, lossyForm } from "@pipit/codec/internal";
 import { encodeMessage, isRpcError, RpcError } from "@pipit/core";
 import { assertIdempotencyKey, describeValue, isThenable, methodPath } from "@pipit/core/internal";
 import { decodeAndCharge } from "../call/request-memory.ts";
@@ -46,7 +48,7 @@ export function runOnce(call: ServerCall, host: OnceHost, runHandler: RunHandler
       owner: caller === "" ? `host ${hostOf(call.peer.address)}` : `caller ${caller}`,
       method: methodPath(call.method),
       key,
-      requestDigest,
+      requestDigest: request.lossyBytesDigest ?? requestDigest,
       valueDigest: request.digest,
       remainingMs: call.remainingMs(),
     });
@@ -70,6 +72,8 @@ export function runOnce(call: ServerCall, host: OnceHost, runHandler: RunHandler
 interface DecodedRequest {
   readonly take: () => unknown;
   readonly digest: string | undefined;
+  /** The digest of the bytes that version 1.0 sent for this request, if a bigint makes them differ. */
+  readonly lossyBytesDigest?: string | undefined;
 }
 
 /** Decodes and hashes a `once` call's request. Errors are deferred, so a retry can still get its stored reply. */
@@ -79,7 +83,11 @@ function decode(call: ServerCall): DecodedRequest {
     const value = decodeAndCharge(call);
     // Without a key there is no retry to compare with, and a protocol with its own digest defines equality itself.
     const needsDigest = incoming.idempotencyKey !== undefined && incoming.requestDigest === undefined;
-    return { take: () => value, digest: needsDigest ? valueDigest(value) : undefined };
+    if (!needsDigest) return { take: () => value, digest: undefined };
+    // Digests are stored, so they are those of the request as version 1.0 decoded it.
+    const lossy = lossyForm(value);
+    const lossyBytesDigest = lossOf(value) === "bigint" ? sha256Hex(any.encode(lossy)) : undefined;
+    return { take: () => value, digest: valueDigest(lossy), lossyBytesDigest };
   } catch (error) {
     const take = (): never => {
       throw error;

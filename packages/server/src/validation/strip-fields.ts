@@ -1,3 +1,4 @@
+import { formsOf, lossOf, unmark } from "@pipit/codec/internal";
 import { contentOf, type Fields, isObject, isPlainObject, isSameValue } from "./same-value.ts";
 import { fieldsReadBy, plainGraph } from "./sendable-part.ts";
 import { isSentAsFields, type Part, readAll, TrackedMessage, without } from "./tracked-message.ts";
@@ -82,7 +83,7 @@ function project(sent: unknown, output: unknown): unknown {
 function searchFields(message: unknown, output: unknown, receiver: Receiver): unknown {
   // An unread field cannot matter. One that is read but omitted may be renamed, or only probed by a union member.
   const accept = (value: unknown): unknown => receiver.validate(receiver.receive(value));
-  const tracked = new TrackedMessage(message, receiver.receive(message));
+  const tracked = new TrackedMessage(message, acceptedForm(message, receiver));
   const candidates = new Candidates(trackReads(tracked, receiver));
   candidates.add(tracked.root, output);
 
@@ -113,6 +114,19 @@ function searchFields(message: unknown, output: unknown, receiver: Receiver): un
   search(candidates.omitted, isSameResult);
   search(candidates.moved, isSameResult);
   return stripped;
+}
+
+/** The receiver's copy of a message. If that has two forms, the one that the schema accepts. */
+function acceptedForm(message: unknown, receiver: Receiver): unknown {
+  const received = receiver.receive(message);
+  if (lossOf(received) === undefined) return received;
+  const [first, second] = formsOf(received).map(unmark);
+  try {
+    receiver.validate(first);
+    return formsOf(receiver.receive(message))[0];
+  } catch {
+    return second;
+  }
 }
 
 /** Validates a message while recording field reads. Returns a test for whether a field may affect the result. */

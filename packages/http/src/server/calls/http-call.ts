@@ -1,5 +1,5 @@
 import { CodecError } from "@pipit/codec";
-import { copyBytes } from "@pipit/codec/internal";
+import { copyBytes, typedMark } from "@pipit/codec/internal";
 import {
   decodeWhole,
   deferItem,
@@ -29,10 +29,10 @@ import {
   fieldsToMetadata,
   isPipitAgent,
   metadataToFields,
-  type MethodFormat,
   noFields,
   replyFields,
 } from "@pipit/grpc/internal";
+import type { HttpFormat } from "../../formats/contract-formats.ts";
 import type { Dialect, TextFormat } from "../../formats/http-formats.ts";
 import { ConnectHeader, isProtocolHeader } from "../../rules/headers.ts";
 import { BodyReader, type MessageSink } from "../exchange/body-reader.ts";
@@ -45,7 +45,7 @@ export interface Route {
   readonly acceptor: CallAcceptor;
   readonly method: Method;
   readonly dialect: Dialect;
-  readonly format: MethodFormat;
+  readonly format: HttpFormat;
   readonly protocol: CallProtocol;
   /** The compression of the request's messages. */
   readonly encoding: string | undefined;
@@ -184,7 +184,7 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
   }
 
   roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
-    const { response, errors } = this.#route.format;
+    const { response, errors } = this.#route.format.typed ?? this.#route.format;
     const format = part === "response" ? response : errors.get(part.error)?.format;
     return format === undefined ? message : roundTrip(format, message);
   }
@@ -240,7 +240,8 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
     const declared = dialect === "contract" ? format.errors.get(error.error ?? "") : undefined;
     const all = allDetails(error, format);
     const data = declared && all.find(({ typeUrl }) => typeUrl.endsWith(`/${declared.type}`));
-    const debug: unknown = data?.value.length ? JSON.parse(new TextDecoder().decode(data.value)) : undefined;
+    const json = data && new TextDecoder().decode(data.value).replace(typedMark, "");
+    const debug: unknown = json ? JSON.parse(json) : undefined;
     const details = all.map((detail) => (detail === data ? { ...detail, debug } : detail));
     const { code, message, retryAfterMs } = error;
     if (this.#close()) this.#responder.end({ code, message, details, retryAfterMs }, fields);

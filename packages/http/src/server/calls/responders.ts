@@ -1,9 +1,11 @@
+import { typedMark } from "@pipit/codec/internal";
 import type { RpcError } from "@pipit/core";
 import { CompressionQueue, encodeStatusDetails, fieldOf, noFields, statusToFields } from "@pipit/grpc/internal";
 import { httpStatusOf } from "../../rules/codes.ts";
 import { EnvelopeFlag, toEnvelope } from "../../rules/envelope.ts";
 import { type ConnectStatus, endStreamToJson, errorToJson } from "../../rules/errors.ts";
 import { trailerPrefix } from "../../rules/headers.ts";
+import { typedParameter } from "../../rules/typed-json.ts";
 import type { Chunk, Exchange } from "../exchange/exchange.ts";
 import type { CallProtocol } from "./protocols.ts";
 
@@ -77,7 +79,9 @@ class UnaryResponder implements Responder {
       if (fieldOf(fields, "cache-control") === undefined) fields.push("cache-control", "no-store");
     }
     if (failure !== undefined) return respondWithError(exchange, failure, fields);
-    fields.push("content-type", this.#protocol.mediaType);
+    const isTyped = typeof this.#body === "string" && this.#body[0] === typedMark;
+    if (isTyped) this.#body = (this.#body as string).slice(1);
+    fields.push("content-type", this.#protocol.mediaType + (isTyped ? typedParameter : ""));
     if (this.#queue === undefined) return exchange.respond(200, fields, this.#body);
     this.#queue.send(toBytes(this.#body), (bytes, isCompressed) =>
       exchange.respond(200, isCompressed ? [...fields, "content-encoding", "gzip"] : fields, bytes),

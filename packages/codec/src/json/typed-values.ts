@@ -1,0 +1,129 @@
+/** Dates, bigints, Maps, Sets, bytes and `undefined` in JSON that has no schema (docs/json.md). */
+import { classNameOf, describeValue, fieldSegment } from "../bytes/codec-error.ts";
+import { chargeMemory, entryWords, heavyWords, objectWords, propertyWords } from "../bytes/decoded-size.ts";
+import { expected, fail, withSegment } from "../bytes/fault.ts";
+import { cborMaxBignumBytes, cborMaxDepth } from "../cbor/cbor-tags.ts";
+import { setOwn } from "../engine/own-properties.ts";
+import { isSmallBigint } from "../engine/value-forms.ts";
+import { isBytes, toMs } from "../engine/values.ts";
+import { toBase64 } from "./base64.ts";
+import { nonFinite, readBytes, readDate } from "./leaves.ts";
+
+type Members = Record<string, unknown>;
+
+/** The decimal digits of the largest integer that CBOR carries. */
+const maxDigits = /* @__PURE__ */ Math.ceil(cborMaxBignumBytes * 2.4083);
+
+/**
+ * Converts a value to data that `JSON.stringify` writes. A type that JSON lacks gets the form that its codec gives it.
+ *
+ * @param isTyped whether that form is wrapped in a tag, as in `{ "$date": "2030-01-31T12:00:00.000Z" }`
+ */
+export function writeValue(value: unknown, isTyped: boolean, depth = 0): unknown {
+  if (typeof value === "string" || typeof value === "boolean" || value === null || Number.isFinite(value)) return value;
+  const tag = (name: string, json: unknown): unknown => (isTyped ? { [name]: json } : json);
+  if (value === undefined) return tag("$undefined", isTyped || undefined);
+  if (typeof value === "number") return tag("$number", String(value));
+  if (typeof value === "bigint") return tag("$bigint", checkDigits(String(value)));
+  if (isBytes(value)) return tag("$bytes", toBase64(value));
+  const kind = classNameOf(value);
+  if (kind === "Date") return tag("$date", new Date(toMs(value)).toISOString());
+  checkDepth(depth);
+  const write = (child: unknown): unknown => writeValue(child, isTyped, depth + 1);
+  if (Array.isArray(value)) return mapItems(value, write);
+  if (kind === "Set") return tag("$set", mapItems([...(value as Set<unknown>)], write));
+  if (kind === "Map") {
+    const entries = mapItems([...(value as Map<unknown, unknown>)], (entry) => (entry as unknown[]).map(write));
+    return tag("$map", entries);
+  }
+  const { toJSON } = value as Members;
+  const data: unknown = typeof value === "object" && typeof toJSON === "function" ? toJSON.call(value) : value;
+  if (data !== value) return write(data);
+  if (kind !== "Object") fail("type", `JSON cannot represent ${describeValue(value)} without a schema`);
+  const members = mapMembers(value as Members, write);
+  return tagOf(members) === undefined ? members : tag("$object", members);
+}
+
+/** What the reader of a message has come across. */
+export interface Found {
+  /** Whether a bigint in the safe integer range stays a bigint. Otherwise it becomes a number, as in CBOR. */
+  readonly keepsBigints: boolean;
+  hasSmallBigint: boolean;
+  hasUndefined: boolean;
+  /** Whether the message has a tag other than `$undefined` and `$object`. */
+  hasOtherType: boolean;
+}
+
+/** Converts parsed JSON with tags to a value. Obeys the limits on depth and decoded size. */
+export function readTyped(json: unknown, found: Found, depth = 0): unknown {
+  if (typeof json !== "object" || json === null) return json;
+  const tag = Array.isArray(json) ? undefined : tagOf(json);
+  const content = tag === undefined ? json : (json as Members)[tag];
+  if (tag === "$undefined") return void (found.hasUndefined = true);
+  if (tag !== undefined && tag !== "$object") found.hasOtherType = true;
+  chargeMemory(objectWords);
+  if (tag === "$date") return readDate(content);
+  if (tag === "$bytes") return readBytes(content);
+  if (tag === "$number") return nonFinite.includes(content) ? Number(content) : expected("NaN or an infinity", content);
+  if (tag === "$bigint") return readBigint(content, found);
+  checkDepth(depth);
+  const read = (child: unknown): unknown => readTyped(child, found, depth + 1);
+  if (Array.isArray(json)) return (chargeMemory(2 * json.length), mapItems(json, read));
+  if (tag === "$set" || tag === "$map") return readCollection(content, tag === "$map", read);
+  if (tag !== undefined && tag !== "$object") expected("a known type", tag);
+  if (classNameOf(content) !== "Object") expected("object", content);
+  return mapMembers(content as Members, (member) => (chargeMemory(propertyWords), read(member)));
+}
+
+function readBigint(json: unknown, found: Found): bigint | number {
+  const value = typeof json === "string" && /^-?\d+$/.test(json) ? BigInt(checkDigits(json)) : expected("digits", json);
+  if (!isSmallBigint(value)) return value;
+  if (!found.keepsBigints) return Number(value);
+  found.hasSmallBigint = true;
+  return value;
+}
+
+function readCollection(json: unknown, isMap: boolean, read: (json: unknown) => unknown): unknown {
+  if (!Array.isArray(json)) expected("array", json);
+  chargeMemory(heavyWords + json.length * entryWords);
+  const readEntry = (entry: unknown): unknown =>
+    Array.isArray(entry) && entry.length === 2 ? entry.map(read) : expected("array of 2", entry);
+  const collection = isMap ? new Map(mapItems(json, readEntry) as [unknown, unknown][]) : new Set(mapItems(json, read));
+  return collection.size === json.length ? collection : fail("malformed", "expected unique keys");
+}
+
+/** The only key of an object, if it starts with `$`. */
+function tagOf(object: object): string | undefined {
+  const keys = Object.keys(object);
+  return keys.length === 1 && keys[0]?.startsWith("$") ? keys[0] : undefined;
+}
+
+/** Parsing and printing a bigint takes more than linear time. */
+function checkDigits(text: string): string {
+  return text.length <= maxDigits + 1 ? text : fail("range", `expected an integer of at most ${maxDigits} digits`);
+}
+
+function checkDepth(depth: number): void {
+  if (depth >= cborMaxDepth) fail("depth", `nested deeper than ${cborMaxDepth}`);
+}
+
+function mapItems(items: readonly unknown[], convert: (item: unknown) => unknown): unknown[] {
+  const result: unknown[] = [];
+  try {
+    while (result.length < items.length) result.push(convert(items[result.length]));
+  } catch (error) {
+    throw withSegment(error, `[${result.length}]`);
+  }
+  return result;
+}
+
+function mapMembers(object: Members, convert: (member: unknown) => unknown): Members {
+  const result = {};
+  let key = "";
+  try {
+    for (key of Object.keys(object)) setOwn(result, key, convert(object[key]));
+  } catch (error) {
+    throw withSegment(error, fieldSegment(key));
+  }
+  return result;
+}

@@ -1,0 +1,183 @@
+// What random schemas do not show: untyped methods, other peers, limits, and what version 1.0 accepted.
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { test } from "node:test";
+import { any, array, issuesOf, memoryReplyStore, type ReplyStore, service, string, struct, unary } from "pipit";
+import { toOpenApi } from "pipit/http";
+import * as v from "valibot";
+import { z } from "zod";
+import { z as zod3 } from "zod/v3";
+import { overEveryTransport } from "../support/every-transport.ts";
+import { failure } from "../support/outcome.ts";
+import type { Untyped } from "../support/random-schemas.ts";
+
+const at = new Date("2030-01-31T12:00:00.000Z");
+const rich = { at, id: 2n ** 60n, map: new Map([[1, at]]), set: new Set(["a"]), data: Uint8Array.of(1), no: undefined };
+const plain = { at: at.toJSON(), id: String(rich.id), map: [[1, at.toJSON()]], set: ["a"], data: "AQ==" };
+const typed = { "content-type": "application/vnd.pipit+json; type=pipit" };
+
+/** Runs `use` on every transport, with one method that answers as `handler` does. */
+function withMethod(
+  method: Untyped,
+  use: (call: Untyped, transport: string, url: string) => Promise<void>,
+  handler: (request: Untyped) => unknown = (request) => request,
+  options = {},
+): Promise<void> {
+  const setup = { contract: service("values.One", { call: method }), handlers: { call: handler }, options };
+  return overEveryTransport(setup, (client, transport, url) => use(client["call"], transport, url));
+}
+
+type Post = (body: string, headers?: object) => Promise<{ readonly status: number; readonly json: Untyped }>;
+
+/** Runs `use` with a function that posts to one method, as curl does. */
+function withCurl(method: Untyped, use: (post: Post) => Promise<void>, handler?: (request: Untyped) => unknown) {
+  const post =
+    (url: string): Post =>
+    async (body, more) => {
+      const headers = { "content-type": "application/json", ...more };
+      const response = await fetch(`${url}/values.One/call`, { method: "POST", headers, body });
+      return { status: response.status, json: await response.json() };
+    };
+  return withMethod(method, async (_, transport, url) => (transport === "fetch" ? use(post(url)) : undefined), handler);
+}
+
+test("an untyped method gives on every transport what CBOR gives", () =>
+  withMethod(unary(), async (call, transport) => {
+    const url = new URL("https://app.example/");
+    for (const value of [rich, at, 7n, [undefined, NaN, -Infinity], { a: { b: undefined } }, { $date: "x" }, { url }]) {
+      assert.deepEqual(await call(value), any.decode(any.encode(value)), transport);
+    }
+    const named = Object.defineProperty({ at }, "__proto__", { value: { $set: [] }, enumerable: true });
+    assert.deepEqual(await call(named), named, transport);
+    assert.equal((await failure(call({ at, save() {} }))).code, "invalid_argument");
+  }));
+
+test("a field of type any keeps its types inside a codec", () => {
+  const Event = struct({ name: string, data: array(any) });
+  const event = { name: "a", data: [rich, undefined, { $set: 1 }] };
+  return withMethod(unary(Event, Event), async (call, transport) =>
+    assert.deepEqual(await call(event), event, transport),
+  );
+});
+
+test("a small bigint stays a number for schemas that took it as one", () => {
+  const Numbers = z.object({ n: z.number(), u: z.unknown(), c: z.coerce.bigint(), big: z.bigint() });
+  return withMethod(unary(Numbers, Numbers), async (call, transport) => {
+    assert.deepEqual(await call({ n: 1n, u: 2n, c: 3n, big: rich.id }), { n: 1, u: 2, c: 3n, big: rich.id }, transport);
+    assert.equal((await failure(call({ n: 1, u: 2, c: 3n, big: 4 }))).code, "invalid_argument");
+  });
+});
+
+test("an undefined property that a schema rejects is absent over JSON, as in version 1.0", () =>
+  withMethod(unary(v.strictObject({ a: v.exactOptional(v.string()) }), z.unknown()), async (call, transport) => {
+    if (/http|fetch/.test(transport)) assert.deepEqual(await call({ a: undefined, b: undefined }), {});
+  }));
+
+test("a bigint does not make a refinement run twice", async () => {
+  let runs = 0;
+  const count = async (): Promise<boolean> => ++runs > 0;
+  const schemas = [
+    z.object({ code: z.string().refine(count), ids: z.array(z.bigint().nullable()) }),
+    zod3.object({ code: zod3.string().refine(count), ids: zod3.array(zod3.bigint().nullable()) }).refine(Boolean),
+    v.objectAsync({ code: v.pipeAsync(v.string(), v.checkAsync(count)), ids: v.array(v.nullable(v.bigint())) }),
+  ];
+  for (const schema of schemas) {
+    await withMethod(unary(schema, z.object({ ids: z.array(z.bigint()) })), async (call) => {
+      runs = 0;
+      assert.deepEqual([await call({ code: "a", ids: [7n] }), runs], [{ ids: [7n] }, 1]);
+    });
+  }
+});
+
+test("a once request with a small bigint has the digests of the same request with a number", () => {
+  const store = memoryReplyStore();
+  let digests: unknown[] = [];
+  const replyStore: ReplyStore = {
+    claim: (claim) => (digests.push([claim.requestDigest, claim.valueDigest]), store.claim(claim)),
+  };
+  const use = async (call: Untyped, transport: string): Promise<void> => {
+    if (transport !== "native") return;
+    digests = [];
+    for (const n of [7n, 7]) await call({ n }, { idempotencyKey: "k" });
+    assert.deepEqual(digests[0], digests[1]);
+    assert.equal(
+      (digests[0] as string[])[0],
+      createHash("sha256")
+        .update(any.encode({ n: 7n }))
+        .digest("hex"),
+    );
+  };
+  return withMethod(unary(z.object({ n: z.number() }), z.unknown(), { idempotency: "once" }), use, undefined, {
+    replyStore,
+  });
+});
+
+test("curl gets plain JSON, and can send it where the schema coerces", async () => {
+  await withCurl(
+    unary(),
+    async (post) => assert.deepEqual((await post("{}")).json, plain),
+    () => rich,
+  );
+  const Request = z.object({ at: z.coerce.date(), id: z.coerce.bigint() });
+  await withCurl(unary(Request, z.object({ at: z.date(), id: z.bigint() })), async (post) => {
+    const sent = { at: plain.at, id: "7" };
+    assert.deepEqual(await post(JSON.stringify(sent)), { status: 200, json: sent });
+  });
+});
+
+test("tags are data in a request that does not announce them", () =>
+  withCurl(unary(), async (post) => {
+    assert.deepEqual((await post('{"$bigint":"7"}')).json, { $bigint: "7" });
+    assert.deepEqual((await post('{"$bigint":"7"}', { "content-type": "application/json; type=pipit" })).json, {
+      $bigint: "7",
+    });
+  }));
+
+test("a client of version 1.0 gets no string where it expects a Date", () =>
+  withCurl(
+    unary(),
+    async (post) => assert.equal((await post("{}", { "pipit-json": "contract" })).status, 500),
+    () => at,
+  ));
+
+test("tags create only the listed types, within the limits", () =>
+  withCurl(unary(), async (post) => {
+    const invalid = [
+      '{"$regexp":"a"}',
+      '{"$date":"2030-02-30T00:00:00Z"}',
+      '{"$bigint":"0x10"}',
+      `{"$bigint":"${"9".repeat(3000)}"}`,
+      '{"$number":"1"}',
+      '{"$bytes":"*"}',
+      '{"$set":[1,1]}',
+      '{"$map":[[1]]}',
+      '{"$object":[]}',
+      `${'{"$set":['.repeat(600)}${"]}".repeat(600)}`,
+    ];
+    for (const body of invalid)
+      assert.equal((await post(body, typed)).json.code, "invalid_argument", body.slice(0, 40));
+    const listed = {
+      "content-type": 'application/json; type="pipit:/a,/__proto__/b,/constructor/prototype/b,/a/0,/c"',
+    };
+    assert.deepEqual((await post('{"a":[1]}', listed)).json, { a: [1], c: { $undefined: true } });
+    assert.ok(!("b" in {}));
+  }));
+
+test("OpenAPI describes Zod's dates and bigints as strings", () => {
+  const get = unary(z.object({ at: z.coerce.date() }), z.object({ id: z.bigint().nullable() }));
+  const { requestBody, responses }: Untyped = toOpenApi([service("values.One", { get })]).paths["/values.One/get"]
+    ?.post;
+  const propertiesOf = (body: Untyped): Untyped => body.content["application/json"].schema.properties;
+  assert.deepEqual(propertiesOf(requestBody).at, { type: "string", format: "date-time" });
+  assert.match(JSON.stringify(propertiesOf(responses[200]).id), /"string".*\[0-9\]/);
+});
+
+test("the issues of an invalid request are bounded, and their paths are keys", () => {
+  const Form = z.object({ "a.b": z.array(z.string("x".repeat(300))) });
+  return withMethod(unary(Form, z.void()), async (call, transport) => {
+    const issues = issuesOf(await failure(call({ "a.b": Array(20).fill(1) })));
+    const expected = Array.from({ length: 8 }, (_, i) => ({ path: ["a.b", i], message: `${"x".repeat(200)}…` }));
+    assert.deepEqual(issues, expected, transport);
+    assert.deepEqual(issuesOf(await failure(call(1)))[0]?.path, []);
+  });
+});

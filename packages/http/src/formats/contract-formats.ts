@@ -1,0 +1,83 @@
+import { jsonCodec, jsonVariants, writeUtf8 } from "@pipit/codec/internal";
+import type { MessageFormat } from "@pipit/connection/unstable";
+import { type Method, streamsInput } from "@pipit/core";
+import { getOrInsert } from "@pipit/core/internal";
+import type { MethodFormat } from "@pipit/grpc/internal";
+import { declaredErrorType } from "../rules/errors.ts";
+import { mediaTypeOf } from "../rules/headers.ts";
+import {
+  hasUntypedMessages,
+  parseTypedParameter,
+  restoreUndefined,
+  stringifyRequest,
+  typedMediaType,
+} from "../rules/typed-json.ts";
+
+/** The formats of a method's messages, with what the negotiation of typed JSON adds. */
+export interface HttpFormat extends MethodFormat {
+  /** Server: the formats that keep types, if replies are sent without. Reply schemas validate the typed value. */
+  readonly typed?: MethodFormat;
+  /** Client: reads a unary response that has tags. Set only if a message of the method may need tags. */
+  readonly typedResponse?: MessageFormat;
+}
+
+const servers = new WeakMap<Method, Readonly<Record<"typed" | "plain" | "earlier", HttpFormat>>>();
+
+/** The formats in which a value without a schema must be plain JSON. */
+export function strictFormat(method: Method): MethodFormat {
+  return formatOf(method, jsonCodec);
+}
+
+/** The formats with which a client sends and reads the contract's JSON. */
+export function clientFormat(method: Method): HttpFormat {
+  if (!hasUntypedMessages(method)) return strictFormat(method);
+  const { request } = jsonVariants(method.request);
+  const single: MessageFormat = {
+    encodeTo(writer, value) {
+      const text = stringifyRequest(method.request, value);
+      writer.reserve(3 * text.length);
+      writer.pos += writeUtf8(writer.bytes, writer.pos, text);
+    },
+    decodeFrom: (reader) => request.decodeFrom(reader),
+  };
+  return {
+    ...formatOf(method, (source) => jsonVariants(source).typed),
+    request: streamsInput(method) ? request : single,
+    typedResponse: jsonVariants(method.response).unmarked,
+  };
+}
+
+/** The formats with which a server reads and answers a request in the contract's JSON. */
+export function serverFormat(method: Method, contentType: string | undefined, isPipitClient: boolean): HttpFormat {
+  const { typed, plain, earlier } = getOrInsert(servers, method, () => serverFormats(method));
+  const list = parseTypedParameter(contentType);
+  const format = list !== undefined ? typed : isPipitClient ? earlier : plain;
+  if (mediaTypeOf(contentType) === typedMediaType) return { ...format, request: jsonVariants(method.request).unmarked };
+  if (!list || streamsInput(method) || "~def" in Object(method.request)) return format;
+  const request: MessageFormat = {
+    encodeTo: (writer, value) => typed.request.encodeTo(writer, value),
+    decodeFrom: (reader) => restoreUndefined(plain.request.decodeFrom(reader), list),
+  };
+  return { ...typed, request };
+}
+
+function serverFormats(method: Method): Record<"typed" | "plain" | "earlier", HttpFormat> {
+  const typed = formatOf(method, (source) => jsonVariants(source).typed);
+  const plain = { ...formatOf(method, (source) => jsonVariants(source).plain), typed };
+  // A client of version 1.0 would take a string for a `Date`, unless a Standard Schema checks the reply.
+  const isChecked = (source: unknown): boolean => source !== undefined && !("~def" in (source as object));
+  const earlier = formatOf(method, (source) => (isChecked(source) ? jsonVariants(source).plain : jsonCodec(source)));
+  return { typed, plain, earlier: { ...earlier, typed } };
+}
+
+function formatOf(method: Method, codecOf: (source: unknown) => MessageFormat): MethodFormat {
+  const errors = Object.entries(method.errors).map(
+    ([name, source]) => [name, { type: declaredErrorType(name), format: codecOf(source) }] as const,
+  );
+  return {
+    path: `/${encodeURIComponent(method.service)}/${encodeURIComponent(method.name)}`,
+    request: codecOf(method.request),
+    response: codecOf(method.response),
+    errors: new Map(errors),
+  };
+}
