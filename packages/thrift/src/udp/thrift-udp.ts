@@ -73,7 +73,7 @@ class ThriftUdpConnection extends DatagramConnection {
   }
 
   get available(): boolean {
-    return this.openCalls < this.options.limits.maxStreams && this.isWritable;
+    return this.openCalls < this.options.limits.maxStreams && this.isWritable();
   }
 
   start(outgoing: OutgoingCall): UnaryClientCall {

@@ -87,12 +87,12 @@ export abstract class DatagramConnection implements DatagramHandler {
   }
 
   /** Whether the socket is ready and keeps up with the calls. If it does not keep up, `onRoom` is called later. */
-  protected get isWritable(): boolean {
+  protected isWritable(): boolean {
     if (this.state !== "ready" || this.#stopDrainPoll !== undefined) return false;
     if (this.socket?.isBackedUp?.() !== true) return true;
     this.#stopDrainPoll = this.options.clock.after(drainPollMs, () => {
       this.#stopDrainPoll = undefined;
-      if (this.isWritable) this.options.handler.onRoom?.();
+      if (this.isWritable()) this.options.handler.onRoom?.();
     });
     return false;
   }

@@ -56,7 +56,7 @@ export class UdpConnection extends DatagramConnection implements ClientConnectio
 
   get available(): boolean {
     const maxCalls = Math.min(this.#settings.maxCallsInFlight, this.options.limits.maxStreams);
-    return this.openCalls < maxCalls && this.isWritable;
+    return this.openCalls < maxCalls && this.isWritable();
   }
 
   start(outgoing: OutgoingCall): UdpClientCall {
