@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { lingerMs } from "@pipit/connection/unstable";
 import { type ServeOptions, type StreamPeer, systemClock, type Wire, type WireConnection } from "@pipit/core";
-import { loadBuiltin } from "@pipit/core/internal";
+import { loadBuiltin, startPeerTimeout } from "@pipit/core/internal";
 import { TcpStream } from "@pipit/transport-tcp/internal";
 import { type Handshake, webSocketAcceptor } from "./acceptor.ts";
 import { WebSocketServerStream } from "./server-stream.ts";
@@ -58,7 +58,7 @@ export function rejectUpgrade(socket: Duplex, { status, message, headers }: Reje
   };
   // node:http has removed its listeners and timeouts from the socket.
   const destroy = (): void => void socket.destroy();
-  socket.on("error", destroy).on("close", systemClock.after(lingerMs, destroy, { background: true }));
+  socket.on("error", destroy).on("close", startPeerTimeout(systemClock, lingerMs, destroy));
   socket.resume().end(responseHeaders(status, fields) + body);
 }
 

@@ -1,4 +1,5 @@
 import { isRpcError, RpcError, systemClock } from "@pipit/core";
+import { startPeerTimeout } from "@pipit/core/internal";
 
 /** The database connection that the store needs. `PoolClient` of `pg` implements it. */
 export interface PostgresConnection {
@@ -88,9 +89,8 @@ function stepMs(remainingMs: number, timeoutMs: number): number {
 /** Returns the result of `pending`. @throws Error if it takes more than `ms` milliseconds */
 export function within<T>(ms: number, pending: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const cancel = systemClock.after(ms, () =>
-      reject(new Error(`No answer from PostgreSQL within ${Math.round(ms)} ms`)),
-    );
+    const onTimeout = (): void => reject(new Error(`No answer from PostgreSQL within ${Math.round(ms)} ms`));
+    const cancel = startPeerTimeout(systemClock, ms, onTimeout, { background: false });
     void pending.then(resolve, reject).finally(cancel);
   });
 }

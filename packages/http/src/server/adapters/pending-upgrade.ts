@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { type EndOptions, isRpcError } from "@pipit/core";
-import { warn } from "@pipit/core/internal";
+import { startPeerTimeout, warn } from "@pipit/core/internal";
 import { httpStatusOf } from "../../rules/codes.ts";
 import { type Rejection, rejectUpgrade } from "../../websocket/upgrade.ts";
 import type { Abortable } from "./node-connection.ts";
@@ -22,7 +22,7 @@ export class PendingUpgrade implements Abortable {
     this.#socket = socket;
     this.#onEnd = onEnd;
     const timeout = { status: 503, message: "Timed out while checking the request (limits.handshakeTimeoutMs)" };
-    this.#stopTimer = clock.after(limits.handshakeTimeoutMs, () => this.#end(timeout), { background: true });
+    this.#stopTimer = startPeerTimeout(clock, limits.handshakeTimeoutMs, () => this.#end(timeout));
     // node:http has removed its listeners, so a reset by the client would end the process.
     socket.on("error", this.#onError);
     new Promise((resolve) => resolve(hook()))
