@@ -14,12 +14,8 @@ import type { ServerCall } from "./call/server-call.ts";
  * promise, timer or AbortController. Otherwise the call is subscribed to cancellation and its deadline.
  */
 export function runCall(call: ServerCall, host: OnceHost): void {
-  if (call.open && mustWaitToDecode(call)) runWhenMemoryIsFree(call, host);
+  if (call.open && mustWaitToDecode(call)) waitToDecode(call, () => runNow(call, host));
   else runNow(call, host);
-}
-
-function runWhenMemoryIsFree(call: ServerCall, host: OnceHost): void {
-  waitToDecode(call, () => runNow(call, host));
 }
 
 function runNow(call: ServerCall, host: OnceHost): void {
@@ -54,7 +50,7 @@ function validateAndRun(call: ServerCall, validator: Validator, request: unknown
     return rejectRequest(call, error);
   }
   if (!(valid instanceof Promise)) return runWithInput(call, valid.value);
-  // A temporary error, so that a `once` call releases its key and a retry can run.
+  // A `once` call releases its key, so that a retry can run.
   const abandon = (): void =>
     rejectRequest(
       call,
@@ -77,7 +73,7 @@ function runWithInput(call: ServerCall, input: unknown): void {
   let result: unknown;
   try {
     if (!call.entry.isPlain) acceptStream(call);
-    result = contextEnabled() ? invokeInContext(call, input) : invoke(call, input);
+    result = contextEnabled() ? runInContext(call, () => invoke(call, input)) : invoke(call, input);
   } catch (error) {
     return finishWithError(call, error);
   }
@@ -92,10 +88,6 @@ function acceptStream(call: ServerCall): void {
   if (call.requests === undefined && !streamsOutput(call.method)) return;
   call.watch();
   call.incoming.accept();
-}
-
-function invokeInContext(call: ServerCall, input: unknown): unknown {
-  return runInContext(call, () => invoke(call, input));
 }
 
 function finishLater(call: ServerCall, result: PromiseLike<unknown>): void {

@@ -188,14 +188,9 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     const arrivedAtMs = this.#scheduler?.sample() ?? (callEnd.hasSubscribers ? this.clock.now() : undefined);
     const scope = environment?.scope ?? this.#newScope();
     const call = new ServerCall(this, incoming, entry, scope, environment, arrivedAtMs);
-    scope.runInAsyncScope(this.#begin, this, call);
-  }
-
-  #begin(call: ServerCall): void {
     const observer = this.#observers.current;
-    // `bind`, since a closure would make every call allocate its context, even without an observer.
-    if (observer === undefined) this.#enter(call);
-    else call.observe(observer, this.#enter.bind(this, call));
+    if (observer === undefined) scope.runInAsyncScope(this.#enter, this, call);
+    else scope.runInAsyncScope(() => call.observe(observer, () => this.#enter(call)));
   }
 
   #enter(call: ServerCall): void {

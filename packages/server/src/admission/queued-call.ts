@@ -30,13 +30,13 @@ export class QueuedCall implements Waiting, WheelEntry {
   wait(expires = true): void {
     const { call } = this;
     call.incoming.handler = call;
-    call.whenEnded = () => this.#gone();
+    call.whenEnded(() => this.#gone());
     if (expires) call.core.wheel.add(this);
   }
 
   /** Stops waiting, because the call was admitted or evicted. Returns the call. */
   leave(): ServerCall {
-    this.call.whenEnded = undefined;
+    this.call.whenEnded(undefined);
     this.call.core.wheel.remove(this);
     return this.call;
   }

@@ -23,11 +23,11 @@ export function awaitHook<T>(
     else stopTimer = core.clock.after(graceMs, () => call.release(), { background: true });
   };
   const settle = (): void => {
-    call.whenEnded = undefined;
+    call.whenEnded(undefined);
     stopTimer?.();
   };
   call.watch();
-  if (call.open) call.whenEnded = startTimer;
+  if (call.open) call.whenEnded(startTimer);
   else startTimer();
   Promise.resolve(pending).then(
     (value) => (settle(), onValue(value)),

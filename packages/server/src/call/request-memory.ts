@@ -89,9 +89,9 @@ export function waitToDecode(call: ServerCall, run: () => void): void {
   heap.waiting.set(call, run);
   waitingHandlers.add(heap);
   if (heap.cancelDeadlockCheck === undefined) checkDeadlockLater(heap, call);
-  call.whenEnded = () => {
+  call.whenEnded(() => {
     if (stopWaiting(heap, call)) void Promise.resolve().then(() => call.scope.runInAsyncScope(run));
-  };
+  });
   call.watch();
 }
 
@@ -172,7 +172,7 @@ function runWaiting(): void {
     for (const [call, run] of heap.waiting) {
       if (!hasShare(heap)) break;
       stopWaiting(heap, call);
-      call.whenEnded = undefined;
+      call.whenEnded(undefined);
       call.scope.runInAsyncScope(run);
     }
   }

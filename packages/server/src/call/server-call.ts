@@ -313,7 +313,7 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
   }
 
   /** Sets the callback for when the call ends for its caller. Replaces the previous callback. */
-  set whenEnded(callback: (() => void) | undefined) {
+  whenEnded(callback: (() => void) | undefined): void {
     this.#whenEnded = callback;
   }
 

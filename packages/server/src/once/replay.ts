@@ -38,7 +38,7 @@ async function replayIntercepted(
 ): Promise<void> {
   // Nothing awaits the reply if an interceptor rejects the call.
   ignoreRejection(stored);
-  const ended = new Promise<never>((_, reject) => (call.whenEnded = () => reject(RpcError.from(call.cancelled))));
+  const ended = new Promise<never>((_, reject) => call.whenEnded(() => reject(RpcError.from(call.cancelled))));
   ignoreRejection(ended);
   call.watch();
   /** Stays undefined unless every interceptor has let the call pass. */
