@@ -65,7 +65,7 @@ function validateAndRun(call: ServerCall, validator: Validator, request: unknown
 
 /** Ends a call before any interceptor or handler has run. */
 function rejectRequest(call: ServerCall, error: unknown): void {
-  endWithError(call, asUnhandled(call.core.judge(call, error)));
+  endWithError(call, asUnhandled(call.core.toCallerError(call, error)));
 }
 
 function runWithInput(call: ServerCall, input: unknown): void {
@@ -134,7 +134,7 @@ function returnedError(error: Error): TypeError {
 
 /** Ends the call after its handler threw or rejected. */
 function finishWithError(call: ServerCall, thrown: unknown): void {
-  endWithError(call, call.core.judge(call, thrown), thrown);
+  endWithError(call, call.core.toCallerError(call, thrown), thrown);
 }
 
 function endWithError(call: ServerCall, error: RpcError, thrown?: unknown): void {

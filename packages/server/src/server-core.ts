@@ -34,7 +34,7 @@ import { Admission, type Decision } from "./admission/admission.ts";
 import { CallScheduler } from "./admission/call-scheduler.ts";
 import { MethodLimiters } from "./admission/method-limiter.ts";
 import { callEnd, callStart, connectionRefused } from "./diagnostics.ts";
-import { judgeHandlerError } from "./call/handler-error.ts";
+import { mapHandlerError } from "./call/handler-error.ts";
 import { ErrorLog } from "./error-log.ts";
 import { Health, userServices } from "./built-in.ts";
 import { builtInEntry, type HandlerTable } from "./call/handler-table.ts";
@@ -167,7 +167,12 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     return this.accepting;
   }
 
+  /** @deprecated Use {@link onConnectionRejected}. Transports written for earlier releases call this name. */
   onTurnedAway(peer: StreamPeer, error: unknown): void {
+    this.onConnectionRejected(peer, error);
+  }
+
+  onConnectionRejected(peer: StreamPeer, error: unknown): void {
     if (connectionRefused.hasSubscribers) this.home.runInAsyncScope(() => connectionRefused.publish({ peer, error }));
   }
 
@@ -253,8 +258,8 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     return toHex(this.resolved.random.bytes(8));
   }
 
-  judge(call: ServerCall, thrown: unknown): RpcError {
-    const { reply, unexpected, id } = judgeHandlerError(thrown, () => this.createId());
+  toCallerError(call: ServerCall, thrown: unknown): RpcError {
+    const { reply, unexpected, id } = mapHandlerError(thrown, () => this.createId());
     // Handlers commonly throw after a cancellation or at the deadline, which a nested call may hit first.
     if (unexpected && call.cancelled === undefined && !isOwnDeadline(call, thrown)) this.reportError(call, thrown, id);
     return reply;

@@ -15,7 +15,9 @@ export async function authenticatePeer(peer: StreamPeer, { acceptor, clock, limi
     });
     return await Promise.race([acceptor.authenticate?.(peer), late]);
   } catch (error) {
-    acceptor.onTurnedAway?.(peer, error);
+    if (acceptor.onConnectionRejected !== undefined) acceptor.onConnectionRejected(peer, error);
+    // oxlint-disable-next-line typescript/no-deprecated -- acceptors written for earlier releases have only this name
+    else acceptor.onTurnedAway?.(peer, error);
     throw error;
   } finally {
     stopTimer?.();

@@ -75,7 +75,7 @@ export class AccessControl {
 const prepareCheck: Check = {
   ask: (call) => call.environment?.prepare?.(),
   accept: () => undefined,
-  toError: (call, thrown) => call.core.judge(call, thrown),
+  toError: (call, thrown) => call.core.toCallerError(call, thrown),
 };
 
 function identifyCheck(identify: Identify<unknown>): Check {
@@ -92,7 +92,7 @@ function identifyCheck(identify: Identify<unknown>): Check {
       }
       call.setUser(user, id);
     },
-    toError: (call, thrown) => call.core.judge(call, thrown),
+    toError: (call, thrown) => call.core.toCallerError(call, thrown),
   };
 }
 
@@ -112,7 +112,7 @@ function authorizeCheck(authorize: Authorize): Check {
         "PipitWarning",
       );
     },
-    toError: (call, thrown) => (isRpcError(thrown) ? thrown : call.core.judge(call, thrown)),
+    toError: (call, thrown) => (isRpcError(thrown) ? thrown : call.core.toCallerError(call, thrown)),
   };
 }
 

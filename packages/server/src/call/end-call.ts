@@ -32,7 +32,7 @@ export function endWith(call: ServerCall, error: RpcError): void {
 
 /** Fails a call with the error that its handler threw. Reports unexpected errors to `onError`. */
 export function endWithThrown(call: ServerCall, thrown: unknown): void {
-  endWith(call, call.core.judge(call, thrown));
+  endWith(call, call.core.toCallerError(call, thrown));
 }
 
 /** Fails a call whose reply, item or trailers cannot be encoded. That is a handler bug, so `onError` gets it too. */

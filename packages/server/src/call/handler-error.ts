@@ -10,7 +10,7 @@ export interface HandlerFailure {
 }
 
 /** The error for the caller, and whether the handler's error was unexpected. */
-export interface HandlerErrorVerdict {
+export interface MappedError {
   readonly reply: RpcError;
   readonly unexpected: boolean;
 }
@@ -22,10 +22,7 @@ export interface HandlerErrorVerdict {
  * An `RpcError` from a nested call keeps its code, since the caller can act on it. Its message names internal
  * addresses, so it is only logged.
  */
-export function judgeHandlerError(
-  thrown: unknown,
-  createId: () => string,
-): HandlerErrorVerdict & { readonly id: string } {
+export function mapHandlerError(thrown: unknown, createId: () => string): MappedError & { readonly id: string } {
   if (isRpcError(thrown) && thrown.record === undefined) {
     // A copy made by `RpcError.with` has the nested call's `handled`, which does not apply to this call.
     const reply = isFromCall(thrown) ? RpcError.with(thrown, thrown.message, { handled: "yes" }) : thrown;

@@ -58,7 +58,7 @@ export interface CallHost {
   /** Records that a call was cancelled or timed out. */
   countCancel(call: ServerCall): void;
   /** Converts a value thrown by a handler to the caller's error. Reports unexpected errors to `onError`. */
-  judge(call: ServerCall, thrown: unknown): RpcError;
+  toCallerError(call: ServerCall, thrown: unknown): RpcError;
   reportError(call: ServerCall, error: unknown, id: string): void;
   /** Accounts for a call whose handler has ended, or will never run. */
   countEnd(call: ServerCall): void;
@@ -389,7 +389,7 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
       const trailers = trailersWith(error, this.#trailers, this.incoming);
       this.incoming.fail(errorToSend(this, error), trailers, this.#retriesLeft());
     } catch (thrown) {
-      return this.fail(this.core.judge(this, unsendable(error, thrown)));
+      return this.fail(this.core.toCallerError(this, unsendable(error, thrown)));
     }
     this.#failedWith = error.code;
     this.#finish();

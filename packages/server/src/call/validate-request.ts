@@ -56,7 +56,7 @@ function requireValid(result: Awaited<Validation>): ValidRequest {
 
 /** Converts a validator's exception to the caller's error. Only an `RpcError` is exposed; others are just logged. */
 function validatorFailure(call: ServerCall, thrown: unknown): RpcError {
-  if (isRpcError(thrown)) return call.core.judge(call, thrown);
+  if (isRpcError(thrown)) return call.core.toCallerError(call, thrown);
   const id = call.core.createId();
   if (call.cancelled === undefined) call.core.reportError(call, thrown, id);
   return new RpcError("internal", `Request could not be validated: the validator threw, error id ${id}`);

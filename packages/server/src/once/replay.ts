@@ -97,6 +97,6 @@ function endWithStored(call: ServerCall, stored: StoredReply): void {
 
 /** Fails a duplicate. Never with `handled: "no"`, which invites the caller to repeat the operation under a new key. */
 function endWithThrown(call: ServerCall, thrown: unknown): void {
-  const error = call.core.judge(call, thrown);
+  const error = call.core.toCallerError(call, thrown);
   endWith(call, error.handled === "no" ? RpcError.with(error, error.message, { handled: "maybe" }) : error);
 }

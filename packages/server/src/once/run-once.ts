@@ -184,7 +184,7 @@ function committing(call: ServerCall, claim: Extract<ReplyClaim, { type: "claime
       try {
         stored = storedError(call, errorToSend(call, error));
       } catch (failure) {
-        return fail(call.core.judge(call, unsendable(error, failure)));
+        return fail(call.core.toCallerError(call, unsendable(error, failure)));
       }
       return keep(stored, give, thrown);
     }
