@@ -15,7 +15,7 @@ test("with keys, members talk, and one with another key hears and tells nothing 
     await stranger.registry.register(greeter("s"));
     for (const { event } of [a, stranger]) assert.match((await event("keyMismatch")).from, /^127\.0\.0\.1:\d+$/);
     assert.match(
-      stranger.registry.obstacle?.("greeter") ?? "",
+      stranger.registry.unavailableReason?.("greeter") ?? "",
       /^127\.0\.0\.1:\d+ and this process have different keys/,
     );
     assert.equal(read(await stranger.registry.list("greeter")), "s up");

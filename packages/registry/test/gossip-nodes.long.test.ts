@@ -197,8 +197,8 @@ test(
       const second = await cluster.add("b");
       const lost = await cluster.add("c", { seeds: ["127.0.0.1:9"], joinTimeoutMs: 50 });
       assert.deepEqual(await lost.event("notJoined"), { type: "notJoined", seeds: ["127.0.0.1:9"] });
-      assert.equal(lost.registry.obstacle?.("greeter"), "no member has answered at 127.0.0.1:9");
-      assert.equal(first.registry.obstacle?.("greeter"), undefined);
+      assert.equal(lost.registry.unavailableReason?.("greeter"), "no member has answered at 127.0.0.1:9");
+      assert.equal(first.registry.unavailableReason?.("greeter"), undefined);
       await second.registry.register(greeter("b"));
       for (const { events } of [first, second]) assert.ok(events.every(({ type }) => type !== "notJoined"));
     }),

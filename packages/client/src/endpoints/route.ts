@@ -275,8 +275,11 @@ export class Route implements WaitQueue {
   }
 
   #registryReason(): string | undefined {
+    const { registry } = this.#options;
     try {
-      return syncResult("registry.obstacle()", this.#options.registry?.obstacle?.(this.text));
+      // The earlier name wins, since a program may override it on a built-in registry, which has both.
+      const name = registry !== undefined && "obstacle" in registry ? "obstacle" : "unavailableReason";
+      return syncResult(`registry.${name}()`, registry?.[name]?.(this.text));
     } catch (error) {
       return warn(error);
     }

@@ -373,11 +373,12 @@ test("a call fails with the registry's error if the registry refuses to look up 
 test("a call that finds no server quotes what is in the registry's way", async () => {
   const clock = fakeClock();
   const never = deferred();
-  const obstacle = (service: string): string => `nobody has answered for ${service}`;
-  for (const instances of [undefined, []]) {
+  const reason = (service: string): string => `nobody has answered for ${service}`;
+  const cases = ["unavailableReason", "obstacle"].flatMap((name) => [{ name }, { name, instances: [] }]);
+  for (const { name, instances } of cases) {
     const registry = {
       ...memoryRegistry(),
-      obstacle,
+      [name]: reason,
       async *watch() {
         if (instances !== undefined) yield { revision: 1, instances };
         await never.promise;

@@ -498,11 +498,11 @@ const clientRows: readonly CallRow[] = [
     }),
   },
   {
-    name: "ClientOptions.target: obstacle of a registry",
+    name: "ClientOptions.target: unavailableReason of a registry",
     result: "deadline_exceeded",
     setup: (hook) => ({
       registry: registryWith((real) => ({
-        obstacle: hook.fn(),
+        unavailableReason: hook.fn(),
         async *watch(service, options) {
           await hook.recovered;
           yield* real.watch(service, options);

@@ -169,5 +169,7 @@ export interface Registry {
    * Explains why no instance of a service may be known, such as an unreachable registry server, or returns `undefined`.
    * Call errors quote the text. Registries without external dependencies omit this method.
    */
+  unavailableReason?(service: string): string | undefined;
+  /** @deprecated Use {@link unavailableReason}. If a registry has both, clients call this one. */
   obstacle?(service: string): string | undefined;
 }

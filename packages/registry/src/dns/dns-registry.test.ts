@@ -230,7 +230,7 @@ test("a name without an address is reported once, and again after it had some", 
   await clock.advance(60_000);
   const told = { type: "noAddress", service: "greeter", name: "misspelled:80" };
   assert.deepEqual(events, [told]);
-  assert.equal(registry.obstacle?.("greeter"), 'DNS has no address for "misspelled:80"');
+  assert.equal(registry.unavailableReason?.("greeter"), 'DNS has no address for "misspelled:80"');
   resolver.v4.set("misspelled", ["10.0.0.1"]);
   await clock.advance(10_000);
   resolver.v4.delete("misspelled");

@@ -130,8 +130,13 @@ class DnsRegistry implements Registry {
     );
   }
 
+  unavailableReason(service: string): string | undefined {
+    return this.#pollers.get(service)?.unavailableReason;
+  }
+
+  /** @deprecated Use {@link unavailableReason}. */
   obstacle(service: string): string | undefined {
-    return this.#pollers.get(service)?.obstacle;
+    return this.unavailableReason(service);
   }
 
   report(instanceId: string): void {
@@ -188,7 +193,7 @@ class ServicePoller {
   /** Time at which the service's latest DNS lookup began. */
   #startedAtMs = 0;
   /** Explanation, for error messages, of why the last DNS lookup found no address; undefined if it found any. */
-  obstacle: string | undefined;
+  unavailableReason: string | undefined;
   /** Whether a broken connection was reported since the last lookup began, so its answer may be outdated. */
   #isReported = false;
   #cancelTimer: (() => void) | undefined;
@@ -233,7 +238,7 @@ class ServicePoller {
     this.#isReported = false;
     const round = await this.#settings.inOwnContext(() => this.#lookup.run());
     if (this.#stopped) return;
-    this.obstacle = obstacleOf(round, this.#name);
+    this.unavailableReason = unavailableReasonOf(round, this.#name);
     this.#report(round);
     if (round.endpoints !== undefined) this.#publishEndpoints(round.endpoints);
     for (const listener of this.#listeners.splice(0)) listener(round);
@@ -283,7 +288,7 @@ class ServicePoller {
   }
 }
 
-function obstacleOf({ endpoints, failures: [failure] }: DnsRound, name: string): string | undefined {
+function unavailableReasonOf({ endpoints, failures: [failure] }: DnsRound, name: string): string | undefined {
   if (endpoints !== undefined && endpoints.length > 0) return undefined;
   if (failure === undefined) return `DNS has no address for "${name}"`;
   return `looking up "${failure.name}" failed: ${messageOf(failure.error)}`;

@@ -198,9 +198,14 @@ class SocketGossipRegistry implements GossipRegistry {
     });
   }
 
-  obstacle(): string | undefined {
+  unavailableReason(): string | undefined {
     if (this.#seedResolver === undefined || this.#joinWait.hasJoined) return undefined;
     return this.#fault ?? `no member has answered at ${this.#seeds.join(", ") || "any seed"}`;
+  }
+
+  /** @deprecated Use {@link unavailableReason}. */
+  obstacle(): string | undefined {
+    return this.unavailableReason();
   }
 
   close(): Promise<void> {

@@ -39,11 +39,11 @@ test("a registry whose server does not answer tells why, until it does", async (
   const registry = remoteRegistry(server.driver(), { clock, ...quiet });
   const first = registry.watch("greeter")[Symbol.asyncIterator]().next();
   await clock.advance(1);
-  assert.match(registry.obstacle?.("greeter") ?? "", /^.+: .+/);
+  assert.match(registry.unavailableReason?.("greeter") ?? "", /^.+: .+/);
   server.setUp(true);
   await clock.advance(20_000);
   await first;
-  assert.equal(registry.obstacle?.("greeter"), undefined);
+  assert.equal(registry.unavailableReason?.("greeter"), undefined);
   await registry.close();
 });
 

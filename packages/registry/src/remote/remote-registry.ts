@@ -128,9 +128,14 @@ class RemoteRegistry implements Registry {
     return holdProcess(snapshot);
   }
 
-  obstacle(service: string): string | undefined {
+  unavailableReason(service: string): string | undefined {
     const failure = this.#watchers.get(service)?.failure;
     return failure === undefined ? undefined : `${this.#driver.server}: ${messageOf(failure)}`;
+  }
+
+  /** @deprecated Use {@link unavailableReason}. */
+  obstacle(service: string): string | undefined {
+    return this.unavailableReason(service);
   }
 
   async close(): Promise<void> {
