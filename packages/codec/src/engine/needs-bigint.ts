@@ -3,13 +3,20 @@ import { isSmallBigint } from "./value-forms.ts";
 
 /** Ends the search among the wrappers and union members of a value's schema, which may be endless. */
 const maxAlternatives = 256;
+/** Ends the search in a large message, since it costs more for each value than validation does. */
+const maxValues = 2000;
 
 /**
  * Whether a value has a small bigint where the schema is known to take no number. Trying the value's lossy form would
  * then only run the schema's refinements one more time.
  */
-export function needsBigint(schemas: readonly unknown[], value: unknown): boolean {
+export function needsBigint(
+  schemas: readonly unknown[],
+  value: unknown,
+  budget: { values: number } = { values: maxValues },
+): boolean {
   if (schemas.length === 0 || value === null || (typeof value !== "object" && !isSmallBigint(value))) return false;
+  if (--budget.values < 0) return false;
   const all = new Set(schemas);
   const leaves: Members[] = [];
   for (const part of all) {
@@ -26,10 +33,10 @@ export function needsBigint(schemas: readonly unknown[], value: unknown): boolea
   const items = leaves.flatMap((leaf) => partsOf(leaf, "items"));
   const shapes = leaves.flatMap((leaf) => partsOf(leaf, "fields")) as Members[];
   const isCollection = Array.isArray(value) || value instanceof Set || value instanceof Map;
-  if (isCollection) return [...(value as unknown[]).values()].some((item) => needsBigint(items, item));
+  if (isCollection) return [...(value as unknown[]).values()].some((item) => needsBigint(items, item, budget));
   return Object.entries(value).some(([key, member]) => {
     const fields = shapes.filter((shape) => Object.hasOwn(shape, key)).map((shape) => shape[key]);
-    return needsBigint([...fields, ...items], member);
+    return needsBigint([...fields, ...items], member, budget);
   });
 }
 

@@ -31,7 +31,7 @@ export function runSchema(schema: StandardSchemaV1, value: unknown, canWait = fa
   if (lossOf(value) === undefined || schema["~standard"].vendor === "pipit") return runOnce(schema, value, canWait);
   const [first, second] = formsOf(value);
   const proceed = (result: StandardResult<unknown>): Validation =>
-    result.issues?.some((issue) => concernsLoss(issue, value)) ? runOnce(schema, second, canWait) : result;
+    result.issues && concernsLoss(result.issues, value) ? runOnce(schema, second, canWait) : result;
   const result = runOnce(schema, first, canWait);
   return result instanceof Promise ? result.then(proceed) : proceed(result);
 }
@@ -86,7 +86,9 @@ interface Zod extends StandardSchemaV1 {
 const waitingSchemas = new WeakMap<Zod, boolean>();
 
 function isZod(schema: StandardSchemaV1): schema is Zod {
-  return typeof (schema as Partial<Zod>).safeParseAsync === "function";
+  const { _zod, safeParseAsync } = schema as Partial<Zod>;
+  if (typeof safeParseAsync !== "function") return false;
+  return _zod === undefined ? "_parseSync" in schema : typeof _zod.run === "function";
 }
 
 /** Whether a Zod schema may be asynchronous. Other schemas run synchronously, which is several times as fast. */

@@ -17,8 +17,13 @@ export type Members = Readonly<Record<string, unknown>>;
 export function partsOf(part: unknown, kind: keyof typeof names): unknown[] {
   if (typeof part !== "object" || part === null) return [];
   const found = names[kind].map((name): unknown => {
-    const member = ((part as Members)["def"] as Members | undefined)?.[name] ?? (part as Members)[name];
-    return typeof member === "function" ? member.call(part) : member;
+    try {
+      const member = ((part as Members)["def"] as Members | undefined)?.[name] ?? (part as Members)[name];
+      return typeof member === "function" ? member.call(part) : member;
+    } catch {
+      // Zod's `value` throws for a literal with several values.
+      return undefined;
+    }
   });
   return [...new Set(found.flat())].filter((member) => typeof member === "object" && member !== null);
 }

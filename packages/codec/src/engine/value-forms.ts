@@ -55,19 +55,28 @@ export function isSmallBigint(value: unknown): value is bigint {
   return typeof value === "bigint" && Number.isSafeInteger(Number(value));
 }
 
-/** Whether an issue is about a value that differs between the forms of `message`. If not, the other form has it too. */
-export function concernsLoss({ path = [] }: StandardIssue, message: unknown): boolean {
-  let value = exactForm(message);
+/** Whether an issue is about a value that differs between the forms of `message`. If not, both forms are invalid. */
+export function concernsLoss(issues: readonly StandardIssue[], message: unknown): boolean {
+  const isLost = lossOf(message) === "bigint" ? isSmallBigint : (one: unknown): boolean => one === undefined;
+  // Each value is visited once, however many issues lead to it.
+  const values = new Set(issues.map((issue) => valueAt(exactForm(message), issue)));
+  for (const value of values) {
+    if (isLost(value)) return true;
+    for (const child of childrenOf(value)) values.add(child);
+  }
+  return false;
+}
+
+/** The value that an issue is about, or else the innermost value on its path. */
+function valueAt(message: unknown, { path = [] }: StandardIssue): unknown {
+  let value = message;
   for (const part of path) {
+    const key = typeof part === "object" ? part?.key : part;
     // Validators differ in how they name the items of a `Map` or `Set`.
-    if (!Array.isArray(value) && !isPlain(value)) break;
-    const key = typeof part === "object" ? part.key : part;
-    if (!Object.hasOwn(value, key)) break;
+    if (!(Array.isArray(value) || isPlain(value)) || !Object.hasOwn(value, key)) break;
     value = (value as Record<PropertyKey, unknown>)[key];
   }
-  const isLost = lossOf(message) === "bigint" ? isSmallBigint : (one: unknown): boolean => one === undefined;
-  const contains = (one: unknown): boolean => isLost(one) || childrenOf(one).some(contains);
-  return contains(value);
+  return value;
 }
 
 function lose(value: unknown, loss: Loss): unknown {

@@ -77,14 +77,18 @@ test("a bigint does not make a refinement run twice", async () => {
   let runs = 0;
   const count = async (): Promise<boolean> => ++runs > 0;
   const schemas = [
-    z.object({ code: z.string().refine(count), ids: z.array(z.bigint().nullable()) }),
+    z.object({
+      kind: z.literal([1n, 2n]).optional(),
+      code: z.string().refine(count),
+      ids: z.array(z.bigint().nullable()),
+    }),
     zod3.object({ code: zod3.string().refine(count), ids: zod3.array(zod3.bigint().nullable()) }).refine(Boolean),
     v.objectAsync({ code: v.pipeAsync(v.string(), v.checkAsync(count)), ids: v.array(v.nullable(v.bigint())) }),
   ];
   for (const schema of schemas) {
     await withMethod(unary(schema, z.object({ ids: z.array(z.bigint()) })), async (call) => {
       runs = 0;
-      assert.deepEqual([await call({ code: "a", ids: [7n] }), runs], [{ ids: [7n] }, 1]);
+      assert.deepEqual([await call({ kind: 1n, code: "a", ids: [7n] }), runs], [{ ids: [7n] }, 1]);
     });
   }
 });
@@ -124,6 +128,13 @@ test("curl gets plain JSON, and can send it where the schema coerces", async () 
     assert.deepEqual(await post(JSON.stringify(sent)), { status: 200, json: sent });
   });
 });
+
+test("curl can read the issues of an invalid request", () =>
+  withCurl(unary(z.object({ tags: z.array(z.string("No text")) }), z.void()), async (post) => {
+    const { type, debug } = (await post('{"tags":[1]}')).json.details[0];
+    const fieldViolations = [{ field: "tags[0]", description: "No text" }];
+    assert.deepEqual([type, debug], ["google.rpc.BadRequest", { fieldViolations }]);
+  }));
 
 test("tags are data in a request that does not announce them", () =>
   withCurl(unary(), async (post) => {

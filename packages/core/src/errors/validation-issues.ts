@@ -4,7 +4,7 @@
  */
 import type { StandardIssue } from "@pipit/codec";
 import { concatBytes, issuePath, pathKeys } from "@pipit/codec/internal";
-import { type ErrorDetail, isRpcError, messageOf} from "./rpc-error.ts";
+import { type ErrorDetail, isRpcError, messageOf } from "./rpc-error.ts";
 
 /** One reason why a request is invalid. */
 export interface ValidationIssue {
@@ -19,6 +19,8 @@ export const maxIssues = 8;
 const maxMessageLength = 200;
 /** Leaves room for the error's message in gRPC's trailers, which many clients limit to 8 KiB. */
 const maxDetailBytes = 2560;
+/** How many issues are read from the detail of another server. */
+const maxViolations = 1024;
 
 const typeUrl = "type.googleapis.com/google.rpc.BadRequest";
 
@@ -31,14 +33,22 @@ const typeUrl = "type.googleapis.com/google.rpc.BadRequest";
  */
 export function issuesOf(error: unknown): ValidationIssue[] {
   const details: unknown = isRpcError(error) ? error.details : undefined;
-  const detail = Array.isArray(details)
-    ? (details as ErrorDetail[]).find((one) => one?.typeUrl === typeUrl)
-    : undefined;
-  if (!(detail?.value instanceof Uint8Array)) return [];
-  return readFields(detail.value, 1).map((violation) => {
-    const [field = "", message = ""] = [1, 2].map((n) => new TextDecoder().decode(readFields(violation, n).pop()));
-    return { path: pathKeys(`.${field}`) as (string | number)[], message };
-  });
+  return (Array.isArray(details) ? (details as ErrorDetail[]) : [])
+    .flatMap((detail) => badRequestOf(detail)?.fieldViolations ?? [])
+    .map(({ field, description }) => ({ path: pathKeys(`.${field}`) as (string | number)[], message: description }));
+}
+
+/** A `google.rpc.BadRequest` as ProtoJSON, with the fields that Pipit uses. */
+interface BadRequest {
+  readonly fieldViolations: readonly { readonly field: string; readonly description: string }[];
+}
+
+/** Decodes an error detail; undefined if it is of another type. */
+export function badRequestOf(detail: ErrorDetail | undefined): BadRequest | undefined {
+  if (detail?.typeUrl !== typeUrl || !(detail.value instanceof Uint8Array)) return undefined;
+  const text = (bytes: Uint8Array, number: number): string => new TextDecoder().decode(readFields(bytes, number).pop());
+  const violations = readFields(detail.value, 1).slice(0, maxViolations);
+  return { fieldViolations: violations.map((one) => ({ field: text(one, 1), description: text(one, 2) })) };
 }
 
 /** Encodes the first issues of a request as an error detail of bounded size. */

@@ -20,7 +20,7 @@ import {
   streamsInput,
   streamsOutput,
 } from "@pipit/core";
-import { decodedBytesSoFar, shouldStayEncoded } from "@pipit/core/internal";
+import { decodedBytesSoFar, shouldStayEncoded, badRequestOf } from "@pipit/core/internal";
 import {
   allDetails,
   CallFields,
@@ -242,7 +242,7 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
     const data = declared && all.find(({ typeUrl }) => typeUrl.endsWith(`/${declared.type}`));
     const json = data && new TextDecoder().decode(data.value).replace(typedMark, "");
     const debug: unknown = json ? JSON.parse(json) : undefined;
-    const details = all.map((detail) => (detail === data ? { ...detail, debug } : detail));
+    const details = all.map((detail) => ({ ...detail, debug: detail === data ? debug : badRequestOf(detail) }));
     const { code, message, retryAfterMs } = error;
     if (this.#close()) this.#responder.end({ code, message, details, retryAfterMs }, fields);
   }
