@@ -4,7 +4,7 @@ export {
   callingContext,
   contextEnabled,
   enableContext,
-  type RetryPurse,
+  type CallRetryBudget,
   runInContext,
   runsForOther,
 } from "./contract/call-context.ts";

@@ -150,7 +150,7 @@ export {
   /** @deprecated Internal to Pipit, and not meant for use by applications. */ type OptionNames,
   /** @deprecated Internal to Pipit, and not meant for use by applications. */ processWide,
   /** @deprecated Internal to Pipit, and not meant for use by applications. */ rejectCall,
-  /** @deprecated Internal to Pipit, and not meant for use by applications. */ type RetryPurse,
+  /** @deprecated Internal to Pipit, and not meant for use by applications. */ type CallRetryBudget as RetryPurse,
   /** @deprecated Internal to Pipit, and not meant for use by applications. */ runInContext,
   /** @deprecated Internal to Pipit, and not meant for use by applications. */ runInterceptors,
   /** @deprecated Internal to Pipit, and not meant for use by applications. */ runsForOther,

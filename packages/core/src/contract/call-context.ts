@@ -17,7 +17,7 @@ export interface CallContext {
   /** The call's routing tag, whether or not this server has that tag. The caller chooses it freely. */
   readonly tag?: string | undefined;
   /** The remaining retry budget. Each nested call takes a part, and returns what it does not use. */
-  readonly retries: RetryPurse;
+  readonly retries: CallRetryBudget;
   /**
    * Whether the call and its handler have ended. Work that the handler left running, such as a timer, then makes
    * independent calls. Optional for user-made contexts.
@@ -38,7 +38,7 @@ export interface CallDependent {
 }
 
 /** The retry budget of a call and its nested calls. */
-export interface RetryPurse {
+export interface CallRetryBudget {
   left: number;
 }
 
