@@ -29,7 +29,7 @@ export function receiveData(
 }
 
 /** Whether the bytes are exactly one uncompressed message, as in nearly all unary calls. */
-export function isOneMessage(bytes: Uint8Array, start: number, end: number, maxMessageBytes: number): boolean {
+function isOneMessage(bytes: Uint8Array, start: number, end: number, maxMessageBytes: number): boolean {
   const size = end - start - messagePrefixBytes;
   return size >= 0 && bytes[start] === 0 && u32(bytes, start + 1) === size && size <= maxMessageBytes;
 }

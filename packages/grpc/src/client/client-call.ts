@@ -16,14 +16,13 @@ import type { ResponseHeaders, Trailers } from "../http2/headers.ts";
 import { fieldOf } from "../rules/header-fields.ts";
 import type { HeaderBlock } from "../http2/hpack-encoder.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";
-import { messagePrefixBytes } from "../rules/envelope.ts";
 import { ownCopy } from "../rules/metadata.ts";
 import { acceptsGzip } from "../rules/compression.ts";
 import { type GrpcStatus, readStatus } from "../rules/status.ts";
 import { decodeStatusDetails } from "../rules/status-details.ts";
 import { type EndFields, noMethodText, readEndFields } from "../calls/call-fields.ts";
 import type { MethodFormat } from "../formats/formats.ts";
-import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
+import { receiveData } from "../calls/incoming-messages.ts";
 import { type MessageIntake, type MessageReceiver, secondMessage } from "../calls/message-intake.ts";
 import type { ConnectionContext } from "../calls/connection-context.ts";
 import { acceptedFrame } from "../calls/extension-frames.ts";
@@ -52,16 +51,10 @@ export interface CallOwner {
 interface CallEnd {
   readonly status: GrpcStatus | undefined;
   readonly fields: EndFields;
-  /** Whether the trailers contain only an OK status. */
-  readonly isPlain: boolean;
 }
 
-function readEnd(trailers: readonly string[], isTruncated: boolean): CallEnd {
-  const status = readStatus(trailers);
-  const fields = readEndFields(trailers);
-  const isOk = status !== undefined && status.code === undefined;
-  const isPlain = isOk && !isTruncated && fields.metadata === undefined && fields.retriesUsed === 0;
-  return { status, fields, isPlain };
+function readEnd(trailers: readonly string[]): CallEnd {
+  return { status: readStatus(trailers), fields: readEndFields(trailers) };
 }
 
 /** Error message for a response without `grpc-status`. gRPC servers always send it, so a proxy is the likely cause. */
@@ -254,22 +247,6 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     this.context.session.reset(this.stream, ErrorCode.cancel);
   }
 
-  /** Completes the call in one step if the response is one message with OK status and no metadata; else false. */
-  takeResponse(headers: ResponseHeaders, bytes: Uint8Array, start: number, end: number, trailers: Trailers): boolean {
-    const last = trailers.note as CallEnd | undefined;
-    if (this.isStream || headers.note !== "nothing" || last?.isPlain !== true) return false;
-    if (!isOneMessage(bytes, start, end, this.context.maxMessageBytes)) return false;
-    if (!this.#isOver) this.#onOnlyReply(this.#decode(bytes, start + messagePrefixBytes, end), last.fields);
-    return true;
-  }
-
-  #onOnlyReply(reply: unknown, fields: EndFields): void {
-    if (this.#isOver) return; // decoding failed, or has ended the call
-    if (isRpcError(reply)) return this.#failAs(reply, fields);
-    this.#end();
-    this.#call.onReply(reply, undefined, this.#call.retriesLent);
-  }
-
   get allowsPooling(): boolean {
     return this.#format.response.usesViews !== true;
   }
@@ -325,8 +302,8 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
     if (this.#isOver) return;
     const end =
       trailers === undefined
-        ? readEnd(this.#isTrailersOnly ? (this.#headers as ResponseHeaders).fields : [], false)
-        : (trailers.note ??= readEnd(trailers.fields, trailers.isTruncated));
+        ? readEnd(this.#isTrailersOnly ? (this.#headers as ResponseHeaders).fields : [])
+        : (trailers.note ??= readEnd(trailers.fields));
     const { status, fields } = end as CallEnd;
     if (status?.code !== undefined) return this.#failWith(status, fields, trailers);
     if ((trailers ?? this.#headers)?.isTruncated === true) return this.#fail(tooLong("trailers"), "maybe", false);

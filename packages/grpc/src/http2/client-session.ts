@@ -1,9 +1,8 @@
 import { maxStatusBytes } from "./hpack-decoder.ts";
-import { ErrorCode, Flag, frameHeaderBytes, FrameType, max31, preface } from "./frames.ts";
-import { readResponseHeaders, readTrailers, type ResponseHeaders, type Trailers } from "./headers.ts";
+import { ErrorCode, FrameType, max31, preface } from "./frames.ts";
+import { readResponseHeaders, readTrailers } from "./headers.ts";
 import { Http2Session, type Http2SessionOptions, protocolError } from "./http2-session.ts";
 import type { Http2Stream, StreamHandler } from "./http2-stream.ts";
-import { LastBlockCache } from "./last-block-cache.ts";
 import { Setting } from "./settings.ts";
 
 /**
@@ -14,9 +13,6 @@ const firstMaxStreams = 1;
 
 /** The stream id at which a connection stops opening streams. The margin below 2^31 leaves time to reconnect. */
 const lastUsedId = max31 - 2 ** 20;
-
-/** Flags of a HEADERS frame that carries trailers. */
-const endFlags = Flag.endHeaders | Flag.endStream;
 
 /** Events that a client session reports to its connection. */
 export interface ClientEvents {
@@ -41,14 +37,10 @@ export class Http2ClientSession extends Http2Session {
   #maxStreams = firstMaxStreams;
   #hasMaxStreams = false;
   #isFull = false;
-  readonly #lastHeaders: LastBlockCache<ResponseHeaders>;
-  readonly #lastTrailers: LastBlockCache<Trailers>;
 
   constructor(options: Http2SessionOptions, events: ClientEvents) {
     super(options, "client");
     this.#events = events;
-    this.#lastHeaders = new LastBlockCache(this.decoder, readResponseHeaders, isFinal);
-    this.#lastTrailers = new LastBlockCache(this.decoder, readTrailers, isAllowed);
     const writer = this.sender.reserve(preface.length);
     for (let i = 0; i < preface.length; i++) writer.bytes[writer.pos++] = preface.charCodeAt(i);
     const { streamWindowBytes, maxFrameBytes, maxHeaderListBytes } = options.limits;
@@ -95,34 +87,6 @@ export class Http2ClientSession extends Http2Session {
 
   protected override get lastPeerStream(): number {
     return 0;
-  }
-
-  /** Fast path for a complete response: HEADERS, one DATA frame, and trailers. */
-  protected override readWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number {
-    const body = pos + frameHeaderBytes + (view.getUint32(pos) >>> 8);
-    if (body + frameHeaderBytes > end) return pos;
-    const dataHeader = view.getUint32(body);
-    const tail = body + frameHeaderBytes + (dataHeader >>> 8);
-    // DATA is type 0, so a value of 0 means an empty frame, which must count towards flood protection.
-    if (dataHeader === 0 || (dataHeader & 0xff) !== FrameType.data || tail + frameHeaderBytes > end) return pos;
-    const trailersHeader = view.getUint32(tail);
-    const next = tail + frameHeaderBytes + (trailersHeader >>> 8);
-    if ((trailersHeader & 0xff) !== FrameType.headers || next > end) return pos;
-    if (bytes[pos + 4] !== Flag.endHeaders || bytes[body + 4] !== 0 || bytes[tail + 4] !== endFlags) return pos;
-    const id = view.getInt32(pos + 5);
-    if (view.getInt32(body + 5) !== id || view.getInt32(tail + 5) !== id) return pos;
-    const stream = this.streams.get(id);
-    if (stream === undefined || stream.hasResponse || !stream.localEnded || stream.unsent !== undefined) return pos;
-    const headers = this.#lastHeaders.find(bytes, pos + frameHeaderBytes, body);
-    const trailers = this.#lastTrailers.find(bytes, tail + frameHeaderBytes, next);
-    if (headers === undefined || trailers === undefined) return pos;
-    this.countContent(3);
-    this.window.take(tail - body - frameHeaderBytes);
-    stream.hasResponse = true;
-    stream.remoteEnded = true;
-    this.forget(stream);
-    deliverResponse(stream.handler as StreamHandler, headers, bytes, body + frameHeaderBytes, tail, trailers);
-    return next;
   }
 
   protected override onHeaderBlock(id: number, bytes: Uint8Array, start: number, end: number, isEnd: boolean): void {
@@ -220,27 +184,4 @@ export class Http2ClientSession extends Http2Session {
     this.isLeaving = true;
     this.#events.onGoAway(code, reason);
   }
-}
-
-function isFinal({ problem, status }: ResponseHeaders): boolean {
-  return problem === undefined && status >= 200;
-}
-
-function isAllowed({ problem }: Trailers): boolean {
-  return problem === undefined;
-}
-
-/** Passes a response that arrived in one read to its handler. */
-function deliverResponse(
-  handler: StreamHandler,
-  headers: ResponseHeaders,
-  bytes: Uint8Array,
-  start: number,
-  end: number,
-  trailers: Trailers,
-): void {
-  if (handler.takeResponse?.(headers, bytes, start, end, trailers) === true) return;
-  handler.onResponse?.(headers);
-  handler.onData(bytes, start, end, true);
-  handler.onEnd(trailers);
 }

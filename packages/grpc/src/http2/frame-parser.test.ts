@@ -17,7 +17,6 @@ function recorder(): { readonly sink: FrameSink; readonly seen: unknown[] } {
   let data: Buffer = Buffer.alloc(0);
   const sink: FrameSink = {
     closed: false,
-    takeWhole: (_bytes, _view, pos) => pos,
     onFrame(type, flags, streamId, bytes, start, end) {
       seen.push([type, flags, streamId, Buffer.from(bytes.subarray(start, end)).toString()]);
     },

@@ -6,11 +6,6 @@ import { ErrorCode, Flag, frameHeaderBytes, FrameType, Http2Fault, u24, u31 } fr
 export interface FrameSink {
   /** Whether the connection has been closed, so that the parser must not deliver further frames. */
   readonly closed: boolean;
-  /**
-   * Fast path: consumes the HEADERS frame at `pos` and the following frames if they form a complete request or
-   * response. Returns the position after them, or `pos` if it consumed nothing.
-   */
-  takeWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number;
   /** Receives a complete frame of any type but DATA. The payload is `bytes[start … end)`. */
   onFrame(type: number, flags: number, streamId: number, bytes: Uint8Array, start: number, end: number): void;
   /**
@@ -97,10 +92,6 @@ export class FrameParser implements FrameLayout<FrameSink> {
     if (length > this.#maxHeldBytes) throw tooLong(length, this.#maxHeldBytes, ErrorCode.enhanceYourCalm);
     const start = pos + frameHeaderBytes;
     if (start + length > end) return pos;
-    if (type === FrameType.headers) {
-      const next = sink.takeWhole(bytes, view, pos, end);
-      if (next > pos) return next;
-    }
     sink.onFrame(type, bytes[pos + 4] as number, u31(bytes, pos + 5), bytes, start, start + length);
     return start + length;
   }

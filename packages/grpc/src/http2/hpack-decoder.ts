@@ -48,7 +48,7 @@ const maxStableChanges = 32;
 const maxEvicted = 64;
 
 /** A cached header block. It stays valid until the dynamic table changes. */
-export interface CachedBlock<T> {
+interface CachedBlock<T> {
   readonly version: number;
   readonly hash: number;
   /** The HPACK-encoded header block, which is the cache key. A plain array, as small typed arrays use more memory. */
@@ -105,25 +105,25 @@ export class HpackDecoder implements TextObserver {
    * @throws Http2Fault if the block is malformed or far above the size limit
    */
   decode<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): T {
-    const known = this.recall(bytes, start, end, interpret);
+    const known = this.#recall(bytes, start, end, interpret);
     return known === undefined ? this.#decode(bytes, start, end, interpret) : known.result;
   }
 
   /** Looks up the cached result of decoding this header block and parsing it with `interpret`; undefined if absent. */
-  recall<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): CachedBlock<T> | undefined {
+  #recall<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): CachedBlock<T> | undefined {
     const cached = this.#cached;
     if (cached.length === 0 || end - start > maxCachedBytes) return undefined;
     const hash = hashOf(bytes, start, end);
     // Newest first: a block with a timeout repeats only while the timeout stays the same.
     for (let i = cached.length - 1; i >= 0; i--) {
       const known = cached[i] as CachedBlock<T>;
-      if (known.hash === hash && known.interpret === interpret && this.isSame(known, bytes, start, end)) return known;
+      if (known.hash === hash && known.interpret === interpret && this.#isSame(known, bytes, start, end)) return known;
     }
     return undefined;
   }
 
   /** Whether `bytes[start … end)` equals a cached block that is still valid. */
-  isSame({ version, bytes: known }: CachedBlock<unknown>, bytes: Uint8Array, start: number, end: number): boolean {
+  #isSame({ version, bytes: known }: CachedBlock<unknown>, bytes: Uint8Array, start: number, end: number): boolean {
     const { length } = known;
     if (version !== this.#version || length !== end - start) return false;
     for (let i = 0; i < length; i++) if (known[i] !== bytes[start + i]) return false;

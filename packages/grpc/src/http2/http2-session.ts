@@ -2,17 +2,7 @@ import type { Reader } from "@pipit/codec";
 import { CallTable, FloodGuard, ProtocolFault, type StallTarget } from "@pipit/connection/unstable";
 import type { ByteStream } from "@pipit/core";
 import { FrameParser, type FrameSink } from "./frame-parser.ts";
-import {
-  defaultMaxFrameBytes,
-  ErrorCode,
-  Flag,
-  frameHeaderBytes,
-  FrameType,
-  Http2Fault,
-  putFrameHeader,
-  u31,
-  u32,
-} from "./frames.ts";
+import { ErrorCode, Flag, frameHeaderBytes, FrameType, Http2Fault, putFrameHeader, u31, u32 } from "./frames.ts";
 import { HeaderAssembly } from "./header-assembly.ts";
 import type { Trailers } from "./headers.ts";
 import { HpackDecoder } from "./hpack-decoder.ts";
@@ -35,9 +25,6 @@ const costlyFrameWeight = 10;
 const smallWindowBytes = 256;
 
 const keepalivePing = new TextEncoder().encode("keepaliv");
-
-/** Maximum bytes of a request or response whose frames are parsed in one step: HTTP/2's default maximum frame size. */
-const maxFastPathBytes = defaultMaxFrameBytes;
 
 /** The connection's callbacks for its session. */
 export interface Http2Host {
@@ -183,11 +170,6 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     this.forget(stream);
   }
 
-  takeWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number {
-    if (!this.#hasSettings || this.#headers !== undefined) return pos;
-    return this.readWhole(bytes, view, pos, Math.min(end, pos + maxFastPathBytes));
-  }
-
   onFrame(type: number, flags: number, streamId: number, bytes: Uint8Array, start: number, end: number): void {
     this.#expect(type, streamId);
     switch (type) {
@@ -251,8 +233,6 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
 
   /** Whether so much DATA waits for the peer that the connection is closed unless it makes progress. */
   abstract get unfinished(): boolean;
-  /** Fast path: parses all frames of a request or response at once. Returns the end offset, or `pos` if it cannot. */
-  protected abstract readWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number;
   /** Receives a header block; `isEnd` is END_STREAM. Must always decode it, to keep the HPACK tables in sync. */
   protected abstract onHeaderBlock(
     streamId: number,
@@ -287,13 +267,6 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
   protected writeInitialSettings(settings: readonly (readonly [number, number])[]): void {
     writeSettings(this.sender.reserve(0), settings);
     this.window.open();
-  }
-
-  /** Counts HEADERS and DATA frames that bypassed the frame parser, so that keepalive and flood protection see them. */
-  protected countContent(frames: number): void {
-    this.frames += frames;
-    this.contentFrames += frames;
-    this.flood.countWork(1);
   }
 
   protected openStream(id: number): Http2Stream {

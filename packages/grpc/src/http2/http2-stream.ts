@@ -18,13 +18,6 @@ export interface StreamHandler {
   onExtension?(type: number): void;
   /** The peer has half-closed the stream, with `trailers` if it sent any. */
   onEnd(trailers: Trailers | undefined): void;
-  /**
-   * Server fast path: receives a complete, already consumed body. `bytes[start … end)` is valid only during the call.
-   * Return false to get {@link onData} and {@link onEnd} instead.
-   */
-  takeBody?(bytes: Uint8Array, start: number, end: number): boolean;
-  /** Client fast path: receives a complete response. Return false to get the separate events instead. */
-  takeResponse?(headers: ResponseHeaders, bytes: Uint8Array, start: number, end: number, trailers: Trailers): boolean;
   /** The stream has ended abnormally: by RST_STREAM, a stream error, or the end of the connection. */
   onReset(code: number, reason: string): void;
   /** Backpressure has ended, after `isWritable` returned false. */

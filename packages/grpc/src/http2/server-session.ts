@@ -1,8 +1,7 @@
-import { ErrorCode, Flag, frameHeaderBytes, FrameType, Http2Fault, max31, preface } from "./frames.ts";
+import { ErrorCode, FrameType, Http2Fault, max31, preface } from "./frames.ts";
 import { readRequestHeaders, readTrailers, type RequestHeaders } from "./headers.ts";
 import { Http2Session, type Http2SessionOptions, protocolError } from "./http2-session.ts";
-import type { Http2Stream, StreamHandler } from "./http2-stream.ts";
-import { LastBlockCache } from "./last-block-cache.ts";
+import type { Http2Stream } from "./http2-stream.ts";
 import { Setting } from "./settings.ts";
 
 /** Resets per second that are always allowed, as part of the rapid reset protection (CVE-2023-44487). */
@@ -42,12 +41,10 @@ export class Http2ServerSession extends Http2Session {
   #firstResetAtMs = 0;
   #closedEarly: Set<number> | undefined = undefined;
   #toleratedId = 0;
-  readonly #lastHeaders: LastBlockCache<RequestHeaders>;
 
   constructor(options: Http2SessionOptions, acceptor: RequestAcceptor) {
     super(options, "server");
     this.#acceptor = acceptor;
-    this.#lastHeaders = new LastBlockCache(this.decoder, readRequestHeaders, suitsFastPath);
     const { maxStreams, streamWindowBytes, maxFrameBytes, maxHeaderListBytes } = options.limits;
     this.writeInitialSettings([
       [Setting.maxConcurrentStreams, maxStreams],
@@ -94,48 +91,6 @@ export class Http2ServerSession extends Http2Session {
     return this.#lastId;
   }
 
-  /** Fast path for a complete request: HEADERS and one DATA frame. */
-  protected override readWhole(bytes: Uint8Array, view: DataView, pos: number, end: number): number {
-    const body = pos + frameHeaderBytes + (view.getUint32(pos) >>> 8);
-    if (body + frameHeaderBytes > end) return pos;
-    const dataHeader = view.getUint32(body);
-    const start = body + frameHeaderBytes;
-    const next = start + (dataHeader >>> 8);
-    if ((dataHeader & 0xff) !== FrameType.data || next > end) return pos;
-    const id = view.getInt32(pos + 5); // negative if the reserved bit is set, which selects the slow path
-    if (bytes[pos + 4] !== Flag.endHeaders || bytes[body + 4] !== Flag.endStream || view.getInt32(body + 5) !== id) {
-      return pos;
-    }
-    if (id <= this.#lastId || id % 2 === 0 || !this.#hasCapacity()) return pos;
-    const block = pos + frameHeaderBytes;
-    this.#lastId = id;
-    const headers =
-      this.#lastHeaders.find(bytes, block, body) ?? this.decoder.decode(bytes, block, body, readRequestHeaders);
-    if (!suitsFastPath(headers)) {
-      this.frames++;
-      this.#open(id, headers, false);
-      return body;
-    }
-    this.countContent(2);
-    this.window.take(next - start);
-    const stream = this.#take(id);
-    stream.remoteEnded = true;
-    this.#acceptor.onRequest(stream, headers, true);
-    if (!stream.closed) deliverBody(stream.handler, bytes, start, next);
-    return next;
-  }
-
-  /** Whether another stream can be accepted. */
-  #hasCapacity(): boolean {
-    return this.#busyCount < this.limits.maxStreams && !this.isFinal;
-  }
-
-  #take(id: number): Http2Stream {
-    this.flood.countWork(1);
-    this.#busyCount++;
-    return this.openStream(id);
-  }
-
   protected override onHeaderBlock(id: number, bytes: Uint8Array, start: number, end: number, isEnd: boolean): void {
     if (id % 2 === 0) throw protocolError(`The client opened a stream with the even id ${id}`);
     if (id <= this.#lastId) return this.#onTrailers(id, bytes, start, end, isEnd);
@@ -147,8 +102,11 @@ export class Http2ServerSession extends Http2Session {
     if (headers.problem !== undefined || (isEnd && headers.contentLength > 0)) {
       return this.#refuse(id, ErrorCode.protocolError, isEnd);
     }
-    if (!this.#hasCapacity()) return this.#refuse(id, ErrorCode.refusedStream, isEnd);
-    const stream = this.#take(id);
+    if (this.#busyCount >= this.limits.maxStreams || this.isFinal)
+      return this.#refuse(id, ErrorCode.refusedStream, isEnd);
+    this.flood.countWork(1);
+    this.#busyCount++;
+    const stream = this.openStream(id);
     if (headers.contentLength >= 0) stream.expectedBytes = headers.contentLength;
     stream.remoteEnded = isEnd;
     this.#acceptor.onRequest(stream, headers, !isEnd);
@@ -246,16 +204,4 @@ export class Http2ServerSession extends Http2Session {
     closedEarly.delete(oldest);
     this.#toleratedId = Math.max(this.#toleratedId, oldest);
   }
-}
-
-/** Whether a request's frames may be parsed in one step: its headers are valid and have no `content-length`. */
-function suitsFastPath({ problem, contentLength }: RequestHeaders): boolean {
-  return problem === undefined && contentLength < 0;
-}
-
-/** Passes a body that arrived in one read to its handler. */
-function deliverBody(handler: StreamHandler | undefined, bytes: Uint8Array, start: number, end: number): void {
-  if (handler?.takeBody?.(bytes, start, end) === true) return;
-  if (end > start) handler?.onData(bytes, start, end, true);
-  handler?.onEnd(undefined);
 }

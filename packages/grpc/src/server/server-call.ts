@@ -15,14 +15,13 @@ import { type BuiltInMethod, decodedBytesSoFar, shouldStayEncoded } from "@pipit
 import { type CallHeaders, decodeWhole, deferItem, roundTrip } from "@pipit/connection/unstable";
 import { ErrorCode } from "../http2/frames.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";
-import { messagePrefixBytes } from "../rules/envelope.ts";
 import { metadataToFields, ownCopy } from "../rules/metadata.ts";
 import { fieldOf } from "../rules/header-fields.ts";
 import type { RequestHeaders } from "../http2/headers.ts";
 import { errorTrailers } from "./error-status.ts";
 import { failureFields, isTolerated, noFields, replyFields, tolerated } from "../calls/call-fields.ts";
 import type { FoundMethod } from "../formats/formats.ts";
-import { isOneMessage, receiveData } from "../calls/incoming-messages.ts";
+import { receiveData } from "../calls/incoming-messages.ts";
 import { MessageIntake, type MessageReceiver, secondMessage } from "../calls/message-intake.ts";
 import type { GrpcServerConnection } from "./server-connection.ts";
 import { acceptedFrame } from "../calls/extension-frames.ts";
@@ -258,18 +257,6 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     this.#isKept = true;
     this.#keepRequest();
     (this.intake ??= new MessageIntake(this)).awaitEnd(this.requestSize);
-  }
-
-  /** Dispatches the call in one step if its body is exactly one uncompressed message. Returns false otherwise. */
-  takeBody(bytes: Uint8Array, start: number, end: number): boolean {
-    if (this.isStream || !isOneMessage(bytes, start, end, this.context.maxMessageBytes)) return false;
-    this.#request = bytes;
-    this.#start = start + messagePrefixBytes;
-    this.#end = end;
-    this.requestSize = end - this.#start;
-    this.begin();
-    if (this.#request !== noBytes) this.#keepRequest();
-    return true;
   }
 
   demand(): void {
