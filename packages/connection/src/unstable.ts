@@ -17,6 +17,7 @@ export { FrameAssembler, FrameDecoder, type FrameLayout } from "./framing/frame-
 export { LengthPrefixedSplitter, type MessageSink } from "./framing/length-prefixed.ts";
 export { ReassemblyPool } from "./framing/reassembly-pool.ts";
 export { ReassemblyBuffer } from "./framing/reassembly-buffer.ts";
+export { EncodedRequest } from "./messages/encoded-request.ts";
 export { decodeDetails, detailsOf, encodeDetails } from "./messages/error-details.ts";
 export {
   decodeReply,

@@ -1,4 +1,3 @@
-import { copyBytes } from "@pipit/codec/internal";
 import {
   type CallSource,
   type IncomingCall,
@@ -12,7 +11,7 @@ import {
   streamsOutput,
 } from "@pipit/core";
 import { type BuiltInMethod, decodedBytesSoFar, shouldStayEncoded } from "@pipit/core/internal";
-import { type CallHeaders, decodeWhole, deferItem, roundTrip } from "@pipit/connection/unstable";
+import { type CallHeaders, decodeWhole, deferItem, EncodedRequest, roundTrip } from "@pipit/connection/unstable";
 import { ErrorCode } from "../http2/frames.ts";
 import type { Http2Stream, StreamHandler } from "../http2/http2-stream.ts";
 import { metadataToFields, ownCopy } from "../rules/metadata.ts";
@@ -60,14 +59,11 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   #hasSentHeaders = false;
   /** The helper that compresses replies, and sends them and the trailers in order. Undefined without compression. */
   #compressed: CompressedMessages | undefined = undefined;
-  /** The buffer that holds the encoded request of a call with a single request message, until it is decoded. */
-  #request: Uint8Array = noBytes;
-  #start = 0;
-  #end = 0;
+  /** The request of a call with a single request message. */
+  readonly #request = new EncodedRequest();
   #hasRequest = false;
   /** Whether the request message was copied out of the read buffer because END_STREAM had not arrived with it. */
   #isKept = false;
-  requestSize = 0;
 
   constructor(connection: GrpcServerConnection, stream: Http2Stream, route: Route, nowMs: number) {
     this.context = connection.messages;
@@ -155,21 +151,16 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     return this.#route.fields.criticality;
   }
 
+  get requestSize(): number {
+    return this.#request.size;
+  }
+
   get requestBytes(): Uint8Array {
-    return this.#request.subarray(this.#start, this.#end);
+    return this.#request.bytes;
   }
 
   decodeRequest(): unknown {
-    const bytes = this.#request;
-    this.#request = noBytes;
-    return decodeWhole(
-      this.context.reader,
-      this.#route.found.format.request,
-      bytes,
-      this.#start,
-      this.#end,
-      "invalid_argument",
-    );
+    return this.#request.decode(this.context.reader, this.#route.found.format.request);
   }
 
   roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
@@ -215,10 +206,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     if (this.isStream) return this.#deliverItem(bytes, start, end, charge);
     if (this.#hasRequest) return this.onUnreadable(secondMessage());
     this.#hasRequest = true;
-    this.#request = bytes;
-    this.#start = start;
-    this.#end = end;
-    this.requestSize = end - start;
+    this.#request.set(bytes, start, end);
     // A decompressed request arrives after its DATA frame was handled.
     if (!this.stream.remoteEnded) this.intake?.awaitEnd(this.requestSize);
   }
@@ -255,7 +243,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     // Usually the stream ends with its message, which is then decoded before the read buffer is reused.
     if (isLast || !this.#hasRequest || !this.open || this.#isKept) return;
     this.#isKept = true;
-    this.#keepRequest();
+    this.#request.keep();
     (this.intake ??= new MessageIntake(this)).awaitEnd(this.requestSize);
   }
 
@@ -284,15 +272,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     if (!this.#hasRequest) return this.onUnreadable(new RpcError("unimplemented", "The call has no request message"));
     this.begin();
     this.intake?.drop();
-    if (!this.#isKept) this.#keepRequest();
-  }
-
-  /** Copies a request that is not decoded yet out of the connection's read buffer, which will be reused. */
-  #keepRequest(): void {
-    if (this.#request === noBytes) return;
-    this.#request = copyBytes(this.requestBytes);
-    this.#start = 0;
-    this.#end = this.#request.length;
+    if (!this.#isKept) this.#request.keep();
   }
 
   onReset(_code: number, reason: string): void {
@@ -404,7 +384,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
 
   #finish(): void {
     this.open = false;
-    this.#request = noBytes;
+    this.#request.drop();
     this.intake?.drop();
     this.#connection.delayed.delete(this);
   }

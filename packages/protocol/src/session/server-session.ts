@@ -1,5 +1,4 @@
 import type { Reader } from "@pipit/codec";
-import { copyBytes } from "@pipit/codec/internal";
 import { type CallAcceptor, type CallSource, isTemporary, type Metadata, RpcError, type StreamPeer } from "@pipit/core";
 import { decodeMessage, DeferredItem, shouldStayEncoded } from "@pipit/core/internal";
 import { ProtocolFault } from "@pipit/connection/unstable";
@@ -339,11 +338,11 @@ export class ServerSession extends Session<StreamAtServer> {
   /** Passes a call to the server once its request has arrived. The request is decoded only if the call is admitted. */
   #dispatch(stream: StreamAtServer, { bytes, pos, end }: Reader): void {
     const mayBeBorrowed = this.inPlaceType !== undefined && end - pos < minSeparateCopyBytes;
-    stream.setRequest(bytes, pos, end);
+    stream.request.set(bytes, pos, end);
     this.#start(stream);
     // While calls have to wait, one copy of a whole read is cheaper than a copy of each request.
-    this.inPlaceType = stream.isEncoded ? undefined : FrameType.request;
-    if (mayBeBorrowed && stream.isEncoded) stream.setRequest(copyBytes(stream.requestBytes), 0, end - pos);
+    this.inPlaceType = stream.request.isHeld ? undefined : FrameType.request;
+    if (mayBeBorrowed) stream.request.keep();
   }
 
   #start(stream: StreamAtServer): void {

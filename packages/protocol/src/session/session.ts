@@ -105,7 +105,8 @@ export abstract class Session<S extends SessionStream = SessionStream>
   protected readonly streams: StreamTable<S> = new StreamTable<S>();
   protected readonly outgoing: OutgoingMessages<S>;
   protected readonly flood: FloodGuard;
-  protected readonly reader: Reader = new Reader();
+  /** The reader that all frames and requests of the connection share. */
+  readonly reader: Reader = new Reader();
   /** The flags that requests and items may have because of the features that both sides support. */
   protected negotiatedFlags = 0;
   readonly #parser = new FrameParser();

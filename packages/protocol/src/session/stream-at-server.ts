@@ -1,11 +1,10 @@
+import { EncodedRequest } from "@pipit/connection/unstable";
 import type { CallSource, IncomingCall, IncomingHandler, Metadata, Method, RpcError, StreamPeer } from "@pipit/core";
 import { decodeMessage } from "@pipit/core/internal";
 import { defaultHeader, type RequestHeader } from "./frames/request-header.ts";
 import type { ServerBinding } from "./bindings/server-bindings.ts";
 import type { ServerSession } from "./server-session.ts";
 import type { SessionStream, StreamState } from "./messages/stream-state.ts";
-
-const noBytes = new Uint8Array(0);
 
 /** A call on a connection, on the server side. */
 export class StreamAtServer implements SessionStream, IncomingCall {
@@ -16,12 +15,9 @@ export class StreamAtServer implements SessionStream, IncomingCall {
   handler: IncomingHandler | undefined = undefined;
   /** Whether the call has ended: its final reply or error was sent, or the connection has closed. */
   ended = false;
-  requestSize = 0;
+  readonly request: EncodedRequest = new EncodedRequest();
   head: RequestHeader = defaultHeader;
   readonly #session: ServerSession;
-  /** Must stay private, because it has other calls' requests too, and loggers print what a call refers to. */
-  #bytes: Uint8Array = noBytes;
-  #start = 0;
 
   constructor(session: ServerSession, id: number, binding: ServerBinding, deadlineMs: number) {
     this.#session = session;
@@ -90,27 +86,17 @@ export class StreamAtServer implements SessionStream, IncomingCall {
     return !this.ended && this.#session.canSend(this);
   }
 
-  /** Whether the call holds a request that is not decoded yet. */
-  get isEncoded(): boolean {
-    return this.#bytes !== noBytes;
+  get requestSize(): number {
+    return this.request.size;
   }
 
   get requestBytes(): Uint8Array {
-    return this.#bytes.subarray(this.#start, this.#start + this.requestSize);
-  }
-
-  /** Stores the location of the encoded request, `bytes[start … end)`, so that it can be decoded later. */
-  setRequest(bytes: Uint8Array, start: number, end: number): void {
-    this.#bytes = bytes;
-    this.#start = start;
-    this.requestSize = end - start;
+    return this.request.bytes;
   }
 
   decodeRequest(): unknown {
     const { requestDecoder, types } = this.binding;
-    const message = this.#session.readerAt(this.#bytes, this.#start, this.#start + this.requestSize);
-    // Releases the received bytes: they may contain much else, and the call may last long.
-    this.#bytes = noBytes;
+    const message = this.request.takeInto(this.#session.reader);
     return decodeMessage(requestDecoder, types.request, message, "invalid_argument", "Request");
   }
 

@@ -53,7 +53,7 @@ export class ThriftRequest extends UnaryRequest implements CallOwner {
       return this.respond(mediaType, body);
     }
     this.dispatch(call);
-    call.keepRequest();
+    call.request.keep();
   }
 
   write(type: MessageType, owner: MessageOwner, format: MessageFormat, value: unknown): void {

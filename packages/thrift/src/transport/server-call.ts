@@ -1,6 +1,5 @@
-import { copyBytes } from "@pipit/codec/internal";
 import {
-  decodeWhole,
+  EncodedRequest,
   encodeWhole,
   type MessageFormat,
   rawMessages,
@@ -14,8 +13,6 @@ import { applicationErrorFormat, declaredErrorFormat, toApplicationError } from 
 import type { MethodFormat } from "./formats.ts";
 import type { MessageOwner } from "./write-message.ts";
 import type { ThriftContext } from "./thrift-context.ts";
-
-const noBytes = new Uint8Array(0);
 
 /** A struct without fields: the result of a `void` function. */
 const emptyStruct: Uint8Array = Uint8Array.of(0);
@@ -33,10 +30,8 @@ export interface CallOwner extends Pick<IncomingCall, "peer" | "source" | "ident
 export class ThriftServerCall<O extends CallOwner = CallOwner> extends UnaryServerCall<O> implements MessageOwner {
   readonly seqid: number;
   readonly #format: MethodFormat;
-  /** The buffer that holds the call's encoded arguments, from `#start` to `#end`, until they are decoded. */
-  #request: Uint8Array;
-  #start: number;
-  #end: number;
+  /** The call's encoded arguments. Keep them after the call is dispatched, since their buffer is reused. */
+  readonly request: EncodedRequest = new EncodedRequest();
   /** Whether an earlier call with the same sequence id must be answered first. */
   #mustWait = false;
   /** The encoded response, held until an earlier call with the same sequence id has been answered. */
@@ -58,10 +53,8 @@ export class ThriftServerCall<O extends CallOwner = CallOwner> extends UnaryServ
     super(connection, id, method, message.type === MessageType.call && !format.isOneway);
     this.#format = format;
     this.seqid = message.seqid;
-    this.#request = bytes;
-    this.#start = message.bodyStart;
-    this.#end = end;
-    this.requestSize = end - message.bodyStart;
+    this.request.set(bytes, message.bodyStart, end);
+    this.requestSize = this.request.size;
   }
 
   get name(): Uint8Array {
@@ -73,14 +66,11 @@ export class ThriftServerCall<O extends CallOwner = CallOwner> extends UnaryServ
   }
 
   get requestBytes(): Uint8Array {
-    return this.#request.subarray(this.#start, this.#end);
+    return this.request.bytes;
   }
 
   decodeRequest(): unknown {
-    const bytes = this.#request;
-    this.#request = noBytes;
-    const { reader } = this.connection.context;
-    return decodeWhole(reader, this.#format.request, bytes, this.#start, this.#end, "invalid_argument");
+    return this.request.decode(this.connection.context.reader, this.#format.request);
   }
 
   roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
@@ -88,14 +78,6 @@ export class ThriftServerCall<O extends CallOwner = CallOwner> extends UnaryServ
     const format = part === "response" ? response : errors.get(part.error)?.format;
     // Error data without a format are not sent.
     return format === undefined ? message : roundTrip(format, message);
-  }
-
-  /** Copies the encoded request for later decoding, because the stream will reuse the buffer that it arrived in. */
-  keepRequest(): void {
-    if (this.#request === noBytes) return;
-    this.#request = copyBytes(this.requestBytes);
-    this.#start = 0;
-    this.#end = this.#request.length;
   }
 
   /** Delays this call's response until `earlier` has been answered. */
@@ -127,7 +109,7 @@ export class ThriftServerCall<O extends CallOwner = CallOwner> extends UnaryServ
   }
 
   protected override onFinish(): void {
-    this.#request = noBytes;
+    this.request.drop();
     if (this.#queued === undefined) this.#onAnswered();
   }
 

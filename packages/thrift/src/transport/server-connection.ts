@@ -76,7 +76,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
       this.#last = call;
     }
     this.dispatch(call, ignoresDrain);
-    call.keepRequest();
+    call.request.keep();
   }
 
   onTooLong(bytes: Uint8Array, start: number, end: number, size: number): void {
