@@ -20,7 +20,6 @@ import { SendCredit } from "./flow/send-credit.ts";
 import { isPlain, itemFlags, readFlags } from "./frames/frame-flags.ts";
 import { FrameParser, type FrameSink } from "./frames/frame-parser.ts";
 import { IncomingMessages, type MessageSink, wholeBytes } from "./messages/incoming-messages.ts";
-import { minCompressedBytes } from "./messages/compression.ts";
 import {
   bulkOf,
   type FrameStart,
@@ -508,7 +507,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     const charge = wholeBytes(reader, flags) + frameHeadBytes;
     const state = this.stateOf(stream);
     this.#flow.take(state, charge);
-    this.#takeCredit(flags, charge, state.isDemandSent, true);
+    this.#receiveCredit?.onItem(flags, charge, state.isDemandSent);
     state.receivedBytes += charge;
     this.#demands?.delete(stream, state);
     const excess = this.hasOffers ? undefined : this.#unreadExcess(state);
@@ -529,24 +528,9 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   /** Reads the request in the current frame, or only returns its credit if its call was refused. */
   protected readRequest(stream: S | undefined, flags: number): void {
-    const size = wholeBytes(this.reader, flags);
-    this.#takeCredit(flags, size > maxFreeRequestBytes ? size : 0, false, false);
+    this.#receiveCredit?.onRequest(flags, wholeBytes(this.reader, flags));
     if (stream !== undefined) this.readMessage(stream, flags, 0);
     this.#renewCredit();
-  }
-
-  /** Counts a received message in the connection's credit. @throws ProtocolFault if the peer may not send it */
-  #takeCredit(flags: number, cost: number, isDemanded: boolean, isItem: boolean): void {
-    const credit = this.#receiveCredit;
-    const isCompressed = (flags & Flag.compressed) !== 0;
-    if ((flags & Flag.withoutCredit) === 0) {
-      // The minimum bounds the number of items that wait to be decompressed.
-      return credit?.take(isItem && isCompressed ? Math.max(cost, minCompressedBytes) : cost);
-    }
-    if ((flags & Flag.chunked) !== 0) credit?.onOffer(cost, isItem);
-    else if (!isDemanded || isCompressed) {
-      throw new ProtocolFault("A message without credit is neither offered nor demanded");
-    }
   }
 
   /** Gives the peer the credit that is due. If it has none left, demands the items that readers wait for. */
@@ -566,7 +550,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     const { reader } = this;
     const flags = readFlags(reader, itemFlags, this.negotiatedFlags);
     const charge = wholeBytes(reader, flags) + frameHeadBytes;
-    this.#takeCredit(flags, charge, true, true);
+    this.#receiveCredit?.onItem(flags, charge, true);
     this.#giveConnectionCredit(this.#flow.takeLate(charge));
     this.#renewCredit();
   }

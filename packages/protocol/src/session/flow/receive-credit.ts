@@ -1,5 +1,7 @@
 import { type MemoryAccount, ProtocolFault } from "@pipit/connection/unstable";
-import { initialCreditBytes } from "../frames/constants.ts";
+import { Flag, initialCreditBytes, maxFreeRequestBytes } from "../frames/constants.ts";
+import { isPlain } from "../frames/frame-flags.ts";
+import { minCompressedBytes } from "../messages/compression.ts";
 
 /**
  * The connection credit that a receiver has given (specification, "Offers and demands"). It is renewed on receipt, but
@@ -14,7 +16,7 @@ export class ReceiveCredit {
   #windowBytes: number;
   #bytes: number = initialCreditBytes;
 
-  /** @param maxBytes the connection window. A client gives all of it at once, and a server as it is needed */
+  /** Starts with the initial credit. A client then gives all of `maxBytes`, and a server as much as is needed. */
   constructor(memory: MemoryAccount, maxBytes: number, side: "client" | "server") {
     this.#memory = memory;
     this.#maxBytes = maxBytes;
@@ -27,20 +29,24 @@ export class ReceiveCredit {
     return this.#bytes;
   }
 
-  /** Counts a message that the peer has sent with credit. @throws ProtocolFault if it had too little */
-  take(bytes: number): void {
-    if (bytes > this.#bytes) throw new ProtocolFault("Message exceeds the connection's flow-control window");
-    this.#bytes -= bytes;
+  /** Counts a received request of `size` bytes. @throws ProtocolFault if the peer may not send it */
+  onRequest(flags: number, size: number): void {
+    if ((flags & Flag.withoutCredit) === 0) this.#take(size > maxFreeRequestBytes ? size : 0);
+    else this.#onOffer(flags, this.#windowBytes + 2 * size);
   }
 
-  /** Enlarges the window because the peer had to offer a message. For streams it doubles, as they wait without limit. */
-  onOffer(bytes: number, isItem: boolean): void {
-    this.#windowBytes = Math.min(this.#maxBytes, this.#windowBytes * (isItem ? 2 : 1) + 2 * bytes);
+  /** Counts a received item. @throws ProtocolFault if the peer may not send it */
+  onItem(flags: number, cost: number, isDemanded: boolean): void {
+    // The minimum bounds the number of items that wait to be decompressed.
+    const minCost = (flags & Flag.compressed) === 0 ? 0 : minCompressedBytes;
+    if ((flags & Flag.withoutCredit) === 0) this.#take(Math.max(cost, minCost));
+    // An offered item does not show how many more would follow, so the window doubles.
+    else if (!isDemanded || !isPlain(flags)) this.#onOffer(flags, 2 * (this.#windowBytes + cost));
   }
 
   /** Takes back credit that the peer does not need. @throws ProtocolFault if it has less */
   onReturn(bytes: number): void {
-    this.take(bytes);
+    this.#take(bytes);
     this.#windowBytes = this.#startBytes;
   }
 
@@ -62,5 +68,17 @@ export class ReceiveCredit {
     this.#bytes += more;
     memory.lend(Math.max(0, usableBytes + more - initialCreditBytes));
     return more;
+  }
+
+  #take(bytes: number): void {
+    if (bytes > this.#bytes) throw new ProtocolFault("Message exceeds the connection's flow-control window");
+    this.#bytes -= bytes;
+  }
+
+  /** Enlarges the window to `windowBytes`, because the peer had to offer a message. */
+  #onOffer(flags: number, windowBytes: number): void {
+    if ((flags & Flag.chunked) === 0)
+      throw new ProtocolFault("A message without credit is neither offered nor demanded");
+    this.#windowBytes = Math.min(this.#maxBytes, windowBytes);
   }
 }
