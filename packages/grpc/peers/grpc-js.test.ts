@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import { createClient } from "@pipit/client";
 import { grpc } from "@pipit/grpc";
@@ -63,6 +64,22 @@ test("grpc-js calls Pipit", async () => {
   assert.equal(sum, 499_500);
   client.close();
   await server.close();
+});
+
+test("a slow grpc-js reader gets its whole stream, although the server closes after it has sent the end", async () => {
+  const server = greeterServer();
+  const { port } = await server.listen({ transport: grpc({ proto: protoFile }) });
+  const Client = js.makeGenericClientConstructor(definitions, "Greeter");
+  const client = new Client(`127.0.0.1:${port}`, js.credentials.createInsecure());
+  let closed: Promise<void> | undefined;
+  let count = 0;
+  for await (const _ of client.countTo({ value: 2000 })) {
+    closed ??= server.close({ graceMs: 60_000 });
+    if (++count % 100 === 0) await setTimeout(5);
+  }
+  assert.equal(count, 2000);
+  await closed;
+  client.close();
 });
 
 test("Pipit calls grpc-js", async () => {

@@ -112,7 +112,7 @@ export class Http2Sender {
    */
   extendData(stream: Http2Stream, skippedBytes: number): number {
     const start = this.beginData(skippedBytes);
-    if (start !== this.#mark() || stream.id !== this.#lastDataId) return start;
+    if (start !== this.#mark() || stream.id !== this.#lastDataId || !stream.sharesFrames) return start;
     this.writer.pos -= frameHeaderBytes;
     return start - frameHeaderBytes;
   }

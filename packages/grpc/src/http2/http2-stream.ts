@@ -63,6 +63,8 @@ export class Http2Stream {
   tuning: WindowTuning | undefined = undefined;
   /** Whether this side sends a stream of messages, whose reader may pause for any time. Set before sending DATA. */
   isPausable = false;
+  /** Whether several messages may share a DATA frame. */
+  sharesFrames = true;
   /** Bytes of DATA still expected according to `content-length`; undefined without that header. */
   expectedBytes: number | undefined = undefined;
   unsent: Unsent | undefined = undefined;

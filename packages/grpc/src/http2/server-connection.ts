@@ -4,6 +4,7 @@ import {
   type KeepaliveTarget,
   lingerMs,
   serverClosing,
+  unreadTimeoutMs,
 } from "@pipit/connection/unstable";
 import { type ByteStream, RpcError, type ServeOptions } from "@pipit/core";
 import { ErrorCode, type Http2Fault } from "./frames.ts";
@@ -25,6 +26,11 @@ export abstract class Http2ServerConnection
   /** The client's protocol violation, if that closed the connection. */
   fault: Http2Fault | undefined;
   protected override readonly keepalive: Keepalive = new Keepalive(this.options.clock, this.options.limits, this);
+  /**
+   * Whether a drained connection stays open until the client closes it. A client such as grpc-js fails the streams
+   * that it has received, but not read yet, when the connection ends.
+   */
+  protected letsClientClose = false;
   #isDraining = false;
   /**
    * Number of acks received for the pings sent after the first GOAWAY. Two prove that no requests are in flight:
@@ -137,6 +143,10 @@ export abstract class Http2ServerConnection
   }
 
   #endIfDrained(): void {
-    if (this.session.isFinal && this.session.busyCount === 0) this.end(serverClosing());
+    if (this.isEnded || !this.session.isFinal || this.session.busyCount > 0) return;
+    const end = (): void => this.end(serverClosing());
+    // A client that has not answered the pings will not close either.
+    if (this.letsClientClose && this.#drainAcks > 0) this.closeTimer.wait(unreadTimeoutMs, end);
+    else end();
   }
 }

@@ -167,9 +167,18 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     if (route === undefined) return this.#respondWithoutCall(stream, headers, hasBody);
     if (route.found.needsNotice === true && !route.isPipitClient) this.#needsNotice = true;
     const call = new GrpcServerCall(this, stream, route, session.receivedAtMs);
+    if (stream.isPausable && !route.isPipitClient) this.#protectUnreadReplies(stream, headers);
     stream.handler = call;
     if (call.isStream) call.begin();
     if (!hasBody) call.onEnd();
+  }
+
+  /** Keeps a shutdown from failing a stream whose replies a third-party client has received, but not read yet. */
+  #protectUnreadReplies(stream: Http2Stream, { fields }: RequestHeaders): void {
+    // Dubbo's clients keep their connections.
+    this.letsClientClose = !this.#needsNotice;
+    // After a GOAWAY, grpc-js closes once it has taken the last frame, and drops that frame's other messages.
+    stream.sharesFrames = fieldOf(fields, "user-agent")?.includes("grpc-node-js/") !== true;
   }
 
   /** Responds to a health probe or to a request that matches no method, or passes on one of another protocol. */
