@@ -32,7 +32,6 @@ test("the span of a request names the server, and belongs to its caller's trace,
       await say({ text: "a" });
       return span.spanContext().traceId;
     });
-  await say({ text: "connects" });
   await finishedSpans();
   exporter.reset();
   const traceIds = [await traced(), await traced(), ...(await Promise.all([traced(), traced(), traced()]))];
