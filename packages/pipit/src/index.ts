@@ -149,6 +149,7 @@ export {
 // Servers.
 export {
   createServer,
+  drainSignal,
   type HandlerFailure,
   Health,
   type HealthReply,

@@ -35,6 +35,9 @@ import { ServerCore } from "./server-core.ts";
 /** Timeout for draining or releasing registry records at shutdown, in milliseconds. After it, the records expire. */
 const registryTimeoutMs = 2000;
 
+/** How long after the grace period the calls may run that a mounted handler accepted during it, in milliseconds. */
+const lateCallsMs = 1000;
+
 /** Where a server listens. */
 export interface ServerAddress {
   readonly host: string;
@@ -217,15 +220,20 @@ class PipitServer implements Server {
     // Drain the records first, so that no new clients arrive. Continue even if the registry does not answer.
     const drain = async (lease: Lease): Promise<void> => lease.drain();
     await this.#settled(this.#leases.map((lease) => this.#core.home.runInAsyncScope(drain, undefined, lease)));
-    await Promise.all([...this.#listeners.values()].map((listener) => listener.drain()));
+    const drained = [...this.#listeners.values()].map((listener) => listener.drain());
+    // After the go-aways, so that a caller whose stream ends now opens the next one elsewhere.
+    this.#core.drainSignals.abort();
+    await Promise.all(drained);
+    await this.#finish();
+  }
+
+  #finish(): Promise<unknown> {
+    return Promise.all([...this.#listeners.values()].flatMap((listener) => listener.finish?.() ?? []));
   }
 
   async #close(graceMs: number): Promise<void> {
-    const { clock } = this.#core;
-    await new Promise<void>((resolve, reject) => {
-      const cancel = clock.after(graceMs, resolve);
-      this.drain().then(resolve, reject).finally(cancel);
-    });
+    await this.#within(graceMs, () => this.drain());
+    if (graceMs > 0) await this.#within(Math.min(graceMs, lateCallsMs), () => this.#finish());
     await this.#shut();
   }
 
@@ -261,9 +269,16 @@ class PipitServer implements Server {
 
   /** Waits until all registry operations have settled, or for at most {@link registryTimeoutMs}. */
   #settled(answers: readonly Promise<unknown>[]): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#core.clock.after(registryTimeoutMs, resolve);
-      void Promise.allSettled(answers).then(() => (cancel(), resolve()));
+    return this.#within(registryTimeoutMs, () => Promise.allSettled(answers));
+  }
+
+  /** Starts `work`, and waits for it for at most `timeoutMs`. */
+  #within(timeoutMs: number, work: () => Promise<unknown>): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const cancel = this.#core.clock.after(timeoutMs, resolve);
+      work()
+        .then(() => resolve(), reject)
+        .finally(cancel);
     });
   }
 

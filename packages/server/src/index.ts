@@ -9,6 +9,7 @@ export {
   type ServiceDescription,
 } from "./built-in.ts";
 export { memoryReplyStore, type MemoryReplyStoreOptions } from "./once/memory-reply-store.ts";
+export { drainSignal } from "./call/drain-signal.ts";
 export { shutdownOnSignals, type ShutdownOptions } from "./shutdown-on-signals.ts";
 export type { ServerListenOptions, ServerOptions } from "./options.ts";
 export type { Authorize, IdentifyRequest } from "./access/user.ts";

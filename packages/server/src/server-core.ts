@@ -34,6 +34,7 @@ import { Admission, type Decision } from "./admission/admission.ts";
 import { CallScheduler } from "./admission/call-scheduler.ts";
 import { MethodLimiters } from "./admission/method-limiter.ts";
 import { callEnd, callStart, connectionRefused } from "./diagnostics.ts";
+import { DrainSignals } from "./call/drain-signal.ts";
 import { mapHandlerError } from "./call/handler-error.ts";
 import { ErrorLog } from "./error-log.ts";
 import { Health, userServices } from "./built-in.ts";
@@ -94,6 +95,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly serviceListeners: Set<() => void> = new Set();
   /** Whether the server accepts calls. `/readyz` and the health service report it. */
   accepting = true;
+  readonly drainSignals: DrainSignals = new DrainSignals();
   /** The timeouts since `endedBefore` calls had ended. Undefined once the server has warned of overload. */
   #timeouts: { count: number; readonly endedBefore: number } | undefined = { count: 0, endedBefore: 0 };
 
@@ -220,6 +222,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   countEnd(call: ServerCall): void {
+    this.drainSignals.release(call);
     reportEnd(call);
     if (call.failedWith !== undefined) this.counts.failed++;
     this.#limiters?.ended(call);
@@ -259,7 +262,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   toCallerError(call: ServerCall, thrown: unknown): RpcError {
-    const { reply, unexpected, id } = mapHandlerError(thrown, () => this.createId());
+    const { reply, unexpected, id } = mapHandlerError(this.drainSignals.unwrap(thrown), () => this.createId());
     // Handlers commonly throw after a cancellation or at the deadline, which a nested call may hit first.
     if (unexpected && call.cancelled === undefined && !isOwnDeadline(call, thrown)) this.reportError(call, thrown, id);
     return reply;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { type Context, memoryRegistry } from "pipit";
+import { EventEmitter, on, once } from "node:events";
+import { type Context, drainSignal, memoryRegistry } from "pipit";
 import { Probe } from "../support/contracts.ts";
 import type { Guarantee } from "../support/suite.ts";
 import { collect, deferred, failure, outcome } from "../support/outcome.ts";
@@ -52,6 +53,43 @@ export const drainGuarantee: Guarantee = (it) => {
     const error = await world.run(end);
     assert.deepEqual([error.code, error.handled], ["unavailable", "maybe"]);
     await world.run(aborted.promise);
+  });
+
+  it("a handler learns that the server drains, and still replies", async (world) => {
+    const server = world.server().handle(Probe, {
+      async plain(_: unknown, context: Context) {
+        await once(drainSignal(context), "abort");
+        return { text: `draining: ${drainSignal(context).aborted}, cancelled: ${context.signal.aborted}` };
+      },
+    } as never);
+    const call = world.client(await world.listen(server)).call(Probe.methods.plain, { text: "" });
+    await world.until(() => server.stats().inFlight === 1);
+    const closed = server.close({ graceMs: 600_000 });
+    assert.deepEqual(await world.run(call), { text: "draining: true, cancelled: false" });
+    await world.run(closed);
+  });
+
+  it("an endless stream ends by its drain signal, when its caller leaves or the server drains", {
+    needs: ["streams"],
+  }, async (world) => {
+    const errors: unknown[] = [];
+    const source = new EventEmitter();
+    const server = world.server({ onError: (error) => errors.push(error) }).handle(Probe, {
+      async *items(_: unknown, context: Context) {
+        const events = on(source, "item", { signal: drainSignal(context) });
+        yield { text: "first" };
+        yield* events;
+      },
+    } as never);
+    const { items } = world.client(await world.listen(server)).service(Probe);
+    const [leaving, staying] = [items({ text: "" }), items({ text: "" })];
+    await world.run(Promise.all([leaving.next(), staying.next()]));
+    await world.run(Promise.resolve(leaving.return?.()));
+    await world.until(() => source.listenerCount("item") === 1);
+    const closed = server.close({ graceMs: 600_000 });
+    const error = await world.run(failure(staying.next()));
+    assert.deepEqual([error.code, error.serverMessage, errors], ["unavailable", "The server is shutting down", []]);
+    await world.run(closed);
   });
 
   it("a caller that still sends gets its reply, although the server closes without reading the rest", {

@@ -90,6 +90,7 @@ class Port implements Listener {
   #rejected = 0;
   #acceptCount = 0;
   #draining = false;
+  #isListening = true;
   #onEmpty: (() => void)[] = [];
 
   constructor(wires: readonly Wire[], options: ListenOptions) {
@@ -139,6 +140,7 @@ class Port implements Listener {
     const options: ServeOptions = {
       ...this.#options,
       caller,
+      isListening: () => this.#isListening,
       onGone: () => {
         this.#connections.delete(connection);
         onGone();
@@ -167,7 +169,7 @@ class Port implements Listener {
   async drain(): Promise<void> {
     this.#draining = true;
     const isHttp1 = this.#wires.some(({ alpn }) => alpn?.includes("http/1.1"));
-    const closed = isHttp1 ? this.#closeAfterBacklog() : this.bytes?.close();
+    const closed = isHttp1 ? this.#closeAfterBacklog() : this.#stopListening();
     for (const connection of this.#connections) connection.drain();
     await closed;
     if (this.#connections.size > 0) await new Promise<void>((resolve) => this.#onEmpty.push(resolve));
@@ -183,12 +185,17 @@ class Port implements Listener {
       await new Promise<void>((resolve) => this.#options.clock.after(0, resolve));
       quietTurns = this.#acceptCount === before ? quietTurns + 1 : 0;
     }
-    await this.bytes?.close();
+    await this.#stopListening();
+  }
+
+  #stopListening(): Promise<void> | undefined {
+    this.#isListening = false;
+    return this.bytes?.close();
   }
 
   destroy(): void {
     this.#draining = true;
-    void this.bytes?.close();
+    void this.#stopListening();
     for (const connection of Array.from(this.#connections)) connection.destroy();
     for (const stream of this.#authenticating) stream.destroy();
   }

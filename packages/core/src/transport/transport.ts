@@ -324,6 +324,11 @@ export interface Listener {
    * closed.
    */
   drain(): Promise<void>;
+  /**
+   * For a listener that must serve calls while it drains. Called when all listeners have drained, or the grace period
+   * is over: refuses further calls, and resolves when those accepted while draining have ended.
+   */
+  finish?(): Promise<void>;
   /** Closes all connections: open calls fail with `unavailable` for their callers. */
   destroy(): void;
 }

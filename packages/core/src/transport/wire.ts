@@ -38,6 +38,8 @@ export interface ServeOptions extends ListenOptions {
   readonly caller: unknown;
   /** Must be called when the connection's stream is closed and every call on it has ended. */
   onGone(): void;
+  /** Whether the port still accepts connections, as it does for a moment after it has begun to drain. */
+  readonly isListening?: (() => boolean) | undefined;
 }
 
 /** A connection that a {@link Wire} serves. */

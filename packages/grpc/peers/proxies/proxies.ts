@@ -18,8 +18,8 @@ interface Program {
   readonly reloadSignal?: NodeJS.Signals;
 }
 
-const haproxy = "/usr/sbin/haproxy";
-await installDebianPackages({ [haproxy]: "haproxy", openssl: "openssl" });
+const haproxyPath = "/usr/sbin/haproxy";
+await installDebianPackages({ [haproxyPath]: "haproxy", openssl: "openssl" });
 const bin = await installedFromConda("nginx-1.31.1-traefik-3.7.1", ["nginx=1.31.1", "traefik=3.7.1"]);
 
 // Only root may choose the user. The default needs the group `nobody`, which Debian lacks.
@@ -30,10 +30,16 @@ const nginx: Program = {
   command: [join(bin, "../sbin/nginx"), "-p", ".", "-c", "nginx.conf", "-e", "stderr", "-g", nginxGlobals],
   reloadSignal: "SIGHUP",
 };
+const haproxy: Program = {
+  files: ["haproxy.cfg"],
+  command: [haproxyPath, "-W", "-db", "-f", "haproxy.cfg"],
+  reloadSignal: "SIGUSR2",
+};
 const programs = {
   nginx,
   "HTTP/1.1 load balancer": nginx,
-  HAProxy: { files: ["haproxy.cfg"], command: [haproxy, "-W", "-db", "-f", "haproxy.cfg"], reloadSignal: "SIGUSR2" },
+  HAProxy: haproxy,
+  "HTTP/1.1 behind HAProxy": haproxy,
   Traefik: {
     files: ["traefik.yml", "routes.yml"],
     command: [join(bin, "traefik"), "--configFile=traefik.yml"],

@@ -146,7 +146,12 @@ export class FetchCall {
   async #send(request: unknown, isStream: boolean, deadlineMs: number): Promise<Response> {
     const { headers, body } = await this.#prepare(request, isStream);
     for (let repeats = 0; ; repeats++) {
-      const response = await this.#post(headers, body, deadlineMs);
+      const response = await this.#post(headers, body, deadlineMs).catch((error: unknown) => {
+        // The server that refused the call was the only one, and has stopped listening.
+        if (repeats > 0 && (error as { cause?: { code?: unknown } })?.cause?.code === "ECONNREFUSED")
+          this.#handled = "no";
+        throw error;
+      });
       const delayMs = repeatDelaysMs[repeats];
       // No status proves that a call did not run, since a proxy or a handler may have chosen it.
       if (delayMs === undefined || !response.headers.has(ConnectHeader.draining)) return response;
@@ -197,7 +202,7 @@ export class FetchCall {
     return { headers, body: isStream ? toEnvelope(0, message) : message };
   }
 
-  #post(headers: Headers, body: Uint8Array<ArrayBuffer>, deadlineMs: number): Promise<Response> {
+  async #post(headers: Headers, body: Uint8Array<ArrayBuffer>, deadlineMs: number): Promise<Response> {
     const [method, { signal }] = [this.#method, this.#controller];
     const { url, credentials, fetch = globalThis.fetch } = this.#settings;
     this.#throwIfFailed();

@@ -10,6 +10,7 @@ import { answerPreflight } from "./access/origins.ts";
 import { HttpCall, isPipitClient, type Route } from "./calls/http-call.ts";
 import { type CallProtocol, messageOfQuery, protocols, timeoutOf } from "./calls/protocols.ts";
 import { createResponder, respondWithError } from "./calls/responders.ts";
+import { isShutdownRefusal } from "./calls/shutdown.ts";
 import type { Exchange } from "./exchange/exchange.ts";
 import type { HttpSettings } from "./options.ts";
 
@@ -206,8 +207,11 @@ export function prepare({ formats, hasProto, services, other }: HttpSettings, se
 /** Rejects a request in the form of its protocol, before it has become a call. */
 function refuse(exchange: Exchange, protocol: CallProtocol, error: RpcError, httpStatus?: number): void {
   const { code, message } = error;
-  const fields = failureFields(error, undefined, 0, true, isPipitClient(exchange.fields));
-  createResponder(exchange, protocol).end({ code, message, details: [], httpStatus }, fields);
+  const isPipit = isPipitClient(exchange.fields);
+  const fields = failureFields(error, undefined, 0, true, isPipit);
+  const responder = createResponder(exchange, protocol);
+  if (isPipit && isShutdownRefusal(error)) responder.sendHeaders([ConnectHeader.draining, "1"]);
+  responder.end({ code, message, details: [], httpStatus }, fields);
 }
 
 /** Why a method cannot be called with the request's content type; undefined if it can. */

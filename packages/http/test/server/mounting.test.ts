@@ -158,3 +158,27 @@ test("a mounted handler has no address, is not registered, and cannot be added t
   assert.match(await summary(rpc.fetch(new Request("http://shop.test/shop.Shop/echo", init))), /^503 /);
   assert.throws(() => httpHandler(server), /closed/);
 });
+
+test("a draining handler closes a proxy's connection only once the application has stopped listening", async (t) => {
+  const [started, onStart] = signal();
+  const server = createShop(t, { handlers: { read: () => (onStart(), new Promise(() => {})) } });
+  const rpc = httpHandler(server);
+  const app = createServer((request, response) => {
+    if (request.headers["x-last"] !== undefined) app.close();
+    rpc.node(request, response);
+  });
+  t.after(() => app.close().closeAllConnections());
+  await once(app.listen(0, "127.0.0.1"), "listening");
+  void rpc.fetch(new Request("http://shop.test/shop.Shop/read", init));
+  await started;
+  void server.drain();
+  const proxy = connect((app.address() as AddressInfo).port, "127.0.0.1");
+  for (const [header, expected] of [
+    ["x-first", /^HTTP\/1.1 200 .*connection: keep-alive/is],
+    ["x-last", /^HTTP\/1.1 200 .*connection: close/is],
+  ] as const) {
+    const headers = `host: a\r\n${header}: 1\r\ncontent-type: application/json\r\ncontent-length: ${init.body.length}`;
+    proxy.write(`POST /shop.Shop/echo HTTP/1.1\r\n${headers}\r\n\r\n${init.body}`);
+    assert.match(String((await once(proxy, "data"))[0]), expected);
+  }
+});

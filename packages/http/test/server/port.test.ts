@@ -211,16 +211,31 @@ test("above maxConnections, calls are refused and probes are answered", async (t
   assert.equal(server.stats().calls.started, 1);
 });
 
-test("a draining server refuses a late request, reports that it is not ready, and closes idle connections", async (t) => {
+test("a draining server serves the last request of a proxy or a third-party client, and closes", async (t) => {
+  const { clock, server, open } = await simulate(t);
+  const [proxy, other] = [await open(post("echo")), await open(post("echo"))];
+  const drained = server.drain();
+  await clock.advance(100);
+  proxy.write(post("echo", json("late"), "pipit-json: contract\r\n"));
+  other.write(post("echo", json("late"), "connection: keep-alive\r\n"));
+  await clock.runUntil(drained, { withinMs: 1000 });
+  await clock.advance(100);
+  for (const { received, isClosed } of [proxy, other]) {
+    assert.match(received, /200 .*200 .*connection: close.*"late"/s);
+    assert.equal(isClosed, true);
+  }
+});
+
+test("a draining server refuses a direct Pipit client, reports that it is not ready, and closes idle connections", async (t) => {
   const { clock, server, open } = await simulate(t);
   const [late, probe, idle] = [await open(post("echo")), await open(post("echo")), await open(post("echo"))];
   const drained = server.drain();
   await clock.advance(100);
-  late.write(post("echo", json("a"), "pipit-json: contract\r\n"));
+  late.write(post("echo", json("a"), "pipit-json: contract\r\nconnection: keep-alive\r\n"));
   probe.write("GET /readyz HTTP/1.1\r\nhost: a\r\n\r\n");
   await clock.runUntil(drained, { withinMs: 1000 });
   await clock.advance(100);
-  assert.match(late.received, /503 .*pipit-handled: refused.*connection: close/s);
+  assert.match(late.received, /503 .*pipit-draining: 1.*pipit-handled: refused.*connection: close/s);
   assert.match(probe.received, /503 .*draining/s);
   assert.deepEqual([late.isClosed, probe.isClosed, idle.isClosed], [true, true, true]);
 });

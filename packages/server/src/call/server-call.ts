@@ -32,6 +32,7 @@ import {
 } from "@pipit/core/internal";
 import { errorToSend } from "./validate-reply.ts";
 import { unsendable } from "./handler-error.ts";
+import type { DrainSignals } from "./drain-signal.ts";
 import type { HandlerEntry } from "./handler-table.ts";
 import { RequestContext } from "./request-context.ts";
 import { checkedSize, sendBeforeError, trailersWith } from "./response-metadata.ts";
@@ -51,6 +52,7 @@ export interface CallHost {
   readonly outlived: Set<ServerCall>;
   /** Whether the server accepts calls. False once it drains or closes. */
   readonly accepting: boolean;
+  readonly drainSignals: DrainSignals;
   /** How long a pending hook, such as `identify`, keeps its call's concurrency slot after the call ends, in ms. */
   readonly hookGraceMs: number;
   createId(): string;

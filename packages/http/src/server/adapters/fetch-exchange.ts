@@ -65,7 +65,7 @@ class FetchExchange extends Exchange implements Abortable {
   }
 
   override refusal(method: Method | undefined): RpcError | undefined {
-    return this.#owner.refusal(method);
+    return this.#owner.admit(this, method);
   }
 
   /** Cancels the call when the client disconnects, unless it has ended or is about to start. */

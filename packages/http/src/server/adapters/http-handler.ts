@@ -12,7 +12,8 @@ import {
   type RequestEnvironment,
 } from "../access/locals.ts";
 import { serveFetch } from "./fetch-exchange.ts";
-import { type Abortable, type ConnectionOwner, NodeConnection } from "./node-connection.ts";
+import { MountedCalls } from "./mounted-calls.ts";
+import { NodeConnection } from "./node-connection.ts";
 import { PendingUpgrade } from "./pending-upgrade.ts";
 import { acceptUpgrade, checkUpgrade, isForPipit, type UpgradeClient, type UpgradeEvent } from "./upgrade.ts";
 import { handlerOptionNames, type HttpHandlerOptions, resolveSettings } from "../options.ts";
@@ -47,8 +48,8 @@ export interface MountOptions<A extends unknown[] = []> extends HttpHandlerOptio
 const optionNames: OptionNames<MountOptions> = { ...handlerOptionNames, locals: 1 };
 
 /**
- * Serves a server's services inside another HTTP server, with Connect and gRPC-Web. Opens no port. At shutdown, close
- * the Pipit server first: it lets running calls end.
+ * Serves a server's services inside another HTTP server, with Connect and gRPC-Web. Opens no port. At shutdown, let
+ * the application stop listening, and then `await server.close()`, which lets running calls end.
  *
  * @example
  * ```ts
@@ -82,24 +83,23 @@ export function httpHandler<A extends unknown[] = []>(
   return {
     node: (request, response, ...args) =>
       mount.serveNode(request, response, captureRequest(locals, [request, ...args])),
-    fetch: (request, ...args) => serveFetch(mount.router, mount, request, captureRequest(locals, [request, ...args])),
+    fetch: (request, ...args) =>
+      serveFetch(mount.router, mount.calls, request, captureRequest(locals, [request, ...args])),
     upgrade: (request, socket, head, ...args) =>
       mount.upgrade([request, socket, head], captureRequest(locals, [request, ...args])),
   };
 }
 
 /** To the server, a mounted handler is a listener without an address. The sockets belong to the application. */
-class Mount implements Listener, ConnectionOwner {
+class Mount implements Listener {
   readonly address = "";
   readonly host = "";
   readonly port = 0;
   readonly router: Router;
-  isDraining = false;
+  readonly calls = new MountedCalls();
   readonly #sockets = new WeakMap<Socket, NodeConnection>();
-  readonly #exchanges = new Set<Abortable>();
   readonly #webSockets = new Set<WireConnection>();
   readonly #upgrades = new Set<PendingUpgrade>();
-  #onIdle: (() => void) | undefined;
 
   constructor(router: Router) {
     this.router = router;
@@ -115,7 +115,7 @@ class Mount implements Listener, ConnectionOwner {
     if (socket.destroyed) return;
     let connection = this.#sockets.get(socket);
     if (connection === undefined) {
-      const created = (connection = new NodeConnection(this.router, this, peerOf(socket)));
+      const created = (connection = new NodeConnection(this.router, this.calls, peerOf(socket)));
       this.#sockets.set(socket, created);
       socket.once("close", () => created.onClose());
     }
@@ -131,7 +131,8 @@ class Mount implements Listener, ConnectionOwner {
     const { options } = this.router;
     const { maxConnections = Number.POSITIVE_INFINITY } = options;
     const full = `The server is at its limit of connections, ${maxConnections} (maxConnections)`;
-    const refusal = this.connections < maxConnections ? this.refusal() : new RpcError("unavailable", full);
+    const why = this.calls.isDraining ? "The server is shutting down" : this.connections >= maxConnections && full;
+    const refusal = why === false ? undefined : new RpcError("unavailable", why);
     const client = checkUpgrade(this.router, event, peerOf(socket), refusal);
     if (client === undefined) return;
     if (environment.prepare === undefined) return this.#serveWebSocket(event, client, environment);
@@ -142,38 +143,26 @@ class Mount implements Listener, ConnectionOwner {
     this.#upgrades.add(pending);
   }
 
-  refusal(): RpcError | undefined {
-    return this.isDraining ? new RpcError("unavailable", "The server is shutting down") : undefined;
-  }
-
-  onExchangeStart(exchange: Abortable): void {
-    this.#exchanges.add(exchange);
-  }
-
-  onExchangeEnd(exchange: Abortable): void {
-    this.#exchanges.delete(exchange);
-    this.#reportIfIdle();
-  }
-
   drain(): Promise<void> {
-    this.isDraining = true;
+    const drained = this.calls.drain();
     for (const pending of this.#upgrades) pending.destroy();
     for (const connection of this.#webSockets) connection.drain();
-    return new Promise((resolve) => {
-      this.#onIdle = resolve;
-      this.#reportIfIdle();
-    });
+    return drained;
+  }
+
+  finish(): Promise<void> {
+    return this.calls.finish();
   }
 
   destroy(): void {
-    this.isDraining = true;
-    for (const open of [...this.#exchanges, ...this.#upgrades, ...this.#webSockets]) open.destroy();
+    this.calls.destroy();
+    for (const pending of this.#upgrades) pending.destroy();
   }
 
   #serveWebSocket(event: UpgradeEvent, client: UpgradeClient, environment: RequestEnvironment): void {
     const onGone = (): void => {
       this.#webSockets.delete(connection);
-      this.#reportIfIdle();
+      this.calls.onExchangeEnd(connection);
     };
     const connection = acceptUpgrade(
       this.router,
@@ -183,10 +172,7 @@ class Mount implements Listener, ConnectionOwner {
       environmentsFrom(environment),
     );
     this.#webSockets.add(connection);
-  }
-
-  #reportIfIdle(): void {
-    if (this.#exchanges.size + this.#webSockets.size === 0) this.#onIdle?.();
+    this.calls.onWebSocketOpen(connection);
   }
 }
 

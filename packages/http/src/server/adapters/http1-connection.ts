@@ -5,8 +5,9 @@ import { type ByteStream, type Method, RpcError, type ServeOptions, type WireCon
 import { afterReads, loadBuiltin, startPeerTimeout } from "@pipit/core/internal";
 import { toSocket } from "../../support/to-socket.ts";
 import { rejectUpgrade } from "../../websocket/upgrade.ts";
+import { isDirect, retriesRefusal, shutdownRefusal } from "../calls/shutdown.ts";
 import type { Router } from "../router.ts";
-import { type ConnectionOwner, NodeConnection } from "./node-connection.ts";
+import { type ConnectionOwner, NodeConnection, type OwnedExchange } from "./node-connection.ts";
 import { acceptUpgrade, checkUpgrade, type UpgradeEvent } from "./upgrade.ts";
 
 /** How long an idle connection stays open, in ms: longer than load balancers keep theirs, so that they close first. */
@@ -28,6 +29,8 @@ export function createParser({ options: { limits } }: Router, hasWebSocket: bool
   // Connections are timed by Pipit's clock.
   const parser = http.createServer({ maxHeaderSize, IncomingMessage, keepAliveTimeout: 0, requestTimeout: 0 });
   parser.maxHeadersCount = 0;
+  // Deno closes a connection after each response if its server is not listening.
+  Object.defineProperty(parser, "listening", { value: true });
   parser.on("request", (request, response) => connections.get(request.socket)?.onRequest(request, response));
   parser.on("clientError", (error, socket) => connections.get(socket)?.onMalformed(error));
   if (hasWebSocket) parser.on("upgrade", (...event) => connections.get(event[1])?.onUpgrade(event));
@@ -88,9 +91,14 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
     return this.#drainError !== undefined;
   }
 
-  /** The sender of a one-way call does not wait for a refusal, so a late one still runs. */
-  refusal(method: Method | undefined): RpcError | undefined {
-    return this.#isShuttingDown && method?.kind === "oneway" ? undefined : this.#drainError;
+  isListening(): boolean {
+    return this.#isShuttingDown && this.#options.isListening?.() === true;
+  }
+
+  /** At shutdown, the connection's last request still runs, unless its client can take it to another server. */
+  admit({ fields }: OwnedExchange, method: Method | undefined): RpcError | undefined {
+    if (!this.#isShuttingDown) return this.#drainError;
+    return retriesRefusal(fields, method) && isDirect(fields) ? shutdownRefusal(fields) : undefined;
   }
 
   drain(why?: RpcError): void {

@@ -4,6 +4,7 @@ import type { CallSource, Method, RpcError, StreamPeer } from "@pipit/core";
 import { type CallEnvironment, warn } from "@pipit/core/internal";
 import type { ConnectionContext, InboundFlow } from "@pipit/grpc/internal";
 import { bodyFlow, BodyWindow } from "../../support/body-window.ts";
+import { isDirect } from "../calls/shutdown.ts";
 import {
   type BodyHandler,
   bodyWasRead,
@@ -19,8 +20,10 @@ import { bufferedBodyOf, toReadable, wasRead, withBodyHeaders } from "./buffered
 export interface ConnectionOwner {
   /** Whether the server is draining, so that the client should not send further requests on the connection. */
   readonly isDraining: boolean;
-  /** The error that rejects a call of `method` now; undefined if it may run. */
-  refusal(method: Method | undefined): RpcError | undefined;
+  /** Whether the port of a draining connection still accepts new ones. */
+  isListening(socket: object): boolean;
+  /** Decides whether the exchange's call of `method` may run. Returns the error that refuses it, if not. */
+  admit(exchange: OwnedExchange, method: Method | undefined): RpcError | undefined;
   onExchangeStart(exchange: Abortable): void;
   onExchangeEnd(exchange: Abortable): void;
 }
@@ -30,6 +33,9 @@ export interface Abortable {
   /** Cancels the call, and closes the response, because the server is closing. */
   destroy(): void;
 }
+
+/** An exchange as its owner sees it. */
+export type OwnedExchange = Abortable & Pick<RequestHead, "fields">;
 
 /** Most pipelined requests that wait for an earlier response. More close the connection. */
 const maxPipelined = 256;
@@ -151,7 +157,7 @@ class NodeExchange extends Exchange implements Abortable {
   }
 
   override refusal(method: Method | undefined): RpcError | undefined {
-    return this.connection.owner.refusal(method);
+    return this.connection.owner.admit(this, method);
   }
 
   read(handler: BodyHandler): void {
@@ -203,8 +209,7 @@ class NodeExchange extends Exchange implements Abortable {
   protected send(status: number, fields: string[], body: Chunk | undefined): void {
     if (this.#response.headersSent) this.abort("closed", "The application has answered the request");
     if (!this.#isOpen) return;
-    const { owner, pipelined } = this.connection;
-    if (owner.isDraining && pipelined === 0 && this.#request.httpVersionMajor === 1) fields.push("connection", "close");
+    if (this.connection.owner.isDraining && this.#shouldClose()) fields.push("connection", "close");
     writeHead(this.#response, status, fields);
     if (body === undefined) this.#response.flushHeaders();
     else this.end(body);
@@ -225,6 +230,13 @@ class NodeExchange extends Exchange implements Abortable {
   crash(error: unknown): void {
     warn(error);
     this.destroy();
+  }
+
+  /** A proxy would replace the connection at once, and lose a request if the port closes before it accepts the new one. */
+  #shouldClose(): boolean {
+    const { owner, pipelined } = this.connection;
+    if (pipelined > 0 || this.#request.httpVersionMajor !== 1) return false;
+    return isDirect(this.fields) || !owner.isListening(this.#request.socket);
   }
 
   #close(): void {

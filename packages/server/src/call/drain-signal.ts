@@ -1,0 +1,54 @@
+import { type Context, RpcError } from "@pipit/core";
+import type { ServerCall } from "./server-call.ts";
+
+/**
+ * Returns a signal that aborts when the call's server starts to shut down, or when `context.signal` aborts. A handler
+ * that would run for long, such as a subscription, uses it to end before the grace period does. If the handler then
+ * throws the signal's reason, or an `AbortError` that it caused, the caller gets `unavailable`.
+ *
+ * @param context a handler's second argument. For a mock, the result is its `signal`
+ * @example
+ * ```ts
+ * async *watch(_, context) {
+ *   for await (const [order] of on(orders, "created", { signal: drainSignal(context) })) yield order;
+ * }
+ * ```
+ */
+export function drainSignal(context: Pick<Context, "signal">): AbortSignal {
+  return (context as Partial<ServerCall>).core?.drainSignals.of(context as ServerCall) ?? context.signal;
+}
+
+/** The drain signals of a server's running calls. Each call has its own, so that its listeners end with it. */
+export class DrainSignals {
+  readonly #controllers = new Map<ServerCall, AbortController>();
+  #reason: RpcError | undefined;
+
+  of(call: ServerCall): AbortSignal {
+    const known = this.#controllers.get(call);
+    if (known !== undefined) return known.signal;
+    const { signal } = call;
+    if (signal.aborted || call.ended) return signal;
+    if (this.#reason !== undefined) return AbortSignal.abort(this.#reason);
+    const controller = new AbortController();
+    signal.addEventListener("abort", () => controller.abort(signal.reason));
+    this.#controllers.set(call, controller);
+    return controller.signal;
+  }
+
+  /** Call it when a call's handler has ended. */
+  release(call: ServerCall): void {
+    if (this.#controllers.size > 0) this.#controllers.delete(call);
+  }
+
+  /** Aborts the signals of the running calls, and those of later calls. */
+  abort(): void {
+    const reason = (this.#reason ??= new RpcError("unavailable", "The server is shutting down"));
+    for (const [call, controller] of this.#controllers) call.run(() => controller.abort(reason));
+  }
+
+  /** Returns the reason of the signals if `thrown` is an error that Node.js has wrapped around it, else `thrown`. */
+  unwrap(thrown: unknown): unknown {
+    const isCaused = this.#reason !== undefined && thrown instanceof Error && thrown.cause === this.#reason;
+    return isCaused && thrown.name === "AbortError" ? this.#reason : thrown;
+  }
+}
