@@ -10,11 +10,11 @@ const maxValues = 2000;
  * Whether a value has a small bigint where the schema is known to take no number. Trying the value's lossy form would
  * then only run the schema's refinements one more time.
  */
-export function needsBigint(
-  schemas: readonly unknown[],
-  value: unknown,
-  budget: { values: number } = { values: maxValues },
-): boolean {
+export function needsBigint(schemas: readonly unknown[], value: unknown): boolean {
+  return search(schemas, value, { values: maxValues });
+}
+
+function search(schemas: readonly unknown[], value: unknown, budget: { values: number }): boolean {
   if (schemas.length === 0 || value === null || (typeof value !== "object" && !isSmallBigint(value))) return false;
   if (--budget.values < 0) return false;
   const all = new Set(schemas);
@@ -33,10 +33,10 @@ export function needsBigint(
   const items = leaves.flatMap((leaf) => partsOf(leaf, "items"));
   const shapes = leaves.flatMap((leaf) => partsOf(leaf, "fields")) as Members[];
   const isCollection = Array.isArray(value) || value instanceof Set || value instanceof Map;
-  if (isCollection) return [...(value as unknown[]).values()].some((item) => needsBigint(items, item, budget));
+  if (isCollection) return [...(value as unknown[]).values()].some((item) => search(items, item, budget));
   return Object.entries(value).some(([key, member]) => {
     const fields = shapes.filter((shape) => Object.hasOwn(shape, key)).map((shape) => shape[key]);
-    return needsBigint([...fields, ...items], member, budget);
+    return search([...fields, ...items], member, budget);
   });
 }
 

@@ -3,6 +3,7 @@
  * bigint, and JSON dropped a property that was `undefined`. Contracts rely on both, as when a bigint is sent to
  * `z.number()`. So a decoder marks a message that has either, and a validator may take it in its exact or lossy form.
  */
+import { classNameOf } from "../bytes/codec-error.ts";
 import { setOwn } from "./own-properties.ts";
 import type { StandardIssue } from "./types.ts";
 
@@ -25,7 +26,7 @@ export function lossOf(message: unknown): Loss | undefined {
 
 /** A decoded message as it was sent. */
 export function exactForm(message: unknown): unknown {
-  return message instanceof BigInt && losses.has(message) ? message.valueOf() : message;
+  return lossOf(message) !== undefined && classNameOf(message) === "BigInt" ? (message as object).valueOf() : message;
 }
 
 /** Returns the exact form of a decoded message, and makes that its only form. */

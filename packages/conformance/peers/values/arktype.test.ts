@@ -45,7 +45,8 @@ test("a value arrives on every transport as ArkType parses it", () => assertSame
 
 test("OpenAPI describes ArkType's dates and bigints as strings", () => {
   const get = unary(ark({}), ark({ at: "Date", id: "bigint" }));
-  const { responses }: Untyped = toOpenApi([service("values.Ark", { get })]).paths["/values.Ark/get"]?.post;
+  const { paths }: Untyped = toOpenApi([service("values.Ark", { get })]);
+  const { responses } = paths["/values.Ark/get"].post;
   const { at, id } = responses[200].content["application/json"].schema.properties;
   assert.deepEqual([at, id.type], [{ type: "string", format: "date-time" }, "string"]);
 });

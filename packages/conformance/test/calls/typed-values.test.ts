@@ -176,8 +176,8 @@ test("tags create only the listed types, within the limits", () =>
 
 test("OpenAPI describes Zod's dates and bigints as strings", () => {
   const get = unary(z.object({ at: z.coerce.date() }), z.object({ id: z.bigint().nullable() }));
-  const { requestBody, responses }: Untyped = toOpenApi([service("values.One", { get })]).paths["/values.One/get"]
-    ?.post;
+  const { paths }: Untyped = toOpenApi([service("values.One", { get })]);
+  const { requestBody, responses } = paths["/values.One/get"].post;
   const propertiesOf = (body: Untyped): Untyped => body.content["application/json"].schema.properties;
   assert.deepEqual(propertiesOf(requestBody).at, { type: "string", format: "date-time" });
   assert.match(JSON.stringify(propertiesOf(responses[200]).id), /"string".*\[0-9\]/);
