@@ -103,7 +103,7 @@ export class FetchCall {
   /** Waits for `promise`, unless the call ends first. */
   #race<T>(promise: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#controller.signal.addEventListener("abort", () => reject(this.#failure));
+      this.#controller.signal.addEventListener("abort", () => this.#failure && reject(this.#failure));
       promise.then(resolve, reject);
     });
   }

@@ -9,6 +9,7 @@ import { test, type TestContext } from "node:test";
 import { deflateSync, gzipSync } from "node:zlib";
 import { createClient } from "@pipit/client";
 import type { Context } from "@pipit/core";
+import { virtualClock } from "@pipit/simulation";
 import { http, httpHandler } from "../../src/index.ts";
 import { collect, createShop, enveloped, json, messagesOf, Shop, signal, summary } from "./adapters.ts";
 
@@ -181,4 +182,22 @@ test("a draining handler closes a proxy's connection only once the application h
     proxy.write(`POST /shop.Shop/echo HTTP/1.1\r\n${headers}\r\n\r\n${init.body}`);
     assert.match(String((await once(proxy, "data"))[0]), expected);
   }
+});
+
+test("a request that is still in middleware when the application and the server close is served", async (t) => {
+  const server = createShop(t, { server: { clock: virtualClock() } });
+  const rpc = httpHandler(server);
+  let closed: Promise<void> | undefined;
+  const app = createServer((request, response) => {
+    if (request.headers["x-last"] === undefined) return rpc.node(request, response);
+    app.close();
+    closed = server.close();
+    setImmediate(() => rpc.node(request, response));
+  });
+  await once(app.listen(0, "127.0.0.1"), "listening");
+  const url = `http://127.0.0.1:${(app.address() as AddressInfo).port}/shop.Shop/echo`;
+  for (const headers of [init.headers, { ...init.headers, "x-last": "1" }]) {
+    assert.equal(await summary(fetch(url, { ...init, headers })), `200 ${init.body}`);
+  }
+  await closed;
 });

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { Socket } from "node:net";
+import type { Server, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type Listener, type ListenOptions, RpcError, type StreamPeer, type WireConnection } from "@pipit/core";
 import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
@@ -90,6 +90,9 @@ export function httpHandler<A extends unknown[] = []>(
   };
 }
 
+/** How long a shutdown waits for requests on the connections that a closed application still has, in milliseconds. */
+const lastRequestsMs = 500;
+
 /** To the server, a mounted handler is a listener without an address. The sockets belong to the application. */
 class Mount implements Listener {
   readonly address = "";
@@ -100,6 +103,8 @@ class Mount implements Listener {
   readonly #sockets = new WeakMap<Socket, NodeConnection>();
   readonly #webSockets = new Set<WireConnection>();
   readonly #upgrades = new Set<PendingUpgrade>();
+  /** The application's server, if node:http has passed in a request. */
+  #application: Server | undefined;
 
   constructor(router: Router) {
     this.router = router;
@@ -117,6 +122,7 @@ class Mount implements Listener {
     if (connection === undefined) {
       const created = (connection = new NodeConnection(this.router, this.calls, peerOf(socket)));
       this.#sockets.set(socket, created);
+      this.#application = (socket as { server?: Server }).server;
       socket.once("close", () => created.onClose());
     }
     connection.serve(request, response, environment);
@@ -147,7 +153,7 @@ class Mount implements Listener {
     const drained = this.calls.drain();
     for (const pending of this.#upgrades) pending.destroy();
     for (const connection of this.#webSockets) connection.drain();
-    return drained;
+    return drained.then(() => this.#awaitLastRequests());
   }
 
   finish(): Promise<void> {
@@ -157,6 +163,17 @@ class Mount implements Listener {
   destroy(): void {
     this.calls.destroy();
     for (const pending of this.#upgrades) pending.destroy();
+  }
+
+  /** An application that has stopped listening may have accepted requests that have not reached this handler yet. */
+  #awaitLastRequests(): Promise<void> | undefined {
+    const application = this.#application;
+    if (application?.listening !== false) return undefined;
+    return new Promise((resolve) => {
+      const done = (): void => (stopTimer(), application.off("close", done), resolve());
+      const stopTimer = this.router.options.clock.after(lastRequestsMs, done);
+      application.once("close", done).getConnections((_, count) => count === 0 && done());
+    });
   }
 
   #serveWebSocket(event: UpgradeEvent, client: UpgradeClient, environment: RequestEnvironment): void {

@@ -85,7 +85,7 @@ export class MountedCalls implements ConnectionOwner {
   /** Whether the shutdown waits for something else, so that refusing this request could be one of many refusals. */
   #isWaiting({ fields }: OwnedExchange): boolean {
     if (this.#streams.size > 0) return true;
-    // In the state `drained`, the server waits for its other listeners. The request itself is open too.
+    // In the state `drained`, the server waits for the application or its other listeners. The request itself is open too.
     return !isDirect(fields) && (this.#state === "drained" || this.#open.size > this.#retriableCount + 1);
   }
 
