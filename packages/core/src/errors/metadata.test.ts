@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { isSealed, Metadata, seal } from "./metadata.ts";
+import { isSealed, Metadata, type MetadataInit, seal } from "./metadata.ts";
 
 test("metadata print and serialise their names, and never their values", () => {
   const metadata = new Metadata({ authorization: "Bearer s3cret", tenant: "blue" });
@@ -64,4 +64,13 @@ test("Headers of the Fetch API become metadata, with every value of set-cookie",
   for (const metadata of [new Metadata(headers), new Metadata({ "set-cookie": "old" }).setAll(headers)]) {
     assert.deepEqual([metadata.get("authorization"), metadata.getAll("set-cookie")], ["Bearer t", ["a=1", "b=2"]]);
   }
+});
+
+test("a MetadataInit other than Metadata has the type of a plain object, to be indexed, spread and passed on", () => {
+  type Plain = Readonly<Record<string, string | Uint8Array>>;
+  const plain = (init: MetadataInit): Plain => (init instanceof Metadata ? Object.fromEntries(init) : init);
+  const has = (init: MetadataInit): boolean => (init instanceof Metadata ? init.has("a") : init["a"] !== undefined);
+  // oxlint-disable-next-line typescript/no-misused-spread
+  const copy = (init: Exclude<MetadataInit, Metadata>): Plain => ({ ...init });
+  assert.deepEqual([plain({ a: "1" }), has({ a: "1" }), copy({ a: "1" })], [{ a: "1" }, true, { a: "1" }]);
 });

@@ -4,8 +4,15 @@ type Value = string | Uint8Array;
 /** Initial entries of {@link Metadata}: other metadata, a plain object, or the `Headers` of the Fetch API. */
 export type MetadataInit = Metadata | Readonly<Record<string, string | Uint8Array>> | FetchHeaders;
 
-/** The Fetch API's `Headers`, described by shape, so that these declarations need neither DOM nor Node.js types. */
-interface FetchHeaders {
+/**
+ * The Fetch API's `Headers`, described by shape, so that these declarations need neither DOM nor Node.js types.
+ *
+ * Code may treat every `MetadataInit` other than `Metadata` as a plain object. To keep that compiling, this type is a
+ * class, whose methods a spread omits, and has the only index signature that `Headers` is assignable to.
+ */
+declare class FetchHeaders {
+  // oxlint-disable-next-line typescript/no-explicit-any
+  readonly [name: string]: any;
   get(name: string): string | null;
   forEach(callback: (value: string, name: string) => void): void;
 }
