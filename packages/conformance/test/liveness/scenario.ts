@@ -59,8 +59,15 @@ export interface Scenario {
   readonly stalls: readonly Stall[];
 }
 
+/** What the protocol under test can carry. */
+interface Abilities {
+  readonly hasStreams: boolean;
+  /** The rows of the largest nested call, which must stay below the limit on a message's decoded size. */
+  readonly maxRows?: number | undefined;
+}
+
 /** A random mix of honest traffic, under small windows and budgets. */
-export function scenarioOf(seed: number, { hasStreams }: { readonly hasStreams: boolean }): Scenario {
+export function scenarioOf(seed: number, abilities: Abilities): Scenario {
   const choose = new RandomChoices(seededRandom(seed));
   return {
     seed,
@@ -70,7 +77,7 @@ export function scenarioOf(seed: number, { hasStreams }: { readonly hasStreams: 
       maxUnsentBytes: choose.of([64 * kibibyte, mebibyte, 16 * mebibyte]),
     },
     link: { latencyMs: choose.of([0, 1, 40]), bytesPerSecond: choose.of([Infinity, Infinity, 5_000_000, 200_000]) },
-    groups: Array.from({ length: 1 + choose.below(4) }, () => groupOf(choose, hasStreams)),
+    groups: Array.from({ length: 1 + choose.below(4) }, () => groupOf(choose, abilities)),
     stalls: Array.from({ length: choose.of([0, 0, 1, 2]) }, (_, index) => stallOf(choose, index)),
   };
 }
@@ -93,8 +100,8 @@ export function isWithinLimits({ groups, limits }: Scenario): boolean {
   return keptBytes <= limits.maxProcessReassemblyBytes / 4;
 }
 
-function groupOf(choose: RandomChoices, hasStreams: boolean): CallGroup {
-  const work = workOf(choose, hasStreams);
+function groupOf(choose: RandomChoices, abilities: Abilities): CallGroup {
+  const work = workOf(choose, abilities);
   return {
     work,
     count: Math.max(1, Math.min(choose.of([1, 3, 10, 24, 60]), Math.floor(maxGroupBytes / bytesOf(work)))),
@@ -105,14 +112,14 @@ function groupOf(choose: RandomChoices, hasStreams: boolean): CallGroup {
   };
 }
 
-function workOf(choose: RandomChoices, hasStreams: boolean): Work {
+function workOf(choose: RandomChoices, { hasStreams, maxRows = 12_000 }: Abilities): Work {
   const size = (): number => choose.of([10, 2000, 40_000, 300_000, 900_000]);
   const delayMs = choose.of([0, 10, 3000]);
   const streamKinds = hasStreams ? (["upload", "upload", "download", "download"] as const) : [];
   const kind = choose.of(["unary", "hold", "nested", ...streamKinds] as const);
   if (kind === "unary") return { kind, requestBytes: size(), replyBytes: size(), delayMs };
   if (kind === "hold") return { kind, requestBytes: size() };
-  if (kind === "nested") return { kind, rows: choose.of([10, 1000, 12_000]), delayMs };
+  if (kind === "nested") return { kind, rows: choose.of([10, 1000, maxRows]), delayMs };
   const [items, itemBytes] = choose.of([
     [3, 10],
     [100, 3000],

@@ -20,7 +20,9 @@ export function testLiveness(seedCounts: Readonly<Record<keyof typeof protocols,
       const length = seedCounts[name as keyof typeof protocols];
       const faults: string[] = [];
       for (const seed of chosen ?? Array.from({ length }, (_, index) => index + 1)) {
-        const scenario = scenarioOf(seed, { hasStreams: !protocol.cannot.includes("streams") });
+        // Hessian takes several times the heap to decode a row.
+        const maxRows = name === "dubbo" || name === "triple" ? 4000 : undefined;
+        const scenario = scenarioOf(seed, { hasStreams: !protocol.cannot.includes("streams"), maxRows });
         if (chosen !== undefined) console.log(JSON.stringify(scenario));
         const found = await simulate(scenario, protocol, processCounters);
         if (found.length > 0) faults.push(`seed ${seed}: ${found.join("; ")}`);
