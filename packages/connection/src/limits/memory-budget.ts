@@ -75,8 +75,8 @@ class Usage {
 class Pool extends Usage {
   /** The accounts that wait for a reservation, in round-robin order. */
   readonly waiting = new Set<MemoryAccount>();
-  /** The calls whose requests are charged, oldest first. */
-  readonly calls = new Map<ChargedCall, { readonly account: MemoryAccount; readonly sequence: number }>();
+  /** The calls whose requests are charged. Not a Map, whose constant rehashing would cause full garbage collections. */
+  readonly calls: { readonly call: ChargedCall; readonly account: MemoryAccount; readonly sequence: number }[] = [];
   nextSequence = 0;
   isWakeScheduled = false;
 }
@@ -88,7 +88,7 @@ export function memoryInUse(): Readonly<Usage> & { readonly waiting: number; rea
   const { server, client } = pools;
   const total = new Usage();
   for (const name of Object.keys(total) as (keyof Usage)[]) total[name] = server[name] + client[name];
-  return { ...total, waiting: server.waiting.size + client.waiting.size, calls: server.calls.size };
+  return { ...total, waiting: server.waiting.size + client.waiting.size, calls: server.calls.length };
 }
 
 let defaultBytes: number | undefined;
@@ -220,13 +220,19 @@ export class MemoryAccount {
 
   /** Charges the request of a queued or running call. */
   startCall(bytes: number, call?: ChargedCall): void {
-    if (call !== undefined) this.#pool.calls.set(call, { account: this, sequence: this.#pool.nextSequence++ });
+    const pool = this.#pool;
+    if (call !== undefined) call.index = pool.calls.push({ call, account: this, sequence: pool.nextSequence++ }) - 1;
     this.#add("requestBytes", bytes);
   }
 
   endCall(bytes: number, call?: ChargedCall): void {
-    if (call !== undefined) this.#pool.calls.delete(call);
     this.#add("requestBytes", -bytes);
+    if (call === undefined) return;
+    const { calls } = this.#pool;
+    const last = calls.pop();
+    if (last === undefined || last.call === call) return;
+    last.call.index = call.index;
+    calls[call.index] = last;
   }
 
   /** Whether a received request of `bytes` must be refused, to end a deadlock. */
@@ -368,8 +374,8 @@ export class MemoryAccount {
     const { calls, nextSequence } = this.#pool;
     const check = (): void => {
       let stuckBytes = 0;
-      for (const [call, { account, sequence }] of calls) {
-        if (sequence >= nextSequence) break;
+      for (const { call, account, sequence } of calls) {
+        if (sequence >= nextSequence) continue;
         // A connection's own bytes count twice, as in its share of the budget.
         if (call.mayNeverEnd || (account.isPaused && call.mayAwaitCancellation))
           stuckBytes += call.bytes * (account === this ? 2 : 1);

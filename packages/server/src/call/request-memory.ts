@@ -21,6 +21,7 @@ class Charge implements ChargedCall {
   readonly call: ServerCall;
   /** The encoded size of the request; 0 if it is short. */
   bytes = 0;
+  index = 0;
   heapBytes = 0;
   isInReserve = false;
 
