@@ -88,7 +88,7 @@ export function memoryInUse(): Readonly<Usage> & { readonly waiting: number; rea
   const { server, client } = pools;
   const total = new Usage();
   for (const name of Object.keys(total) as (keyof Usage)[]) total[name] = server[name] + client[name];
-  return { ...total, waiting: server.waiting.size + client.waiting.size, calls: server.calls.length };
+  return Object.assign(total, { waiting: server.waiting.size + client.waiting.size, calls: server.calls.length });
 }
 
 let defaultBytes: number | undefined;

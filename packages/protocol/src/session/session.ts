@@ -14,7 +14,7 @@ import type { Compression } from "../system/compression.ts";
 import { readVarint, writeVarint } from "./frames/bytes.ts";
 import { writeGoAway } from "./frames/failure-frame.ts";
 import { FlowControl } from "./flow/flow-control.ts";
-import { Demands } from "./flow/demands.ts";
+import { Demands } from "./messages/demands.ts";
 import { ReceiveCredit } from "./flow/receive-credit.ts";
 import { SendCredit } from "./flow/send-credit.ts";
 import { isPlain, itemFlags, readFlags } from "./frames/frame-flags.ts";

@@ -1,7 +1,6 @@
 import { type MemoryAccount, ProtocolFault } from "@pipit/connection/unstable";
-import { Flag, initialCreditBytes, maxFreeRequestBytes } from "../frames/constants.ts";
+import { Flag, initialCreditBytes, maxFreeRequestBytes, minCompressedBytes } from "../frames/constants.ts";
 import { isPlain } from "../frames/frame-flags.ts";
-import { minCompressedBytes } from "../messages/compression.ts";
 
 /**
  * The connection credit that a receiver has given (specification, "Offers and demands"). It is renewed on receipt, but

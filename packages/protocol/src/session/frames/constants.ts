@@ -89,6 +89,9 @@ export const Flag = {
   withoutCredit: 0x20,
 } as const;
 
+/** Messages shorter than this are never compressed. */
+export const minCompressedBytes = 1024;
+
 /** The preface's feature bit for offers and demands (section "Offers and demands"). */
 export const offersFeature = 0x08;
 

@@ -3,9 +3,6 @@ import type { Compression, CompressionAlgorithm } from "../../system/compression
 
 // Negotiates the compression algorithm (specification, "Compression").
 
-/** Messages shorter than this are never compressed. */
-export const minCompressedBytes = 1024;
-
 /** Algorithms by their number on the wire. The feature bit of number n is 2^(n − 1). */
 const numbers: readonly (CompressionAlgorithm | undefined)[] = [undefined, "deflate", "zstd"];
 

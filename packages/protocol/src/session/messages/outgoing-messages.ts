@@ -8,10 +8,10 @@ import { BulkSend } from "../output/bulk-send.ts";
 import type { SendCredit } from "../flow/send-credit.ts";
 import { writeByte, writeU32 } from "../frames/bytes.ts";
 import type { Output } from "../output/output.ts";
-import { minCompressedBytes, numberOf, type PendingCompression, sharedAlgorithm } from "./compression.ts";
+import { numberOf, type PendingCompression, sharedAlgorithm } from "./compression.ts";
 import type { Preface } from "../frames/preface.ts";
 import type { SessionStream, StreamState } from "./stream-state.ts";
-import { chunkBytes, Flag } from "../frames/constants.ts";
+import { chunkBytes, Flag, minCompressedBytes } from "../frames/constants.ts";
 
 /*
  * Sends messages. A short message is encoded directly into its frame; a long one ("bulk") follows in chunks. Methods

@@ -1,4 +1,4 @@
-import type { SessionStream, StreamState } from "../messages/stream-state.ts";
+import type { SessionStream, StreamState } from "./stream-state.ts";
 
 /**
  * Tracks the streams whose readers wait for an item (specification, "Offers and demands"). While the sender has no
