@@ -7,7 +7,7 @@ import { loadavg } from "node:os";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { build } from "esbuild";
-import { installDebianPackages } from "../scripts/support/debian-packages.ts";
+import { installDebianPackages } from "../tooling/debian-packages.ts";
 import { samples } from "./http/messages.ts";
 import { type SystemName, systems } from "./http/systems.ts";
 import manifest from "./package.json" with { type: "json" };

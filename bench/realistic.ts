@@ -15,7 +15,7 @@ import { loadavg } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { benchmarkFiles, type ResultRow, type Results, resultsPath } from "../scripts/support/benchmark-results.ts";
-import { root } from "../scripts/support/repository.ts";
+import { root } from "../tooling/repository.ts";
 import { nodePrograms, protoPath } from "./realistic/install.ts";
 import { type Measurement, measure, type Setup } from "./realistic/measure.ts";
 import { nodeFolder, setUpFeature, setUpWorkload } from "./realistic/systems.ts";

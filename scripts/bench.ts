@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "./support/repository.ts";
+import { root } from "../tooling/repository.ts";
 
 const folder = join(root, "bench");
 const [name, ...rest] = process.argv.slice(2);

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { benchmarkFiles } from "./support/benchmark-results.ts";
-import { root } from "./support/repository.ts";
+import { root } from "../tooling/repository.ts";
 
 test("the chart and the table of gRPC on realistic work show the saved results", () => {
   assert.match(benchmarkFiles().get("docs/benchmarks.md") ?? "", /<!-- results -->\n\n\| workload/);

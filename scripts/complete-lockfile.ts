@@ -4,7 +4,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Lockfile, missingOptionals } from "./support/lockfile.ts";
-import { root } from "./support/repository.ts";
+import { root } from "../tooling/repository.ts";
 
 for (const path of ["package-lock.json", "bench/package-lock.json", "site/package-lock.json"]) {
   const lockfile = JSON.parse(readFileSync(join(root, path), "utf8")) as Lockfile;

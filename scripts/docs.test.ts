@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { Code } from "@pipit/protocol";
 import { sidebar } from "../site/sidebar.ts";
 import { deadLinks } from "./support/links.ts";
-import { filesUnder, publicPackages, workspaces, root } from "./support/repository.ts";
+import { filesUnder, publicPackages, workspaces, root } from "../tooling/repository.ts";
 
 const documents = [
   "README.md",

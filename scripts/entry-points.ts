@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { derivedFiles } from "./support/entry-points.ts";
-import { root } from "./support/repository.ts";
+import { root } from "../tooling/repository.ts";
 
 for (const [path, text] of derivedFiles()) {
   mkdirSync(dirname(join(root, path)), { recursive: true });

@@ -6,11 +6,11 @@ import { basename, join, resolve } from "node:path";
 import { test, type TestContext } from "node:test";
 import { parseArgs } from "node:util";
 import { noBrowser, openPage, type Page } from "nodes/browser";
-import { freePort, Shell } from "./support/shell.ts";
+import { freePort, Shell } from "../tooling/shell.ts";
 import { temporaryFolder } from "./support/consumer.ts";
 import { packPipit } from "./support/packing.ts";
-import { projectsUnder, root } from "./support/repository.ts";
-import { installedPython } from "./support/tools.ts";
+import { projectsUnder, root } from "../tooling/repository.ts";
+import { installedPython } from "../tooling/tools.ts";
 
 /** A Next.js route that reads the user from `cookies()` and from locals. With two slots, concurrent calls are queued. */
 const routeWithCookies = `

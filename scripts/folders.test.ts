@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { test } from "node:test";
-import { filesUnder, publicPackages, root } from "./support/repository.ts";
+import { filesUnder, publicPackages, root } from "../tooling/repository.ts";
 
 for (const { folder } of publicPackages()) {
   test(`imports between the folders of ${folder} run one way`, () => {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { seededRandom } from "@pipit/simulation";
-import { filesUnder, root } from "./support/repository.ts";
+import { filesUnder, root } from "../tooling/repository.ts";
 
 interface FuzzTarget {
   readonly round: (random: ReturnType<typeof seededRandom>) => unknown;

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { withDependencies } from "./support/packing.ts";
-import { filesUnder, publicPackages, root } from "./support/repository.ts";
+import { filesUnder, publicPackages, root, workspaces } from "../tooling/repository.ts";
 
 /** Imports of types that do not appear in a package's declarations, so that its users need not install them. */
 const typesOnly: Readonly<Record<string, readonly string[]>> = {
@@ -51,4 +51,14 @@ test("the client and the server install no registry and no protocol but the nati
     "server",
     "transport-tcp",
   ]);
+});
+
+test("packages, apps and tooling import nothing from scripts, and tooling imports no package", () => {
+  const importing = (folders: readonly string[], specifier: RegExp): string[] =>
+    folders
+      .flatMap(filesUnder)
+      .filter((path) => path.endsWith(".ts") && specifier.test(readFileSync(join(root, path), "utf8")));
+  const own = workspaces().flatMap((folder) => ["src", "test", "peers", "bench"].map((part) => `${folder}/${part}`));
+  assert.deepEqual(importing([...own, "tooling"], /from "(\.\.\/)+scripts\//), []);
+  assert.deepEqual(importing(["tooling"], /from "(@pipit\/|pipit\b|\.\.\/)/), []);
 });

@@ -5,16 +5,16 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFil
 import { availableParallelism } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { describe, test } from "node:test";
-import { freePort, Shell } from "./support/shell.ts";
+import { freePort, Shell } from "../tooling/shell.ts";
 import { followTutorial, writtenPort } from "./support/follow-tutorial.ts";
 import { deadLinks } from "./support/links.ts";
 import { temporaryFolder } from "./support/consumer.ts";
 import { packPipit } from "./support/packing.ts";
-import { documentsWithExamples, examplesOf, writeExample } from "./support/readme-examples.ts";
-import { root } from "./support/repository.ts";
-import { run } from "./support/run.ts";
+import { documentsWithExamples, examplesOf, writeExample } from "../tooling/readme-examples.ts";
+import { root } from "../tooling/repository.ts";
+import { run } from "../tooling/run.ts";
 import { setupBlock } from "./support/setup-page.ts";
-import { installedTool, oldestTypeScript } from "./support/tools.ts";
+import { installedTool, oldestTypeScript } from "../tooling/tools.ts";
 
 /** Packages that readers install beside Pipit. They are linked from the workspace. */
 const linked = ["tsx", ".bin/tsx", "zod", "@opentelemetry/api", "@types/node", "undici-types"];

@@ -6,7 +6,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writ
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
-import { filesUnder, root } from "./support/repository.ts";
+import { filesUnder, root } from "../tooling/repository.ts";
 
 interface Fixture {
   readonly title: string;

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { type Lockfile, missingOptionals } from "./support/lockfile.ts";
-import { root } from "./support/repository.ts";
+import { root } from "../tooling/repository.ts";
 
 for (const path of ["package-lock.json", "bench/package-lock.json", "site/package-lock.json"]) {
   test(`${path} locks the binaries for every system, or else npm ci refuses it (npm run lockfile)`, () => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { derivedFiles } from "./support/entry-points.ts";
 import { readManifest } from "./support/manifest.ts";
-import { publicPackages, root, workspaces } from "./support/repository.ts";
+import { publicPackages, root, workspaces } from "../tooling/repository.ts";
 
 test("the manifests and the subpaths of pipit are up to date (npm run entry-points)", () => {
   for (const [path, text] of derivedFiles()) assert.equal(readFileSync(join(root, path), "utf8"), text, path);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { root } from "./support/repository.ts";
+import { root } from "../tooling/repository.ts";
 
 interface MessageFile {
   readonly entryOf: (message: Uint8Array) => Uint8Array;

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { optionsPage, readOptions } from "./support/option-tables.ts";
-import { root } from "./support/repository.ts";
+import { root } from "../tooling/repository.ts";
 
 test("docs/options.md agrees with the sources", () => {
   assert.equal(readFileSync(join(root, "docs/options.md"), "utf8"), optionsPage(), "Run: npm run options");

@@ -2,6 +2,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { optionsPage } from "./support/option-tables.ts";
-import { root } from "./support/repository.ts";
+import { root } from "../tooling/repository.ts";
 
 writeFileSync(join(root, "docs/options.md"), optionsPage());

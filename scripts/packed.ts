@@ -16,9 +16,9 @@ import {
 } from "./support/consumer.ts";
 import { readManifest } from "./support/manifest.ts";
 import { packPackages, packPipit, withDependencies } from "./support/packing.ts";
-import { examplesIn, writeExample } from "./support/readme-examples.ts";
-import { publicPackages, root } from "./support/repository.ts";
-import { type RunResult, run } from "./support/run.ts";
+import { examplesIn, writeExample } from "../tooling/readme-examples.ts";
+import { publicPackages, root } from "../tooling/repository.ts";
+import { type RunResult, run } from "../tooling/run.ts";
 import { setupBlock } from "./support/setup-page.ts";
 
 /** The limit for the sum of the file sizes of the full install. */

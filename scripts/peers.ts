@@ -4,8 +4,8 @@
 // returns the environment for the `*.test.ts` files beside it. PART is a part of the folder's path, such as `protobuf`.
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { filesUnder, workspaces, root } from "./support/repository.ts";
-import { run } from "./support/run.ts";
+import { filesUnder, workspaces, root } from "../tooling/repository.ts";
+import { run } from "../tooling/run.ts";
 
 /** What an `install.ts` exports. */
 interface Installer {

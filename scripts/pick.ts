@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { packPackages, withDependencies } from "./support/packing.ts";
-import { root } from "./support/repository.ts";
+import { root } from "../tooling/repository.ts";
 
 const names = process.argv.slice(2);
 const folder = join(root, "tarballs");

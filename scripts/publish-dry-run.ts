@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import { report } from "./support/consumer.ts";
 import { readManifest } from "./support/manifest.ts";
-import { publicPackages, root } from "./support/repository.ts";
-import { run } from "./support/run.ts";
+import { publicPackages, root } from "../tooling/repository.ts";
+import { run } from "../tooling/run.ts";
 
 const { version } = readManifest(root);
 if (await report("build", run("npm", ["run", "build"]))) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { examplesOf } from "./support/readme-examples.ts";
+import { examplesOf } from "../tooling/readme-examples.ts";
 
 const fence = "```";
 

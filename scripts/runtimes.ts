@@ -5,10 +5,10 @@
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { inParallel } from "./support/in-parallel.ts";
-import { root } from "./support/repository.ts";
-import { type RunResult, run } from "./support/run.ts";
+import { root } from "../tooling/repository.ts";
+import { type RunResult, run } from "../tooling/run.ts";
 import { testFiles } from "./support/test-files.ts";
-import { installedTool } from "./support/tools.ts";
+import { installedTool } from "../tooling/tools.ts";
 
 interface Runtime {
   readonly name: string;

@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { after, test, type TestContext } from "node:test";
 import { openPage, type Page } from "nodes/browser";
-import { filesUnder } from "./support/repository.ts";
+import { filesUnder } from "../tooling/repository.ts";
 import { buildSite, serveSite, siteFile } from "./support/site.ts";
 
 await buildSite();

@@ -2,7 +2,7 @@
 // `npm test -- PATH… [--name PATTERN] [--repeat N]` runs the test files whose path contains one of PATH, without turbo's
 // cache; N times, to find flaky tests. Files named `*.long.test.ts` run only if a PATH contains `.long`.
 import { parseArgs, stripVTControlCharacters } from "node:util";
-import { run } from "./support/run.ts";
+import { run } from "../tooling/run.ts";
 import { runTests } from "./support/run-tests.ts";
 import { testFiles } from "./support/test-files.ts";
 

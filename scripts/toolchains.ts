@@ -12,10 +12,10 @@ import {
   writeFiles,
 } from "./support/consumer.ts";
 import { packPipit } from "./support/packing.ts";
-import { root } from "./support/repository.ts";
-import { type RunResult, run } from "./support/run.ts";
+import { root } from "../tooling/repository.ts";
+import { type RunResult, run } from "../tooling/run.ts";
 import { setupBlock } from "./support/setup-page.ts";
-import { installedTool, oldestTypeScript } from "./support/tools.ts";
+import { installedTool, oldestTypeScript } from "../tooling/tools.ts";
 
 const oldestNode = "20.0.0";
 

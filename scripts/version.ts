@@ -2,8 +2,8 @@
 // the root package, the private workspaces and the lockfile.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { root, workspaces } from "./support/repository.ts";
-import { run } from "./support/run.ts";
+import { root, workspaces } from "../tooling/repository.ts";
+import { run } from "../tooling/run.ts";
 
 type Fields = Record<string, unknown>;
 

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, extname, join, posix } from "node:path";
-import { root } from "../scripts/support/repository.ts";
+import { root } from "../tooling/repository.ts";
 
 const unsearched = "---\nsearch: false\n---\n";
 

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Application, type Context, Converter, KindRouter, TSConfigReader } from "typedoc";
-import { publicPackages, root } from "../scripts/support/repository.ts";
+import { publicPackages, root } from "../tooling/repository.ts";
 import { indexPage } from "./reference-index.ts";
 
 /** Subpaths of `pipit` that are not documented: they are unstable, or serve other Pipit packages. */

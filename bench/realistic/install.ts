@@ -4,9 +4,9 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } fro
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { installDebianPackages } from "../../scripts/support/debian-packages.ts";
-import { type RunResult, run } from "../../scripts/support/run.ts";
-import { installOnce } from "../../scripts/support/tools.ts";
+import { installDebianPackages } from "../../tooling/debian-packages.ts";
+import { type RunResult, run } from "../../tooling/run.ts";
+import { installOnce } from "../../tooling/tools.ts";
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 

@@ -1,7 +1,7 @@
 /** Derives the README's chart and the first table of docs/benchmarks.md from the saved results of `bench realistic`. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "./repository.ts";
+import { root } from "../../tooling/repository.ts";
 
 /** What `npm run bench -- realistic --save` stores. */
 export interface Results {

@@ -2,8 +2,8 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { publicPackages, root } from "./repository.ts";
-import type { RunResult } from "./run.ts";
+import { publicPackages, root } from "../../tooling/repository.ts";
+import type { RunResult } from "../../tooling/run.ts";
 
 /** The compiler options of a strict user, with nothing that could hide an error in our declarations. */
 export const strictOptions: object = {

@@ -2,7 +2,7 @@
 // derives from it: the other conditions, the fields for resolvers without `exports`, and the subpaths of `pipit`.
 import { join } from "node:path";
 import { type Manifest, type Target, entrySources, readManifest, stemOf } from "./manifest.ts";
-import { publicPackages, root } from "./repository.ts";
+import { publicPackages, root } from "../../tooling/repository.ts";
 
 /** The expected content of each derived file, by its path from the root. */
 export function derivedFiles(): Map<string, string> {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { stepsOf } from "./tutorial.ts";
-import { freePort, type Shell } from "./shell.ts";
+import { stepsOf } from "../../tooling/tutorial.ts";
+import { freePort, type Shell } from "../../tooling/shell.ts";
 
 /** The gossip port in the docs. Tests use a free port, because this one may be in use. */
 export const writtenPort = "7946";

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "./repository.ts";
+import { root } from "../../tooling/repository.ts";
 
 /** An interface of options, with its file. */
 export interface OptionSource {

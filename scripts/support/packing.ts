@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { type PublicPackage, publicPackages } from "./repository.ts";
-import { run } from "./run.ts";
+import { type PublicPackage, publicPackages } from "../../tooling/repository.ts";
+import { run } from "../../tooling/run.ts";
 
 /** Builds and packs the repository as the package `pipit`. Returns the tarball's path. */
 export async function packPipit(folder: string): Promise<string> {

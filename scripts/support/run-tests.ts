@@ -8,7 +8,7 @@ import { run } from "node:test";
 import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
 import { inParallel } from "./in-parallel.ts";
-import { root } from "./repository.ts";
+import { root } from "../../tooling/repository.ts";
 
 /** A process that runs this long counts as hung. Generous, because the machine may be busy. */
 const processTimeoutMs = 900_000;

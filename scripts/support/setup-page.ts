@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "./repository.ts";
+import { root } from "../../tooling/repository.ts";
 
 /**
  * The first code block in this language below a heading of a setup guide.

@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import { extname, join } from "node:path";
-import { root } from "./repository.ts";
-import { run } from "./run.ts";
+import { root } from "../../tooling/repository.ts";
+import { run } from "../../tooling/run.ts";
 
 /** The folder of the built documentation site. */
 export const siteOutput: string = join(root, "site/dist");

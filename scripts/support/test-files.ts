@@ -1,4 +1,4 @@
-import { filesUnder, workspaces } from "./repository.ts";
+import { filesUnder, workspaces } from "../../tooling/repository.ts";
 
 /**
  * All test files of the repository, or those with one of `parts` in their path.

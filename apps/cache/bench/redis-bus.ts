@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import { installedFromConda, installOnce } from "../../../scripts/support/tools.ts";
-import { run } from "../../../scripts/support/run.ts";
+import { installedFromConda, installOnce } from "../../../tooling/tools.ts";
+import { run } from "../../../tooling/run.ts";
 import { Audit } from "../src/audit.ts";
 import { startCache } from "../src/start-cache.ts";
 

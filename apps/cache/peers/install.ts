@@ -1,1 +1,1 @@
-export { installPostgres as install } from "../../../scripts/support/postgres.ts";
+export { installPostgres as install } from "../../../tooling/postgres.ts";

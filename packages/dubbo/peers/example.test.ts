@@ -7,9 +7,9 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { examplesIn, writeExample } from "../../../scripts/support/readme-examples.ts";
-import { root } from "../../../scripts/support/repository.ts";
-import { run } from "../../../scripts/support/run.ts";
+import { examplesIn, writeExample } from "../../../tooling/readme-examples.ts";
+import { root } from "../../../tooling/repository.ts";
+import { run } from "../../../tooling/run.ts";
 
 const timeout = 120_000;
 const page = "docs/dubbo.md";

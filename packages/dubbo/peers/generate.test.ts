@@ -5,8 +5,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { root } from "../../../scripts/support/repository.ts";
-import { run } from "../../../scripts/support/run.ts";
+import { root } from "../../../tooling/repository.ts";
+import { run } from "../../../tooling/run.ts";
 
 test("shop.gen.ts is up to date", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "pipit-jar-"));

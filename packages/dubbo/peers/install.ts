@@ -1,9 +1,9 @@
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { installDebianPackages } from "../../../scripts/support/debian-packages.ts";
-import { run } from "../../../scripts/support/run.ts";
-import { installOnce } from "../../../scripts/support/tools.ts";
+import { installDebianPackages } from "../../../tooling/debian-packages.ts";
+import { run } from "../../../tooling/run.ts";
+import { installOnce } from "../../../tooling/tools.ts";
 
 const projectFile = fileURLToPath(new URL("java/pom.xml", import.meta.url));
 const sources = fileURLToPath(new URL("java/org/acme/", import.meta.url));

@@ -2,9 +2,9 @@ import { createHash } from "node:crypto";
 import { chmodSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { installDebianPackages } from "../../../scripts/support/debian-packages.ts";
-import { type RunResult, run } from "../../../scripts/support/run.ts";
-import { installedFromConda, installedPython, installedTool, installOnce } from "../../../scripts/support/tools.ts";
+import { installDebianPackages } from "../../../tooling/debian-packages.ts";
+import { type RunResult, run } from "../../../tooling/run.ts";
+import { installedFromConda, installedPython, installedTool, installOnce } from "../../../tooling/tools.ts";
 
 /** Python's gRPC is C-core, as that of C++, PHP and Ruby. */
 const pythonPackages = ["grpcio-tools==1.86.0", "grpcio-status==1.86.0"];

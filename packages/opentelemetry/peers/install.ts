@@ -1,6 +1,6 @@
-import { installDebianPackages } from "../../../scripts/support/debian-packages.ts";
-import { run } from "../../../scripts/support/run.ts";
-import { installOnce } from "../../../scripts/support/tools.ts";
+import { installDebianPackages } from "../../../tooling/debian-packages.ts";
+import { run } from "../../../tooling/run.ts";
+import { installOnce } from "../../../tooling/tools.ts";
 
 /** The SDK with its instrumentation of other libraries, and one of these. Their versions belong together. */
 const instrumented = [

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { installedPython, installedTool } from "../../../scripts/support/tools.ts";
+import { installedPython, installedTool } from "../../../tooling/tools.ts";
 
 /** Packages of PyPI with protoc, its Python library, and the parts of googleapis that people import. */
 const pythonPackages = ["grpcio-tools==1.86.0", "googleapis-common-protos==1.76.0"];

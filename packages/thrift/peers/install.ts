@@ -2,8 +2,8 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } fro
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { run } from "../../../scripts/support/run.ts";
-import { installedFromConda, installedPython, installedTool, installOnce } from "../../../scripts/support/tools.ts";
+import { run } from "../../../tooling/run.ts";
+import { installedFromConda, installedPython, installedTool, installOnce } from "../../../tooling/tools.ts";
 
 /** Of the compiler, and of the libraries for Go and Java. */
 const version = "0.22.0";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { installedFromConda, installedTool } from "../../../../scripts/support/tools.ts";
+import { installedFromConda, installedTool } from "../../../../tooling/tools.ts";
 
 /**
  * `CONFORMANCE_RUNNER` is the command of Protobuf's conformance runner, as a JSON array. `CONFORMANCE_PROTOS` is the

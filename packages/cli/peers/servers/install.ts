@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { run } from "../../../../scripts/support/run.ts";
-import { installOnce } from "../../../../scripts/support/tools.ts";
+import { run } from "../../../../tooling/run.ts";
+import { installOnce } from "../../../../tooling/tools.ts";
 import { install as installOpenTelemetry } from "../../../opentelemetry/peers/install.ts";
 import { install as installRegistries } from "../../../registry/peers/servers/install.ts";
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { installedFromConda } from "../../../../scripts/support/tools.ts";
+import { installedFromConda } from "../../../../tooling/tools.ts";
 
 const version = "0.22.0";
 

@@ -1,8 +1,8 @@
 import { copyFileSync, cpSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "../../../../scripts/support/repository.ts";
-import { run } from "../../../../scripts/support/run.ts";
-import { installedFromConda, installOnce } from "../../../../scripts/support/tools.ts";
+import { root } from "../../../../tooling/repository.ts";
+import { run } from "../../../../tooling/run.ts";
+import { installedFromConda, installOnce } from "../../../../tooling/tools.ts";
 
 const suite = "connectrpc.com/conformance";
 const version = "v1.0.5";

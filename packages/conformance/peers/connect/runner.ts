@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { root } from "../../../../scripts/support/repository.ts";
-import { run } from "../../../../scripts/support/run.ts";
+import { root } from "../../../../tooling/repository.ts";
+import { run } from "../../../../tooling/run.ts";
 import { bundled } from "../../test/support/bundle.ts";
 
 type Mode = "server" | "client";

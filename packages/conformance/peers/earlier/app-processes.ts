@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after } from "node:test";
 import { build } from "esbuild";
-import { root } from "../../../../scripts/support/repository.ts";
+import { root } from "../../../../tooling/repository.ts";
 import type { Releases } from "./releases.ts";
 import { type EarlierRelease, nodesFolderOf, type Release, sources } from "./sources.ts";
 

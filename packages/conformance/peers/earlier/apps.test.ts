@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { root } from "../../../../scripts/support/repository.ts";
-import { run } from "../../../../scripts/support/run.ts";
+import { root } from "../../../../tooling/repository.ts";
+import { run } from "../../../../tooling/run.ts";
 import { copyApps } from "./app-processes.ts";
 import { releasesSince } from "./sources.ts";
 

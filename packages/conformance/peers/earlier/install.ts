@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { installPostgres } from "../../../../scripts/support/postgres.ts";
-import { run } from "../../../../scripts/support/run.ts";
-import { installOnce } from "../../../../scripts/support/tools.ts";
+import { installPostgres } from "../../../../tooling/postgres.ts";
+import { run } from "../../../../tooling/run.ts";
+import { installOnce } from "../../../../tooling/tools.ts";
 import { install as installRegistries } from "../../../registry/peers/servers/install.ts";
 import { commits } from "./sources.ts";
 

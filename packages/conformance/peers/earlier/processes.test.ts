@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { run } from "../../../../scripts/support/run.ts";
+import { run } from "../../../../tooling/run.ts";
 import { Releases } from "./releases.ts";
 import { earlierReleases, pairsWithToday, releasesBefore } from "./sources.ts";
 

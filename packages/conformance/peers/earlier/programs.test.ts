@@ -3,10 +3,10 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { examplesOf, writeExample } from "../../../../scripts/support/readme-examples.ts";
-import { root } from "../../../../scripts/support/repository.ts";
-import { run } from "../../../../scripts/support/run.ts";
-import { stepsOf } from "../../../../scripts/support/tutorial.ts";
+import { examplesOf, writeExample } from "../../../../tooling/readme-examples.ts";
+import { root } from "../../../../tooling/repository.ts";
+import { run } from "../../../../tooling/run.ts";
+import { stepsOf } from "../../../../tooling/tutorial.ts";
 import { Releases } from "./releases.ts";
 import { earlierReleases, releasesSince, sources } from "./sources.ts";
 import { assertCompiles, writeDeclarations, writeSurfaceCheck } from "./surface.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { after, test, type TestContext } from "node:test";
-import { run } from "../../../../scripts/support/run.ts";
+import { run } from "../../../../tooling/run.ts";
 import type { ClientCommand } from "./programs/shop-client.ts";
 import type { Protocol } from "./programs/shop.ts";
 import { keys, startShops } from "./shops.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { root } from "../../../../scripts/support/repository.ts";
+import { root } from "../../../../tooling/repository.ts";
 import { entriesOf, packagesOf, type Release, sources } from "./sources.ts";
 
 const common = { bundle: true, format: "esm", platform: "node", target: "node20", logLevel: "error" } as const;

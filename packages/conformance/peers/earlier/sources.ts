@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "../../../../scripts/support/repository.ts";
+import { root } from "../../../../tooling/repository.ts";
 
 /**
  * The commits whose programs, stored data and processes work with every later one (docs/upgrading.md), oldest first.

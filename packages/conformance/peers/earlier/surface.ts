@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { root } from "../../../../scripts/support/repository.ts";
-import { run } from "../../../../scripts/support/run.ts";
+import { root } from "../../../../tooling/repository.ts";
+import { run } from "../../../../tooling/run.ts";
 import { type EarlierRelease, entriesOf, packagesOf, type Release, releasesBefore, sources } from "./sources.ts";
 
 /** Types that programs make values of, or implement. All others they get from us. */

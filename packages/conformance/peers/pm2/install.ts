@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { installedTool } from "../../../../scripts/support/tools.ts";
+import { installedTool } from "../../../../tooling/tools.ts";
 
 /** Installs PM2. Its command is in the environment variable PM2. */
 export async function install(): Promise<Readonly<Record<string, string>>> {

@@ -1,5 +1,5 @@
-import { run } from "../../../../scripts/support/run.ts";
-import { installOnce } from "../../../../scripts/support/tools.ts";
+import { run } from "../../../../tooling/run.ts";
+import { installOnce } from "../../../../tooling/tools.ts";
 
 const packages = ["arktype@3.0.7", "effect@4.2.1", "effect3@npm:effect@3.19.0", "typeorm@1.1.4", "sql.js@1.17.0"];
 

@@ -1,4 +1,4 @@
-import { installedTool } from "../../../../scripts/support/tools.ts";
+import { installedTool } from "../../../../tooling/tools.ts";
 
 /** Installs the `ws` package. Its folder is in the environment variable WS. */
 export async function install(): Promise<Readonly<Record<string, string>>> {

@@ -5,10 +5,10 @@ import { once } from "node:events";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { installDebianPackages } from "../../../../scripts/support/debian-packages.ts";
-import { run } from "../../../../scripts/support/run.ts";
-import { freePort } from "../../../../scripts/support/shell.ts";
-import { installedFromConda } from "../../../../scripts/support/tools.ts";
+import { installDebianPackages } from "../../../../tooling/debian-packages.ts";
+import { run } from "../../../../tooling/run.ts";
+import { freePort } from "../../../../tooling/shell.ts";
+import { installedFromConda } from "../../../../tooling/tools.ts";
 
 interface Program {
   /** The files for the code blocks under the proxy's heading, in order. */

@@ -1,5 +1,5 @@
-import { run } from "../../../../scripts/support/run.ts";
-import { installOnce } from "../../../../scripts/support/tools.ts";
+import { run } from "../../../../tooling/run.ts";
+import { installOnce } from "../../../../tooling/tools.ts";
 
 /** The newest versions that run on Node 20. */
 const packages = [

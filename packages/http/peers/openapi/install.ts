@@ -1,4 +1,4 @@
-import { installedPython } from "../../../../scripts/support/tools.ts";
+import { installedPython } from "../../../../tooling/tools.ts";
 
 /** `OPENAPI_PYTHON` is a Python with openapi-spec-validator, schemathesis, and their dependency jsonschema. */
 export async function install(): Promise<Record<"OPENAPI_PYTHON", string>> {

@@ -11,7 +11,7 @@ import { oneway, type Service, service, unary } from "@pipit/core";
 import { createServer } from "@pipit/server";
 import { seededRandom } from "@pipit/simulation";
 import * as z from "zod";
-import { run } from "../../../../scripts/support/run.ts";
+import { run } from "../../../../tooling/run.ts";
 import { randomCodec, type Sampled } from "../../../codec/fuzz/support/random-codec.ts";
 import { http, toOpenApi } from "../../src/index.ts";
 

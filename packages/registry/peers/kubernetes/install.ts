@@ -1,5 +1,5 @@
-import { installDebianPackages } from "../../../../scripts/support/debian-packages.ts";
-import { installedFromConda } from "../../../../scripts/support/tools.ts";
+import { installDebianPackages } from "../../../../tooling/debian-packages.ts";
+import { installedFromConda } from "../../../../tooling/tools.ts";
 
 /** The control plane of Kubernetes and its DNS server, as programs without containers. `KUBERNETES` is their folder. */
 export async function install(): Promise<{ KUBERNETES: string }> {

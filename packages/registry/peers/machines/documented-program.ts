@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { service, string, unary } from "pipit";
-import { root } from "../../../../scripts/support/repository.ts";
-import { run } from "../../../../scripts/support/run.ts";
+import { root } from "../../../../tooling/repository.ts";
+import { run } from "../../../../tooling/run.ts";
 
 /** The contract that the operations page leaves to the reader. Its method may not run twice, so that no retry hides a lost call. */
 export const Quotes = service("example.Quotes", { price: unary(string, string) });

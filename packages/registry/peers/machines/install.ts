@@ -1,4 +1,4 @@
-import { installDebianPackages } from "../../../../scripts/support/debian-packages.ts";
+import { installDebianPackages } from "../../../../tooling/debian-packages.ts";
 
 /** What plain machines with Debian have. */
 export async function install(): Promise<Record<string, string>> {

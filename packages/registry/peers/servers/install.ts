@@ -1,4 +1,4 @@
-import { installDebianPackages } from "../../../../scripts/support/debian-packages.ts";
+import { installDebianPackages } from "../../../../tooling/debian-packages.ts";
 
 /** Registry servers from Debian. They are not started: each test starts its own. */
 export async function install(): Promise<Record<string, string>> {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** The root folder of the repository. */
-export const root: string = fileURLToPath(new URL("../../", import.meta.url));
+export const root: string = fileURLToPath(new URL("../", import.meta.url));
 
 /** All files under `folder`, sorted. Paths are relative to the root, with `/`. Empty if the folder does not exist. */
 export function filesUnder(folder: string): string[] {
