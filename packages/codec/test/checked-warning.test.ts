@@ -29,7 +29,13 @@ test("the fields that a codec lacks are found at any depth of Valibot", () => {
   const order = v.object({
     lines: v.array(Line),
     gift: v.nullish(Line),
-    byId: v.record(v.string(), v.pipe(Line, v.check(Boolean))),
+    byId: v.record(
+      v.string(),
+      v.pipe(
+        Line,
+        v.check(({ sku }) => sku !== ""),
+      ),
+    ),
     isPublic: v.optional(v.boolean(), true),
   });
   assert.deepEqual(missingFields(Order, order).toSorted(), missing);
