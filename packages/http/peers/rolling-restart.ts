@@ -37,15 +37,25 @@ function createShop(id: number): Server {
   });
 }
 
+/** Starts a node:http server. Its `stop` fails if a call that reached `listener` was not answered. */
 async function startApp(port: number, listener: RequestListener): Promise<Backend> {
+  let unanswered = 0;
   const app = createHttpServer((request, response) => {
+    if (request.url?.endsWith("/order") === true) {
+      unanswered++;
+      response.once("finish", () => unanswered--);
+    }
     if (!app.listening) response.setHeader("connection", "close");
     listener(request, response);
   }).listen(port, "127.0.0.1");
   await once(app, "listening");
   // Otherwise a connection whose response was in progress at `close` stays open for this long.
   app.keepAliveTimeout = 1000;
-  return { port: (app.address() as AddressInfo).port, stop: () => once(app.close(), "close") };
+  const stop = async (): Promise<void> => {
+    await once(app.close(), "close");
+    assert.equal(unanswered, 0);
+  };
+  return { port: (app.address() as AddressInfo).port, stop };
 }
 
 const plainNode: Start = (id, port) =>
@@ -149,7 +159,7 @@ for (const [proxy, name] of [
       await countFailures("mounted, with a stream, closed first", mounted("Pipit", true), false),
       await countFailures("mounted, closed first", mounted("Pipit", false), false),
     ];
-    // These are lost by the application's own `close`, by chance. Each of the two can cost a caller one call.
+    // These never reached Pipit: the application's own `close` loses them, by chance. Each of the two can cost a caller one call.
     assert.ok(Math.max(...counts) <= 2 * 3 * workersPerClient);
   });
 }
