@@ -241,6 +241,14 @@ test("a Headers object is sent, also from a function, without the headers of the
   }
 });
 
+test("a Headers object as metadata is sent without the headers of the request that it came from", async () => {
+  const incoming = { authorization: "Bearer t", host: "app", "content-length": "9", "pipit-key": "k" };
+  const { shop, requests } = scripted(() => Response.json(text));
+  await shop.echo(text, { metadata: new Headers(incoming) });
+  const sent = Object.keys(incoming).map((name) => requests[0]?.headers.get(name));
+  assert.deepEqual(sent, ["Bearer t", null, null, null]);
+});
+
 test("a gateway's error names its HTTP status, and reports Retry-After", async () => {
   const init = { status: 429, headers: { "retry-after": "7" } };
   for (const [response, message] of [

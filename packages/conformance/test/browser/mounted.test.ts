@@ -6,9 +6,11 @@ import { createServer as createHttpServer, type IncomingMessage, type Server as 
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { describe, test, type TestContext } from "node:test";
+import { inspect } from "node:util";
 import {
   createClient,
   createServer,
+  Metadata,
   RpcError,
   type ServerOptions,
   serverStream,
@@ -24,6 +26,7 @@ import { virtualClock } from "pipit/simulation";
 import { parseThrift } from "pipit/thrift";
 import { thriftHttp } from "pipit/thrift/http";
 import { tcpStreams } from "pipit/transport-tcp";
+import { collect, deferred } from "../support/outcome.ts";
 import { warningsOf } from "../support/warnings.ts";
 import { webSocketOver } from "../support/web-socket-client.ts";
 
@@ -98,9 +101,10 @@ for (const [way, connectAs] of Object.entries<Connect>(waysIn)) {
           overloadProtection: false,
           observer: { serverCall: () => void (created.stats().calls.started === users.length && open()) },
           identify: (call) => record(`identify ${locals.get(call)}`) && allArrived.then(() => locals.get(call)),
-          authorize: async () => record("authorize"),
+          authorize: async (_method, _identity, metadata) => record(`authorize ${locals.get(metadata)}`),
         });
-        created.use((request, next) => (record("interceptor"), next(request)));
+        created.use((request, next) => next({ ...request, metadata: new Metadata() }));
+        created.use((request, next) => (record(`interceptor ${locals.get(request)}`), next(request)));
         created.handle(Account, {
           name: () => "",
           async *names(_, context) {
@@ -119,8 +123,43 @@ for (const [way, connectAs] of Object.entries<Connect>(waysIn)) {
           assert.deepEqual(replies, [`${user} ${user}`, `${user} ${user}`]);
         }),
       );
-      const expected = (user: string) => [`identify ${user}`, "authorize", "interceptor", "first", "second"];
+      const expected = (user: string) => [
+        `identify ${user}`,
+        `authorize ${user}`,
+        `interceptor ${user}`,
+        "first",
+        "second",
+      ];
       assert.deepEqual(steps, Object.fromEntries(users.map((user) => [user, expected(user)])));
+    });
+
+    test("an observer sees the call's own request when a shutdown ends the call", async (t) => {
+      const [started, ended] = [deferred<void>(), deferred<string>()];
+      const server = createServer({ observer: { serverCall: () => ({ onEnd: () => ended.resolve(stores()) }) } });
+      server.handle(Named, { name: () => (started.resolve(), new Promise<never>(() => undefined)) });
+      const rpc = httpHandler(server);
+      const failed = assert.rejects(connectAs(t, rpc, (await startApp(t, rpc)).port, "ada").name({ text: "" }));
+      await started.promise;
+      await inFirstRequest(() => server.close({ graceMs: 0 }));
+      assert.equal(await ended.promise, "ada");
+      await failed;
+    });
+
+    test("an observer sees the call's own request when a stream fails after backpressure", async (t) => {
+      const seen: string[] = [];
+      const observer = { serverCall: () => ({ onError: () => void seen.push(stores()) }) };
+      const server = inFirstRequest(() => createServer({ observer, onError: () => undefined })).handle(Account, {
+        name: () => "",
+        async *names() {
+          for (let i = 0; i < 40; i++) yield "x".repeat(100_000);
+          throw new Error("A bug");
+        },
+      });
+      t.after(() => server.close({ graceMs: 0 }));
+      const rpc = httpHandler(server);
+      const names = connectAs(t, rpc, (await startApp(t, rpc)).port, "ada").names({ text: "" });
+      assert.equal((await collect(names)).error?.code, "internal");
+      assert.deepEqual(seen, ["ada"]);
     });
 
     test("a store that one call enters is not seen by the next", async (t) => {
@@ -182,6 +221,60 @@ test("locals have no value for a call through a handler with other locals, or wi
   for (const rpc of [httpHandler(server, { locals: createLocals((_, name: string) => name) }), httpHandler(server)]) {
     assert.equal(await waysIn.fetch(t, rpc, port, "ada").name({ text: "" }), "undefined, ada");
   }
+});
+
+test("an interceptor guards a stored reply with the duplicate's own locals, which logs do not show", async (t) => {
+  const Once = service("Account", { name: unary(Text, string, { idempotency: "once" }) });
+  const server = createServer().handle(Once, { name: () => "receipt" });
+  t.after(() => server.close({ graceMs: 0 }));
+  server.use((request, next) => {
+    assert.doesNotMatch(inspect(request, { depth: 5 }) + JSON.stringify(request), /\b(ada|eve)\b/);
+    if (user.get(request) !== "ada") throw new RpcError("permission_denied", "Not yours");
+    return next(request);
+  });
+  const rpc = httpHandler(server, { locals: user });
+  const send = (name: string): Promise<string> =>
+    createFetchClient(Once, { url: "http://app.test", fetch: (url, init) => rpc.fetch(new Request(url, init), name) })
+      .name({ text: "" }, { idempotencyKey: "k", timeoutMs: 60_000 })
+      .catch(({ code }: RpcError) => code);
+  const warnings = await warningsOf(async () => {
+    assert.deepEqual(
+      [await send("ada"), await send("eve"), await send("ada")],
+      ["receipt", "permission_denied", "receipt"],
+    );
+  });
+  assert.match(warnings.join(), /Account\/name has locals, but the server does not know its user/);
+});
+
+test("a browser gets set-cookie only as a header, since its script could read trailers", async (t) => {
+  const server = createServer().handle(Named, {
+    name({ text: outcome }, { replyMetadata, trailers }) {
+      replyMetadata.set("set-cookie", "header=1");
+      const metadata = new Metadata({ "set-cookie": "secret=1; HttpOnly" });
+      if (outcome === "error") throw new RpcError("aborted", "No", { metadata });
+      return (trailers.setAll(metadata), "");
+    },
+  });
+  t.after(() => server.close({ graceMs: 0 }));
+  const rpc = httpHandler(server);
+  const post = async (outcome: string, type: string, from: Record<string, string>): Promise<string> => {
+    const json = JSON.stringify({ text: outcome });
+    const body = type === "json" ? json : `\0\0\0\0${String.fromCharCode(json.length)}${json}`;
+    const headers = { "content-type": `application/${type}`, ...from };
+    const response = await rpc.fetch(new Request("http://app.test/Account/name", { method: "POST", headers, body }));
+    assert.equal(response.headers.get("set-cookie"), "header=1");
+    return [...response.headers].join() + (await response.text());
+  };
+  const warnings = await warningsOf(async () => {
+    for (const outcome of ["reply", "error"]) {
+      for (const type of ["json", "grpc-web+json"]) {
+        assert.doesNotMatch(await post(outcome, type, { origin: "http://app.test" }), /secret/);
+        assert.doesNotMatch(await post(outcome, type, { "sec-fetch-site": "same-origin" }), /secret/);
+        assert.match(await post(outcome, type, {}), /secret/);
+      }
+    }
+  });
+  assert.match(warnings.join(), /set-cookie of Account\/name was not sent.*replyMetadata/);
 });
 
 test("locals do not run for preflights, probes or other origins", async (t) => {

@@ -18,6 +18,7 @@ import {
   string,
   struct,
 } from "pipit";
+import { createLocals, httpHandler, type MountOptions } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { etcdRegistry } from "pipit/registry/etcd";
 import { kubernetesRegistry } from "pipit/registry/kubernetes";
@@ -441,7 +442,39 @@ const fetchRows = (["headers", "fetch", "onMetadata", "onEnd"] as const).map(
   }),
 );
 
+// Mounted servers.
+
+/** A page of another origin calls a mounted server. `status` is that of its response while the function fails. */
+function mountedRow(name: string, status: number, options: (fn: () => never) => MountOptions): OtherRow {
+  return {
+    name,
+    async check(hook, clock) {
+      let runs = 0;
+      const server = createServer({ clock }).handle(Probe, { plain: () => (runs++, message) } as never);
+      const rpc = httpHandler(server, options(hook.fn(() => true)));
+      const headers = { origin: "https://app.test", "content-type": "application/json", "connect-timeout-ms": "1000" };
+      const post = async (): Promise<number> => {
+        const init = { method: "POST", headers, body: JSON.stringify(message) };
+        let response: Response | undefined;
+        void rpc.fetch(new Request(`http://api.test/${Probe.name}/plain`, init)).then((given) => (response = given));
+        await until(clock, () => response !== undefined);
+        return (response as Response).status;
+      };
+      assert.deepEqual([await post(), runs], [status === 500 && hook.mode.kind === "hangs" ? 504 : status, 0]);
+      hook.recover();
+      assert.equal(await post(), 200);
+      await clock.runUntil(server.close());
+    },
+  };
+}
+
+const mountedRows: readonly OtherRow[] = [
+  mountedRow("HttpHandlerOptions.origins", 403, (origins) => ({ origins })),
+  mountedRow("MountOptions.locals", 500, (create) => ({ origins: ["*"], locals: createLocals(create) })),
+];
+
 export const otherRows: readonly OtherRow[] = [
+  ...mountedRows,
   ...fetchRows,
   ...schemaRows,
   ...lifecycleRows,

@@ -85,7 +85,7 @@ export interface ServerCallWatch {
   onError?(error: unknown, id: string): void;
   /**
    * Called last, when the call was answered, rejected or cancelled. A cancelled handler may still be running. `code` is
-   * absent on success. Runs in any async context.
+   * absent on success. Runs in any async context, except that a mounted server keeps that of the call's request.
    */
   onEnd?(call: Context, code: Code | undefined): void;
 }

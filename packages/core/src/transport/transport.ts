@@ -309,6 +309,11 @@ export interface CallEnvironment {
   readonly scope: AsyncScope;
   /** Runs after admission and before `identify`, and may return a promise. An error rejects the call. */
   readonly prepare?: (() => unknown) | undefined;
+  /**
+   * Returns the value that the application has made from the request, given its `Locals` object. The server copies
+   * this function to the objects that hooks, interceptors and handlers get. Logging them does not print the value.
+   */
+  readonly getLocals?: ((key: object) => unknown) | undefined;
 }
 
 /** A listening server socket and its connections. */

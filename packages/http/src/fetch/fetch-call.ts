@@ -175,7 +175,10 @@ export class FetchCall {
     let message: Uint8Array<ArrayBuffer>;
     try {
       message = new TextEncoder().encode(stringifyRequest(method.request, orEmptyStruct(request, method.request)));
-      appendMetadata(headers, new Metadata(metadata));
+      // Only `Headers` has `forEach`. Next.js wraps it in a proxy, and a polyfill has its own class.
+      const isHeaders = typeof (metadata as Partial<Headers> | undefined)?.forEach === "function";
+      const forwarded = isHeaders && (Object.fromEntries(entriesOf(metadata as Headers)) as Record<string, string>);
+      appendMetadata(headers, new Metadata(forwarded || metadata));
       if (method.idempotency === "once") {
         // Browsers resend a request if a reused connection fails, so every call needs a key.
         const key = idempotencyKey ?? toHex(systemRandom.bytes(16));

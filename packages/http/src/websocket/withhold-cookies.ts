@@ -10,18 +10,20 @@ const warned = new WeakSet<Method>();
 export function withholdCookies(call: IncomingCall): void {
   // oxlint-disable-next-line typescript/unbound-method -- each is called on `call`
   const { method, sendMetadata, reply, end, fail } = call;
-  call.sendMetadata = (headers) => sendMetadata.call(call, withoutCookies(method, headers));
-  call.reply = (message, trailers, retries) => reply.call(call, message, withoutCookies(method, trailers), retries);
-  call.end = (trailers, retries) => end.call(call, withoutCookies(method, trailers), retries);
-  call.fail = (error, trailers, retries) => fail.call(call, error, withoutCookies(method, trailers), retries);
+  const why = "a WebSocket cannot set cookies. Call this method over HTTP, such as with createFetchClient";
+  call.sendMetadata = (headers) => sendMetadata.call(call, withoutCookies(method, headers, why));
+  call.reply = (message, trailers, retries) =>
+    reply.call(call, message, withoutCookies(method, trailers, why), retries);
+  call.end = (trailers, retries) => end.call(call, withoutCookies(method, trailers, why), retries);
+  call.fail = (error, trailers, retries) => fail.call(call, error, withoutCookies(method, trailers, why), retries);
 }
 
-function withoutCookies<M extends Metadata | undefined>(method: Method, metadata: M): M | Metadata {
+/** Returns `metadata` without `set-cookie`. Warns once per method, with the reason `why`. */
+export function withoutCookies<M extends Metadata | undefined>(method: Method, metadata: M, why: string): M | Metadata {
   if (metadata?.has("set-cookie") !== true) return metadata;
   if (!warned.has(method)) {
     warned.add(method);
-    const text = `The set-cookie of ${methodPath(method)} was not sent, because a WebSocket cannot set cookies`;
-    printWarning(`${text}. Call this method over HTTP, such as with createFetchClient`, "PipitWarning");
+    printWarning(`The set-cookie of ${methodPath(method)} was not sent, because ${why}`, "PipitWarning");
   }
   const copy = new Metadata(metadata);
   copy.delete("set-cookie");

@@ -159,10 +159,12 @@ describeAdapters((start, adapter) => {
     assert.match(await pay(""), /^401 /);
   });
 
-  test("a once call with a cookie warns if the server does not identify users", async (t) => {
+  test("a once call with credentials warns if the server does not identify users", async (t) => {
     const { mock } = t.mock.method(process, "emitWarning", () => undefined);
-    await (await start(t)).send("pay", { headers: { cookie: "user=ada", "pipit-key": "order-1" } });
-    assert.match(String(mock.calls[0]?.arguments[0]), /has cookie metadata.*identify/);
+    for (const name of ["cookie", "x-api_key", "x-token", "x-session-id"]) {
+      await (await start(t)).send("pay", { headers: { [name]: "user=ada", "pipit-key": "order-1" } });
+      assert.match(String(mock.calls.at(-1)?.arguments[0]), new RegExp(`has ${name} metadata.*identify`));
+    }
   });
 
   test("the option services limits what is public, and the health service is not public by default", async (t) => {

@@ -135,7 +135,7 @@ class CallToIdentify implements IdentifyRequest {
   }
 
   /** For `Locals.get`. */
-  get environment(): CallEnvironment | undefined {
-    return this.#call.environment;
+  get getLocals(): CallEnvironment["getLocals"] {
+    return this.#call.getLocals;
   }
 }

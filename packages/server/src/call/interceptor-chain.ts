@@ -64,12 +64,14 @@ class CallRequest {
   declare readonly method: Method;
   declare readonly metadata: Metadata;
   declare readonly user?: unknown;
+  /** For `Locals.get`. An own property, so that copies of the request have it. */
+  declare readonly getLocals?: ServerCall["getLocals"];
   declare readonly streaming: boolean;
   declare readonly message?: unknown;
   declare readonly messages?: unknown;
   declare readonly [signalOf]: () => AbortSignal;
 
-  constructor({ method, metadata, requests, user }: ServerCall, input: unknown, signal: () => AbortSignal) {
+  constructor({ method, metadata, requests, user, getLocals }: ServerCall, input: unknown, signal: () => AbortSignal) {
     // Must come first: V8 takes three times as long to add a getter to an object that has other members.
     defineGetter.call(this, "signal", getSignal);
     this.method = method;
@@ -79,6 +81,7 @@ class CallRequest {
     else this.message = input;
     this[signalOf] = signal;
     if (user !== undefined) this.user = user;
+    if (getLocals !== undefined) this.getLocals = getLocals;
   }
 }
 

@@ -34,7 +34,8 @@ export class ReplyPump {
 
   /** Starts sending the handler's reply stream, and resumes it whenever backpressure ends. */
   start(): void {
-    this.#call.whenWritable(() => this.#pull());
+    // The event has the async context of the connection, or of another call. An observer's hooks must not run in it.
+    this.#call.whenWritable(() => this.#call.scope.runInAsyncScope(() => this.#pull()));
     this.#pull();
   }
 

@@ -86,7 +86,7 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
   readonly core: CallHost;
   readonly incoming: IncomingCall;
   readonly entry: HandlerEntry;
-  /** Set if the application passed the call in. `Locals.get` reads it from a handler's context. */
+  /** Set if the application passed the call in. */
   readonly environment: CallEnvironment | undefined;
   /** When the call arrived. Set only if the call is timed, for diagnostics or load shedding. */
   readonly arrivedAtMs: number | undefined;
@@ -173,7 +173,12 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
 
   /** The request metadata, or the replacement that an interceptor passed on. */
   get metadata(): Metadata {
-    return (this.#metadata ??= this.incoming.metadata ?? new Metadata());
+    if (this.#metadata !== undefined) return this.#metadata;
+    const metadata = (this.#metadata = this.incoming.metadata ?? new Metadata());
+    const { getLocals } = this;
+    // The metadata is the only argument of `authorize` that belongs to the call.
+    if (getLocals !== undefined) Object.defineProperty(metadata, "getLocals", { value: getLocals });
+    return metadata;
   }
 
   set metadata(metadata: Metadata) {
@@ -212,6 +217,11 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
 
   get retries(): CallContext["retries"] {
     return (this.#retries ??= { left: this.#open ? this.incoming.retriesLent : 0 });
+  }
+
+  /** For `Locals.get`. */
+  get getLocals(): CallEnvironment["getLocals"] {
+    return this.environment?.getLocals;
   }
 
   // For nested calls: `CallContext`.
@@ -427,7 +437,9 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
     const hooks = this.#observed;
     if (hooks === undefined) return;
     this.#observed = undefined;
-    tellWatchEnd(hooks, this, this.#failedWith);
+    // A timer, a socket or another user's call may have ended the call, and the current context is theirs.
+    if (this.environment === undefined) tellWatchEnd(hooks, this, this.#failedWith);
+    else this.#scope.runInAsyncScope(() => tellWatchEnd(hooks, this, this.#failedWith));
   }
 
   /** Completes an admitted call whose handler has ended or will never run. Does nothing the second time. */

@@ -3,7 +3,7 @@ import { describeValue, ignoreRejection, methodPath, printWarning } from "@pipit
 import type { ServerCall } from "../call/server-call.ts";
 
 /** Metadata names that usually carry a user's credentials. */
-const credentialName = /^(authorization|cookie)$|api-?key|(auth|access|session|api)-?token/;
+const credentialName = /^(x-)?(auth|token|key)$|authorization|cookie|session|jwt|(api|auth|access)[-_]?(key|token)/;
 
 /**
  * Returns the function that names the caller of a `once` call. Idempotency keys are scoped by this name, so callers
@@ -16,11 +16,11 @@ export function callerScope(callerKey: ((peer: Peer) => string) | undefined): (c
     const { userId } = call;
     // Without the connection, so that a retry through another gateway or with a renewed certificate finds its reply.
     if (userId !== undefined) return JSON.stringify({ user: userId, key });
-    const credential = hasWarned || !call.hasMetadata ? undefined : credentialOf(call);
+    const credential = hasWarned ? undefined : credentialOf(call);
     if (credential !== undefined) {
       hasWarned = true;
       printWarning(
-        `A call of the at-most-once method ${methodPath(call.method)} has ${credential} metadata, but the server ` +
+        `A call of the at-most-once method ${methodPath(call.method)} has ${credential}, but the server ` +
           "does not know its user. Users who send the same idempotency key get the same reply. Set the identify option",
         "PipitWarning",
       );
@@ -29,10 +29,10 @@ export function callerScope(callerKey: ((peer: Peer) => string) | undefined): (c
   };
 }
 
-/** The name of the metadata that probably identifies a call's user. */
-function credentialOf({ metadata }: ServerCall): string | undefined {
-  for (const [name] of metadata) if (credentialName.test(name)) return name;
-  return undefined;
+/** Describes what probably identifies a call's user. */
+function credentialOf(call: ServerCall): string | undefined {
+  if (call.hasMetadata) for (const [name] of call.metadata) if (credentialName.test(name)) return `${name} metadata`;
+  return call.getLocals === undefined ? undefined : "locals";
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { type Context, detached, RpcError } from "@pipit/core";
+import { detached, type Metadata, RpcError } from "@pipit/core";
 import { type CallEnvironment, describeValue, isThenable, keepScope, scopesFrom } from "@pipit/core/internal";
 
 /**
@@ -10,17 +10,17 @@ export interface Locals<T, A extends unknown[] = []> {
   /** The function that was passed to {@link createLocals}. */
   readonly create: (request: never, ...args: A) => unknown;
   /**
-   * Returns the value for a call, given a handler's context or the argument of `identify`. Undefined if the call did
-   * not come through an `httpHandler` with these locals.
+   * Returns the value for a call, given the argument of `identify`, the metadata of `authorize`, an interceptor's
+   * request or a handler's context. Undefined if the call did not come through an `httpHandler` with these locals.
    */
-  get(this: void, call: Pick<Context, "peer">): T | undefined;
+  get(this: void, call: { readonly metadata: Metadata } | Metadata): T | undefined;
 }
 
 type NoValue = undefined | null | false | "";
 
 /**
- * Declares a value, such as the session, that a mounted handler passes from the application's request to `identify`
- * and handlers.
+ * Declares a value, such as the session, that a mounted handler passes from the application's request to `identify`,
+ * `authorize`, interceptors and handlers.
  *
  * `create` runs before `identify`: for each HTTP call, and once for the handshake of a WebSocket. It gets the request,
  * and then the further arguments of `node`, `fetch` or `upgrade`. It may be asynchronous. It fails closed: a falsy
@@ -44,10 +44,7 @@ export function createLocals<
   }
   const locals: Locals<T, A> = {
     create,
-    get(call) {
-      const { environment } = call as { readonly environment?: RequestEnvironment };
-      return environment?.locals === locals ? (environment.value as T | undefined) : undefined;
-    },
+    get: (call) => (call as Pick<CallEnvironment, "getLocals">).getLocals?.(locals) as T | undefined,
   };
   return locals;
 }
@@ -56,34 +53,29 @@ export function createLocals<
 export type AnyLocals = Locals<unknown, never>;
 
 /**
- * What a call takes from the application's request: its async context and the value of the locals. The value belongs
- * to the call rather than to the async context, which a server that is created during a request would keep.
+ * Captures what a call takes from the application's request: the current async context, and the value of the locals.
+ * The value belongs to the call rather than to the async context, which a server created during a request would keep.
+ *
+ * @param args the arguments of {@link Locals.create}
  */
-export interface RequestEnvironment extends CallEnvironment {
-  readonly locals: AnyLocals | undefined;
-  /** Undefined until `prepare` has finished. */
-  value: unknown;
-}
-
-/** Captures the current async context for a request. @param args the arguments of {@link Locals.create} */
-export function captureRequest(locals: AnyLocals | undefined, args: readonly unknown[]): RequestEnvironment {
+export function captureRequest(locals: AnyLocals | undefined, args: readonly unknown[]): CallEnvironment {
   // An application that runs inside another call must not pass on that call's deadline.
   const scope = detached(keepScope);
-  if (locals === undefined) return { scope, prepare: undefined, locals, value: undefined };
-  const accept = (value: unknown): void => {
-    if (!value) throw new RpcError("unauthenticated", "Missing or invalid credentials");
-    environment.value = value;
+  if (locals === undefined) return { scope };
+  let value: unknown;
+  const accept = (created: unknown): void => {
+    if (!created) throw new RpcError("unauthenticated", "Missing or invalid credentials");
+    value = created;
   };
   const prepare = (): unknown => {
     const result: unknown = Reflect.apply(locals.create, undefined, args);
     return isThenable(result) ? Promise.resolve(result).then(accept) : accept(result);
   };
-  const environment: RequestEnvironment = { scope, prepare, locals, value: undefined };
-  return environment;
+  return { scope, prepare, getLocals: (key) => (key === locals ? value : undefined) };
 }
 
 /** Returns a function that creates the environment of each call on a WebSocket, from that of its prepared handshake. */
-export function environmentsFrom({ scope, locals, value }: RequestEnvironment): () => RequestEnvironment {
+export function environmentsFrom({ scope, getLocals }: CallEnvironment): () => CallEnvironment {
   const newScope = scopesFrom(scope);
-  return () => ({ scope: newScope(), prepare: undefined, locals, value });
+  return () => ({ scope: newScope(), getLocals });
 }

@@ -2,15 +2,9 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Server, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type Listener, type ListenOptions, RpcError, type StreamPeer, type WireConnection } from "@pipit/core";
-import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
+import { type CallEnvironment, checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
 import { peerOfSocket } from "@pipit/transport-tcp/internal";
-import {
-  type AnyLocals,
-  captureRequest,
-  environmentsFrom,
-  type Locals,
-  type RequestEnvironment,
-} from "../access/locals.ts";
+import { type AnyLocals, captureRequest, environmentsFrom, type Locals } from "../access/locals.ts";
 import { serveFetch } from "./fetch-exchange.ts";
 import { MountedCalls } from "./mounted-calls.ts";
 import { NodeConnection } from "./node-connection.ts";
@@ -39,8 +33,8 @@ export interface HttpHandler<A extends unknown[] = []> {
 /** Options of {@link httpHandler}, beside those that it shares with `http`. */
 export interface MountOptions<A extends unknown[] = []> extends HttpHandlerOptions {
   /**
-   * What `createLocals` returned. Its function makes a value for `identify` and handlers from each request and
-   * WebSocket handshake, or rejects it. Default: none.
+   * What `createLocals` returned. Its function makes a value for hooks, interceptors and handlers from each request
+   * and WebSocket handshake, or rejects it. Default: none.
    */
   readonly locals?: Locals<unknown, A> | undefined;
 }
@@ -114,7 +108,7 @@ class Mount implements Listener {
     return this.#webSockets.size + this.#upgrades.size;
   }
 
-  serveNode(request: IncomingMessage, response: ServerResponse, environment: RequestEnvironment): void {
+  serveNode(request: IncomingMessage, response: ServerResponse, environment: CallEnvironment): void {
     const { socket } = request;
     // Middleware may have taken so long that the client has left.
     if (socket.destroyed) return;
@@ -128,7 +122,7 @@ class Mount implements Listener {
     connection.serve(request, response, environment);
   }
 
-  upgrade(event: UpgradeEvent, environment: RequestEnvironment): void {
+  upgrade(event: UpgradeEvent, environment: CallEnvironment): void {
     const socket = event[1] as Socket & { readonly server?: NodeJS.EventEmitter };
     // The application may have taken so long that the client has left.
     if (socket.destroyed) return;
@@ -176,7 +170,7 @@ class Mount implements Listener {
     });
   }
 
-  #serveWebSocket(event: UpgradeEvent, client: UpgradeClient, environment: RequestEnvironment): void {
+  #serveWebSocket(event: UpgradeEvent, client: UpgradeClient, environment: CallEnvironment): void {
     const onGone = (): void => {
       this.#webSockets.delete(connection);
       this.calls.onExchangeEnd(connection);

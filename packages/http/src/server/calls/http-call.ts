@@ -35,6 +35,7 @@ import {
 import type { HttpFormat } from "../../formats/contract-formats.ts";
 import type { Dialect, TextFormat } from "../../formats/http-formats.ts";
 import { ConnectHeader, isProtocolHeader } from "../../rules/headers.ts";
+import { withoutCookies } from "../../websocket/withhold-cookies.ts";
 import { BodyReader, type MessageSink } from "../exchange/body-reader.ts";
 import type { Chunk, Exchange, ExchangeHandler } from "../exchange/exchange.ts";
 import { acceptsGzip, type CallProtocol } from "./protocols.ts";
@@ -213,14 +214,14 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
   reply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
     // Trailers that cannot be sent are the handler's error, so they are validated before the reply is written.
-    const fields = trailerFields(trailers, this.retriesLent - retriesReturned);
+    const fields = trailerFields(this.#sendable(trailers), this.retriesLent - retriesReturned);
     this.send(message);
     if (this.#close()) this.#responder.end(undefined, fields);
   }
 
   end(trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
-    const fields = trailerFields(trailers, this.retriesLent - retriesReturned);
+    const fields = trailerFields(this.#sendable(trailers), this.retriesLent - retriesReturned);
     // A one-way call has an empty message as its reply.
     if (this.method.kind === "oneway") this.#responder.send(this.#route.protocol.isJson ? "{}" : "");
     if (this.#close()) this.#responder.end(undefined, fields);
@@ -236,7 +237,13 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
 
   #failWith(error: RpcError, trailers: Metadata | undefined, retriesUsed: number, isRefused: boolean): void {
     const { format, dialect } = this.#route;
-    const fields = failureFields(error, trailers, retriesUsed, isRefused, isPipitClient(this.#exchange.fields));
+    const fields = failureFields(
+      error,
+      this.#sendable(trailers),
+      retriesUsed,
+      isRefused,
+      isPipitClient(this.#exchange.fields),
+    );
     const declared = dialect === "contract" ? format.errors.get(error.error ?? "") : undefined;
     const all = allDetails(error, format);
     const data = declared && all.find(({ typeUrl }) => typeUrl.endsWith(`/${declared.type}`));
@@ -245,6 +252,12 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
     const details = all.map((detail) => ({ ...detail, debug: detail === data ? debug : badRequestOf(detail) }));
     const { code, message, retryAfterMs } = error;
     if (this.#close()) this.#responder.end({ code, message, details, retryAfterMs }, fields);
+  }
+
+  /** A browser stores no cookie from trailers, and would pass its value to the page's script in spite of `HttpOnly`. */
+  #sendable(trailers: Metadata | undefined): Metadata | undefined {
+    if (trailers === undefined || !isBrowser(this.#exchange.fields)) return trailers;
+    return withoutCookies(this.method, trailers, "browsers take no cookies from trailers or errors. Use replyMetadata");
   }
 
   /** Marks the call as ended. Returns false if it had ended already. */
@@ -321,6 +334,11 @@ export function abortReason(method: Method, ...[cause, message]: Parameters<Exch
 /** Whether a request comes from one of Pipit's clients. Browsers do not let the fetch client set its `user-agent`. */
 export function isPipitClient(fields: readonly string[]): boolean {
   return isPipitAgent(fields) || fieldOf(fields, ConnectHeader.dialect) !== undefined;
+}
+
+/** Browsers send `origin` with a POST, and `sec-fetch-site` also with a GET. A script cannot remove either. */
+function isBrowser(fields: readonly string[]): boolean {
+  return (fieldOf(fields, "origin") ?? fieldOf(fields, "sec-fetch-site")) !== undefined;
 }
 
 /** The metadata in the headers of a request; undefined if there is none. */
