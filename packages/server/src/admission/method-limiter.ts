@@ -6,6 +6,8 @@ import { CollapseDetector } from "./collapse-detector.ts";
 const shareByCriticality = [0.75, 1, 1.25] as const;
 /** A method's adaptive concurrency limit is removed once it has not been exceeded for this many call timeouts. */
 const calmTimeouts = 1.5;
+/** Rejecting a call with this fraction of the timeout left shows overload. Below 1, since gRPC rounds timeouts. */
+const fullTimeShare = 0.9;
 /** A handler that runs longer than this multiple of its call's timeout is taken to have ignored the deadline. */
 const lateFactor = 1.1;
 /** Overload detection ignores handlers faster than this fraction of the timeout, such as cache hits: none queued. */
@@ -103,9 +105,12 @@ class MethodLimiter {
     if (nowMs - limit.overloadedAtMs > calmTimeouts * limit.timeoutMs || !this.#adjust(limit, nowMs))
       return this.#lift();
     const maxRunning = limit.capacity * limit.targetMs * shareByCriticality[criticality];
-    if (this.running > maxRunning) limit.overloadedAtMs = nowMs;
     // A call with less time left, such as a retry, needs a shorter queue.
-    if (this.running > maxRunning * Math.min(1, (deadlineMs - nowMs) / limit.timeoutMs)) return limit.targetMs;
+    const timeShare = Math.min(1, (deadlineMs - nowMs) / limit.timeoutMs);
+    if (this.running > maxRunning * timeShare) {
+      if (this.running > maxRunning || timeShare >= fullTimeShare) limit.overloadedAtMs = nowMs;
+      return limit.targetMs;
+    }
     if (limit.isDraining) this.#startPeriod(limit, nowMs);
     limit.isDraining = false;
     return undefined;
