@@ -1,3 +1,4 @@
+// Runs in its own process: it counts on the process having no other unread items.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryAccount, ProtocolFault } from "@pipit/connection/unstable";
