@@ -39,7 +39,7 @@ export {
   toDate,
   toMs,
 } from "./engine/values.ts";
-export { readerFor } from "./engine/reader-for.ts";
+export { readerFor } from "./engine/codec.ts";
 export { childrenOf, isNullAbsent, type TypeGraph, typeGraphOf } from "./engine/schema.ts";
 export { AsyncSchemaError, requireSync, runSchema, runSchemas, type Validation } from "./engine/run-schema.ts";
 export { needsBigint } from "./engine/needs-bigint.ts";

@@ -14,10 +14,10 @@ import {
 } from "../bytes/heavy-values.ts";
 import type { Def } from "./node.ts";
 import type { Plan } from "./plan.ts";
-import type { Reader } from "../bytes/reader.ts";
+import { Reader } from "../bytes/reader.ts";
 import { type Schema, schemaOf } from "./schema.ts";
-import type { Declaration, DecodeOptions, EncodeOptions, StandardProps, StandardResult } from "./types.ts";
-import { assertBytes } from "./values.ts";
+import type { Declaration, DecodeOptions, Decoder, EncodeOptions, StandardProps, StandardResult } from "./types.ts";
+import { assertBytes, copyBytes } from "./values.ts";
 
 /**
  * The number of messages that are interpreted before a codec is compiled. Compiling costs about as much as interpreting
@@ -214,7 +214,18 @@ export function withCompiledCode<C>(def: Declaration, plan: Plan, code: Compiled
   return new SchemaCodec(def, "never", { plan, compiled, left: Number.POSITIVE_INFINITY }) as C;
 }
 
+type MaybeChecked = Decoder<unknown> & { readonly "~checks"?: { readonly codec: Decoder<unknown> } };
+
+/**
+ * Returns the reader to decode a message with, if the bytes of `reader` will be overwritten. Pipit's codecs copy what
+ * they return. A user's own codec may return a view, so it gets a copy of the message.
+ */
+export function readerFor(codec: MaybeChecked, reader: Reader): Reader {
+  const isOwn = hasOwnDecoder(codec["~checks"]?.codec ?? codec);
+  return isOwn ? reader : new Reader(copyBytes(reader.bytes, reader.pos, reader.end - reader.pos));
+}
+
 /** Whether `codec` decodes with this package's own code, and not with a method that a user has written. */
-export function hasOwnDecoder(codec: { readonly decodeFrom: unknown }): boolean {
+function hasOwnDecoder(codec: { readonly decodeFrom: unknown }): boolean {
   return codec.decodeFrom === SchemaCodec.prototype.decodeFrom;
 }
