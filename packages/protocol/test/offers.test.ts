@@ -1,7 +1,7 @@
 // Runs in its own process: it fills the memory budget of the process.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytes } from "@pipit/codec";
+import { bytes, struct } from "@pipit/codec";
 import { memoryInUse } from "@pipit/connection/unstable";
 import { bidi, type IncomingCall, service, unary } from "@pipit/protocol";
 import { bindAny, clientPrefaceWith, frame, framesOf, type RawPeer, rawClient, u32le } from "./support/raw-peer.ts";
@@ -10,7 +10,12 @@ import { wirePair } from "./support/wire-pair.ts";
 
 /* Offers and demands, against clients that are written from the specification, and clients that violate it. */
 
-const Files = service("offers.Files", { put: unary(), chat: bidi(), store: unary(bytes, bytes) });
+const Files = service("offers.Files", {
+  put: unary(),
+  chat: bidi(),
+  store: unary(bytes, bytes),
+  ticks: bidi(struct({}), struct({})),
+});
 const mebibyte = 1024 * 1024;
 const Type = { request: 0x01, item: 0x02, reply: 0x04, chunk: 0x09, goAway: 0x0f, grant: 0x14, demand: 0x15 } as const;
 const offered = 0x23;
@@ -145,4 +150,35 @@ test("credit grows for a client that sends large requests, and is returned when 
   assert.ok(memoryInUse().lentBytes >= mebibyte);
   await world.clock.advance(30_000);
   assert.equal(memoryInUse().lentBytes, 0);
+});
+
+test("an empty item is offered like any other when the credit runs out", async () => {
+  let [sent, delivered] = [0, 0];
+  await using world = await scene((call) => {
+    const onItem = (_: unknown, cost: number): void => {
+      delivered++;
+      call.release(cost);
+    };
+    call.handler = { onItem, onInputEnd() {}, onCancel() {}, onWritable() {} };
+  });
+  const call = new RecordedCall(Files.methods.ticks, undefined);
+  const stream = world.connection.start(call);
+  await world.clock.advance(100);
+  call.onEvent = () => {
+    for (; sent < 30_000 && stream.writable; sent++) stream.send({});
+  };
+  call.onWritable();
+  await world.clock.advance(1000);
+  assert.deepEqual([delivered, call.end], [30_000, undefined]);
+});
+
+test("offered calls beyond maxStreams do not keep the calls that hold the memory from starting", async () => {
+  const serverLimits = { maxStreams: 4, maxProcessReassemblyBytes: 2 * mebibyte };
+  const { clock, connection } = await wirePair({ contract: Files, serverLimits, onCall: reply });
+  const calls = Array.from({ length: 20 }, () => new RecordedCall(Files.methods.store, new Uint8Array(300_000)));
+  for (const call of calls) connection.start(call);
+  await clock.advance(1000);
+  assert.equal(calls.filter((call) => call.end?.type === "reply").length, calls.length);
+  connection.destroy();
+  await clock.advance(1000);
 });

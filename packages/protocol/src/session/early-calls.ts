@@ -1,6 +1,5 @@
 import type { MemoryAccount } from "@pipit/connection/unstable";
 import type { StreamAtServer } from "./stream-at-server.ts";
-import type { StreamTable } from "./stream-table.ts";
 
 /**
  * Calls beyond the server's `maxStreams`, which wait for earlier calls of their connection to end. A client may start
@@ -8,19 +7,14 @@ import type { StreamTable } from "./stream-table.ts";
  */
 export class EarlyCalls {
   readonly #waiting = new Set<StreamAtServer>();
-  readonly #streams: StreamTable<StreamAtServer>;
+  /** The calls that have started. One whose request is still arriving may wait for the memory of the waiting calls. */
+  readonly #running = new Set<StreamAtServer>();
   readonly #maxStreams: number;
   readonly #memory: MemoryAccount;
   readonly #start: (stream: StreamAtServer) => void;
   #isScheduled = false;
 
-  constructor(
-    streams: StreamTable<StreamAtServer>,
-    maxStreams: number,
-    memory: MemoryAccount,
-    start: (stream: StreamAtServer) => void,
-  ) {
-    this.#streams = streams;
+  constructor(maxStreams: number, memory: MemoryAccount, start: (stream: StreamAtServer) => void) {
     this.#maxStreams = maxStreams;
     this.#memory = memory;
     this.#start = start;
@@ -28,7 +22,7 @@ export class EarlyCalls {
 
   /** Starts a call whose request has arrived, now or once the connection has fewer than `maxStreams` calls running. */
   add(stream: StreamAtServer): void {
-    if (this.#waiting.size === 0 && this.#streams.count <= this.#maxStreams) return this.#start(stream);
+    if (this.#waiting.size === 0 && this.#running.size < this.#maxStreams) return this.#run(stream);
     this.#waiting.add(stream);
     this.#memory.startCall(stream.requestSize);
     this.#schedule();
@@ -40,8 +34,14 @@ export class EarlyCalls {
 
   /** Called when a stream of the connection has ended, whether it was waiting or not. */
   onEnd(stream: StreamAtServer): void {
+    this.#running.delete(stream);
     this.#remove(stream);
     this.#schedule();
+  }
+
+  #run(stream: StreamAtServer): void {
+    this.#running.add(stream);
+    this.#start(stream);
   }
 
   #remove(stream: StreamAtServer): void {
@@ -54,9 +54,9 @@ export class EarlyCalls {
     this.#isScheduled = true;
     void Promise.resolve().then(() => {
       for (const stream of this.#waiting) {
-        if (this.#streams.count - this.#waiting.size >= this.#maxStreams) break;
+        if (this.#running.size >= this.#maxStreams) break;
         this.#remove(stream);
-        if (stream.open) this.#start(stream);
+        if (stream.open) this.#run(stream);
       }
       this.#isScheduled = false;
     });

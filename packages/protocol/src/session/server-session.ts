@@ -66,7 +66,7 @@ export class ServerSession extends Session<StreamAtServer> {
     this.peer = peer;
     const { maxStreams } = this.limits;
     if (maxStreams >= initialLimits.maxStreams) return;
-    this.#earlyCalls = new EarlyCalls(this.streams, maxStreams, this.memory, (stream) => acceptor.onCall(stream));
+    this.#earlyCalls = new EarlyCalls(maxStreams, this.memory, (stream) => acceptor.onCall(stream));
   }
 
   get openCalls(): number {

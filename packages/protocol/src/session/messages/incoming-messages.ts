@@ -108,11 +108,12 @@ export class IncomingMessages<S extends SessionStream> {
       throw new ProtocolFault("The frame that announces a chunked message must not carry payload");
     if (state.assembly !== undefined)
       throw new ProtocolFault("A chunked message started before the previous one on its stream was complete");
-    if (size === 0) throw new ProtocolFault("Chunked message has a length of 0");
+    const isOffered = isChunked && (flags & Flag.withoutCredit) !== 0;
+    // An empty item needs credit too, and so may have to be offered.
+    if (size === 0 && !(isOffered && charge > 0)) throw new ProtocolFault("Chunked message has a length of 0");
     if (packed !== undefined && size >= packed.bytes)
       throw new ProtocolFault("Compressed message is no smaller than its declared uncompressed size");
     const totalBytes = packed?.bytes ?? size;
-    const isOffered = isChunked && (flags & Flag.withoutCredit) !== 0;
     const excess =
       sizeExcess(this.#limits, totalBytes) ??
       (isOffered ? undefined : reassemblyExcess(this.#memory, this.begunBytes, totalBytes, isChunked ? size : 0));
@@ -143,7 +144,7 @@ export class IncomingMessages<S extends SessionStream> {
   addChunk(stream: S, state: StreamState, assembly: Assembly, part: Uint8Array): void {
     const { buffer, totalBytes, packed, charge, reservation } = assembly;
     if (reservation?.isGranted === false) throw new ProtocolFault("Chunk of an offered message before its grant");
-    if (part.length === 0 || buffer.size + part.length > totalBytes)
+    if ((part.length === 0 && totalBytes > 0) || buffer.size + part.length > totalBytes)
       throw new ProtocolFault("Message chunk does not match the announced message size");
     buffer.append(part, 0, part.length, totalBytes);
     // Only bytes that have arrived are charged, so that announcing messages takes nothing from other connections.

@@ -27,7 +27,8 @@ export class BulkSend {
 export function nextParts(bulk: BulkSend, most: number): Uint8Array[] {
   const parts: Uint8Array[] = [];
   const { body, streamId } = bulk;
-  const count = Math.min(most, Math.ceil((body.length - bulk.sent) / chunkBytes));
+  // An empty message has one empty chunk.
+  const count = Math.min(most, Math.ceil((body.length - bulk.sent) / chunkBytes) || 1);
   const heads = new Uint8Array(count * frameHeadBytes);
   const view = new DataView(heads.buffer);
   for (let at = 0; at < heads.length; at += frameHeadBytes) {
