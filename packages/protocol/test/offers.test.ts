@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytes, struct } from "@pipit/codec";
 import { memoryInUse } from "@pipit/connection/unstable";
-import { bidi, type IncomingCall, service, unary } from "@pipit/protocol";
+import { bidi, type IncomingCall, oneway, service, unary } from "@pipit/protocol";
 import { bindAny, clientPrefaceWith, frame, framesOf, type RawPeer, rawClient, u32le } from "./support/raw-peer.ts";
 import { RecordedCall } from "./support/recorded-call.ts";
-import { wirePair } from "./support/wire-pair.ts";
+import { type WirePair, wirePair } from "./support/wire-pair.ts";
 
 /* Offers and demands, against clients that are written from the specification, and clients that violate it. */
 
@@ -14,6 +14,7 @@ const Files = service("offers.Files", {
   put: unary(),
   chat: bidi(),
   store: unary(bytes, bytes),
+  note: oneway(bytes),
   ticks: bidi(struct({}), struct({})),
 });
 const mebibyte = 1024 * 1024;
@@ -181,4 +182,51 @@ test("offered calls beyond maxStreams do not keep the calls that hold the memory
   assert.equal(calls.filter((call) => call.end?.type === "reply").length, calls.length);
   connection.destroy();
   await clock.advance(1000);
+});
+
+/** Starts one-way calls that need four times the initial credit. Every other one is so short that it needs none. */
+function startNotes(connection: WirePair["connection"]) {
+  return Array.from({ length: 256 }, (_, index) => {
+    const call = new RecordedCall(Files.methods.note, new Uint8Array(index % 2 === 0 ? 8000 : 10).fill(index));
+    return { index, call, stream: connection.start(call) };
+  });
+}
+
+function collectNotes(indexes: unknown[]): (call: IncomingCall) => void {
+  return (call) => {
+    indexes.push((call.decodeRequest() as Uint8Array)[0]);
+    call.end(undefined, 1);
+  };
+}
+
+for (const [when, waitMs] of [
+  ["before", 0],
+  ["after", 100],
+] as const) {
+  test(`a burst of one-way calls ${when} the handshake arrives in order, also if some are cancelled`, async () => {
+    const arrived: unknown[] = [];
+    await using world = await scene(collectNotes(arrived), 64 * mebibyte);
+    if (waitMs > 0) await world.clock.advance(waitMs);
+    const notes = startNotes(world.connection);
+    // Call 64 is the first without credit.
+    const cancelled = [200, 64, 65];
+    for (const index of cancelled) notes[index]?.stream.cancel();
+    await world.clock.advance(1000);
+    const kept = notes.filter(({ index }) => !cancelled.includes(index));
+    assert.deepEqual(
+      arrived.filter((index) => index !== 65),
+      kept.map(({ index }) => index),
+    );
+    assert.ok(kept.every(({ call }) => call.end?.type === "reply"));
+  });
+}
+
+test("one-way calls that wait for an offered one reach a server that is draining", async () => {
+  const arrived: unknown[] = [];
+  await using world = await scene(collectNotes(arrived), 64 * mebibyte);
+  await world.clock.advance(100);
+  const notes = startNotes(world.connection);
+  void world.listener.drain();
+  await world.clock.advance(1000);
+  assert.equal(arrived.length, notes.length);
 });

@@ -307,6 +307,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
   /** Whether this side sends items on the stream, rather than a single request or reply. */
   protected abstract sendsItems(stream: S): boolean;
   abstract compresses(stream: S): boolean;
+  abstract isOneway(stream: S): boolean;
   abstract onSkipped(stream: S): void;
   /** Called when backpressure on a stream ends, so that it can send messages again. */
   protected abstract onWritable(stream: S): void;
@@ -528,7 +529,11 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   /** Reads the request in the current frame, or only returns its credit if its call was refused. */
   protected readRequest(stream: S | undefined, flags: number): void {
-    this.#receiveCredit?.onRequest(flags, wholeBytes(this.reader, flags));
+    this.#receiveCredit?.onRequest(
+      flags,
+      wholeBytes(this.reader, flags),
+      stream !== undefined && this.isOneway(stream),
+    );
     if (stream !== undefined) this.readMessage(stream, flags, 0);
     this.#renewCredit();
   }

@@ -29,9 +29,10 @@ export class ReceiveCredit {
   }
 
   /** Counts a received request of `size` bytes. @throws ProtocolFault if the peer may not send it */
-  onRequest(flags: number, size: number): void {
+  onRequest(flags: number, size: number, isOneway: boolean): void {
     if ((flags & Flag.withoutCredit) === 0) this.#take(size > maxFreeRequestBytes ? size : 0);
-    else this.#onOffer(flags, this.#windowBytes + 2 * size);
+    // Further one-way requests wait unseen behind an offered one, so the window doubles.
+    else this.#onOffer(flags, (isOneway ? 2 : 1) * this.#windowBytes + 2 * size);
   }
 
   /** Counts a received item. @throws ProtocolFault if the peer may not send it */

@@ -9,6 +9,7 @@ import type { SendCredit } from "../flow/send-credit.ts";
 import { writeByte, writeU32 } from "../frames/bytes.ts";
 import type { Output } from "../output/output.ts";
 import { numberOf, type PendingCompression, sharedAlgorithm } from "./compression.ts";
+import { OnewayOrder } from "./oneway-order.ts";
 import type { Preface } from "../frames/preface.ts";
 import type { SessionStream, StreamState } from "./stream-state.ts";
 import { chunkBytes, Flag, minCompressedBytes } from "../frames/constants.ts";
@@ -54,6 +55,7 @@ export interface MessageOwner<S extends SessionStream> {
   onPaid(state: StreamState): void;
   /** Whether the stream's method asks for compression. */
   compresses(stream: S): boolean;
+  isOneway(stream: S): boolean;
   /** Fails a call whose compressed message cannot be sent, as when its metadata has meanwhile become too large. */
   rejectMessage(stream: S, error: RpcError): void;
   /** Called when a stream's chunked or compressed message, and the frames queued behind it, have been written. */
@@ -94,6 +96,8 @@ export class OutgoingMessages<S extends SessionStream> {
   #queue: Map<PendingCompression, Queued> | undefined;
   /** The granted messages of more than one chunk. They are sent one after the other, to free the peer's memory soon. */
   #granted: Set<BulkSend> | undefined;
+  /** Created when a short one-way request first has to wait. */
+  #oneways: OnewayOrder | undefined;
 
   constructor(
     source: MessageOwner<S>,
@@ -110,9 +114,11 @@ export class OutgoingMessages<S extends SessionStream> {
     this.#compression = compression;
   }
 
-  /** Whether a new message may be queued, behind long ones or until the preface, so that {@link write} needs `again`. */
+  /** Whether a new message may be queued, behind others or until the preface, so that {@link write} needs `again`. */
   get isBusy(): boolean {
-    return !this.#credit.isKnown || (this.#begun !== undefined && this.#begun.size > 0);
+    return (
+      !this.#credit.isKnown || (this.#begun !== undefined && this.#begun.size > 0) || this.#oneways?.isBusy === true
+    );
   }
 
   /** Applies the message size limit and compression algorithms from the peer's preface. */
@@ -120,6 +126,11 @@ export class OutgoingMessages<S extends SessionStream> {
     this.#algorithm = sharedAlgorithm(this.#compression, features);
     this.#maxMessageBytes = maxMessageBytes;
     this.#beginQueued();
+  }
+
+  /** Writes or offers the one-way requests that wait for earlier ones, at the expense of their order. */
+  flushOneways(): void {
+    this.#oneways?.advance(true);
   }
 
   /** Sends the chunks of a stream's offered message. Returns false if it has none. */
@@ -211,7 +222,9 @@ export class OutgoingMessages<S extends SessionStream> {
     const mayCompress = again !== undefined && this.#algorithm !== undefined && size >= minCompressedBytes;
     const packs = mayCompress && this.#source.compresses(stream);
     const isShort = size <= chunkBytes && !packs;
-    if (isShort && (this.#trySpend(stream, size) || this.#answersDemand(stream, flagsAt))) {
+    const isOrdered = isShort && this.#source.isOneway(stream);
+    const isBehind = isOrdered && again !== undefined && this.#oneways?.isBusy === true;
+    if (isShort && !isBehind && (this.#trySpend(stream, size) || this.#answersDemand(stream, flagsAt))) {
       if (apart !== undefined) {
         appendBytes(output.writer, apart.bytes.subarray(0, size));
         output.dropApart(apart);
@@ -231,6 +244,16 @@ export class OutgoingMessages<S extends SessionStream> {
       return size;
     }
     const body = apart === undefined ? output.takeBody(bodyStart) : apart.bytes.subarray(0, size);
+    const state = this.#source.stateOf(stream);
+    if (isBehind) {
+      output.undo(start);
+      state.sending = { body, charge: 0 };
+      this.#oneways?.add(state, () => {
+        if (!this.#source.closed) this.#writeLater(stream, body, body, again);
+      });
+      return size;
+    }
+    if (isOrdered) (this.#oneways ??= new OnewayOrder()).add(state);
     const mayBegin = this.#credit.isKnown
       ? isShort || this.#isNext(size)
       : this.#isNext(size) && this.#credit.covers(this.#source.costOf(stream, size));
@@ -239,7 +262,7 @@ export class OutgoingMessages<S extends SessionStream> {
     } else {
       output.undo(start);
       const pending: PendingCompression = { body, charge: 0 };
-      this.#source.stateOf(stream).sending = pending;
+      state.sending = pending;
       this.#enqueue(pending, size, () => this.#writeLater(stream, body, body, again));
     }
     return size;
@@ -262,6 +285,7 @@ export class OutgoingMessages<S extends SessionStream> {
       this.#remove(sending);
     } else this.#queue?.delete(sending);
     this.#beginQueued();
+    this.#oneways?.delete(state);
     return sending instanceof BulkSend ? 0 : sending.charge;
   }
 
@@ -392,6 +416,7 @@ export class OutgoingMessages<S extends SessionStream> {
     state.sending = undefined;
     state.afterSending = undefined;
     for (const write of waiting ?? []) write();
+    this.#oneways?.delete(state);
     this.#source.onSent(stream);
   }
 }
