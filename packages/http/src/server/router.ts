@@ -167,7 +167,11 @@ export class Router {
       );
     }
     let format = formats.of(method, dialect);
-    if (format.typedResponse) format = serverFormat(method, fieldOf(fields, "content-type"), isPipitClient(fields));
+    if (format.typedResponse) {
+      // Caches store the reply to a GET under its URL, so no header may change its meaning.
+      const contentType = query === undefined ? fieldOf(fields, "content-type") : undefined;
+      format = serverFormat(method, contentType, isPipitClient(fields));
+    }
     return { acceptor, method, dialect, format, protocol, encoding, deadlineMs: clock.now() + timeoutMs, acceptTag };
   }
 
