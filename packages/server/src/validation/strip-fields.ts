@@ -70,7 +70,8 @@ function sendablePart(message: unknown, receiver: Receiver, failure: unknown): [
 /** Deep-copies the message `sent`, leaving out every key that is missing from `output`, its validated form. */
 function project(sent: unknown, output: unknown): unknown {
   if (Array.isArray(sent) && Array.isArray(output)) return sent.map((item, i) => project(item, output[i]));
-  if (!isPlainObject(output) || !isSentAsFields(sent)) return sent;
+  // A literal is copied even if it has a `toJSON`: CBOR, in which replies are stored, ignores one that is not enumerable.
+  if (!isPlainObject(output) || !(isPlainObject(sent) || isSentAsFields(sent))) return sent;
   const keys = Object.keys(output).filter((key) => Object.hasOwn(sent, key));
   return Object.fromEntries(keys.map((key) => [key, project(sent[key], output[key])]));
 }
