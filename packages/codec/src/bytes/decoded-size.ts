@@ -45,3 +45,21 @@ const boxed: Readonly<Record<string, number>> = {
 export function boxedWords(type: string): number {
   return boxed[type] ?? 0;
 }
+
+/** The machine words that are charged for one comparison of colliding keys. */
+const collisionWords = 8;
+
+/**
+ * Charges for the time that a Set or Map of these keys takes to build. V8 hashes only the lowest 64 bits of a bigint,
+ * so multiples of 2^64 take quadratic time: a minute for 4 MB.
+ */
+export function chargeCollisions(keys: readonly unknown[]): void {
+  let counts: Map<string, number> | undefined;
+  for (const key of keys) {
+    if (typeof key !== "bigint" || BigInt.asIntN(64, key) === key) continue;
+    const lowBits = String(BigInt.asUintN(64, key < 0n ? -key : key));
+    const count = (counts ??= new Map()).get(lowBits) ?? 0;
+    counts.set(lowBits, count + 1);
+    chargeMemory(count * collisionWords);
+  }
+}

@@ -3,6 +3,7 @@ import { innerNode, type KeyNode, nodeAfter, rootNode, writeKey } from "./cbor-k
 import {
   cborMaxBignumBytes,
   cborMaxDepth,
+  landmarkInterval,
   orderBytes,
   Simple,
   tagBignum,
@@ -54,9 +55,12 @@ let usesToJson = true;
 let marksBigints = false;
 /** Whether `Object.prototype` has enumerable properties, which must not be encoded as fields of every object. */
 let prototypeHasKeys = false;
-/** The object at which CBOR encoding exceeded the depth limit. If it is its own ancestor, the value is circular. */
+/** An enclosing object, replaced every few levels. Meeting it again below `landmarkDepth` proves a cycle. */
+let landmark: object | undefined;
+let landmarkDepth = 0;
+/** The object at which CBOR encoding stopped descending. If it is its own ancestor, the value is circular. */
 let deepest: object | undefined;
-/** The error path of a circular reference found at the depth limit, innermost segment first. */
+/** The error path of a circular reference, innermost segment first. */
 let cyclePath: string[] | undefined;
 
 /**
@@ -77,7 +81,7 @@ export function encodeCbor(target: Writer, value: unknown, options?: CborEncodeO
   usesToJson = options?.toJSON !== false;
   marksBigints = options?.marksBigints === true;
   prototypeHasKeys = hasEnumerable(Object.prototype);
-  deepest = cyclePath = undefined;
+  landmark = deepest = cyclePath = undefined;
   try {
     writeItem(value, options?.maxDepth ?? cborMaxDepth, rootNode());
   } catch (error) {
@@ -85,6 +89,8 @@ export function encodeCbor(target: Writer, value: unknown, options?: CborEncodeO
     throw toCodecError(error);
   } finally {
     [writer, deterministic, usesToJson, marksBigints, prototypeHasKeys, deepest, cyclePath] = outer;
+    // If a getter or `toJSON` made this call, the outer call goes without a landmark until it sets the next.
+    landmark = undefined;
   }
 }
 
@@ -283,16 +289,25 @@ function writeEntries(entries: readonly (readonly unknown[])[], value: object, d
 function writeTagged(value: Tagged, depth: number, node: KeyNode): void {
   checkDepth(value, depth);
   writeInteger64(majorTag, BigInt(value.tag));
+  // No validator looks into a tag, so a bigint in one needs no second form.
+  const outer = marksBigints;
+  marksBigints = false;
   try {
     writeItem(value.value, depth - 1, node);
   } catch (error) {
     throw addToPath(error, ".value", value);
   }
+  marksBigints = outer;
 }
 
-/** Throws if `value` exceeds the depth limit. */
+/** Throws if `value` exceeds the depth limit, or earlier in a short cycle, whose every round would be written. */
 function checkDepth(value: object, depth: number): void {
-  if (depth > 0) return;
+  if (depth > 0 && (value !== landmark || depth >= landmarkDepth)) {
+    if (depth % landmarkInterval !== 0) return;
+    landmark = value;
+    landmarkDepth = depth;
+    return;
+  }
   deepest = value;
   fail("depth", "nested too deep");
 }
@@ -304,7 +319,7 @@ function checkDepth(value: object, depth: number): void {
 function addToPath(error: unknown, segment: string, container: object): unknown {
   const fault = withSegment(error, segment) as Fault;
   if (container !== deepest) return fault;
-  // The path repeats the cycle up to the depth limit. Keep only one round.
+  // The path may repeat the cycle. Keep only one round.
   cyclePath ??= fault.path.slice();
   const cycle = new Fault("cycle", "the value contains itself");
   cycle.path.push(...cyclePath);

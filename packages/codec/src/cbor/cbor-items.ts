@@ -1,6 +1,7 @@
 /** Decodes CBOR items of all types. cbor-input.ts holds the decoder state and explains item headers. */
 import {
   boxedWords,
+  chargeCollisions,
   chargeMemory,
   entryWords,
   grownArrayWords,
@@ -325,6 +326,7 @@ function readEntries(
   if (new Set(objectKeys).size < objectKeys.length) expected("unique keys", first);
   if (!isPlain) {
     chargeMemory(heavyWords);
+    chargeCollisions(keys);
     const map = new Map(keys.map((key, i) => [key, values[i]]));
     return map.size < keys.length ? expected("unique keys", first) : map;
   }
@@ -366,6 +368,7 @@ function readTag(info: number, at: number, place: Place): unknown {
     case tagSet: {
       const values = readTagContent(isArray, "an array", place) as unknown[];
       chargeMemory(heavyWords + values.length * entryWords);
+      chargeCollisions(values);
       const set = new Set(values);
       return set.size < values.length ? expected("unique set elements", start) : set;
     }

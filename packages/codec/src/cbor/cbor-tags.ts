@@ -93,3 +93,6 @@ export function orderBytes(bytes: Uint8Array, kind: number): void {
   if (size === 1 || ((kind & littleEndian) !== 0) === isLittleEndian) return;
   for (let start = 0; start < bytes.length; start += size) bytes.subarray(start, start + size).reverse();
 }
+
+/** Encoders remember an enclosing object at every this many levels, and so find cycles up to this length early. */
+export const landmarkInterval = 8;

@@ -3,7 +3,7 @@ import { classNameOf, describeValue, fieldSegment } from "../bytes/codec-error.t
 import { chargeMemory, heavyWords, objectWords, propertyWords } from "../bytes/decoded-size.ts";
 import { expected, expectedNumber, fail, withSegment } from "../bytes/fault.ts";
 import { wellFormed } from "../bytes/text-encodings.ts";
-import { cborMaxDepth } from "../cbor/cbor-tags.ts";
+import { cborMaxDepth, landmarkInterval } from "../cbor/cbor-tags.ts";
 import type { LeafType } from "../engine/schema.ts";
 import { isBytes, parseInt64, toMs } from "../engine/values.ts";
 import { contractRanges, type Range, type ScalarType } from "../formats/integers.ts";
@@ -85,15 +85,26 @@ export function readDate(json: unknown): Date {
 /** Counts the `undefined` properties that JSON has dropped from values of type `any`. Only differences have a meaning. */
 export const omitted: { count: number } = { count: 0 };
 
+/**
+ * Throws if a value of type `any` is nested too deep. It is endless if it is `landmark`, an object that encloses it.
+ *
+ * @returns the landmark for the value's children
+ */
+export function checkNesting(value: unknown, depth: number, landmark?: unknown): unknown {
+  if (depth >= cborMaxDepth || value === landmark) fail("depth", `nested deeper than ${cborMaxDepth}`);
+  return depth % landmarkInterval === 0 ? value : landmark;
+}
+
 /** Throws unless a value of type `any` survives JSON. Without a schema, a date would arrive as a string. */
-function checkPlain(given: unknown, isRead: boolean, depth: number): void {
+function checkPlain(given: unknown, isRead: boolean, depth: number, outer?: unknown): void {
   if (typeof given === "string" || typeof given === "boolean" || given === null || Number.isFinite(given)) return;
   const value = given as Record<string, unknown>;
   const isArray = Array.isArray(given);
   if (!isArray && classNameOf(value) !== "Object")
     fail("type", `JSON cannot represent ${describeValue(given)} without a schema`);
-  if (depth >= cborMaxDepth) fail("depth", `nested deeper than ${cborMaxDepth}`);
-  if (typeof value["toJSON"] === "function") return checkPlain((value["toJSON"] as () => unknown)(), isRead, depth + 1);
+  const landmark = checkNesting(value, depth, outer);
+  if (typeof value["toJSON"] === "function")
+    return checkPlain((value["toJSON"] as () => unknown)(), isRead, depth + 1, landmark);
   const keys = isArray ? undefined : Object.keys(value);
   const { length } = keys ?? (given as unknown[]);
   if (isRead) chargeMemory(objectWords + length * (isArray ? 2 : propertyWords));
@@ -101,7 +112,7 @@ function checkPlain(given: unknown, isRead: boolean, depth: number): void {
   try {
     for (; i < length; i++) {
       const member = value[keys?.[i] ?? i];
-      if (isArray || member !== undefined) checkPlain(member, isRead, depth + 1);
+      if (isArray || member !== undefined) checkPlain(member, isRead, depth + 1, landmark);
       else omitted.count++;
     }
   } catch (error) {

@@ -1,13 +1,20 @@
 /** Dates, bigints, Maps, Sets, bytes and `undefined` in JSON that has no schema (docs/json.md). */
 import { classNameOf, describeValue, fieldSegment } from "../bytes/codec-error.ts";
-import { chargeMemory, entryWords, heavyWords, objectWords, propertyWords } from "../bytes/decoded-size.ts";
+import {
+  chargeCollisions,
+  chargeMemory,
+  entryWords,
+  heavyWords,
+  objectWords,
+  propertyWords,
+} from "../bytes/decoded-size.ts";
 import { expected, fail, withSegment } from "../bytes/fault.ts";
-import { cborMaxBignumBytes, cborMaxDepth } from "../cbor/cbor-tags.ts";
+import { cborMaxBignumBytes } from "../cbor/cbor-tags.ts";
 import { setOwn } from "../engine/own-properties.ts";
 import { isSmallBigint } from "../engine/value-forms.ts";
 import { isBytes, toMs } from "../engine/values.ts";
 import { toBase64 } from "./base64.ts";
-import { nonFinite, readBytes, readDate } from "./leaves.ts";
+import { checkNesting, nonFinite, readBytes, readDate } from "./leaves.ts";
 
 type Members = Record<string, unknown>;
 
@@ -19,7 +26,7 @@ const maxDigits = /* @__PURE__ */ Math.ceil(cborMaxBignumBytes * 2.4083);
  *
  * @param isTyped whether that form is wrapped in a tag, as in `{ "$date": "2030-01-31T12:00:00.000Z" }`
  */
-export function writeValue(value: unknown, isTyped: boolean, depth = 0): unknown {
+export function writeValue(value: unknown, isTyped: boolean, depth = 0, outer?: unknown): unknown {
   if (typeof value === "string" || typeof value === "boolean" || value === null || Number.isFinite(value)) return value;
   const tag = (name: string, json: unknown): unknown => (isTyped ? { [name]: json } : json);
   if (value === undefined) return tag("$undefined", isTyped || undefined);
@@ -28,8 +35,8 @@ export function writeValue(value: unknown, isTyped: boolean, depth = 0): unknown
   if (isBytes(value)) return tag("$bytes", toBase64(value));
   const kind = classNameOf(value);
   if (kind === "Date") return tag("$date", new Date(toMs(value)).toISOString());
-  checkDepth(depth);
-  const write = (child: unknown): unknown => writeValue(child, isTyped, depth + 1);
+  const landmark = checkNesting(value, depth, outer);
+  const write = (child: unknown): unknown => writeValue(child, isTyped, depth + 1, landmark);
   if (Array.isArray(value)) return mapItems(value, write);
   if (kind === "Set") return tag("$set", mapItems([...(value as Set<unknown>)], write));
   if (kind === "Map") {
@@ -66,7 +73,7 @@ export function readTyped(json: unknown, found: Found, depth = 0): unknown {
   if (tag === "$bytes") return readBytes(content);
   if (tag === "$number") return nonFinite.includes(content) ? Number(content) : expected("NaN or an infinity", content);
   if (tag === "$bigint") return readBigint(content, found);
-  checkDepth(depth);
+  checkNesting(json, depth);
   const read = (child: unknown): unknown => readTyped(child, found, depth + 1);
   if (Array.isArray(json)) return (chargeMemory(2 * json.length), mapItems(json, read));
   if (tag === "$set" || tag === "$map") return readCollection(content, tag === "$map", read);
@@ -88,7 +95,9 @@ function readCollection(json: unknown, isMap: boolean, read: (json: unknown) => 
   chargeMemory(heavyWords + json.length * entryWords);
   const readEntry = (entry: unknown): unknown =>
     Array.isArray(entry) && entry.length === 2 ? entry.map(read) : expected("array of 2", entry);
-  const collection = isMap ? new Map(mapItems(json, readEntry) as [unknown, unknown][]) : new Set(mapItems(json, read));
+  const items = mapItems(json, isMap ? readEntry : read) as [unknown, unknown][];
+  chargeCollisions(isMap ? items.map(([key]) => key) : items);
+  const collection = isMap ? new Map(items) : new Set(items);
   return collection.size === json.length ? collection : fail("malformed", "expected unique keys");
 }
 
@@ -101,10 +110,6 @@ function tagOf(object: object): string | undefined {
 /** Parsing and printing a bigint takes more than linear time. */
 function checkDigits(text: string): string {
   return text.length <= maxDigits + 1 ? text : fail("range", `expected an integer of at most ${maxDigits} digits`);
-}
-
-function checkDepth(depth: number): void {
-  if (depth >= cborMaxDepth) fail("depth", `nested deeper than ${cborMaxDepth}`);
 }
 
 function mapItems(items: readonly unknown[], convert: (item: unknown) => unknown): unknown[] {

@@ -113,7 +113,16 @@ export function issuePath(issue: StandardIssue | undefined): string {
   let path = "$";
   for (const part of issue?.path ?? []) {
     const key = typeof part === "object" ? part.key : part;
-    path += typeof key === "number" ? `[${key}]` : fieldSegment(String(key));
+    path += typeof key === "number" ? `[${key}]` : fieldSegment(keyText(key));
   }
   return path;
+}
+
+/** Valibot puts the keys of a `Map` into paths, and a peer may have sent an object whose `toString` is no function. */
+function keyText(key: unknown): string {
+  try {
+    return String(key);
+  } catch {
+    return "[object Object]";
+  }
 }

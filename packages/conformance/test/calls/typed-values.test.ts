@@ -2,8 +2,20 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { any, array, issuesOf, memoryReplyStore, type ReplyStore, service, string, struct, unary } from "pipit";
-import { toOpenApi } from "pipit/http";
+import {
+  any,
+  array,
+  createServer,
+  issuesOf,
+  memoryReplyStore,
+  type ReplyStore,
+  service,
+  string,
+  struct,
+  Tagged,
+  unary,
+} from "pipit";
+import { http, toOpenApi } from "pipit/http";
 import * as v from "valibot";
 import { z } from "zod";
 import { z as zod3 } from "zod/v3";
@@ -192,3 +204,70 @@ test("the issues of an invalid request are bounded, and their paths are keys", (
     assert.deepEqual(issuesOf(await failure(call(1)))[0]?.path, []);
   });
 });
+
+test("a Map's key that cannot be printed is an issue, not a server error", () =>
+  withMethod(unary(v.map(v.unknown(), v.string()), z.void()), async (call, transport) => {
+    const error = await failure(call(new Map([[{ toString: 1 }, 1]])));
+    assert.deepEqual([error.code, issuesOf(error).length], ["invalid_argument", 1], transport);
+  }));
+
+test("no content type changes the reply to a GET, which caches store under its URL", async (t) => {
+  const Clock = service("values.Clock", { get: unary<object, object>({ idempotency: "safe" }) });
+  const server = createServer().handle(Clock, { get: (request) => ({ request, at }) });
+  t.after(() => server.close());
+  const { port } = await server.listen({ host: "127.0.0.1", transport: http({ get: [Clock.methods.get] }) });
+  const request = { id: { $bigint: "7" } };
+  const query = new URLSearchParams({ encoding: "json", message: JSON.stringify(request) }).toString();
+  for (const type of [typed["content-type"], 'application/json; type="pipit:/a"']) {
+    const url = `http://127.0.0.1:${port}/values.Clock/get?${query}`;
+    assert.deepEqual(await (await fetch(url, { headers: { "content-type": type } })).json(), { request, at: plain.at });
+  }
+});
+
+test("a toJSON that is not enumerable leaks no stripped field, also from a stored reply", async () => {
+  const [name, row] = [{ name: "Ada" }, { name: "Ada", hash: "x" }];
+  const withToJson = (own: object, json: object): object => Object.defineProperty(own, "toJSON", { value: () => json });
+  const reply = { adds: withToJson({ ...name }, row), list: withToJson([name], [row]) };
+  const Name = z.object({ name: z.string() });
+  const Reply = z.object({ adds: Name.optional(), list: z.array(Name).optional(), hides: Name.optional() });
+  const cases: [given: object, sent: object][] = [
+    [reply, { adds: name, list: [name] }],
+    [{ hides: withToJson({ ...row }, name) }, { hides: name }],
+  ];
+  for (const [given, sent] of cases) {
+    const use = async (post: Post): Promise<void> => {
+      for (let i = 0; i < 2; i++) assert.deepEqual((await post("{}", { "pipit-key": "k" })).json, sent);
+    };
+    await withCurl(unary(z.unknown(), Reply, { idempotency: "once" }), use, () => given);
+  }
+});
+
+test("a stripped back reference is not followed to the depth limit", () => {
+  let reads = 0;
+  const user = {
+    name: "Ada",
+    get photo(): Uint8Array {
+      return (reads++, new Uint8Array(1));
+    },
+    posts: [] as object[],
+  };
+  user.posts.push({ author: user });
+  const use = async (call: Untyped, transport: string): Promise<void> => {
+    reads = 0;
+    assert.deepEqual(await call(), [{ name: "Ada" }], transport);
+    assert.ok(reads < 20, `${transport}: ${reads} reads`);
+  };
+  return withMethod(unary(z.void(), z.array(z.object({ name: z.string() }))), use, () => [user]);
+});
+
+test("an object that occurs at many depths is no cycle", () => {
+  const shared = { at, list: [[]] };
+  let value: object = shared;
+  for (let depth = 0; depth < 40; depth++) value = { before: shared, value, after: shared };
+  return withMethod(unary(), async (call, transport) => assert.deepEqual(await call(value), value, transport));
+});
+
+test("a small bigint inside a CBOR tag arrives as a number, as in version 1.0", () =>
+  withMethod(unary(z.unknown(), z.unknown()), async (call, transport) => {
+    if (transport === "native") assert.deepEqual(await call(new Tagged(99, [5n])), new Tagged(99, [5]));
+  }));
