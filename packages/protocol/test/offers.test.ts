@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytes, struct } from "@pipit/codec";
 import { memoryInUse } from "@pipit/connection/unstable";
-import { bidi, type IncomingCall, oneway, service, unary } from "@pipit/protocol";
+import { bidi, type IncomingCall, type Method, oneway, service, unary } from "@pipit/protocol";
 import { bindAny, clientPrefaceWith, frame, framesOf, type RawPeer, rawClient, u32le } from "./support/raw-peer.ts";
 import { RecordedCall } from "./support/recorded-call.ts";
 import { type WirePair, wirePair } from "./support/wire-pair.ts";
@@ -184,10 +184,13 @@ test("offered calls beyond maxStreams do not keep the calls that hold the memory
   await clock.advance(1000);
 });
 
-/** Starts one-way calls that need four times the initial credit. Every other one is so short that it needs none. */
-function startNotes(connection: WirePair["connection"]) {
+/** Starts calls that need four times the initial credit. Every other one is so short that it needs none. */
+function startNotes(connection: WirePair["connection"], methods: readonly Method[] = [Files.methods.note]) {
   return Array.from({ length: 256 }, (_, index) => {
-    const call = new RecordedCall(Files.methods.note, new Uint8Array(index % 2 === 0 ? 8000 : 10).fill(index));
+    const call = new RecordedCall(
+      methods[index % methods.length] as Method,
+      new Uint8Array(index % 2 === 0 ? 8000 : 10).fill(index),
+    );
     return { index, call, stream: connection.start(call) };
   });
 }
@@ -195,7 +198,8 @@ function startNotes(connection: WirePair["connection"]) {
 function collectNotes(indexes: unknown[]): (call: IncomingCall) => void {
   return (call) => {
     indexes.push((call.decodeRequest() as Uint8Array)[0]);
-    call.end(undefined, 1);
+    if (call.method.kind === "oneway") call.end(undefined, 1);
+    else call.reply(new Uint8Array(0), undefined, 1);
   };
 }
 
@@ -203,11 +207,11 @@ for (const [when, waitMs] of [
   ["before", 0],
   ["after", 100],
 ] as const) {
-  test(`a burst of one-way calls ${when} the handshake arrives in order, also if some are cancelled`, async () => {
+  test(`a burst of calls ${when} the handshake arrives in order, also if some are cancelled`, async () => {
     const arrived: unknown[] = [];
     await using world = await scene(collectNotes(arrived), 64 * mebibyte);
     if (waitMs > 0) await world.clock.advance(waitMs);
-    const notes = startNotes(world.connection);
+    const notes = startNotes(world.connection, [Files.methods.note, Files.methods.store, Files.methods.store]);
     // Call 64 is the first without credit.
     const cancelled = [200, 64, 65];
     for (const index of cancelled) notes[index]?.stream.cancel();
@@ -229,4 +233,22 @@ test("one-way calls that wait for an offered one reach a server that is draining
   void world.listener.drain();
   await world.clock.advance(1000);
   assert.equal(arrived.length, notes.length);
+});
+
+test("a small call does not wait behind short requests for which the server has no memory", async () => {
+  const held: IncomingCall[] = [];
+  await using world = await scene((call) => {
+    if ((call.requestSize ?? 0) < 1024) return reply(call);
+    call.source.memory?.startCall(call.requestSize ?? 0);
+    held.push(call);
+  });
+  for (let i = 0; i < 100; i++) world.connection.start(new RecordedCall(Files.methods.store, new Uint8Array(60_000)));
+  for (let round = 0; round < 2; round++) {
+    const small = new RecordedCall(Files.methods.store, new Uint8Array(10));
+    world.connection.start(small);
+    await world.clock.advance(100);
+    assert.equal(small.end?.type, "reply");
+  }
+  assert.ok(held.length < 100);
+  for (const call of held) call.source.memory?.endCall(call.requestSize ?? 0);
 });

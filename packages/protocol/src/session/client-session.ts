@@ -294,10 +294,6 @@ export class ClientSession extends Session<StreamAtClient> {
     return stream.binding.method.compress;
   }
 
-  override isOneway(stream: StreamAtClient): boolean {
-    return stream.binding.method.kind === "oneway";
-  }
-
   override refuseMessage(stream: StreamAtClient, error: RpcError): void {
     this.#failAndCancel(stream, error);
   }
@@ -384,7 +380,7 @@ export class ClientSession extends Session<StreamAtClient> {
       this.#goneAway = true;
       this.#maxStreams = 0;
       // After the acknowledgement, the server may close without reading further requests.
-      this.outgoing.flushOneways();
+      this.outgoing.flushRequests();
       this.output.end(this.output.begin(FrameType.goAwayAck, 0));
       if (message !== "" && code !== "unavailable") {
         return this.shut(new RpcError("unavailable", `${this.peerName} closed the connection: ${message}`));

@@ -136,10 +136,6 @@ export class ServerSession extends Session<StreamAtServer> {
     return stream.method.compress;
   }
 
-  override isOneway(stream: StreamAtServer): boolean {
-    return stream.method.kind === "oneway";
-  }
-
   /** Fails every open call for its caller, and cancels its handler. */
   abandon(error: RpcError): void {
     for (const stream of this.streams.all()) {

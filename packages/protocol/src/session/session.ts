@@ -36,6 +36,7 @@ import { assertCommonVersion, decodePreface, encodePreface, matchMagic, type Pre
 import { type Assembly, type SessionStream, StreamState, type Waiting } from "./messages/stream-state.ts";
 import { StreamTable } from "./stream-table.ts";
 import {
+  chunkBytes,
   firstSkippableType,
   Flag,
   FrameType,
@@ -238,12 +239,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
         return this.#onWindow(streamId, readVarint(reader));
       case FrameType.connectionWindow:
         this.flood.countControl(this.receivedAtMs);
-        // Only if credit was exhausted: otherwise each of these small frames could make us poll thousands of streams.
-        if (
-          this.hasOffers ? this.#sendCredit.add(readVarint(reader)) : this.#flow.onConnectionCredit(readVarint(reader))
-        )
-          this.onRoom();
-        return;
+        return this.#onConnectionWindow(readVarint(reader));
       case FrameType.grant:
       case FrameType.demand:
       case FrameType.windowReturn:
@@ -307,7 +303,6 @@ export abstract class Session<S extends SessionStream = SessionStream>
   /** Whether this side sends items on the stream, rather than a single request or reply. */
   protected abstract sendsItems(stream: S): boolean;
   abstract compresses(stream: S): boolean;
-  abstract isOneway(stream: S): boolean;
   abstract onSkipped(stream: S): void;
   /** Called when backpressure on a stream ends, so that it can send messages again. */
   protected abstract onWritable(stream: S): void;
@@ -333,6 +328,10 @@ export abstract class Session<S extends SessionStream = SessionStream>
   costOf(stream: S, size: number): number {
     if (this.sendsItems(stream)) return size + frameHeadBytes;
     return this.#isClient && size > maxFreeRequestBytes ? size : 0;
+  }
+
+  sendsRequest(stream: S): boolean {
+    return this.#isClient && !this.sendsItems(stream);
   }
 
   onPaid(state: StreamState): void {
@@ -529,13 +528,15 @@ export abstract class Session<S extends SessionStream = SessionStream>
 
   /** Reads the request in the current frame, or only returns its credit if its call was refused. */
   protected readRequest(stream: S | undefined, flags: number): void {
-    this.#receiveCredit?.onRequest(
-      flags,
-      wholeBytes(this.reader, flags),
-      stream !== undefined && this.isOneway(stream),
-    );
+    const credit = this.#receiveCredit;
+    const size = credit === undefined ? 0 : wholeBytes(this.reader, flags);
+    credit?.onRequest(flags, size);
     if (stream !== undefined) this.readMessage(stream, flags, 0);
     this.#renewCredit();
+    if (credit === undefined || this.closed || (flags & Flag.withoutCredit) === 0 || size > chunkBytes) return;
+    // The client holds back its further requests, unless it learns that this one, or credit for them, will be late.
+    if (credit.bytes < size || stream?.state?.assembly?.reservation?.isGranted === false)
+      this.#writeNumber(FrameType.connectionWindow, 0, 0);
   }
 
   /** Gives the peer the credit that is due. If it has none left, demands the items that readers wait for. */
@@ -619,6 +620,13 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.outgoing.onPreface(preface);
     this.onPreface(preface);
     this.onRoom();
+  }
+
+  #onConnectionWindow(credit: number): void {
+    // The server is short of memory, and small calls must not wait behind an offered request.
+    if (credit === 0) return this.outgoing.flushRequests();
+    // Only if credit was exhausted: otherwise each of these small frames could make us poll thousands of streams.
+    if (this.hasOffers ? this.#sendCredit.add(credit) : this.#flow.onConnectionCredit(credit)) this.onRoom();
   }
 
   #onWindow(streamId: number, credit: number): void {

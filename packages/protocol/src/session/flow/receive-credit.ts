@@ -1,5 +1,5 @@
 import { type MemoryAccount, ProtocolFault } from "@pipit/connection/unstable";
-import { Flag, initialCreditBytes, maxFreeRequestBytes, minCompressedBytes } from "../frames/constants.ts";
+import { chunkBytes, Flag, initialCreditBytes, maxFreeRequestBytes, minCompressedBytes } from "../frames/constants.ts";
 import { isPlain } from "../frames/frame-flags.ts";
 
 /**
@@ -29,10 +29,10 @@ export class ReceiveCredit {
   }
 
   /** Counts a received request of `size` bytes. @throws ProtocolFault if the peer may not send it */
-  onRequest(flags: number, size: number, isOneway: boolean): void {
+  onRequest(flags: number, size: number): void {
     if ((flags & Flag.withoutCredit) === 0) this.#take(size > maxFreeRequestBytes ? size : 0);
-    // Further one-way requests wait unseen behind an offered one, so the window doubles.
-    else this.#onOffer(flags, (isOneway ? 2 : 1) * this.#windowBytes + 2 * size);
+    // Further requests wait unseen behind a short one, so the window doubles.
+    else this.#onOffer(flags, (size <= chunkBytes ? 2 : 1) * this.#windowBytes + 2 * size);
   }
 
   /** Counts a received item. @throws ProtocolFault if the peer may not send it */

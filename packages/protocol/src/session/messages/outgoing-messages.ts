@@ -9,7 +9,7 @@ import type { SendCredit } from "../flow/send-credit.ts";
 import { writeByte, writeU32 } from "../frames/bytes.ts";
 import type { Output } from "../output/output.ts";
 import { numberOf, type PendingCompression, sharedAlgorithm } from "./compression.ts";
-import { OnewayOrder } from "./oneway-order.ts";
+import { RequestOrder } from "./request-order.ts";
 import type { Preface } from "../frames/preface.ts";
 import type { SessionStream, StreamState } from "./stream-state.ts";
 import { chunkBytes, Flag, minCompressedBytes } from "../frames/constants.ts";
@@ -55,7 +55,8 @@ export interface MessageOwner<S extends SessionStream> {
   onPaid(state: StreamState): void;
   /** Whether the stream's method asks for compression. */
   compresses(stream: S): boolean;
-  isOneway(stream: S): boolean;
+  /** Whether this side sends a single request on the stream, rather than items or a reply. */
+  sendsRequest(stream: S): boolean;
   /** Fails a call whose compressed message cannot be sent, as when its metadata has meanwhile become too large. */
   rejectMessage(stream: S, error: RpcError): void;
   /** Called when a stream's chunked or compressed message, and the frames queued behind it, have been written. */
@@ -96,8 +97,8 @@ export class OutgoingMessages<S extends SessionStream> {
   #queue: Map<PendingCompression, Queued> | undefined;
   /** The granted messages of more than one chunk. They are sent one after the other, to free the peer's memory soon. */
   #granted: Set<BulkSend> | undefined;
-  /** Created when a short one-way request first has to wait. */
-  #oneways: OnewayOrder | undefined;
+  /** Created when a short request first has no credit. */
+  #order: RequestOrder | undefined;
 
   constructor(
     source: MessageOwner<S>,
@@ -116,21 +117,20 @@ export class OutgoingMessages<S extends SessionStream> {
 
   /** Whether a new message may be queued, behind others or until the preface, so that {@link write} needs `again`. */
   get isBusy(): boolean {
-    return (
-      !this.#credit.isKnown || (this.#begun !== undefined && this.#begun.size > 0) || this.#oneways?.isBusy === true
-    );
+    return !this.#credit.isKnown || (this.#begun !== undefined && this.#begun.size > 0) || this.#order?.isBusy === true;
   }
 
   /** Applies the message size limit and compression algorithms from the peer's preface. */
   onPreface({ features, maxMessageBytes }: Preface): void {
     this.#algorithm = sharedAlgorithm(this.#compression, features);
     this.#maxMessageBytes = maxMessageBytes;
+    this.#order?.advance(false);
     this.#beginQueued();
   }
 
-  /** Writes or offers the one-way requests that wait for earlier ones, at the expense of their order. */
-  flushOneways(): void {
-    this.#oneways?.advance(true);
+  /** Writes or offers the requests that wait for earlier ones, at the expense of their order. */
+  flushRequests(): void {
+    this.#order?.advance(true);
   }
 
   /** Sends the chunks of a stream's offered message. Returns false if it has none. */
@@ -138,9 +138,11 @@ export class OutgoingMessages<S extends SessionStream> {
     const bulk = bulkOf(stream);
     if (bulk?.isOffered !== true) return false;
     bulk.isOffered = false;
-    if (bulk.body.length <= chunkBytes || (this.#granted ??= new Set()).add(bulk).size === 1)
+    const state = this.#source.stateOf(stream);
+    if (this.#order?.has(state) === true) this.#output.sendUnpaced(bulk);
+    else if (bulk.body.length <= chunkBytes || (this.#granted ??= new Set()).add(bulk).size === 1)
       this.#output.sendBulk(bulk);
-    this.#source.onPaid(this.#source.stateOf(stream));
+    this.#source.onPaid(state);
     return true;
   }
 
@@ -222,8 +224,7 @@ export class OutgoingMessages<S extends SessionStream> {
     const mayCompress = again !== undefined && this.#algorithm !== undefined && size >= minCompressedBytes;
     const packs = mayCompress && this.#source.compresses(stream);
     const isShort = size <= chunkBytes && !packs;
-    const isOrdered = isShort && this.#source.isOneway(stream);
-    const isBehind = isOrdered && again !== undefined && this.#oneways?.isBusy === true;
+    const isBehind = again !== undefined && this.#order?.isBusy === true && this.#source.sendsRequest(stream);
     if (isShort && !isBehind && (this.#trySpend(stream, size) || this.#answersDemand(stream, flagsAt))) {
       if (apart !== undefined) {
         appendBytes(output.writer, apart.bytes.subarray(0, size));
@@ -245,15 +246,13 @@ export class OutgoingMessages<S extends SessionStream> {
     }
     const body = apart === undefined ? output.takeBody(bodyStart) : apart.bytes.subarray(0, size);
     const state = this.#source.stateOf(stream);
-    if (isBehind) {
+    const isShortRequest = isShort && this.#source.sendsRequest(stream);
+    if (again !== undefined && (isBehind || (isShortRequest && !this.#credit.isKnown))) {
       output.undo(start);
-      state.sending = { body, charge: 0 };
-      this.#oneways?.add(state, () => {
-        if (!this.#source.closed) this.#writeLater(stream, body, body, again);
-      });
+      this.#holdRequest(stream, body, again);
       return size;
     }
-    if (isOrdered) (this.#oneways ??= new OnewayOrder()).add(state);
+    if (isShortRequest) (this.#order ??= new RequestOrder()).add(state);
     const mayBegin = this.#credit.isKnown
       ? isShort || this.#isNext(size)
       : this.#isNext(size) && this.#credit.covers(this.#source.costOf(stream, size));
@@ -285,8 +284,27 @@ export class OutgoingMessages<S extends SessionStream> {
       this.#remove(sending);
     } else this.#queue?.delete(sending);
     this.#beginQueued();
-    this.#oneways?.delete(state);
+    this.#leaveOrder(state);
     return sending instanceof BulkSend ? 0 : sending.charge;
+  }
+
+  /** Sends a request after the short requests before it. Later requests do not wait for a long one. */
+  #holdRequest(stream: S, body: Uint8Array, again: () => FrameStart): void {
+    const state = this.#source.stateOf(stream);
+    const pending: PendingCompression = (state.sending = { body, charge: 0 });
+    const write = (): void => this.#writeLater(stream, body, body, again);
+    (this.#order ??= new RequestOrder()).add(state, () => {
+      if (this.#source.closed) return;
+      if (body.length <= chunkBytes) return write();
+      this.#order?.delete(state);
+      if (this.#isNext(body.length)) write();
+      else this.#enqueue(pending, body.length, write);
+    });
+  }
+
+  /** Lets the requests go that waited for a request which is now sent or dropped. */
+  #leaveOrder(state: StreamState): void {
+    if (this.#order?.delete(state) === true && this.#credit.isKnown) this.#order.advance(false);
   }
 
   /** Compresses a message and sends it; uncompressed if compression does not make it smaller. */
@@ -416,7 +434,7 @@ export class OutgoingMessages<S extends SessionStream> {
     state.sending = undefined;
     state.afterSending = undefined;
     for (const write of waiting ?? []) write();
-    this.#oneways?.delete(state);
+    this.#leaveOrder(state);
     this.#source.onSent(stream);
   }
 }

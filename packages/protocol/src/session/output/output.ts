@@ -207,6 +207,14 @@ export class Output {
     this.#buffer.schedule();
   }
 
+  /** Sends a granted message of one chunk at once, because other calls wait behind it. */
+  sendUnpaced(bulk: BulkSend): void {
+    const { stream } = this.#buffer;
+    if (stream === undefined || this.#buffer.isEncoding) return this.sendBulk(bulk);
+    stream.writeAll(nextParts(bulk, 1));
+    bulk.done();
+  }
+
   /** Stops sending a long message whose stream has ended. */
   dropBulk(bulk: BulkSend): void {
     const index = this.#bulk.indexOf(bulk);
