@@ -14,6 +14,7 @@ const Files = service("offers.Files", {
   put: unary(),
   chat: bidi(),
   store: unary(bytes, bytes),
+  upload: bidi(bytes, bytes),
   note: oneway(bytes),
   ticks: bidi(struct({}), struct({})),
 });
@@ -252,3 +253,30 @@ test("a small call does not wait behind short requests for which the server has 
   assert.ok(held.length < 100);
   for (const call of held) call.source.memory?.endCall(call.requestSize ?? 0);
 });
+
+for (const itemBytes of [16_000, 16_373]) {
+  test(`the server's credit does not limit an upload in items of ${itemBytes} bytes on a long link`, async () => {
+    let received = 0;
+    const onCall = (call: IncomingCall): void => {
+      const onItem = (_: unknown, cost: number): void => {
+        received++;
+        call.release(cost);
+      };
+      call.handler = { onItem, onInputEnd() {}, onCancel() {}, onWritable() {} };
+    };
+    const { clock, connection } = await wirePair({ contract: Files, onCall, latencyMs: 50, bytesPerSecond: 10e6 });
+    const call = new RecordedCall(Files.methods.upload, undefined);
+    const stream = connection.start(call);
+    await clock.advance(500);
+    let sent = 0;
+    call.onEvent = () => {
+      for (; sent < 600 && stream.writable; sent++) stream.send(new Uint8Array(itemBytes));
+    };
+    call.onWritable();
+    // The link needs 1 s, and the initial credit alone would take 4 s.
+    await clock.advance(2500);
+    assert.equal(received, 600);
+    connection.destroy();
+    await clock.advance(1000);
+  });
+}

@@ -508,6 +508,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     const state = this.stateOf(stream);
     this.#flow.take(state, charge);
     this.#receiveCredit?.onItem(flags, charge, state.isDemandSent);
+    this.#receiveCredit?.measure(charge, this.receivedAtMs);
     state.receivedBytes += charge;
     this.#demands?.delete(stream, state);
     const excess = this.hasOffers ? undefined : this.#unreadExcess(state);

@@ -2,6 +2,9 @@ import { type MemoryAccount, ProtocolFault } from "@pipit/connection/unstable";
 import { chunkBytes, Flag, initialCreditBytes, maxFreeRequestBytes, minCompressedBytes } from "../frames/constants.ts";
 import { isPlain } from "../frames/frame-flags.ts";
 
+/** The window covers twice the items of a period of this many milliseconds, which is longer than most round trips. */
+const periodMs = 1000;
+
 /**
  * The connection credit that a receiver has given (specification, "Offers and demands"). It is renewed on receipt, but
  * only as far as memory is set aside for it. So the receiver never needs to stop reading, and progress does not depend
@@ -11,9 +14,11 @@ export class ReceiveCredit {
   readonly #memory: MemoryAccount;
   readonly #maxBytes: number;
   readonly #startBytes: number;
-  /** The credit that the peer should have while memory is plentiful. It grows when the peer runs out. */
+  /** The credit that the peer should have while memory is plentiful. It grows with the peer's traffic. */
   #windowBytes: number;
   #bytes: number = initialCreditBytes;
+  #periodStartMs: number = Number.NEGATIVE_INFINITY;
+  #periodBytes = 0;
 
   /** Starts with the initial credit. A client then gives all of `maxBytes`, and a server as much as is needed. */
   constructor(memory: MemoryAccount, maxBytes: number, side: "client" | "server") {
@@ -42,6 +47,20 @@ export class ReceiveCredit {
     if ((flags & Flag.withoutCredit) === 0) this.#take(Math.max(cost, minCost));
     // An offered item does not show how many more would follow, so the window doubles.
     else if (!isDemanded || !isPlain(flags)) this.#onOffer(flags, 2 * (this.#windowBytes + cost));
+  }
+
+  /**
+   * Enlarges the window for the rate at which items arrive. Offers alone would not: a sender that uses up its credit
+   * exactly, or together with its stream's window, makes none.
+   */
+  measure(cost: number, nowMs: number): void {
+    if (this.#windowBytes >= this.#maxBytes) return;
+    if (nowMs - this.#periodStartMs > periodMs) {
+      this.#periodStartMs = nowMs;
+      this.#periodBytes = 0;
+    }
+    this.#periodBytes += cost;
+    this.#windowBytes = Math.min(this.#maxBytes, Math.max(this.#windowBytes, 2 * this.#periodBytes));
   }
 
   /** Takes back credit that the peer does not need. @throws ProtocolFault if it has less */

@@ -37,8 +37,12 @@ test("a window doubles if half of it is used within a round trip, up to the limi
   assert.equal(drive(new WindowGrowth(first, most), 1000, { roundTripMs: 50, everyMs: 10 }).windowBytes, most);
 });
 
-test("a window does not grow if half of it lasts longer than a round trip", () => {
-  assert.equal(drive(new WindowGrowth(first, most), 1000, { roundTripMs: 10, everyMs: 11 }).windowBytes, first);
+test("a window grows if its stream waits a round trip for every window update", () => {
+  assert.equal(drive(new WindowGrowth(first, most), 1000, { roundTripMs: 10, everyMs: 11 }).windowBytes, most);
+});
+
+test("a window does not grow if half of it lasts much longer than a round trip", () => {
+  assert.equal(drive(new WindowGrowth(first, most), 1000, { roundTripMs: 10, everyMs: 13 }).windowBytes, first);
 });
 
 test("no window grows before four round trips have been measured", () => {
@@ -69,9 +73,9 @@ test("the shortest round trip counts, and a pong without a ping is ignored", () 
   const growth = new WindowGrowth(first, most);
   drive(growth, 5, { roundTripMs: 5, everyMs: 10 });
   growth.onPong(1_000_000);
-  growth.renew({ windowBytes: first, renewedAtMs: 100 }, 105);
+  growth.renew({ windowBytes: first, renewedAtMs: 100 }, 106.25);
   assert.equal(growth.windowBytes, first);
-  growth.renew({ windowBytes: first, renewedAtMs: 100 }, 104);
+  growth.renew({ windowBytes: first, renewedAtMs: 100 }, 106);
   assert.equal(growth.windowBytes, 2 * first);
 });
 

@@ -1,12 +1,15 @@
 /*
- * Auto-tunes the stream windows of a connection. If half a window is used within one round trip, the window limits the
- * stream, and is doubled. It settles at two to four times the bandwidth-delay product. QUIC receivers do the same with
- * windows twice as large (Chromium's `quic_flow_controller.cc`), but here the extra bytes would sit in the kernel's
+ * Auto-tunes the stream windows of a connection. If half a window is used within about one round trip, the window limits
+ * the stream, and is doubled. It settles at 2.5 to 5 times the bandwidth-delay product. QUIC receivers do the same with
+ * larger windows (Chromium's `quic_flow_controller.cc`), but here the extra bytes would sit in the kernel's
  * buffers ahead of small calls.
  */
 
-/** A stream's flow-control window is doubled if half of it is used within this many round trips. */
-const growthRoundTrips = 1;
+/**
+ * A stream's flow-control window is doubled if half of it is used within this many round trips. Above 1, because a
+ * stream that waits for every window update sends half a window per round trip plus the time to transmit it.
+ */
+const growthRoundTrips = 1.25;
 
 /** Round-trip samples needed before a flow-control window grows. One may be an outlier, and windows never shrink. */
 const minMeasurements = 4;
