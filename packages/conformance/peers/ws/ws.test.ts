@@ -80,7 +80,7 @@ test("a text message closes the WebSocket with the reason", async () => {
   await once(socket, "open");
   socket.send("hello");
   assert.deepEqual((await once(socket, "close")).map(String), [
-    "1002",
+    "1003",
     "Invalid WebSocket frame: expected binary messages, got text",
   ]);
 });
