@@ -345,7 +345,7 @@ function entriesOf(values: HeaderValues): (readonly [string, string | undefined]
 
 /** Whether Next.js threw this to redirect, or to render a page dynamically. It recognizes such errors by `digest`. */
 function isControlFlow(thrown: unknown): boolean {
-  return typeof (thrown as { digest?: unknown } | null | undefined)?.digest === "string";
+  return isPrintableError(thrown) && "digest" in thrown && typeof thrown.digest === "string";
 }
 
 function networkError(cause: unknown): RpcError {
