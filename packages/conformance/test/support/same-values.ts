@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { inspect } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { clientStream, issuesOf, serverStream, service, unary } from "pipit";
 import { z } from "zod";
 import { overEveryTransport } from "./every-transport.ts";
@@ -38,7 +38,7 @@ export async function assertSameValues(schemaOf: (type: Type) => Untyped): Promi
   assert.ok(invalidCount > 0 && invalidCount < count / 2, `${invalidCount} of ${count} values are invalid`);
 
   await overEveryTransport({ contract: service("values.Random", methods), handlers }, async (client, transport) => {
-    async function check(call: (name: string, request?: unknown) => never, value: unknown, local: Untyped) {
+    async function check(call: (name: string, request?: unknown) => Untyped, value: unknown, local: Untyped) {
       received = [];
       if (local.issues !== undefined) {
         const error = await failure(call("send", value));
@@ -65,11 +65,9 @@ export async function assertSameValues(schemaOf: (type: Type) => Untyped): Promi
       assert.deepEqual(received, [expected, expected, expected]);
     }
     for (const [i, { type, value, local }] of cases.entries()) {
-      await check((name, request) => (client[name + i] as Untyped)(request) as never, value, local).catch(
-        (cause: unknown) => {
-          throw new Error(`${transport}, SEED=${seed}: ${show(value)} as ${JSON.stringify(type)}`, { cause });
-        },
-      );
+      await check((name, request) => (client[name + i] as Untyped)(request), value, local).catch((cause: unknown) => {
+        throw new Error(`${transport}, SEED=${seed}: ${show(value)} as ${JSON.stringify(type)}`, { cause });
+      });
     }
   });
 }
