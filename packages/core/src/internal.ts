@@ -8,7 +8,7 @@ export {
   runInContext,
   runsForOther,
 } from "./contract/call-context.ts";
-export { assertContract, maxDeclaredErrors } from "./contract/contract.ts";
+export { assertContract, maxDeclaredErrors, type OptionalUser } from "./contract/contract.ts";
 export { beginDecoding, decodedBytesSoFar, endDecoding, tooLargeError } from "./contract/decoded-size.ts";
 export { assertIdempotencyKey } from "./contract/idempotency-key.ts";
 export { asReceived } from "./contract/message-bytes.ts";

@@ -15,7 +15,9 @@ import {
   isRpcError,
   oneway,
   type Server,
+  type ServerOptions,
   serverStream,
+  type Service,
   service,
   string,
   struct,
@@ -169,3 +171,32 @@ server.handle(Vault, { open: (_, { user }) => user.id });
 createServer({ identify: () => accounts.get("")?.roles.includes("admin") });
 // @ts-expect-error a user needs an id
 createServer({ identify: () => ({ sub: "ada" }) });
+
+// The user may be undefined in public methods and in interceptors, and nowhere else.
+const Blog = service("types.Blog", { read: unary(string, string), write: unary(string, string) });
+const mixed = createServer({ identify: (_) => accounts.get(""), publicMethods: [[Blog, "read"], Greeter] })
+  .use((request, next) => (same<typeof request.user, Account | undefined>(true), next(request)))
+  .handle(Blog, {
+    read: (text, { user }) => (same<typeof user, Account | undefined>(true), text),
+    write: (text, { user }) => (same<typeof user, Account>(true), text),
+  })
+  .handle(Vault, accountHandlers);
+declare const blogHandlers: Implementation<typeof Blog, { user: Account }, "read">;
+mixed.handle(Blog, blogHandlers).handle(Vault, anyHandlers).use(anyInterceptor) satisfies Server;
+declare const protectedBlog: Implementation<typeof Blog, { user: Account }>;
+// @ts-expect-error `read` cannot rely on a user
+mixed.handle(Blog, protectedBlog);
+// @ts-expect-error nor can any method of a public contract
+createServer({ identify: () => accounts.get(""), publicMethods: [Blog] }).handle(Blog, blogHandlers);
+export function serveAny<S extends Service>(
+  contract: S,
+  plain: Implementation<S>,
+  own: Implementation<S, { user: Account }>,
+): void {
+  server.handle(contract, plain);
+  guarded.handle(contract, plain).handle(contract, own);
+}
+export function createFrom<U>(options: ServerOptions<U>, known: ServerOptions<Account>): Server {
+  createServer(known).handle(Vault, accountHandlers) satisfies Server<{ user: Account }>;
+  return createServer(options);
+}

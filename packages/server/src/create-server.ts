@@ -13,12 +13,14 @@ import {
   assertHas,
   checkOptions,
   emitWarning,
+  type OptionalUser,
   type OptionNames,
   processWide,
   toHex,
 } from "@pipit/core/internal";
 import { listenTogether } from "@pipit/connection";
 import { tcp } from "@pipit/transport-tcp";
+import type { PublicEntry, PublicNames } from "./access/public-methods.ts";
 import { addBuiltIns, type ServerStats, userServices } from "./built-in.ts";
 import { HandlerTable } from "./call/handler-table.ts";
 import {
@@ -50,8 +52,11 @@ export interface CloseOptions {
   readonly graceMs?: number | undefined;
 }
 
-/** An RPC server. Created by {@link createServer}. `X` is the type that `identify` adds to each context. */
-export interface Server<X = unknown> extends AsyncDisposable {
+/**
+ * An RPC server. Created by {@link createServer}. `X` is the type that `identify` adds to each context, and `P` that of
+ * the entries of `publicMethods`.
+ */
+export interface Server<X = unknown, P = never> extends AsyncDisposable {
   /** Id of this process, which clients and the registry see. */
   readonly id: string;
   /**
@@ -61,9 +66,9 @@ export interface Server<X = unknown> extends AsyncDisposable {
    * @throws TypeError if the service is already served, a handler is not a function, or a plain object has a member
    *   that is not in the contract
    */
-  handle<S extends Service>(contract: S, implementation: Implementation<S, X>): this;
+  handle<S extends Service>(contract: S, implementation: Implementation<S, X, PublicNames<S, P>>): this;
   /** Adds an interceptor (middleware) around every later call. The first interceptor added is outermost. */
-  use(interceptor: Interceptor<X>): this;
+  use(interceptor: Interceptor<[P] extends [never] ? X : OptionalUser<X>>): this;
   /**
    * Starts listening, and registers the services if there is a registry. May be called several times.
    *
@@ -99,9 +104,9 @@ export interface Server<X = unknown> extends AsyncDisposable {
  * ```
  * @throws TypeError for an unknown option, RangeError for an option out of range
  */
-export function createServer<U = unknown>(
-  options: ServerOptions<U> = {},
-): Server<unknown extends U ? unknown : { readonly user: U }> {
+export function createServer<U = unknown, const P extends PublicEntry = never>(
+  options: ServerOptions<U, P> = {},
+): Server<unknown extends U ? unknown : { readonly user: U }, unknown extends U ? never : P> {
   return new PipitServer(options);
 }
 

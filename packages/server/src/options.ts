@@ -1,5 +1,6 @@
 import {
   type Clock,
+  type Method,
   type Observer,
   type Peer,
   type Random,
@@ -19,6 +20,7 @@ import {
   describeValue,
   type OptionNames,
 } from "@pipit/core/internal";
+import { type PublicEntry, publicMethodTest } from "./access/public-methods.ts";
 import type { Authorize, Identify } from "./access/user.ts";
 import type { HandlerFailure } from "./call/handler-error.ts";
 import type { ReplyStore } from "./once/reply-store.ts";
@@ -34,8 +36,8 @@ const defaultMaxConnections = 10_000;
 /** Default grace period for running calls when the server closes, in milliseconds. */
 export const defaultGraceMs = 10_000;
 
-/** Options of `createServer`. */
-export interface ServerOptions<U = unknown> {
+/** Options of `createServer`. `U` is the type of the user, and `P` that of the entries of `publicMethods`. */
+export interface ServerOptions<U = unknown, P extends PublicEntry = unknown extends U ? PublicEntry : never> {
   /** Id of this process for its clients and in the registry. Default: 64 random bits. */
   readonly id?: string | undefined;
   /**
@@ -69,6 +71,11 @@ export interface ServerOptions<U = unknown> {
    * `RpcError` rejects it with that error. May be asynchronous. Also called for health checks and reflection.
    */
   readonly identify?: Identify<U> | undefined;
+  /**
+   * Methods that also run if `identify` returns no user, as whole contracts or with names: `[Health, [Shop, "list",
+   * "login"]]`. Their handlers, and interceptors, then get `undefined` as the user. Default: none.
+   */
+  readonly publicMethods?: readonly P[] | undefined;
   /**
    * Allows or denies each call, after `identify`. `false`, `null`, `0` and `""` deny it as `permission_denied`, and a
    * thrown `RpcError` with that error. `undefined` allows it, with one warning, so prefer `identify`. May be
@@ -141,6 +148,7 @@ export interface ResolvedServerOptions {
   readonly maxQueuedCalls: number;
   readonly maxQueueWaitMs: number;
   readonly overloadProtection: boolean;
+  readonly isPublic: (method: Method) => boolean;
   readonly limits: SessionLimits;
   readonly clock: Clock;
   readonly random: Random;
@@ -155,6 +163,7 @@ const serverOptionNames = {
   overloadProtection: 1,
   authenticate: 1,
   identify: 1,
+  publicMethods: 1,
   authorize: 1,
   callerKey: 1,
   replyStore: 1,
@@ -211,6 +220,9 @@ export function resolveServerOptions(options: ServerOptions): ResolvedServerOpti
   if (options.identify !== undefined && typeof options.identify !== "function") {
     throw new TypeError(`Option identify: expected a function, got ${describeValue(options.identify)}`);
   }
+  if (options.publicMethods !== undefined && options.identify === undefined) {
+    throw new TypeError("Option publicMethods needs the option identify, without which every method is public");
+  }
   checkedTag("Option tag", options.tag);
   const { clock = systemClock, random = systemRandom, maxConnections = defaultMaxConnections } = options;
   const { maxConcurrentCalls = defaultMaxConcurrentCalls, maxQueuedCalls = defaultMaxQueuedCalls } = options;
@@ -224,6 +236,7 @@ export function resolveServerOptions(options: ServerOptions): ResolvedServerOpti
     maxQueuedCalls: checkedInteger("maxQueuedCalls", maxQueuedCalls, 0),
     maxQueueWaitMs: checkedInteger("maxQueueWaitMs", maxQueueWaitMs, 1),
     overloadProtection,
+    isPublic: publicMethodTest(options.publicMethods),
     limits: resolveLimits("createServer({ limits })", options.limits),
     clock,
     random,

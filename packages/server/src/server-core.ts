@@ -104,8 +104,8 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     this.options = options;
     this.resolved = resolved;
     this.replyStore = options.replyStore ?? memoryReplyStore({ clock: resolved.clock });
-    this.callerOf = callerScope(options.callerKey);
-    this.#access = new AccessControl(options.identify, options.authorize, (call) => {
+    this.callerOf = callerScope(options.callerKey, options.identify !== undefined);
+    this.#access = new AccessControl(options.identify, options.authorize, resolved.isPublic, (call) => {
       this.#expireIfLate(call);
       runCall(call, this);
     });

@@ -87,6 +87,44 @@ export const authentication: Guarantee = (it) => {
     }
   });
 
+  it("only public methods run without a user, and identify still sees their calls", {
+    needs: ["metadata"],
+  }, async (world) => {
+    const seen: unknown[] = [];
+    const server = world.server({
+      async identify(request) {
+        if (request.metadata.text("authorization") === "Bearer banned") throw new RpcError("permission_denied", "No");
+        return byToken(request);
+      },
+      publicMethods: [[Probe, "safe"]],
+    });
+    server.use((request, next) => (seen.push(request.user), next(request)));
+    const handler = (_: unknown, context: Context) => ({ text: context.user === undefined ? "nobody" : idOf(context) });
+    server.handle(Probe, { plain: handler, safe: handler } as never);
+    const { plain, safe } = world.client(await world.listen(server)).service(Probe);
+    assert.deepEqual(await world.run(safe(empty)), { text: "nobody" });
+    assert.deepEqual(await world.run(safe(empty, withToken("bob"))), { text: "bob" });
+    assert.equal((await world.run(failure(safe(empty, withToken("banned"))))).code, "permission_denied");
+    assert.equal((await world.run(failure(plain(empty)))).code, "unauthenticated");
+    assert.deepEqual(seen, [undefined, { id: "bob" }]);
+  });
+
+  it("an anonymous once call needs a long key, and never gets a user's reply", { needs: ["once"] }, async (world) => {
+    let ran = 0;
+    // The connection's name is that of Ada's scope.
+    const server = world.server({ authenticate: () => '{"user":"ada"}', identify: byToken, publicMethods: [Probe] });
+    server.handle(Probe, { once: () => ({ text: String(++ran) }) } as never);
+    const { once } = world.client(await world.listen(server)).service(Probe);
+    const key = { idempotencyKey: "V1StGXR8_Z5jdHi6B-myT" };
+    let texts = "";
+    for (const options of [{ ...key, ...withToken("ada-1") }, key, key, { ...key, ...withToken("bob") }, {}, {}])
+      texts += (await world.run(once(empty, options))).text;
+    assert.equal(texts, "122345");
+    const { code, message, handled } = await world.run(failure(once(empty, { idempotencyKey: "order-1" })));
+    assert.deepEqual([code, handled, ran], ["invalid_argument", "no", 5]);
+    assert.match(message, /random idempotency key/);
+  });
+
   it("identify denies with the error that it throws, and authorize is asked after it", async (world) => {
     const asked: string[] = [];
     const server = world.server({

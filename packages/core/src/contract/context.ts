@@ -55,7 +55,7 @@ export interface Context<E = {}> extends CallContext {
   readonly trailers: Metadata;
   readonly method: Method;
   readonly peer: Peer;
-  /** The user that the server's `identify` returned for this call; undefined if the server has no such hook. */
+  /** The user that the server's `identify` returned for this call; undefined without that hook, or if anonymous. */
   readonly user?: unknown;
   /** The call's protocol: `pipit`, `grpc`, `connect`, `grpc-web`, `thrift`, `dubbo`, or `tri` for Dubbo's Triple. */
   readonly protocol?: string | undefined;

@@ -139,11 +139,17 @@ export type Handler<M, X = unknown> =
 
 /**
  * The handlers of a service, one per method: `Implementation<typeof Greeter>`. `X` extends the context: `{ user:
- * Account }`.
+ * Account }`. `Public` names the methods whose user may be undefined: `"list" | "login"`.
  */
-export type Implementation<S extends Service, X = unknown> = {
-  readonly [N in keyof S["methods"]]: Handler<S["methods"][N], X>;
+export type Implementation<S extends Service, X = unknown, Public = never> = {
+  readonly [N in keyof S["methods"]]: Handler<
+    S["methods"][N],
+    [Public] extends [never] ? X : N extends Public ? OptionalUser<X> : X
+  >;
 };
+
+/** The context extension `X` of a call that may be anonymous. */
+export type OptionalUser<X> = X extends { readonly user: infer U } ? { readonly user: U | undefined } : X;
 
 /** The client-side call signature for each kind of method, with request type `Q` and reply type `S`. */
 export interface CallOf<Q, S> {

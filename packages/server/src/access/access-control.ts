@@ -29,9 +29,10 @@ export class AccessControl {
   constructor(
     identify: Identify<unknown> | undefined,
     authorize: Authorize | undefined,
+    admitsAnonymous: (method: Method) => boolean,
     run: (call: ServerCall) => void,
   ) {
-    this.#publicChecks = identify === undefined ? [] : [identifyCheck(identify)];
+    this.#publicChecks = identify === undefined ? [] : [identifyCheck(identify, admitsAnonymous)];
     this.#checks = authorize === undefined ? this.#publicChecks : [...this.#publicChecks, authorizeCheck(authorize)];
     this.#run = run;
   }
@@ -78,11 +79,14 @@ const prepareCheck: Check = {
   toError: (call, thrown) => call.core.toCallerError(call, thrown),
 };
 
-function identifyCheck(identify: Identify<unknown>): Check {
+function identifyCheck(identify: Identify<unknown>, admitsAnonymous: (method: Method) => boolean): Check {
   return {
     ask: (call, method) => identify(new CallToIdentify(call, method)),
     accept(call, user, method) {
-      if (!user) throw new RpcError("unauthenticated", `Missing or invalid credentials for ${methodPath(method)}`);
+      if (!user) {
+        if (admitsAnonymous(method)) return;
+        throw new RpcError("unauthenticated", `Missing or invalid credentials for ${methodPath(method)}`);
+      }
       const id = userId(user);
       // The value itself stays out of the message: it may hold a token.
       if (id === undefined) {

@@ -5,17 +5,29 @@ import type { ServerCall } from "../call/server-call.ts";
 /** Metadata names that usually carry a user's credentials. */
 const credentialName = /^(x-)?(auth|token|key)$|authorization|cookie|session|jwt|(api|auth|access)[-_]?(key|token)/;
 
+/** The shortest idempotency key of an anonymous caller. A UUID, a ULID and a Nano ID are longer. */
+const minAnonymousKeyLength = 20;
+
+/** Starts the name of every anonymous caller. */
+const anonymousPrefix = '{"anonymous":';
+
 /**
  * Returns the function that names the caller of a `once` call. Idempotency keys are scoped by this name, so callers
  * with different names never get each other's replies. Reply stores persist it: it must not change between releases.
+ *
+ * @param identifies whether the server has `identify`, so that a call without a user is anonymous
  */
-export function callerScope(callerKey: ((peer: Peer) => string) | undefined): (call: ServerCall) => string {
+export function callerScope(
+  callerKey: ((peer: Peer) => string) | undefined,
+  identifies: boolean,
+): (call: ServerCall) => string {
   let hasWarned = false;
   return (call) => {
     const key = callerKey === undefined ? undefined : checked(callerKey(call.peer));
     const { userId } = call;
     // Without the connection, so that a retry through another gateway or with a renewed certificate finds its reply.
     if (userId !== undefined) return JSON.stringify({ user: userId, key });
+    if (identifies) return anonymousScope(call, key);
     const credential = hasWarned ? undefined : credentialOf(call);
     if (credential !== undefined) {
       hasWarned = true;
@@ -27,6 +39,21 @@ export function callerScope(callerKey: ((peer: Peer) => string) | undefined): (c
     }
     return key ?? connectionScope(call);
   };
+}
+
+/** Whose quota in the reply store a call uses. Callers without a name of their own are told apart by address. */
+export function ownerOf(caller: string, { address }: Peer): string {
+  const owner = `caller ${caller}`;
+  return caller === "" || owner.startsWith(`caller ${anonymousPrefix}`) ? `host ${hostOf(address)}` : owner;
+}
+
+/** Anonymous callers cannot be told apart, so only the key protects a stored reply. @throws RpcError for a short key */
+function anonymousScope(call: ServerCall, key: string | undefined): string {
+  if ((call.idempotencyKey?.length ?? Infinity) < minAnonymousKeyLength) {
+    const expected = `a random idempotency key of at least ${minAnonymousKeyLength} characters, such as a UUID`;
+    throw new RpcError("invalid_argument", `An anonymous call needs ${expected}`, { handled: "no" });
+  }
+  return `${anonymousPrefix}${JSON.stringify(key ?? connectionScope(call))}}`;
 }
 
 /** Describes what probably identifies a call's user. */

@@ -42,6 +42,22 @@ test("a stored reply counts for its caller's identity, or else for its host, whi
   await server.close();
 });
 
+test("the stored replies of anonymous callers count for their hosts, so that one cannot use up the quota of all", async () => {
+  const asked: string[] = [];
+  const claim = ({ caller, owner }: ReplyClaimRequest) => (asked.push(caller, owner), { type: "lost" } as const);
+  const server = createServer({
+    ...inSameTurn,
+    replyStore: { claim },
+    identify: () => undefined,
+    publicMethods: [Orders],
+  });
+  const transport = new ListeningTransport();
+  await server.handle(Orders, { place: () => assert.fail() }).listen({ transport });
+  transport.call(Orders.methods.place, "", { peer: { address: "10.0.0.1:5000", secure: true, local: false } });
+  assert.deepEqual(asked, ['{"anonymous":""}', "host 10.0.0.1"]);
+  await server.close();
+});
+
 test("a once call without a key runs, and each sending is a call of its own", async () => {
   const keys = new Set<string>();
   const claim = ({ key }: ReplyClaimRequest) => {

@@ -9,7 +9,7 @@ import { valueDigest } from "./value-digest.ts";
 import { endWith, endWithReply, endWithThrown, reportUnsent } from "../call/end-call.ts";
 import { unsendable } from "../call/handler-error.ts";
 import { errorToSend, replyToSend } from "../call/validate-reply.ts";
-import { hostOf } from "./caller-scope.ts";
+import { ownerOf } from "./caller-scope.ts";
 import { replay } from "./replay.ts";
 import type { ReplyClaim, ReplyStore, StoredReply } from "./reply-store.ts";
 import type { Claim, ServerCall } from "../call/server-call.ts";
@@ -45,7 +45,7 @@ export function runOnce(call: ServerCall, host: OnceHost, runHandler: RunHandler
     request = decode(call);
     claim = host.replyStore.claim({
       caller,
-      owner: caller === "" ? `host ${hostOf(call.peer.address)}` : `caller ${caller}`,
+      owner: ownerOf(caller, call.peer),
       method: methodPath(call.method),
       key,
       requestDigest: request.lossyBytesDigest ?? requestDigest,
