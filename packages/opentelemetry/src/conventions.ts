@@ -19,7 +19,7 @@ export const durationNames: Readonly<Record<Side, { readonly name: string; reado
 };
 
 /** Values of `rpc.system.name` that differ from the protocol's name. */
-const systems: Readonly<Record<string, string>> = { tri: "dubbo" };
+const systems: Readonly<Record<string, string>> = { tri: "dubbo", connect: "connectrpc" };
 
 /** Most targets per method whose span attributes are cached, since an application may have a client per server. */
 const maxCachedTargets = 1000;
@@ -54,6 +54,8 @@ export interface CallNames {
 
 interface KnownNames {
   latest: CallNames;
+  /** The wire name of `latest`, if it can differ between calls of one protocol. */
+  variant: string | undefined;
   readonly all: Map<string, CallNames>;
 }
 
@@ -62,14 +64,16 @@ const known = { client: new WeakMap<Method, KnownNames>(), server: new WeakMap<M
 /** Returns a call's span name and attributes. Cached, since every call needs them. */
 export function namesOf(side: Side, call: NamedCall): CallNames {
   const { method, protocol = "pipit", target = "" } = call;
+  // Over Connect, a method has its .proto name or its contract's name, depending on the call's encoding.
+  const variant = protocol === "connect" ? call.wireName : undefined;
   const names = known[side].get(method);
   if (names === undefined) {
     const latest = createNames(side, call, protocol, target);
-    known[side].set(method, { latest, all: new Map([[`${protocol} ${target}`, latest]]) });
+    known[side].set(method, { latest, variant, all: new Map([[`${protocol} ${target} ${variant}`, latest]]) });
     return latest;
   }
-  if (names.latest.target !== target || names.latest.protocol !== protocol) {
-    const key = `${protocol} ${target}`;
+  if (names.latest.target !== target || names.latest.protocol !== protocol || names.variant !== variant) {
+    const key = `${protocol} ${target} ${variant}`;
     let latest = names.all.get(key);
     if (latest === undefined) {
       latest = createNames(side, call, protocol, target);
@@ -77,6 +81,7 @@ export function namesOf(side: Side, call: NamedCall): CallNames {
       names.all.set(key, latest);
     }
     names.latest = latest;
+    names.variant = variant;
   }
   return names.latest;
 }

@@ -22,6 +22,7 @@ import { createServer, type Server } from "@pipit/server";
 import { grpc } from "@pipit/grpc";
 import { parseProto } from "@pipit/protobuf";
 import { bidi, serverStream, service, string, struct, unary } from "pipit";
+import { http } from "pipit/http";
 import { staticRegistry } from "pipit/registry";
 import { parseThrift, thrift } from "@pipit/thrift";
 import { startTelemetry } from "@pipit/opentelemetry";
@@ -187,6 +188,25 @@ test("both ends say which protocol a call uses, by the names of the conventions,
     told.push(...ends.map(({ attributes }) => attributes["rpc.system.name"]));
     told.push(served?.parentSpanContext?.spanId === called?.spanContext().spanId);
     assert.deepEqual(told.splice(0), [wire, ...Array(2).fill(wire === "tri" ? "dubbo" : wire), wire !== "thrift"]);
+  }
+});
+
+test("over Connect, the system is connectrpc, and both spans of a call have the name in its path", async () => {
+  const target = await listen(
+    createServer().handle(Shop, { price: (text: unknown) => text } as never),
+    http({ proto }),
+  );
+  for (const [encoding, name] of [
+    ["proto", "shop.Shop/Price"],
+    ["json", "shop.Shop/price"],
+    ["protojson", "shop.Shop/Price"],
+  ] as const) {
+    const client = createClient({ target, transport: http({ proto, encoding }) });
+    closing.unshift(() => client.close());
+    await inSpan("buy", () => client.call(Shop.methods.price, { text: "" }));
+    const ends = spans.getFinishedSpans().filter(({ kind }) => kind !== SpanKind.INTERNAL);
+    const named = ends.map((span) => `${String(span.attributes["rpc.system.name"])} ${span.name}`);
+    assert.deepEqual(named, [`connectrpc ${name}`, `connectrpc ${name}`]);
   }
 });
 
@@ -388,10 +408,10 @@ test("durations by method and outcome, further attempts, and gauges of clients, 
     return counts;
   };
   const counts = {
-    "shop.Shop/price OK": 11,
+    "shop.Shop/price OK": 12,
     "shop.Shop/prices OK": 1,
     "shop.Shop/chat OK": 1,
-    "shop.Shop/Price OK": 6,
+    "shop.Shop/Price OK": 8,
     "shop.Shop/Prices OK": 1,
     "shop.Shop/Chat OK": 1,
     "shop.Stock/count OK": 4,
@@ -414,7 +434,7 @@ test("durations by method and outcome, further attempts, and gauges of clients, 
       [1, undefined],
     ],
   ); // a retry, two of calls in a busy turn, and a hedge
-  assert.equal(all.get("pipit.server.connections")?.dataPoints[0]?.value, 14);
+  assert.equal(all.get("pipit.server.connections")?.dataPoints[0]?.value, 17);
 });
 
 test("a call with other metadata keeps its trace, and needs no propagator", async (t) => {

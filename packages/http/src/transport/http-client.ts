@@ -58,7 +58,7 @@ export const clientOptionNames: OptionNames<ConnectClientOptions> = {
 };
 
 /** The members of a transport that a client uses. */
-export type ClientHalf = Pick<Transport, "connect" | "canSendMetadata" | "encodeRequest">;
+export type ClientHalf = Pick<Transport, "connect" | "canSendMetadata" | "encodeRequest" | "wireName">;
 
 /** Creates the connections of a protocol on HTTP. @throws TypeError for an invalid `httpVersion` */
 export function createHttpClient(
@@ -128,6 +128,13 @@ export function createConnectClient(
 
   return {
     ...createHttpClient(streams, transport, options, start),
+    wireName(method) {
+      try {
+        return dialectOf(method) === "contract" ? undefined : methodOf(method).path.slice(1);
+      } catch {
+        return undefined; // The call reports that the contract does not match its .proto file.
+      }
+    },
     encodeRequest: (method, request) => encodeWhole(methodOf(method).format.request, request),
   };
 }
