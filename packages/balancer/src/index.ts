@@ -27,7 +27,7 @@ export { weightedRoundRobin, type WeightedRoundRobinOptions } from "./policies/w
 
 // Options and return type common to all policies.
 export type { BalancerOptions, PolicyBalancer } from "./selection/policy-balancer.ts";
-export type { EjectionOptions, FailurePercentageOptions, SuccessRateOptions } from "./pool/ejection.ts";
+export type { Ejection, EjectionOptions, FailurePercentageOptions, SuccessRateOptions } from "./pool/ejection.ts";
 export type { LatencyOptions } from "./pool/latency.ts";
 export type { ReportedWeightOptions } from "./pool/load.ts";
 export type { SlowStartOptions } from "./selection/slow-start.ts";

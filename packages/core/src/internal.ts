@@ -49,6 +49,8 @@ export {
 export { processWide, showClient, type StatsSource } from "./interceptors/process-wide.ts";
 export { runInterceptors } from "./interceptors/run-interceptors.ts";
 export { ScopedItems } from "./interceptors/scoped-items.ts";
+export { debugLog } from "./support/system-debug-log.ts";
+export { escapeLine } from "./support/escape-line.ts";
 export { readIfThere } from "./runtime/read-file.ts";
 export {
   diagnosticsChannel,

@@ -3,7 +3,7 @@
 export { createInstance } from "./instances/instance.ts";
 export type { EntrySession, WatchListener, RegistryDriver, RemoteEntry } from "./remote/driver.ts";
 export { checkRemoteOptions, type RemoteRegistryOptions } from "./remote/options.ts";
-export { remoteRegistry } from "./remote/remote-registry.ts";
+export { listServices, remoteRegistry } from "./remote/remote-registry.ts";
 export type { ZooKeeperClient } from "./zookeeper/client.ts";
 export { hasCode, zooKeeperCodes } from "./zookeeper/connection.ts";
 export {

@@ -1,4 +1,5 @@
 import type { Endpoint, EndpointState, Outcome, EndpointPick, Tier } from "../contract.ts";
+import type { EjectionReason } from "./ejection.ts";
 import type { PoolCore } from "./pool.ts";
 
 /** Priority levels of backends; lower is preferred. In the same order as {@link tiers}. */
@@ -69,6 +70,7 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   failures = 0;
   isEjected = false;
   ejectedUntilMs = 0;
+  ejectionReason: EjectionReason = "manual";
   /** Ejection time as a multiple of `baseMs`. Decremented at each sweep in which the backend is not ejected. */
   ejectionMultiplier = 0;
   /** Start of the slow start window: when the backend was added, restarted, or returned from ejection. */

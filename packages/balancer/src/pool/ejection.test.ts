@@ -9,41 +9,42 @@ function counts(...pairs: readonly (readonly [number, number])[]): CallCounts[] 
   return pairs.map(([successes, failures]) => ({ successes, failures }));
 }
 
+const indices = (...given: Parameters<typeof outliers>): number[] => [...outliers(...given).keys()];
 const successRateOnly = ejectionSettings({ failurePercentage: false });
 const percentageOnly = ejectionSettings({ successRate: false });
 
 test("success rate: an endpoint below mean − 1.9 standard deviations is ejected", () => {
   // Rates 1, 1, 1, 1, 0.5: mean 0.9, deviation 0.2, bound 0.52.
   const even = [100, 0] as const;
-  assert.deepEqual(outliers(counts(even, even, even, even, [50, 50]), successRateOnly), [4]);
+  assert.deepEqual(indices(counts(even, even, even, even, [50, 50]), successRateOnly), [4]);
   // Rates 1 × 4, 0: mean 0.8, deviation 0.4, bound 0.04.
-  assert.deepEqual(outliers(counts([0, 100], even, even, even, even), successRateOnly), [0]);
+  assert.deepEqual(indices(counts([0, 100], even, even, even, even), successRateOnly), [0]);
   // Rates 1, 1, 1, 0.5, 0.5: mean 0.8, deviation 0.2449, bound 0.3347: none is an outlier.
-  assert.deepEqual(outliers(counts(even, even, even, [50, 50], [50, 50]), successRateOnly), []);
+  assert.deepEqual(indices(counts(even, even, even, [50, 50], [50, 50]), successRateOnly), []);
   // All alike: the bound is the mean itself, and none is below it.
-  assert.deepEqual(outliers(counts([50, 50], [50, 50], [50, 50], [50, 50], [50, 50]), successRateOnly), []);
+  assert.deepEqual(indices(counts([50, 50], [50, 50], [50, 50], [50, 50], [50, 50]), successRateOnly), []);
 });
 
 test("success rate: needs 5 endpoints with 100 calls, and judges only those", () => {
   const even = [100, 0] as const;
-  assert.deepEqual(outliers(counts(even, even, even, [0, 100]), successRateOnly), []);
-  assert.deepEqual(outliers(counts(even, even, even, even, [0, 99]), successRateOnly), []);
-  assert.deepEqual(outliers(counts(even, even, even, even, even, [0, 99]), successRateOnly), []);
-  assert.deepEqual(outliers(counts(even, even, even, even, even, [0, 100]), successRateOnly), [5]);
+  assert.deepEqual(indices(counts(even, even, even, [0, 100]), successRateOnly), []);
+  assert.deepEqual(indices(counts(even, even, even, even, [0, 99]), successRateOnly), []);
+  assert.deepEqual(indices(counts(even, even, even, even, even, [0, 99]), successRateOnly), []);
+  assert.deepEqual(indices(counts(even, even, even, even, even, [0, 100]), successRateOnly), [5]);
 });
 
 test("failure percentage: an endpoint above 85 is ejected, one at 85 is not", () => {
   const even = [50, 0] as const;
-  assert.deepEqual(outliers(counts(even, even, even, [15, 85], [14, 86]), percentageOnly), [4]);
-  assert.deepEqual(outliers(counts(even, even, even, even, [0, 49]), percentageOnly), []);
-  assert.deepEqual(outliers(counts(even, even, even, even, even, [0, 49]), percentageOnly), []);
-  assert.deepEqual(outliers(counts(even, even, even, [0, 50]), percentageOnly), []);
-  assert.deepEqual(outliers(counts([0, 50], [0, 50], even, even, even), percentageOnly), [0, 1]);
+  assert.deepEqual(indices(counts(even, even, even, [15, 85], [14, 86]), percentageOnly), [4]);
+  assert.deepEqual(indices(counts(even, even, even, even, [0, 49]), percentageOnly), []);
+  assert.deepEqual(indices(counts(even, even, even, even, even, [0, 49]), percentageOnly), []);
+  assert.deepEqual(indices(counts(even, even, even, [0, 50]), percentageOnly), []);
+  assert.deepEqual(indices(counts([0, 50], [0, 50], even, even, even), percentageOnly), [0, 1]);
 });
 
 test("an endpoint found by both rules is named once", () => {
   const even = [100, 0] as const;
-  assert.deepEqual(outliers(counts(even, even, even, even, [0, 100]), ejectionSettings()), [4]);
+  assert.deepEqual(indices(counts(even, even, even, even, [0, 100]), ejectionSettings()), [4]);
 });
 
 test("at most a tenth is ejected, but one always may be", () => {
@@ -232,4 +233,24 @@ test("refused and cancelled attempts eject no endpoint", () => {
   fleet.clock.nowMs = 10_000;
   take(fleet.balancer, 1);
   assert.deepEqual(ejected(fleet), []);
+});
+
+test("an ejection has a reason and a remaining time, and expires in the statistics without a pick", () => {
+  const ejections = ({ balancer }: Clocked): unknown[] =>
+    balancer.pool.stats().flatMap(({ ejection }) => ejection ?? []);
+  for (const [ejection, reason] of [
+    [{ failurePercentage: false }, "success_rate"],
+    [{ successRate: false }, "failure_percentage"],
+  ] as const) {
+    const fleet = setUp(5, { ejection });
+    callAll(fleet, 5, 100, ({ id }) => id === "e3");
+    fleet.clock.nowMs = 10_000;
+    take(fleet.balancer, 1);
+    fleet.clock.nowMs = 15_000;
+    assert.deepEqual(ejections(fleet), [{ reason, remainingMs: 25_000 }]);
+    fleet.clock.nowMs = 40_000;
+    assert.deepEqual([ejections(fleet), ejected(fleet)], [[], []]);
+    fleet.balancer.pool.eject("e0", 700);
+    assert.deepEqual(ejections(fleet), [{ reason: "manual", remainingMs: 700 }]);
+  }
 });

@@ -41,6 +41,19 @@ export interface EjectionOptions {
   readonly failurePercentage?: FailurePercentageOptions | false | undefined;
 }
 
+/**
+ * Why an endpoint was ejected: by a client's circuit breaker (`consecutive_failures`), by one of the two rules of
+ * {@link EjectionOptions}, or by the application's call of `pool.eject` (`manual`).
+ */
+export type EjectionReason = "consecutive_failures" | "success_rate" | "failure_percentage" | "manual";
+
+/** The current ejection of an endpoint. */
+export interface Ejection {
+  readonly reason: EjectionReason;
+  /** Time until the endpoint gets calls again, in milliseconds. */
+  readonly remainingMs: number;
+}
+
 /** {@link EjectionOptions} with every default filled in. */
 export interface EjectionSettings {
   readonly intervalMs: number;
@@ -91,11 +104,12 @@ export function ejectionMs(times: number, settings: EjectionSettings): number {
   return Math.min(settings.baseMs * times, Math.max(settings.baseMs, settings.longestMs));
 }
 
-/** Returns the indices of the endpoints to eject, success rate outliers first. */
-export function outliers(counts: readonly CallCounts[], settings: EjectionSettings): number[] {
-  return [
-    ...new Set([...bySuccessRate(counts, settings.successRate), ...byFailures(counts, settings.failurePercentage)]),
-  ];
+/** Returns the indices of the endpoints to eject, each with its reason. Success rate outliers come first. */
+export function outliers(counts: readonly CallCounts[], settings: EjectionSettings): Map<number, EjectionReason> {
+  const found = new Map<number, EjectionReason>();
+  for (const index of bySuccessRate(counts, settings.successRate)) found.set(index, "success_rate");
+  for (const index of byFailures(counts, settings.failurePercentage)) found.set(index, "failure_percentage");
+  return found;
 }
 
 function bySuccessRate(counts: readonly CallCounts[], rule: EjectionSettings["successRate"]): number[] {

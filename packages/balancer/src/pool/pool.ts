@@ -2,6 +2,8 @@ import type { Endpoint, Outcome, Random, Tier } from "../contract.ts";
 import { defaultNow } from "../numbers/defaults.ts";
 import { Rng } from "../numbers/rng.ts";
 import {
+  type Ejection,
+  type EjectionReason,
   type EjectionSettings,
   type EjectionOptions,
   ejectionSettings,
@@ -43,6 +45,8 @@ export interface EndpointStats {
   /** The endpoint's priority tier, or `undefined` if it is draining or has weight 0. */
   readonly tier: Tier | undefined;
   readonly isEjected: boolean;
+  /** Why and for how long the endpoint is ejected. Absent unless `isEjected`. */
+  readonly ejection?: Ejection | undefined;
   /** Number of attempts picked and not yet reported to `done`. */
   readonly inFlight: number;
   /** Estimated latency, or `undefined` before the first response. */
@@ -64,13 +68,15 @@ export interface Pool<E extends Endpoint = Endpoint> {
   /**
    * Ejects an endpoint for `forMs`, by default `baseMs` × the number of its recent ejections. Used by the client's
    * circuit breakers. Returns `false` and does nothing if the endpoint is unknown, neither `up` nor `suspect`, or
-   * already ejected, or if `maxPercent` would be exceeded.
+   * already ejected, or if `maxPercent` would be exceeded. `stats` reports the `reason`, by default `manual`.
    */
-  eject(id: string, forMs?: number): boolean;
+  eject(id: string, forMs?: number, reason?: EjectionReason): boolean;
   /** Ends an ejection early. Returns `false` if the endpoint was not ejected. */
   restore(id: string): boolean;
   /** Statistics of each endpoint, in the order of the latest update. A new array for each call. */
   stats(): EndpointStats[];
+  /** @internal Called when an ejection begins, and without `ejection` when it ends. For the debug log. */
+  onEjection?: ((endpoint: Endpoint, ejection?: Ejection) => void) | undefined;
 }
 
 /** Creates a pool that several balancers share, so that all of them use the same statistics. */
@@ -99,6 +105,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   lastStartMs: number = Number.NEGATIVE_INFINITY;
   /** Whether so many backends are ejected that ejections are ignored. */
   isPanic = false;
+  onEjection: Pool["onEjection"] = undefined;
   readonly #now: () => number;
   /** The cached time. A typed array, because V8 may heap-allocate each new value of a float field. */
   readonly #clock = new Float64Array(1);
@@ -177,10 +184,10 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     return matched;
   }
 
-  eject(id: string, forMs?: number): boolean {
+  eject(id: string, forMs?: number, reason: EjectionReason = "manual"): boolean {
     const backend = this.#byId.get(id);
     if (backend === undefined || backend.isEjected || !isCounted(backend)) return false;
-    if (!this.#ejectBackend(backend, this.readClock(), forMs)) return false;
+    if (!this.#ejectBackend(backend, this.readClock(), reason, forMs)) return false;
     this.#setLevels();
     return true;
   }
@@ -195,12 +202,15 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
 
   stats(): EndpointStats[] {
     const nowMs = this.readClock();
+    // An idle pool would otherwise report ejections that have expired.
+    if (nowMs >= this.dueAtMs) this.#runDue();
     return this.backends.map((backend) => {
       const inFlight = serverInFlight(backend, nowMs);
       return {
         id: backend.endpoint.id,
         tier: backend.level === levels.unusable ? undefined : backend.tier,
         isEjected: backend.isEjected,
+        ...(backend.isEjected && { ejection: ejectionOf(backend, nowMs) }),
         inFlight: backend.inFlight,
         latencyMs: backend.hasLatency ? this.latency.estimateMs(backend, nowMs) : undefined,
         penaltyMs: this.latency.penaltyLeftMs(backend, nowMs),
@@ -288,9 +298,9 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   #sweep(nowMs: number): boolean {
     const candidates = this.backends.filter(isCounted);
     let changed = false;
-    for (const index of outliers(candidates, this.#ejectionSettings)) {
+    for (const [index, reason] of outliers(candidates, this.#ejectionSettings)) {
       const backend = candidates[index];
-      if (backend !== undefined && !backend.isEjected && this.#ejectBackend(backend, nowMs)) changed = true;
+      if (backend !== undefined && !backend.isEjected && this.#ejectBackend(backend, nowMs, reason)) changed = true;
     }
     for (const backend of this.backends) {
       backend.successes = 0;
@@ -300,18 +310,21 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     return changed;
   }
 
-  #ejectBackend(backend: Backend<E>, nowMs: number, forMs?: number): boolean {
+  #ejectBackend(backend: Backend<E>, nowMs: number, reason: EjectionReason, forMs?: number): boolean {
     const counted = this.backends.filter(isCounted);
     const ejected = counted.filter(({ isEjected }) => isEjected).length;
     if (ejected >= maxEjected(counted.length, this.#ejectionSettings.maxPercent)) return false;
     backend.isEjected = true;
     backend.ejectionMultiplier += 1;
     backend.ejectedUntilMs = nowMs + (forMs ?? ejectionMs(backend.ejectionMultiplier, this.#ejectionSettings));
+    backend.ejectionReason = reason;
+    this.onEjection?.(backend.endpoint, ejectionOf(backend, nowMs));
     return true;
   }
 
   #endEjection(backend: Backend<E>, nowMs: number): void {
     backend.isEjected = false;
+    this.onEjection?.(backend.endpoint);
     this.#beginSlowStart(backend, nowMs);
   }
 
@@ -340,6 +353,10 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     for (const backend of this.backends) if (backend.isEjected) dueAtMs = Math.min(dueAtMs, backend.ejectedUntilMs);
     this.dueAtMs = dueAtMs;
   }
+}
+
+function ejectionOf<E extends Endpoint>(backend: Backend<E>, nowMs: number): Ejection {
+  return { reason: backend.ejectionReason, remainingMs: backend.ejectedUntilMs - nowMs };
 }
 
 function levelOf<E extends Endpoint>(backend: Backend<E>, isPanic: boolean): number {

@@ -1,4 +1,5 @@
 import type { CallFailure, ClientConnection, NoRetryReason, RpcError, ServerIdentity } from "@pipit/core";
+import { debug } from "#debug";
 import type { RoutePick } from "../endpoints/route.ts";
 import { isPinnedToInstance, judgeRetry, mayLackMethod, type PinningFacts } from "../policies/retry-policy.ts";
 import type { ClientCall } from "./client-call.ts";
@@ -64,16 +65,23 @@ export class Retrier {
     const unreachable = !wasReached(dispatcher.connection);
     const verdict = judgeRetry({ failure, ...facts, replayable, untried, unreachable, instance });
     const waits = isRejected && waitsForReady(this.#call, route) && replayable && !isPinned;
-    if (verdict === "no" && !waits) return dispatcher.fail(error);
+    if (verdict === "no" && !waits) {
+      debug?.notRetryable(dispatcher, failure);
+      return dispatcher.fail(error);
+    }
     dispatcher.prepareRetry();
     if (verdict === "elsewhere") {
+      debug?.retry(dispatcher, error);
       dispatcher.sendTo(route.pickUntried(options?.hashKey, this.#tried, plan.method), "elsewhere", error);
     } else if (verdict === "again" && failure.streamRefused && this.#transparentCount++ < maxTransparentRetries) {
       // A refused stream is resent without backoff, retry budget or attempt count (gRFC A6).
       dispatcher.uncountAttempt();
+      debug?.retry(dispatcher, error);
       this.#sendAgain(id, error);
-    } else if (waits) dispatcher.waitIn(route, error);
-    else this.#sendLater(error, id, verdict === "again" ? undefined : instance);
+    } else if (waits) {
+      debug?.retry(dispatcher, error);
+      dispatcher.waitIn(route, error);
+    } else this.#sendLater(error, id, verdict === "again" ? undefined : instance);
   }
 
   /** Calls `again` shortly, by when a new connection may have identified its server. */
@@ -107,6 +115,7 @@ export class Retrier {
     const delayMs = plan.core.retryDelayMs(this.#retryCount + 1, plan.retry, error.retryAfterMs);
     const why = !plan.retries ? "retries off" : this.#hasTimeFor(delayMs) ? this.#pay() : "deadline";
     if (why !== undefined) return this.#giveUp(error, why);
+    debug?.retry(dispatcher, error, delayMs);
     this.#retryCount++;
     plan.core.counts.retries++;
     log.decided({ type: "backoff", atMs: elapsedMs, delayMs, asked: error.retryAfterMs !== undefined });
@@ -139,6 +148,7 @@ export class Retrier {
   }
 
   #giveUp(error: RpcError, why: NoRetryReason): void {
+    debug?.noRetry(this.#dispatcher, error, why);
     this.#call.log.decided({ type: "no retry", atMs: this.#call.elapsedMs, why });
     this.#dispatcher.fail(error);
   }

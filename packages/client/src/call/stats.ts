@@ -1,3 +1,4 @@
+import type { Ejection } from "@pipit/balancer";
 import type { ChannelState } from "../endpoints/endpoint-channel.ts";
 import type { Route } from "../endpoints/route.ts";
 import type { ClientCore } from "./client-core.ts";
@@ -24,6 +25,8 @@ export interface ServiceStats {
     readonly state: ChannelState;
     /** Whether the circuit breaker or outlier detection has temporarily ejected the endpoint. */
     readonly isEjected: boolean;
+    /** Why and for how long the endpoint is ejected. Absent unless `isEjected`. */
+    readonly ejection?: Ejection | undefined;
     /** The endpoint's routing tag. A tagged endpoint is listed once the client has made a call with its tag. */
     readonly tag?: string | undefined;
   }[];
@@ -71,12 +74,19 @@ export function statsOf(core: ClientCore): ClientStats {
 /** Lists each service's endpoints. A service may have several balancers; ejection by any of them counts. */
 function servicesOf(routes: Iterable<Route>): ServiceStats[] {
   const services = new Map<string, Map<string, ServiceStats["endpoints"][number]>>();
-  for (const { text, endpoints, ejected } of routes) {
+  for (const { text, endpoints, ejections } of routes) {
     const known = services.get(text) ?? new Map<string, ServiceStats["endpoints"][number]>();
     services.set(text, known);
     for (const { id, address, channel, tag } of endpoints) {
-      const isEjected = ejected.includes(id) || known.get(id)?.isEjected === true;
-      known.set(id, { address, state: channel.state, isEjected, ...(tag !== undefined && { tag }) });
+      if (known.get(id)?.isEjected === true) continue;
+      const [isEjected, ejection] = [ejections.has(id), ejections.get(id)];
+      known.set(id, {
+        address,
+        state: channel.state,
+        isEjected,
+        ...(ejection && { ejection }),
+        ...(tag !== undefined && { tag }),
+      });
     }
   }
   return [...services].map(([target, known]) => ({ target, endpoints: [...known.values()] }));

@@ -1,6 +1,15 @@
-import type { Balancer, Endpoint, EndpointState, Pick as EndpointPick, PolicyBalancer, Result } from "@pipit/balancer";
+import type {
+  Balancer,
+  Ejection,
+  Endpoint,
+  EndpointState,
+  Pick as EndpointPick,
+  PolicyBalancer,
+  Result,
+} from "@pipit/balancer";
 import { type Clock, type Method, type Registry, RpcError } from "@pipit/core";
 import { callListener, isPrintableError, syncResult, warn } from "@pipit/core/internal";
+import { debug } from "#debug";
 import type { Breaker } from "./breaker.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
 import { restartMs } from "./reconnects.ts";
@@ -89,15 +98,16 @@ export class Route implements WaitQueue {
     this.#waiters = waiters;
     this.#pool = (options.balancer as Partial<PolicyBalancer<RouteEndpoint>>).pool;
     this.#breaker = this.#pool && options.breaker;
+    debug?.observe(options.text, this.#pool);
   }
 
   get endpoints(): readonly RouteEndpoint[] {
     return this.#endpoints;
   }
 
-  /** Ids of the endpoints that the circuit breaker or outlier detection has ejected. */
-  get ejected(): readonly string[] {
-    return this.#pool?.stats?.().flatMap(({ id, isEjected }) => (isEjected ? [id] : [])) ?? [];
+  /** The ejected endpoints by id. A custom pool may not describe its ejections. */
+  get ejections(): ReadonlyMap<string, Ejection | undefined> {
+    return new Map(this.#pool?.stats?.().flatMap(({ id, isEjected, ejection }) => (isEjected ? [[id, ejection]] : [])));
   }
 
   /** Whether name resolution has returned a list of endpoints, which may be empty. */

@@ -165,6 +165,8 @@ holdsEverywhere((it) => {
       const leftOut = client.stats().services?.map(({ endpoints }) => endpoints.filter(({ isEjected }) => isEjected));
       const addresses = leftOut?.map((endpoints) => endpoints.map(({ address }) => address));
       assert.deepEqual(addresses, [ejection === false ? [] : [bad]]);
+      const reasons = leftOut?.flat().map((endpoint) => endpoint.ejection?.reason);
+      assert.deepEqual(reasons, ejection === false ? [] : ["failure_percentage"]);
       return failed;
     };
     const rule = { threshold: 85, minEndpoints: 4, minCalls: 5 };

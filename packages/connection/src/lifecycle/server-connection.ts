@@ -1,4 +1,5 @@
 import { type ByteStream, RpcError, type ServeOptions, type StreamPeer, type WireConnection } from "@pipit/core";
+import { debugLog } from "@pipit/core/internal";
 import { Connection } from "./connection.ts";
 import { CloseTimer } from "../liveness/close-timer.ts";
 import { keepaliveTimeout } from "../liveness/keepalive.ts";
@@ -79,6 +80,7 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
   }
 
   protected override release(reason: RpcError): void {
+    if (!this.closed) debugLog?.(`connection from ${this.peer.address}: closed: ${reason.message}`);
     super.release(reason);
     this.gate?.open();
   }

@@ -1,5 +1,5 @@
 import { type ListenOptions, RpcError, type StreamPeer } from "@pipit/core";
-import { startPeerTimeout } from "@pipit/core/internal";
+import { debugLog, startPeerTimeout } from "@pipit/core/internal";
 
 /**
  * Runs the server's `authenticate` hook with a timeout, and returns the peer's identity.
@@ -15,6 +15,8 @@ export async function authenticatePeer(peer: StreamPeer, { acceptor, clock, limi
     });
     return await Promise.race([acceptor.authenticate?.(peer), late]);
   } catch (error) {
+    // Without the error, whose text may quote the peer's credentials.
+    debugLog?.(`connection from ${peer.address}: rejected by authenticate`);
     if (acceptor.onConnectionRejected !== undefined) acceptor.onConnectionRejected(peer, error);
     // oxlint-disable-next-line typescript/no-deprecated -- acceptors written for earlier releases have only this name
     else acceptor.onTurnedAway?.(peer, error);

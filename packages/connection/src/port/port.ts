@@ -11,6 +11,7 @@ import {
   type Wire,
   type WireConnection,
 } from "@pipit/core";
+import { debugLog } from "@pipit/core/internal";
 import { authenticatePeer } from "./authenticate-peer.ts";
 import { SharedConnection } from "./shared-connection.ts";
 
@@ -117,6 +118,7 @@ class Port implements Listener {
   /** A peer connected: authenticates it, then serves it. */
   async accept(stream: ByteStream): Promise<void> {
     const { acceptor, maxConnections = Number.POSITIVE_INFINITY } = this.#options;
+    debugLog?.(`connection from ${stream.peer.address}: accepted`);
     this.#acceptCount++;
     if (this.#connections.size - this.#rejected + this.#authenticating.size >= maxConnections) {
       return this.#reject(stream, maxConnections);
@@ -159,6 +161,7 @@ class Port implements Listener {
    * elsewhere at no cost. Health probes are still answered. The peer is not authenticated.
    */
   #reject(stream: ByteStream, maxConnections: number): void {
+    debugLog?.(`connection from ${stream.peer.address}: rejected at maxConnections`);
     if (this.#rejected >= maxRejected) return stream.destroy();
     this.#rejected++;
     const connection = this.#connect(stream, undefined, () => void this.#rejected--);

@@ -1,6 +1,7 @@
 import type { InstanceState, InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
 import { checkOptions, messageOf, type OptionNames } from "@pipit/core/internal";
 import { bindContext } from "../support/bind-context.ts";
+import { withDebugLog } from "../support/debug-log.ts";
 import { guardListener } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
 import { type DnsEndpoint, DnsLookup, type DnsResolver, type DnsRound, parseDnsQuery } from "./dns-lookup.ts";
@@ -99,7 +100,7 @@ class DnsRegistry implements Registry {
       nameOf: (service) => nameIn(names, service),
       resolver: options.resolver ?? systemResolver(),
       inOwnContext: bindContext((run) => run()),
-      onEvent: guardListener(options.onEvent) ?? warnOfMissingAddress,
+      onEvent: withDebugLog("DNS", guardListener(options.onEvent) ?? warnOfMissingAddress),
       timeoutMs: options.lookupTimeoutMs ?? defaultLookupTimeoutMs,
       maxInstances: options.maxInstances ?? defaultMaxInstances,
       clock: options.clock ?? systemClock,

@@ -1,6 +1,6 @@
 import type { Clock } from "../system/clock.ts";
 import type { EntrySession, WatchListener, RegistryDriver } from "../remote/driver.ts";
-import { encodeEntry, entryName, pathPart } from "../remote/entry-format.ts";
+import { encodeEntry, entryName, fromPathParts, pathPart } from "../remote/entry-format.ts";
 import { EntryList } from "../remote/entry-list.ts";
 import { type EtcdClient, EtcdError, etcdCodes } from "./etcd-client.ts";
 
@@ -32,6 +32,7 @@ export function etcdDriver({ client, server, prefix, ttlMs, clock }: EtcdDriverO
     server,
     ttlMs,
     openSession: () => openSession(client, folderOf, ttlMs, clock),
+    services: () => services(client, prefix),
     follow: (service, listener, signal) => follow(client, folderOf(service), service, listener, signal),
     close: () => client.close(),
   };
@@ -87,6 +88,14 @@ async function openSession(
       await client.call("/v3/lease/revoke", { ID: lease });
     },
   };
+}
+
+async function services(client: EtcdClient, prefix: string): Promise<string[]> {
+  // Service names are escaped to printable ASCII, which sorts before DEL.
+  const range = { key: base64(`${prefix}!`), range_end: base64(`${prefix}\x7f`), keys_only: true };
+  const { kvs = [] } = await client.call<{ kvs?: KeyValue[] }>("/v3/kv/range", range);
+  const paths = kvs.map(({ key }) => text(key).slice(prefix.length).split("/"));
+  return fromPathParts(paths.flatMap((path) => (path.length === 2 ? path.slice(0, 1) : [])));
 }
 
 async function follow(

@@ -9,6 +9,7 @@ import {
 } from "@pipit/core";
 import { checkKeys, checkOptions, formatAddress, isLoopback, toHex } from "@pipit/core/internal";
 import { bindContext } from "../support/bind-context.ts";
+import { withDebugLog } from "../support/debug-log.ts";
 import { guardListener } from "../support/user-function.ts";
 import { parseIpPort } from "../support/address.ts";
 import { builtin } from "../system/builtin.ts";
@@ -95,7 +96,10 @@ class SocketGossipRegistry implements GossipRegistry {
     this.#host = options.host ?? "127.0.0.1";
     this.#advertise = options.advertise ?? this.#host;
     this.id = options.id ?? defaultMemberId(this.#random);
-    this.#listener = guardListener(options.onEvent) ?? warnOnce((text) => process.emitWarning(text));
+    this.#listener = withDebugLog(
+      "gossip",
+      guardListener(options.onEvent) ?? warnOnce((text) => process.emitWarning(text)),
+    );
     checkGossipOptions(
       { ...options, seeds },
       {

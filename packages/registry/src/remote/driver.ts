@@ -28,6 +28,8 @@ export interface RegistryDriver {
   openSession?(): Promise<EntrySession>;
   /** Checks that the driver can look up the service. @throws TypeError if its options do not cover the service */
   assertService?(service: string): void;
+  /** Lists the names of all registered services, for the command line. */
+  services?(): Promise<readonly string[]>;
   /** Watches a service until `signal` aborts. Rejects if the connection is lost, and is then called again. */
   follow(service: string, listener: WatchListener, signal: AbortSignal): Promise<void>;
   /** Closes all connections. Called after all sessions are closed. */

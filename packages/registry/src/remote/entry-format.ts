@@ -43,3 +43,15 @@ export function entryName({ instance }: RemoteEntry): string {
 export function pathPart(text: string): string {
   return encodeURIComponent(text).replace(/^\.+$/, (dots) => "%2E".repeat(dots.length));
 }
+
+/** The distinct texts whose {@link pathPart} is among `parts`. Skips parts that another program has written. */
+export function fromPathParts(parts: readonly string[]): string[] {
+  return [...new Set(parts)].flatMap((part) => {
+    try {
+      const text = decodeURIComponent(part);
+      return text !== "" && pathPart(text) === part ? [text] : [];
+    } catch {
+      return [];
+    }
+  });
+}

@@ -9,6 +9,7 @@ import {
   type WatchOptions,
 } from "@pipit/core";
 import { messageOf } from "@pipit/core/internal";
+import { withDebugLog } from "../support/debug-log.ts";
 import { guardListener } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
 import { assertReachable, createInstance } from "../instances/instance.ts";
@@ -39,6 +40,11 @@ export function remoteRegistry(driver: RegistryDriver, options: RemoteRegistryOp
   return new RemoteRegistry(driver, options);
 }
 
+/** Lists the services of a registry that {@link remoteRegistry} created. Some may have no instances. */
+export function listServices(registry: Registry): Promise<readonly string[]> {
+  return (registry as RemoteRegistry).services();
+}
+
 class RemoteRegistry implements Registry {
   readonly #driver: RegistryDriver;
   readonly #options: RemoteRegistryOptions;
@@ -66,7 +72,7 @@ class RemoteRegistry implements Registry {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
     this.#random = options.random ?? systemRandom;
-    this.#onEvent = guardListener(options.onEvent) ?? warnOnce(driver.server);
+    this.#onEvent = withDebugLog(driver.server, guardListener(options.onEvent) ?? warnOnce(driver.server));
     this.#owner = `${this.#random.u32().toString(36)}${this.#random.u32().toString(36)}`;
     this.#hub = new SnapshotHub({
       maxWatchers: options.maxWatchers,
@@ -126,6 +132,17 @@ class RemoteRegistry implements Registry {
       }),
     );
     return holdProcess(snapshot);
+  }
+
+  /** Implements {@link listServices}. */
+  async services(): Promise<readonly string[]> {
+    const { server } = this.#driver;
+    try {
+      if (this.#driver.services === undefined) throw new Error("this registry cannot list them");
+      return await holdProcess(this.#driver.services());
+    } catch (cause) {
+      throw new Error(`Cannot list the services in ${server}: ${messageOf(cause)}`, { cause });
+    }
   }
 
   unavailableReason(service: string): string | undefined {

@@ -1,5 +1,5 @@
 import type { EntrySession, WatchListener, RegistryDriver, RemoteEntry } from "../remote/driver.ts";
-import { encodeEntry, entryName, pathPart } from "../remote/entry-format.ts";
+import { encodeEntry, entryName, fromPathParts, pathPart } from "../remote/entry-format.ts";
 import { EntryList } from "../remote/entry-list.ts";
 import type { ZooKeeperClient } from "./client.ts";
 
@@ -19,6 +19,7 @@ export function zooKeeperDriver({ client, server, root, ttlMs }: ZooKeeperDriver
     server,
     ttlMs,
     openSession: () => openSession(client, folderOf),
+    services: async () => fromPathParts(await client.children(root)),
     follow: (service, listener, signal) => follow(client, folderOf(service), service, listener, signal),
     close: () => client.close(),
   };

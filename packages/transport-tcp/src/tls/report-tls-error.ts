@@ -1,4 +1,4 @@
-import { callListener, keepScope } from "@pipit/core/internal";
+import { callListener, debugLog, keepScope } from "@pipit/core/internal";
 import type { TlsErrorEvent, TlsOptions } from "./tls-options.ts";
 
 /** Reports a TLS handshake or certificate reload error, with the client certificate's error code if there is one. */
@@ -13,6 +13,7 @@ export function tlsErrorReporter({ onTlsError }: TlsOptions): ReportTlsError {
   const scope = keepScope();
   const warned = new Set<string>();
   return (event, certificateFault) => {
+    debugLog?.(`tls ${event.type}: ${event.error.message}`);
     if (onTlsError !== undefined) return scope.runInAsyncScope(callListener, undefined, () => onTlsError(event));
     if (event.type === "reload") {
       process.emitWarning(`Cannot reload the TLS certificate, keeping the previous one: ${event.error.message}`);
