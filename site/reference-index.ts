@@ -21,7 +21,11 @@ const tasks: readonly Task[] = [
   ["Discover servers", /^(registry\/|core\/.*registry)/, "dnsRegistry kubernetesRegistry gossipRegistry etcdRegistry"],
   ["Balance load", /^balancer\//, "peakEwma roundRobin"],
   ["Use TLS, TCP and UDP", /^transport-/, "tcp TlsOptions udp"],
-  ["Serve HTTP and browsers", /^http\//, "http httpHandler createLocals createFetchClient webSocket toOpenApi"],
+  [
+    "Serve HTTP and browsers",
+    /^http\//,
+    "http httpHandler createLocals createLocalClient createFetchClient webSocket toOpenApi",
+  ],
   ["Use gRPC and Protobuf", /^(grpc|protobuf|idl)\//, "grpc grpcClient loadProto protobuf"],
   ["Use Thrift", /^thrift\//, "thrift thriftHttp loadThrift thriftCodec"],
   ["Use Dubbo", /^dubbo\//, "dubbo hessian"],

@@ -174,7 +174,10 @@ createServer({ identify: () => ({ sub: "ada" }) });
 
 // The user may be undefined in public methods and in interceptors, and nowhere else.
 const Blog = service("types.Blog", { read: unary(string, string), write: unary(string, string) });
-const mixed = createServer({ identify: (_) => accounts.get(""), publicMethods: [[Blog, "read"], Greeter] })
+const mixed = createServer({
+  identify: ({ method }) => accounts.get(method.name),
+  publicMethods: [[Blog, "read"], Greeter],
+})
   .use((request, next) => (same<typeof request.user, Account | undefined>(true), next(request)))
   .handle(Blog, {
     read: (text, { user }) => (same<typeof user, Account | undefined>(true), text),

@@ -7,7 +7,7 @@ import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { dubbo } from "@pipit/dubbo";
 import { grpc } from "@pipit/grpc";
-import { http, httpHandler } from "@pipit/http";
+import { createLocalClient, http, httpHandler } from "@pipit/http";
 import { createFetchClient } from "@pipit/http/client";
 import { parseProto } from "@pipit/protobuf";
 import type { Transport } from "@pipit/protocol";
@@ -55,6 +55,7 @@ const waysIn: Record<string, { readonly open: Open; readonly except?: Readonly<R
   "mounted Node handler": { open: inApplication(http, "http://"), except: mountedHttp },
   "mounted WebSocket": { open: inApplication(webSocket, "ws://"), except: mounted },
   "mounted fetch handler": { open: byFetch, except: mountedHttp },
+  "local client": { open: inProcess, except: mountedHttp },
   UDP: { open: onPort(udp), except: { "the metadata limit": "a datagram is smaller than the lowest limit" } },
   "memory()": { open: inMemory },
 };
@@ -74,6 +75,10 @@ const guards: Record<string, Guard> = {
     codes: ["unavailable", "unauthenticated"],
   },
   identify: { options: (allows) => ({ identify: () => allows && "ada" }), codes: ["unauthenticated"] },
+  publicMethods: {
+    options: (allows) => ({ identify: () => undefined, publicMethods: allows ? services : [[Shop], [Health]] }),
+    codes: ["unauthenticated"],
+  },
   authorize: { options: (allows) => ({ authorize: async () => allows }), codes: ["permission_denied"] },
   "an interceptor": {
     interceptor: (allows) => (request, next) =>
@@ -165,7 +170,7 @@ type Open = (server: Server, t: TestContext, connect: Connect) => Promise<Caller
 type Connect = (target: string, transport: Transport) => Caller;
 
 function buy(caller: Caller, options: CallOptions): Promise<unknown> {
-  return caller(Shop, "buy", { text: "gift card" }, { ...options, idempotencyKey: "cart-7" });
+  return caller(Shop, "buy", { text: "gift card" }, { ...options, idempotencyKey: "cart-7-of-an-anonymous-caller" });
 }
 
 /** Handlers and a reply store that count runs and waiting duplicates. If `holds`, handlers wait for `release`. */
@@ -214,6 +219,11 @@ async function byFetch(server: Server): Promise<Caller> {
   const rpc = httpHandler(server, { services });
   const fetch = (url: string, init: RequestInit): Promise<Response> => rpc.fetch(new Request(url, init));
   return (contract, ...call) => invoke(createFetchClient(contract, { url: "http://127.0.0.1", fetch }), ...call);
+}
+
+async function inProcess(server: Server): Promise<Caller> {
+  const rpc = httpHandler(server, { services });
+  return (contract, ...call) => invoke(createLocalClient(contract, rpc), ...call);
 }
 
 async function inMemory(server: Server, _t: TestContext, connect: Connect): Promise<Caller> {

@@ -39,6 +39,9 @@ export interface MountOptions<A extends unknown[] = []> extends HttpHandlerOptio
   readonly locals?: Locals<unknown, A> | undefined;
 }
 
+/** The key of a handler's option `basePath`. Registered, because Next.js bundles Pipit once for pages and once for routes. */
+export const basePathKey: unique symbol = Symbol.for("pipit.basePath") as never;
+
 const optionNames: OptionNames<MountOptions> = { ...handlerOptionNames, locals: 1 };
 
 /**
@@ -74,7 +77,7 @@ export function httpHandler<A extends unknown[] = []>(
     prepare(settings, listening.acceptor);
     return (mount = new Mount(new Router(settings, listening)));
   });
-  return {
+  const handler: HttpHandler<A> = {
     node: (request, response, ...args) =>
       mount.serveNode(request, response, captureRequest(locals, [request, ...args])),
     fetch: (request, ...args) =>
@@ -82,6 +85,7 @@ export function httpHandler<A extends unknown[] = []>(
     upgrade: (request, socket, head, ...args) =>
       mount.upgrade([request, socket, head], captureRequest(locals, [request, ...args])),
   };
+  return Object.assign(handler, { [basePathKey]: settings.basePath });
 }
 
 /** How long a shutdown waits for requests on the connections that a closed application still has, in milliseconds. */
