@@ -86,8 +86,13 @@ const sources: readonly OptionSource[] = [
   { heading: "thriftUdp(options)", file: "packages/thrift/src/udp/thrift-udp.ts", name: "ThriftUdpOptions" },
   {
     heading: "dubboRegistry(options)",
-    file: "packages/dubbo/src/registry/dubbo-registry.ts",
+    file: "packages/dubbo/src/registry/zookeeper/dubbo-registry.ts",
     name: "DubboRegistryOptions",
+  },
+  {
+    heading: "Shared by Dubbo's registries",
+    file: "packages/dubbo/src/registry/provider-options.ts",
+    name: "DubboServiceOptions",
   },
   {
     heading: "gossipRegistry(options)",

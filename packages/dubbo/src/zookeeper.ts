@@ -1,3 +1,3 @@
 /// <reference types="node" preserve="true" />
-export { dubboRegistry, type DubboRegistryOptions } from "./registry/dubbo-registry.ts";
-export type { RegisterMode } from "./registry/provider-session.ts";
+export { dubboRegistry, type DubboRegistryOptions } from "./registry/zookeeper/dubbo-registry.ts";
+export type { RegisterMode } from "./registry/provider-options.ts";

@@ -3,9 +3,9 @@ import { tagName } from "../calls/provider-target.ts";
 import type { DubboUrl } from "./dubbo-url.ts";
 
 /*
- * Dubbo 3's application-level discovery. `/services/{application}/{id}` stores an instance as JSON: its address and
- * metadata revision. The metadata lists the services that instances of that revision export.
- * `/dubbo/mapping/{interface}` lists the applications that export a service.
+ * Dubbo 3's application-level discovery has three records. An instance has an address and a metadata revision. The
+ * metadata lists the services that instances of that revision export. A mapping lists the applications that export a
+ * service.
  */
 
 /** An instance of a Dubbo 3 application. */
@@ -34,7 +34,7 @@ export interface ApplicationService {
   readonly parameters: ReadonlyMap<string, string>;
 }
 
-/** Dubbo's keys in the metadata map of an application instance's ZooKeeper record. */
+/** Dubbo's keys in the metadata map of an application instance's record. */
 const names = {
   revision: "dubbo.metadata.revision",
   storage: "dubbo.metadata.storage-type",
@@ -42,15 +42,22 @@ const names = {
   service: "dubbo.metadata-service.url-params",
 } as const;
 
+/** An application instance as a registry server stores it. */
+export interface InstanceRecord {
+  readonly host: string;
+  readonly port: number;
+  readonly metadata: Readonly<Record<string, string>>;
+}
+
 /**
- * Parses an instance znode.
+ * Validates and parses an instance's record.
  * @throws TypeError or SyntaxError if it is not a Dubbo 3 instance
  */
-export function decodeInstance(data: string, application: string): ApplicationInstance {
-  const { address, port, payload } = fieldsOf(JSON.parse(data));
-  const metadata = fieldsOf(fieldsOf(payload)["metadata"]);
+export function readInstance(application: string, record: Record<keyof InstanceRecord, unknown>): ApplicationInstance {
+  const { host, port } = record;
+  const metadata = fieldsOf(record.metadata);
   const revision = metadata[names.revision];
-  if (typeof address !== "string" || !isPort(port) || typeof revision !== "string") {
+  if (typeof host !== "string" || !isPort(port) || typeof revision !== "string") {
     throw new TypeError(`Expected a Dubbo 3 instance with an address, a port and a ${names.revision}`);
   }
   const reported = metadata[names.service];
@@ -59,7 +66,7 @@ export function decodeInstance(data: string, application: string): ApplicationIn
   const scheme = asked["protocol"];
   return {
     application,
-    host: address,
+    host,
     port,
     revision,
     metadataService: typeof scheme === "string" && isPort(askedPort) ? { scheme, port: askedPort } : undefined,
@@ -67,7 +74,7 @@ export function decodeInstance(data: string, application: string): ApplicationIn
   };
 }
 
-/** Parses an application's metadata, from ZooKeeper or from `MetadataService`. */
+/** Parses an application's metadata, from the registry server or from `MetadataService`. */
 export function readMetadata(metadata: unknown): readonly ApplicationService[] {
   return Object.values(fieldsOf(fieldsOf(metadata)["services"])).flatMap((value): ApplicationService[] => {
     const { name, protocol, path, port, params, version, group } = fieldsOf(value);
@@ -102,55 +109,39 @@ export function urlsOf(
     }));
 }
 
-/** The ZooKeeper data for an instance that exports one service. */
+/** The records of a local application instance. */
 export interface DescribedInstance {
-  /** Name of the ZooKeeper node that registers the instance. The node's content is `data`. */
-  readonly id: string;
-  readonly data: string;
-  /** Hash of the `metadata` JSON, and the name of the ZooKeeper node that stores that JSON. */
+  readonly record: InstanceRecord;
+  /** Hash of the `metadata` JSON, under which the registry server stores that JSON. */
   readonly revision: string;
   readonly metadata: string;
 }
 
-/**
- * Builds the ZooKeeper data for an application instance.
- *
- * @param urls the provider URLs of one service, one per protocol
- * @param sinceMs the registration time
- */
-export function describeInstance(
-  application: string,
-  urls: readonly [DubboUrl, ...DubboUrl[]],
-  sinceMs: number,
-): DescribedInstance {
-  const [{ host, port, service, parameters }] = urls;
+/** Builds the records of an application instance from the provider URLs of one port. */
+export function describeInstance(application: string, urls: readonly [DubboUrl, ...DubboUrl[]]): DescribedInstance {
+  const [{ host, port, parameters }] = urls;
   const describe = (revision: string): string =>
     JSON.stringify({ app: application, revision, services: servicesOf(urls) });
   const revision = createHash("sha256").update(describe("")).digest("hex").slice(0, 32);
-  const id = `${host}:${port}:${encodeURIComponent(service)}`;
-  const endpoints = urls.map((url) => ({ port: url.port, protocol: url.scheme }));
-  const instance = {
-    name: application,
-    id,
-    address: host,
-    port,
-    sslPort: null,
-    payload: {
-      "@class": "org.apache.dubbo.registry.zookeeper.ZookeeperInstance",
-      id,
-      name: application,
-      metadata: {
-        [names.endpoints]: JSON.stringify(endpoints),
-        [names.revision]: revision,
-        [names.storage]: "remote",
-        ...Object.fromEntries([...parameters].filter(isOwn)),
-      },
-    },
-    registrationTimeUTC: sinceMs,
-    serviceType: "DYNAMIC",
-    uriSpec: null,
+  const endpoints = Array.from(new Set(urls.map(({ scheme }) => scheme)), (protocol) => ({ port, protocol }));
+  const metadata = {
+    [names.endpoints]: JSON.stringify(endpoints),
+    [names.revision]: revision,
+    [names.storage]: "remote",
+    ...Object.fromEntries([...parameters].filter(isOwn)),
   };
-  return { id, data: JSON.stringify(instance), revision, metadata: describe(revision) };
+  return { record: { host, port, metadata }, revision, metadata: describe(revision) };
+}
+
+/** Returns the names of the applications in a service's mapping. */
+export function applicationsIn(mapping: string): string[] {
+  return mapping.split(",").flatMap((name) => name.trim() || []);
+}
+
+/** Adds an application to a service's mapping. Undefined if it is there already. As in Java, none is ever removed. */
+export function mappingWith(mapping: string, application: string): string | undefined {
+  const known = applicationsIn(mapping);
+  return known.includes(application) ? undefined : [...known, application].join();
 }
 
 /** Builds the metadata's `services` map, keyed by `group/service:version:protocol`. */
@@ -168,7 +159,8 @@ function isOwn([name]: readonly [string, string]): boolean {
   return name.startsWith(ownPrefix);
 }
 
-function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+/** Returns the fields of a parsed JSON value, or none if it is not an object. */
+export function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null ? (value as Readonly<Record<string, unknown>>) : {};
 }
 

@@ -1,30 +1,27 @@
 import { systemClock } from "@pipit/core";
-import type { ZooKeeperClient } from "@pipit/registry/internal";
-import { type ApplicationInstance, type ApplicationService, decodeInstance, urlsOf } from "./application-instance.ts";
+import { type ApplicationInstance, type ApplicationService, urlsOf } from "./application-instance.ts";
 import { encodeUrl } from "./dubbo-url.ts";
 import type { MetadataReader } from "./metadata-reader.ts";
+import type { ProviderStore, StoreWatch } from "./provider-store.ts";
 
 /** Delay before a failed metadata request is retried, in milliseconds. */
 const retryMs = 5_000;
 
 /** Options of {@link ApplicationProviders}. */
 export interface ApplicationProvidersOptions {
-  readonly client: ZooKeeperClient;
+  readonly store: ProviderStore;
   readonly metadata: MetadataReader;
-  /** The application's znode, whose children are its instances. */
-  readonly folder: string;
   readonly application: string;
   readonly service: string;
   /** Receives the provider URLs of the service. `isComplete` is false while metadata is still loading. */
   readonly onUrls: (urls: readonly string[], isComplete: boolean) => void;
-  readonly onIgnored: (name: string, error: unknown) => void;
+  readonly watch: StoreWatch;
 }
 
 /** Watches the instances of one application that export a service. */
 export class ApplicationProviders {
   readonly #options: ApplicationProvidersOptions;
-  /** Instances by znode name. */
-  readonly #instances = new Map<string, ApplicationInstance>();
+  #instances: readonly ApplicationInstance[] = [];
   /** Exported services by metadata revision; undefined until loaded. */
   readonly #services = new Map<string, readonly ApplicationService[] | undefined>();
   readonly #loading = new Set<string>();
@@ -36,41 +33,26 @@ export class ApplicationProviders {
   }
 
   /**
-   * Watches the application's instances in ZooKeeper, and reports their provider URLs, until `signal` aborts.
+   * Watches the application's instances, and reports their provider URLs, until the watch's signal aborts.
    *
-   * @throws Error if the ZooKeeper connection breaks
+   * @throws Error if the connection breaks
    */
-  async follow(signal: AbortSignal): Promise<void> {
-    const { client, folder } = this.#options;
+  async run(): Promise<void> {
+    const { store, application, watch } = this.#options;
+    const onInstances = (instances: readonly ApplicationInstance[]): void => {
+      this.#instances = instances;
+      this.#notify();
+    };
     try {
-      for await (const changed of client.changes(folder, signal)) {
-        const names =
-          changed.size === 0
-            ? await client.children(folder)
-            : Array.from(changed, (path) => path.slice(folder.length + 1));
-        await Promise.all(names.map((name) => this.#read(name)));
-        this.#notify();
-      }
+      await store.watchApplication(application, onInstances, watch);
     } finally {
       this.#hasEnded = true;
       for (const cancel of this.#retries) cancel();
     }
   }
 
-  async #read(name: string): Promise<void> {
-    const { client, folder, application, onIgnored } = this.#options;
-    const node = await client.read(`${folder}/${name}`, (error) => onIgnored(name, error));
-    this.#instances.delete(name);
-    if (node === undefined) return;
-    try {
-      this.#instances.set(name, decodeInstance(node.data, application));
-    } catch (error) {
-      onIgnored(name, error);
-    }
-  }
-
   #notify(): void {
-    const instances = [...this.#instances.values()];
+    const instances = this.#instances;
     const revisions = new Set(instances.map(({ revision }) => revision));
     for (const revision of this.#services.keys()) if (!revisions.has(revision)) this.#services.delete(revision);
     for (const revision of revisions) if (!this.#services.has(revision)) void this.#load(revision);
@@ -80,8 +62,8 @@ export class ApplicationProviders {
   }
 
   async #load(revision: string): Promise<void> {
-    const { metadata, onIgnored, application } = this.#options;
-    const [first, ...others] = Array.from(this.#instances.values()).filter((one) => one.revision === revision);
+    const { metadata, watch, application } = this.#options;
+    const [first, ...others] = this.#instances.filter((one) => one.revision === revision);
     if (first === undefined) return;
     this.#services.set(revision, undefined);
     this.#loading.add(revision);
@@ -90,7 +72,7 @@ export class ApplicationProviders {
       if (this.#services.has(revision)) this.#services.set(revision, services);
     } catch (error) {
       if (this.#hasEnded) return;
-      onIgnored(`${application} ${revision}`, error);
+      watch.onIgnored(`${application} ${revision}`, error);
       const cancel = systemClock.after(
         retryMs,
         () => {

@@ -25,7 +25,7 @@ const MetadataService = service("org.apache.dubbo.metadata.MetadataService", {
 /** Requests an instance's metadata from its `MetadataService`. Rejects if it has none or the call fails. */
 export function fetchMetadata({ application, host, revision, metadataService }: ApplicationInstance): Promise<unknown> {
   if (metadataService === undefined) {
-    const text = `Neither ZooKeeper nor a MetadataService has the metadata of ${application}, revision ${revision}`;
+    const text = `Neither the registry nor a MetadataService has the metadata of ${application}, revision ${revision}`;
     return Promise.reject(new Error(text));
   }
   const { scheme, port } = metadataService;

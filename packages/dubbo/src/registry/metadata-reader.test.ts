@@ -3,7 +3,6 @@ import { test } from "node:test";
 import { any, string } from "@pipit/codec";
 import { dubbo } from "@pipit/dubbo";
 import { service, unary } from "@pipit/core";
-import type { ZooKeeperClient } from "@pipit/registry/internal";
 import { createServer } from "@pipit/server";
 import type { ApplicationInstance } from "./application-instance.ts";
 import { MetadataReader } from "./metadata-reader.ts";
@@ -16,13 +15,11 @@ function instanceAt(port: number): ApplicationInstance {
   return { application: "users", host: "127.0.0.1", port, revision: "r1", metadataService, own: new Map() };
 }
 
-/** A ZooKeeper in which these nodes are. */
-function zooKeeper(nodes: Readonly<Record<string, string>>): ZooKeeperClient {
-  const read = async (path: string): Promise<unknown> => (path in nodes ? { data: nodes[path] } : undefined);
-  return { read } as unknown as ZooKeeperClient;
+function readerOf(stored: Readonly<Record<string, string>>): MetadataReader {
+  return new MetadataReader({ readMetadata: async (application, revision) => stored[`${application}/${revision}`] });
 }
 
-test("metadata that are not in ZooKeeper come from an instance that lives", async (t) => {
+test("metadata that are not in the registry come from an instance that lives", async (t) => {
   let asked = 0;
   const server = createServer().handle(MetadataService, {
     getMetadataInfo(revision) {
@@ -35,7 +32,7 @@ test("metadata that are not in ZooKeeper come from an instance that lives", asyn
   const closed = createServer();
   const gone = await closed.listen({ transport: dubbo() });
   await closed.close();
-  const reader = new MetadataReader(zooKeeper({}), "/dubbo");
+  const reader = readerOf({});
   await assert.rejects(reader.read([instanceAt(gone.port)]), /refused/);
   const found = await reader.read([instanceAt(gone.port), instanceAt(port)]);
   assert.deepEqual(found, [
@@ -51,9 +48,9 @@ test("metadata that are not in ZooKeeper come from an instance that lives", asyn
   assert.equal(asked, 1, "a revision never changes");
 });
 
-test("metadata come from ZooKeeper if they are there, and an instance that cannot tell them is named", async () => {
-  const reader = new MetadataReader(zooKeeper({ "/dubbo/metadata/users/r1": JSON.stringify({ services }) }), "/dubbo");
+test("metadata come from the registry if they are there, and an instance that cannot tell them is named", async () => {
+  const reader = readerOf({ "users/r1": JSON.stringify({ services }) });
   const silent = { ...instanceAt(1), metadataService: undefined };
   assert.equal((await reader.read([silent]))[0]?.service, "org.acme.UserService");
-  await assert.rejects(new MetadataReader(zooKeeper({}), "/dubbo").read([silent]), /metadata of users, revision r1/);
+  await assert.rejects(readerOf({}).read([silent]), /metadata of users, revision r1/);
 });

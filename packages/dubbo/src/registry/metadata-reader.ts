@@ -1,27 +1,25 @@
-import type { ZooKeeperClient } from "@pipit/registry/internal";
 import { type ApplicationInstance, type ApplicationService, readMetadata } from "./application-instance.ts";
 import { fetchMetadata } from "./fetch-metadata.ts";
+import type { ProviderStore } from "./provider-store.ts";
 
 /** Maximum number of Dubbo metadata revisions (versions of an application's service list) that are cached. */
 const maxRevisions = 1_000;
 
-/** Maximum instances asked for their metadata per attempt. A crashed instance stays in ZooKeeper for a minute. */
+/** Maximum instances asked for their metadata per attempt. A crashed instance stays registered for a minute. */
 const maxQueried = 3;
 
 /** Loads the list of services that a Dubbo application exports, and caches it by its immutable metadata revision. */
 export class MetadataReader {
-  readonly #client: ZooKeeperClient;
-  readonly #root: string;
+  readonly #store: Pick<ProviderStore, "readMetadata">;
   readonly #known = new Map<string, Promise<readonly ApplicationService[]>>();
   /** Count of failed metadata requests. Used as an offset into the instances, so that a retry asks different ones. */
   #failures = 0;
 
-  constructor(client: ZooKeeperClient, root: string) {
-    this.#client = client;
-    this.#root = root;
+  constructor(store: Pick<ProviderStore, "readMetadata">) {
+    this.#store = store;
   }
 
-  /** Loads the services that the instances export. @throws Error if neither ZooKeeper nor an instance reports them */
+  /** Loads the services that the instances export. @throws Error if neither the store nor an instance has them */
   read(instances: readonly [ApplicationInstance, ...ApplicationInstance[]]): Promise<readonly ApplicationService[]> {
     const [{ application, revision }] = instances;
     const key = `${application}/${revision}`;
@@ -39,8 +37,8 @@ export class MetadataReader {
     instances: readonly [ApplicationInstance, ...ApplicationInstance[]],
   ): Promise<readonly ApplicationService[]> {
     const [{ application, revision }] = instances;
-    const node = await this.#client.read(`${this.#root}/metadata/${application}/${revision}`);
-    if (node !== undefined && node.data !== "") return readMetadata(JSON.parse(node.data));
+    const stored = await this.#store.readMetadata(application, revision);
+    if (stored !== undefined && stored !== "") return readMetadata(JSON.parse(stored));
     const from = this.#failures % instances.length;
     let failure: unknown;
     for (const instance of [...instances.slice(from), ...instances.slice(0, from)].slice(0, maxQueried)) {

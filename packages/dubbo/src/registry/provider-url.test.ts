@@ -3,11 +3,12 @@ import { test } from "node:test";
 import { inspect } from "node:util";
 import { createInstance } from "@pipit/registry/internal";
 import { registeredTarget } from "../calls/provider-target.ts";
-import { describeInstance, decodeInstance, readMetadata, urlsOf } from "./application-instance.ts";
+import { describeInstance, readMetadata, urlsOf } from "./application-instance.ts";
 import { decodeUrl, type DubboUrl, encodeUrl } from "./dubbo-url.ts";
 import { readOverrides, unappliedPart } from "./override.ts";
 import { ProviderList } from "./provider-list.ts";
 import { decodeProvider, providerParameters, type ConsumerSettings, servedSchemes } from "./provider-url.ts";
+import { decodeInstance, encodeInstance } from "./zookeeper/instance-node.ts";
 
 const service = "org.acme.UserService";
 const any = { application: "shop", version: undefined, group: undefined, overrides: [] };
@@ -111,8 +112,8 @@ test("what is no provider is reported, and left out", () => {
 });
 
 test("an instance of an application has the same providers as those that are registered by interface", () => {
-  const described = describeInstance("users", urls, 7);
-  const read = decodeInstance(described.data, "users");
+  const described = describeInstance("users", urls);
+  const read = decodeInstance(encodeInstance("users", "a1", described.record, 7), "users");
   assert.equal(read.revision, described.revision);
   const found = urlsOf(read, readMetadata(JSON.parse(described.metadata)), service);
   const list: (typeof entry)[][] = [];
@@ -133,7 +134,7 @@ test("what an instance serves names its revision, and who serves it does not", (
   const other = new Map([...first.parameters, ["pipit.id", "b2"]]);
   const heavier = new Map([...first.parameters, ["weight", "200"]]);
   const revisionOf = (parameters: ReadonlyMap<string, string>): string =>
-    describeInstance("users", [{ ...first, parameters }], 7).revision;
+    describeInstance("users", [{ ...first, parameters }]).revision;
   assert.equal(revisionOf(other), revisionOf(first.parameters));
   assert.notEqual(revisionOf(heavier), revisionOf(first.parameters));
 });

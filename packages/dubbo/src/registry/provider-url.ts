@@ -1,7 +1,8 @@
 import { createInstance, type RemoteEntry } from "@pipit/registry/internal";
 import { tagName, withTarget } from "../calls/provider-target.ts";
-import { decodeUrl, matchesSelector, type ServiceSelector } from "./dubbo-url.ts";
+import { decodeUrl, type DubboUrl, matchesSelector, type ServiceSelector } from "./dubbo-url.ts";
 import { applyOverrides, type Override } from "./override.ts";
+import type { ServiceSettings } from "./provider-options.ts";
 
 /** The supported URL schemes, which are also Pipit's protocol names. */
 const schemes: ReadonlySet<string> = new Set(["dubbo", "tri"]);
@@ -21,6 +22,19 @@ const taggedPrefix = "tagged.";
 /** Returns the Dubbo protocols that an instance serves. */
 export function servedSchemes({ instance }: RemoteEntry): readonly string[] {
   return (instance.protocols ?? []).filter((protocol) => schemes.has(protocol));
+}
+
+/**
+ * Returns one provider URL per Dubbo protocol that the instance serves, or none while it drains.
+ * @throws TypeError if it serves no Dubbo protocol
+ */
+export function providerUrls(entry: RemoteEntry, settings: ServiceSettings): DubboUrl[] {
+  if (entry.draining) return [];
+  const { service, host, port } = entry.instance;
+  const parameters = providerParameters(entry, settings.application, settings);
+  const urls = servedSchemes(entry).map((scheme) => ({ scheme, host, port, service, parameters }));
+  if (urls.length === 0) throw new TypeError(`${service} has no Dubbo listener: listen with transport: dubbo()`);
+  return urls;
 }
 
 /** Returns the parameters of an instance's provider URL. */
@@ -58,7 +72,7 @@ export interface ConsumerSettings extends ServiceSelector {
 }
 
 /**
- * Parses a provider's znode name. Returns undefined for another version or group, or an unsupported protocol.
+ * Parses a provider's encoded URL. Returns undefined for another version or group, or an unsupported protocol.
  *
  * @throws TypeError, RangeError or URIError if the name is not a valid provider URL
  */

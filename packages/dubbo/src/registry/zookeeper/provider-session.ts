@@ -5,27 +5,17 @@ import {
   type ZooKeeperClient,
   zooKeeperCodes,
 } from "@pipit/registry/internal";
-import { describeInstance } from "./application-instance.ts";
-import { type DubboUrl, encodeUrl, type ServiceSelector } from "./dubbo-url.ts";
-import { providerParameters, servedSchemes } from "./provider-url.ts";
-
-/** How providers register, which Java calls `dubbo.application.register-mode`. */
-export type RegisterMode = "all" | "interface" | "instance";
-
-/** Options of {@link openProviderSession}. */
-export interface ProviderSessionOptions extends ServiceSelector {
-  readonly client: ZooKeeperClient;
-  readonly root: string;
-  readonly applicationRoot: string;
-  readonly application: string;
-  readonly registerMode: RegisterMode;
-}
+import { describeInstance, mappingWith } from "../application-instance.ts";
+import { type DubboUrl, encodeUrl } from "../dubbo-url.ts";
+import { providerUrls } from "../provider-url.ts";
+import { encodeInstance } from "./instance-node.ts";
+import type { ZooKeeperLayout } from "./zookeeper-store.ts";
 
 /** Maximum compare-and-set retries when adding an application to a service's mapping. */
 const maxMappingTries = 10;
 
 /** Opens a session that registers providers as ephemeral znodes: by interface, by application, or both. */
-export async function openProviderSession(options: ProviderSessionOptions): Promise<EntrySession> {
+export async function openProviderSession(options: ZooKeeperLayout): Promise<EntrySession> {
   const { client, root, application, registerMode } = options;
   const { ended } = await client.session();
   /** The ZooKeeper nodes that this session has written for each registered instance, as a map from path to content. */
@@ -43,10 +33,7 @@ export async function openProviderSession(options: ProviderSessionOptions): Prom
   return {
     ended,
     async put(entry) {
-      const urls = entry.draining ? [] : urlsOf(entry, options);
-      if (urls.length === 0 && !entry.draining) {
-        throw new TypeError(`${entry.instance.service} has no Dubbo listener: listen with transport: dubbo()`);
-      }
+      const urls = providerUrls(entry, options);
       const nodes = new Map<string, string>();
       if (registerMode !== "instance") {
         const folder = `${root}/${encodeURIComponent(entry.instance.service)}/providers`;
@@ -76,13 +63,6 @@ export async function openProviderSession(options: ProviderSessionOptions): Prom
   };
 }
 
-/** Returns one provider URL per Dubbo protocol that the instance serves. */
-function urlsOf(entry: RemoteEntry, options: ProviderSessionOptions): DubboUrl[] {
-  const { service, host, port } = entry.instance;
-  const parameters = providerParameters(entry, options.application, options);
-  return servedSchemes(entry).map((scheme) => ({ scheme, host, port, service, parameters }));
-}
-
 /**
  * Stores a Dubbo 3 instance's service metadata in ZooKeeper, and returns the path and content of the node that will
  * register the instance. Each service is its own instance, so that adding or removing one does not affect the others.
@@ -90,21 +70,21 @@ function urlsOf(entry: RemoteEntry, options: ProviderSessionOptions): DubboUrl[]
 async function prepareInstance(
   urls: readonly [DubboUrl, ...DubboUrl[]],
   sinceMs: number,
-  { client, root, applicationRoot, application }: ProviderSessionOptions,
+  { client, root, applicationRoot, application }: ZooKeeperLayout,
 ): Promise<[path: string, data: string]> {
-  const { id, data, revision, metadata } = describeInstance(application, urls, sinceMs);
+  const { record, revision, metadata } = describeInstance(application, urls);
+  const id = `${record.host}:${record.port}:${encodeURIComponent(urls[0].service)}`;
   const path = `${root}/metadata/${application}/${revision}`;
   if ((await client.read(path)) === undefined) await client.createFolder(path, metadata);
-  return [`${applicationRoot}/${application}/${id}`, data];
+  return [`${applicationRoot}/${application}/${id}`, encodeInstance(application, id, record, sinceMs)];
 }
 
-/** Adds an application to a service's mapping znode. As in Java, mappings are never removed. */
+/** Adds an application to a service's mapping znode. */
 async function addToMapping(client: ZooKeeperClient, path: string, application: string): Promise<void> {
   for (let tries = 0; ; tries++) {
     const known = await client.read(path);
-    const applications = known === undefined || known.data === "" ? [] : known.data.split(",");
-    if (applications.some((one) => one.trim() === application)) return;
-    const data = [...applications, application].join();
+    const data = mappingWith(known?.data ?? "", application);
+    if (data === undefined) return;
     try {
       if (known === undefined) await client.createWithParents(path, data, { isEphemeral: false });
       else await client.write(path, data, known.version);

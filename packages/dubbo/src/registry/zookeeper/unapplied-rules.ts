@@ -1,7 +1,8 @@
-import { hasCode, type WatchListener, type ZooKeeperClient, zooKeeperCodes } from "@pipit/registry/internal";
-import { decodeUrl, matchesSelector } from "./dubbo-url.ts";
-import { unappliedPart } from "./override.ts";
-import type { ConsumerSettings } from "./provider-url.ts";
+import { hasCode, type ZooKeeperClient, zooKeeperCodes } from "@pipit/registry/internal";
+import { decodeUrl, matchesSelector } from "../dubbo-url.ts";
+import { unappliedPart } from "../override.ts";
+import type { ServiceSettings } from "../provider-options.ts";
+import type { StoreWatch } from "../provider-store.ts";
 
 /**
  * Matches the key of a rule in Dubbo's configuration center: the service (`interface:version:group`) or application
@@ -13,14 +14,14 @@ const ruleKey = /^(.+)\.((?:\w+-)+router|configurators|MESHAPPRULE)$/;
 export class UnappliedRules {
   readonly #client: ZooKeeperClient;
   readonly #service: string;
-  readonly #consumer: ConsumerSettings;
-  readonly #listener: WatchListener;
+  readonly #consumer: ServiceSettings;
+  readonly #listener: StoreWatch;
   /** The consumer's application, and those of all providers seen so far. */
   readonly #applications: Set<string>;
   /** The rules that each folder had at its last check. */
   readonly #known = new Map<string, ReadonlySet<string>>();
 
-  constructor(client: ZooKeeperClient, service: string, consumer: ConsumerSettings, listener: WatchListener) {
+  constructor(client: ZooKeeperClient, service: string, consumer: ServiceSettings, listener: StoreWatch) {
     this.#client = client;
     this.#service = service;
     this.#consumer = consumer;
@@ -29,8 +30,8 @@ export class UnappliedRules {
   }
 
   /** Includes the rules of a provider's application in later checks. Returns whether it is new. */
-  addApplication(name: string | undefined): boolean {
-    return name !== undefined && !this.#applications.has(name) && this.#applications.add(name).has(name);
+  addApplication(name: string): boolean {
+    return !this.#applications.has(name) && this.#applications.add(name).has(name);
   }
 
   /** Checks a service's folder `routers` or `configurators`, where each rule is a URL. */

@@ -1,0 +1,52 @@
+import type { Registry } from "@pipit/registry";
+import {
+  checkRemoteOptions,
+  openZooKeeper,
+  type RegistryDriver,
+  remoteRegistry,
+  type RemoteRegistryOptions,
+  zooKeeperServerOptionNames,
+  type ZooKeeperServerOptions,
+} from "@pipit/registry/internal";
+import { MetadataReader } from "../metadata-reader.ts";
+import { type DubboServiceOptions, dubboServiceOptionNames, serviceSettings } from "../provider-options.ts";
+import { watchProviders } from "../watch-providers.ts";
+import { openProviderSession } from "./provider-session.ts";
+import { zooKeeperStore } from "./zookeeper-store.ts";
+
+/** Options of {@link dubboRegistry}. */
+export interface DubboRegistryOptions extends RemoteRegistryOptions, ZooKeeperServerOptions, DubboServiceOptions {
+  /** The parent znode of Dubbo's services, which Java calls the registry's `group`. Default `/dubbo`. */
+  readonly root?: string | undefined;
+}
+
+const ownOptionNames = { ...zooKeeperServerOptionNames, ...dubboServiceOptionNames, root: 1 };
+
+/**
+ * Creates a registry that uses Dubbo's ZooKeeper layout, so that Pipit and Java consumers and providers discover each
+ * other. During a ZooKeeper outage, calls continue with the last known providers.
+ *
+ * @example
+ * const registry = dubboRegistry({ servers: ["zk-1:2181"] });
+ * const client = createClient({ target: registry, transport: dubbo() });
+ * @throws TypeError or RangeError that names the invalid option
+ */
+export function dubboRegistry(options: DubboRegistryOptions = {}): Registry {
+  checkRemoteOptions("dubboRegistry", options, ownOptionNames);
+  const { root = "/dubbo" } = options;
+  const settings = serviceSettings(options);
+  // Java stores applications in /services for the default root, and under the root itself otherwise.
+  const applicationRoot = root === "/dubbo" ? "/services" : root;
+  const { client, server, ttlMs } = openZooKeeper(options, root, applicationRoot);
+  const layout = { ...settings, client, root, applicationRoot };
+  const store = zooKeeperStore(layout);
+  const providers = { store, metadata: new MetadataReader(store), settings };
+  const driver: RegistryDriver = {
+    server,
+    ttlMs,
+    openSession: () => openProviderSession(layout),
+    follow: (service, listener, signal) => watchProviders(providers, service, listener, signal),
+    close: () => client.close(),
+  };
+  return remoteRegistry(driver, options);
+}
