@@ -12,6 +12,8 @@ import { heapCensus, heapGrowth } from "./heap-census.ts";
 
 /** Rounds per phase. Each round opens new connections on every protocol. */
 const rounds = 30;
+/** Set `PHASES=16` to see the growth of compiled code level off. */
+const phases = Number(process.env["PHASES"] ?? 3);
 /** What V8 adds while it optimizes functions, and the slots of timer wheels: at most 768 each, created on first use. */
 const boundedTypes = ["(code)", "(hidden)", "(object shape)", "(array)", "{first}"];
 const request = { text: "x".repeat(100) };
@@ -74,14 +76,13 @@ test("churn leaks no objects, and no codec is compiled per connection", async (c
     await sleep(2500);
     return { compilations, census: await heapCensus() };
   };
-  const [cold, warm, last] = [await phase(), await phase(), await phase()];
-  for (const [before, after] of [
-    [cold, warm],
-    [warm, last],
-  ] as const) {
-    const largest = heapGrowth(before.census, after.census).slice(0, 6);
-    const types = largest.map(({ name, count, bytes }) => `${name} ${bytes} B in ${count}`);
-    context.diagnostic(`${after.compilations} compilations; growth: ${types.join(", ")}`);
+  const cold = await phase();
+  let [warm, last] = [cold, cold];
+  for (let count = 1; count < phases; count++) {
+    [warm, last] = [last, await phase()];
+    const growth = heapGrowth(warm.census, last.census);
+    const types = growth.slice(0, 4).map(({ name, count: objects, bytes }) => `${name} ${bytes} B in ${objects}`);
+    context.diagnostic(`${last.compilations} compilations; growth: ${types.join(", ")}`);
   }
   // A leak on a single protocol would add at least one object per round.
   const leaked = heapGrowth(warm.census, last.census).filter(
