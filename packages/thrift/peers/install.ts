@@ -25,7 +25,7 @@ export async function install(): Promise<Readonly<Record<string, string>>> {
     return to;
   };
   const [python, npmThrift, goPeer, java, older, parquet, olderParquet] = await Promise.all([
-    installedPython("thrift", ["thrift==0.25.0", "pyarrow==26.0.1", "pure-sasl==0.6.2"]),
+    installedPython("thrift", ["thrift==0.25.0", "pyarrow==26.0.1", "pure-sasl==0.6.2", "thrift-sasl==0.4.3"]),
     installedTool("thrift", "0.24.0"),
     builtGoPeer(generate),
     builtJavaPeer(generate),

@@ -15,10 +15,10 @@ import { ThriftRequest } from "./server-request.ts";
 type SharedOptions = "httpVersion" | "userAgent" | "services" | "origins" | "trustedProxies" | "acceptTag";
 
 /**
- * Options of {@link thriftHttp}. It also takes those of `thrift` except `framed`, and `httpVersion`, `userAgent`,
+ * Options of {@link thriftHttp}. It also takes those of `thrift` except `framed` and `sasl`, and `httpVersion`, `userAgent`,
  * `services`, `origins`, `trustedProxies` and `acceptTag` of `http`.
  */
-export interface ThriftHttpOptions extends Omit<ThriftOptions, "framed">, Pick<HttpOptions, SharedOptions> {
+export interface ThriftHttpOptions extends Omit<ThriftOptions, "framed" | "sasl">, Pick<HttpOptions, SharedOptions> {
   /**
    * The path of the endpoint. A client appends it to its target's path, so it may add a trailing slash or a query.
    * Default: a client uses the target's path, and a server accepts every path.

@@ -21,5 +21,7 @@ export function detectUnsupported(first: Uint8Array): Unsupported | "more" | und
 
 /** The error message for a peer that uses an unsupported protocol. */
 export function describeUnsupported(name: Unsupported): string {
+  if (name === "SASL transport")
+    return "Thrift's SASL transport is not supported, except by clients with the option sasl, for PLAIN";
   return `Thrift's ${name} is not supported: use the binary or compact protocol, framed or buffered`;
 }

@@ -6,6 +6,7 @@ import {
   UnaryClientConnection,
 } from "@pipit/connection/unstable";
 import {
+  type ByteStream,
   type ByteTransport,
   type ConnectOptions,
   type Method,
@@ -13,11 +14,13 @@ import {
   type OutgoingStream,
   RpcError,
 } from "@pipit/core";
+import { startPeerTimeout } from "@pipit/core/internal";
 import { BufferedSplitter } from "../protocol/buffered-splitter.ts";
 import { HeadReader, MessageType } from "../protocol/message-head.ts";
 import { settleCall, ThriftClientCall } from "./client-call.ts";
 import { describeUnsupported, detectUnsupported } from "../protocol/unsupported.ts";
 import type { MethodFormat } from "./formats.ts";
+import type { SaslLogin } from "./sasl.ts";
 import { writeMessage } from "./write-message.ts";
 import type { ThriftContext } from "./thrift-context.ts";
 
@@ -34,16 +37,26 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
   readonly #formats = new Map<Method, MethodFormat>();
   readonly #head = new HeadReader();
   #idleSinceMs = 0;
+  /** The SASL login, until it has succeeded. */
+  #login: SaslLogin | undefined;
+  #stopLoginTimer: (() => void) | undefined;
 
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: ThriftContext) {
     super(streams, address, options, { binaryProtocol: "Thrift" });
     this.#context = context;
+    this.#login = context.startLogin?.();
     const { isFramed, protocol } = context.style;
     this.splitter = isFramed ? new LengthPrefixedSplitter(this) : new BufferedSplitter(protocol, this);
   }
 
   protected override get expectsEnd(): boolean {
     return this.isClosing || (this.openCalls === 0 && this.options.clock.now() - this.#idleSinceMs >= idleMs);
+  }
+
+  protected override get closeHint(): string {
+    if (this.#login !== undefined) return " during the SASL login; check the credentials, and that it uses SASL PLAIN";
+    if (this.heard || this.#context.startLogin !== undefined) return "";
+    return `${super.closeHint}, and whether it needs the option sasl`;
   }
 
   start(call: OutgoingCall): OutgoingStream {
@@ -85,7 +98,23 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
     this.options.clock.soon(() => this.close());
   }
 
+  protected override onConnect(stream: ByteStream): void {
+    const request = this.#login?.requestFor(stream.peer);
+    if (request === undefined) return super.onConnect(stream);
+    if (request instanceof RpcError) return this.abort(request);
+    const { clock, connectTimeoutMs } = this.options;
+    const onTimeout = (): void => this.fault(`no answer to the SASL login within ${connectTimeoutMs} ms`);
+    this.#stopLoginTimer = startPeerTimeout(clock, connectTimeoutMs, onTimeout);
+    stream.write(request);
+  }
+
+  protected override endCalls(reason: RpcError, refused?: boolean): void {
+    this.#stopLoginTimer?.();
+    super.endCalls(reason, refused);
+  }
+
   protected override receive(chunk: Uint8Array): void {
+    if (this.#login !== undefined) return this.#receiveLogin(this.#login.read(chunk));
     const name = this.heard ? undefined : detectUnsupported(chunk);
     if (name === undefined || name === "more") super.receive(chunk);
     else this.fault(describeUnsupported(name));
@@ -94,6 +123,14 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
   protected override markIdle(): void {
     this.#idleSinceMs = this.options.clock.now();
     super.markIdle();
+  }
+
+  #receiveLogin(result: boolean | RpcError): void {
+    if (result instanceof RpcError) return this.abort(result);
+    if (!result) return;
+    this.#login = undefined;
+    this.#stopLoginTimer?.();
+    super.onConnect(this.stream as ByteStream);
   }
 
   #formatOf(method: Method): MethodFormat {

@@ -5,6 +5,7 @@ import { recogniseStyle, styleOf } from "../protocol/recognise.ts";
 import { detectUnsupported } from "../protocol/unsupported.ts";
 import { ThriftClientConnection } from "./client-connection.ts";
 import type { Formats } from "./formats.ts";
+import { saslLogins, type SaslOptions } from "./sasl.ts";
 import { ThriftServerConnection } from "./server-connection.ts";
 import { ThriftContext } from "./thrift-context.ts";
 
@@ -17,19 +18,27 @@ export interface ThriftTransportOptions {
   readonly protocol?: "binary" | "compact" | undefined;
   /** Whether clients prefix each message with its length. Servers accept both. Default true. */
   readonly framed?: boolean | undefined;
+  /** The credentials with which clients log in. Such a transport cannot serve. */
+  readonly sasl?: SaslOptions | undefined;
 }
 
 /** Creates a Thrift transport over any byte streams. */
 export function createThriftTransport(
   streams: ByteTransport,
   formats: Formats,
-  { protocol = "binary", framed = true }: ThriftTransportOptions = {},
+  { protocol = "binary", framed = true, sasl }: ThriftTransportOptions = {},
 ): Transport {
-  const context = new ThriftContext(formats, styleOf(protocol, framed));
+  if (sasl !== undefined && !framed)
+    throw new TypeError("thrift({ sasl }): SASL is always framed; remove framed: false");
+  const context = new ThriftContext(formats, styleOf(protocol, framed), sasl === undefined ? sasl : saslLogins(sasl));
   const wire: Wire = {
     protocol: "thrift",
     silenceMs,
-    prepare: (acceptor) => formats.check?.(acceptor),
+    prepare(acceptor) {
+      // Ignoring the option would leave a server open whose author expects a login.
+      if (sasl !== undefined) throw new TypeError("thrift({ sasl }) is for clients: a server cannot check SASL logins");
+      formats.check?.(acceptor);
+    },
     recognises(first) {
       const style = recogniseStyle(first) ?? detectUnsupported(first);
       return style === "more" ? undefined : style !== undefined;

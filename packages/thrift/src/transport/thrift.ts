@@ -8,6 +8,7 @@ import { type Protocol, protocolNamed } from "../protocol/protocol.ts";
 import { createThriftTransport } from "./create-thrift-transport.ts";
 import type { Formats } from "./formats.ts";
 import { IdlFormats } from "./idl-formats.ts";
+import type { SaslOptions } from "./sasl.ts";
 
 /** A `.thrift` file: its path or URL, or the result of `parseThrift`. */
 export type ThriftSource = string | URL | Thrift;
@@ -25,11 +26,13 @@ export interface ThriftOptions {
   readonly framed?: boolean | undefined;
   /** Client: names the service in each call, for `TMultiplexedProcessor`. Pipit servers accept both. Default false. */
   readonly multiplexed?: boolean | undefined;
+  /** Client: logs in with SASL PLAIN, like `TSaslClientTransport`, as HiveServer2 demands by default. Default: no login. */
+  readonly sasl?: SaslOptions | undefined;
   /** TLS options. `true` uses the defaults, for servers whose certificate Node trusts. Default: no TLS. */
   readonly tls?: Omit<TlsOptions, "alpn"> | true | undefined;
 }
 
-const optionNames: OptionNames<ThriftOptions> = { idl: 1, protocol: 1, framed: 1, multiplexed: 1, tls: 1 };
+const optionNames: OptionNames<ThriftOptions> = { idl: 1, protocol: 1, framed: 1, multiplexed: 1, sasl: 1, tls: 1 };
 
 /**
  * Creates an Apache Thrift transport that encodes structs as the `.thrift` files describe them. Contracts need no
@@ -41,9 +44,9 @@ const optionNames: OptionNames<ThriftOptions> = { idl: 1, protocol: 1, framed: 1
 export function thrift(options: ThriftOptions = {}): Transport {
   checkOptions("thrift", options, optionNames);
   const { formats, protocol } = resolveOptions("thrift", options);
-  const { framed, tls } = options;
+  const { framed, sasl, tls } = options;
   const streams = tcpStreams(tls === undefined ? {} : { tls: tls === true ? {} : tls });
-  return createThriftTransport(streams, formats, { protocol: protocol.name, framed });
+  return createThriftTransport(streams, formats, { protocol: protocol.name, framed, sasl });
 }
 
 /** Checks the options that all Thrift transports have, and loads their files. `caller` starts error messages. */
