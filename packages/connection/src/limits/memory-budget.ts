@@ -1,5 +1,5 @@
 import { type Clock, defaultLimits, detached, type SessionLimits } from "@pipit/core";
-import { type ChargedCall, heapStatistics, warn } from "@pipit/core/internal";
+import { type ChargedCall, heapStatistics, startPeerTimeout, warn } from "@pipit/core/internal";
 
 /*
  * The memory accounting of all protocols. Each connection has an account in the budget of the process. A receiver
@@ -385,7 +385,7 @@ export class MemoryAccount {
       this.#checkDeadlockLater();
       MemoryAccount.#scheduleWake(this.#pool);
     };
-    this.#cancelDeadlockCheck = this.#clock.after(deadlockMs, check, { background: true });
+    this.#cancelDeadlockCheck = startPeerTimeout(this.#clock, deadlockMs, check);
   }
 
   #add(name: keyof Usage, amount: number): void {

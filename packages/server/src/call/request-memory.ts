@@ -6,7 +6,13 @@
  */
 import { deadlockMs } from "@pipit/connection/unstable";
 import { type IncomingCall, RpcError, streamsOutput } from "@pipit/core";
-import { type ChargedCall, decodedBytesSoFar, getOrInsert, heapStatistics } from "@pipit/core/internal";
+import {
+  type ChargedCall,
+  decodedBytesSoFar,
+  getOrInsert,
+  heapStatistics,
+  startPeerTimeout,
+} from "@pipit/core/internal";
 import type { ServerCall } from "./server-call.ts";
 
 /** Requests up to this encoded size are not counted, and never wait: `maxConcurrentCalls` bounds them. */
@@ -193,7 +199,7 @@ function checkDeadlockLater(heap: HandlerHeap, { core, entry }: ServerCall): voi
     if (stuckBytes < limitBytes()) return checkDeadlockLater(heap, calls[0] as ServerCall);
     for (const call of calls) call.refuse(deadlock("heap for decoded requests", "--max-old-space-size"));
   };
-  heap.cancelDeadlockCheck = core.clock.after(deadlockMs, check, { background: true });
+  heap.cancelDeadlockCheck = startPeerTimeout(core.clock, deadlockMs, check);
 }
 
 function deadlock(resource: string, option: string): RpcError {
