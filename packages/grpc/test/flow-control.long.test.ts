@@ -74,6 +74,24 @@ for (const [count, size] of [
   });
 }
 
+test("a new stream fails while paused readers hold too many replies, also beside one that is being read", async () => {
+  const { clock, serve, client } = grpcWorld();
+  const { handlers } = files();
+  const address = await serve((server) => server.handle(Files, handlers), { limits: { maxUnsentBytes: 64 * kiB } });
+  const service = client(address, { limits: { connectionWindowBytes: miB } }).service(Files);
+  const readers = times(3, () => service.read(2 * miB, noDeadline));
+  await clock.runUntil(Promise.all(readers.map((reader) => reader.next())));
+  await clock.advance(1000);
+  const refused = assert.rejects(service.read(kiB, noDeadline).next(), /Too many replies wait for paused readers/);
+  for (let i = 0; i < 15; i++) {
+    await clock.runUntil(readers[0]!.next());
+    await clock.advance(1000);
+  }
+  await refused;
+  await clock.runUntil(Promise.all(readers.map(async (reader) => reader.return?.())));
+  assert.equal((await clock.runUntil(service.read(kiB).next())).value?.length, kiB);
+});
+
 test("paused readers hold about one connection window, however many they are", async () => {
   const { clock, serve, client } = grpcWorld();
   const { handlers, produced } = files();

@@ -1,5 +1,7 @@
 import { deadlockMs, type MemoryAccount } from "@pipit/connection/unstable";
 import { type Clock, type EndOptions, type Method, RpcError, streamsOutput } from "@pipit/core";
+import { startPeerTimeout } from "@pipit/core/internal";
+import type { Http2Stream } from "../http2/http2-stream.ts";
 import type { Http2ServerSession } from "../http2/server-session.ts";
 
 /**
@@ -7,6 +9,9 @@ import type { Http2ServerSession } from "../http2/server-session.ts";
  * Since readers may stay paused, these calls are refused after a while.
  */
 const pausedFactor = 8;
+
+/** The payload of the ping that starts a check for paused readers. */
+const checkPing = new TextEncoder().encode("readers?");
 
 /** A call that has not been dispatched to the server yet. */
 interface DelayedCall {
@@ -22,8 +27,10 @@ export class DelayedCalls {
   readonly #memory: MemoryAccount;
   readonly #maxUnsentBytes: number;
   readonly #clock: Clock;
-  /** The delayed calls, each with the function that cancels its timer, if it has a response stream. */
-  #calls: Map<DelayedCall, (() => void) | undefined> | undefined;
+  #calls: Set<DelayedCall> | undefined;
+  /** While a check for paused readers runs: the streams that had unsent data at its start, and how much. */
+  #unsentAtCheck: Map<Http2Stream, number> | undefined;
+  #isAcknowledged = false;
 
   constructor(session: Http2ServerSession, memory: MemoryAccount, { limits, clock }: EndOptions) {
     this.#session = session;
@@ -35,21 +42,21 @@ export class DelayedCalls {
   /** Delays the call if too much reply data is unsent. Returns false if the call may start now. */
   delay(call: DelayedCall): boolean {
     if (!this.#mustWait(call.method)) return false;
-    (this.#calls ??= new Map()).set(call, streamsOutput(call.method) ? this.#refuseLater(call) : undefined);
+    (this.#calls ??= new Set()).add(call);
     this.#memory.startCall(call.requestSize);
+    if (streamsOutput(call.method) && this.#unsentAtCheck === undefined) this.#startCheck();
     return true;
   }
 
   /** Removes a call from the calls that wait for the client to read earlier replies, if it is among them. */
   delete(call: DelayedCall): void {
-    this.#calls?.get(call)?.();
     if (this.#calls?.delete(call) === true) this.#memory.endCall(call.requestSize);
   }
 
   /** Starts, in order of arrival, the calls that were delayed until the client had read earlier replies. */
   resume(): void {
     if (this.#calls === undefined) return;
-    for (const call of this.#calls.keys()) {
+    for (const call of this.#calls) {
       if (this.#session.unfinished) return;
       if (this.#mustWait(call.method)) continue;
       this.delete(call);
@@ -58,14 +65,35 @@ export class DelayedCalls {
     if (this.#calls?.size === 0) this.#calls = undefined;
   }
 
-  /** Refuses a call that waits for paused readers, rather than for a slow connection. Returns a function to cancel that. */
-  #refuseLater(call: DelayedCall): () => void {
-    const check = (): void => {
-      if (this.#session.unfinished) return void this.#calls?.set(call, this.#refuseLater(call));
-      const text = "Too many replies wait for paused readers on this connection (limits.maxUnsentBytes of the server)";
-      call.refuse?.(new RpcError("resource_exhausted", text));
-    };
-    return this.#clock.after(deadlockMs, check, { background: true });
+  /**
+   * Gives the readers {@link deadlockMs} from the ack of the check's ping. The client has then received the data that
+   * used up their windows, so a slow connection is not mistaken for paused readers.
+   */
+  onPong(payload: Uint8Array): void {
+    if (payload[0] !== checkPing[0] || this.#unsentAtCheck === undefined || this.#isAcknowledged) return;
+    this.#isAcknowledged = true;
+    startPeerTimeout(this.#clock, deadlockMs, () => this.#finishCheck());
+  }
+
+  #startCheck(): void {
+    const streams = this.#session.allStreams().filter((stream) => stream.isPausable && stream.sendWindow <= 0);
+    this.#unsentAtCheck = new Map(streams.map((stream) => [stream, stream.unsent?.bytes ?? 0]));
+    this.#session.ping(checkPing);
+  }
+
+  /** Refuses the delayed response streams if the readers that took nothing during the check hold too much. */
+  #finishCheck(): void {
+    let pausedBytes = 0;
+    for (const [{ sendWindow, unsent }, bytes] of this.#unsentAtCheck ?? []) {
+      if (sendWindow <= 0 && unsent?.bytes === bytes) pausedBytes += bytes;
+    }
+    this.#unsentAtCheck = undefined;
+    this.#isAcknowledged = false;
+    const calls = Array.from(this.#calls ?? []).filter((call) => streamsOutput(call.method));
+    if (calls.length === 0) return;
+    if (pausedBytes <= this.#maxUnsentBytes * pausedFactor) return this.#startCheck();
+    const text = "Too many replies wait for paused readers on this connection (limits.maxUnsentBytes of the server)";
+    for (const call of calls) call.refuse?.(new RpcError("resource_exhausted", text));
   }
 
   #mustWait(method: Method): boolean {

@@ -100,6 +100,11 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     this.options.clock.after(noticeMs, () => super.drain(), { background: true });
   }
 
+  override onPong(payload: Uint8Array): void {
+    super.onPong(payload);
+    this.delayed.onPong(payload);
+  }
+
   protected override receive(chunk: Uint8Array): void {
     super.receive(chunk);
     this.delayed.resume(); // a reset discards unsent data
