@@ -11,15 +11,21 @@ function processCounters(): Record<string, number> {
   return { ...memoryInUse(), ...heapInUse() };
 }
 
-/** Runs the seeds from 1 to a protocol's count. `SEEDS=7,42` runs those instead, and prints their scenarios. */
-export function testLiveness(seedCounts: Readonly<Record<keyof typeof protocols, number>>): void {
+/** The seeds of each of the extended test files. More in one process could exceed the test runner's time limit. */
+export const extendedSeeds = { native: 375, grpc: 250, triple: 125, http2: 50, http1: 50, dubbo: 50, thrift: 50 };
+
+/**
+ * Runs each protocol's count of seeds: the first ones, or those after `part` times as many. `SEEDS=7,42` runs those
+ * instead, and prints their scenarios.
+ */
+export function testLiveness(seedCounts: Readonly<Record<keyof typeof protocols, number>>, part = 0): void {
   simulateSmallHeap();
   const chosen = process.env["SEEDS"]?.split(",").map(Number);
   for (const [name, protocol] of Object.entries(protocols)) {
     test(`${name}: honest traffic always makes progress`, async () => {
       const length = seedCounts[name as keyof typeof protocols];
       const faults: string[] = [];
-      for (const seed of chosen ?? Array.from({ length }, (_, index) => index + 1)) {
+      for (const seed of chosen ?? Array.from({ length }, (_, index) => part * length + index + 1)) {
         // Hessian takes several times the heap to decode a row.
         const maxRows = name === "dubbo" || name === "triple" ? 4000 : undefined;
         const scenario = scenarioOf(seed, { hasStreams: !protocol.cannot.includes("streams"), maxRows });

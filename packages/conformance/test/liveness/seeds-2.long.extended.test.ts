@@ -1,0 +1,3 @@
+import { extendedSeeds, testLiveness } from "./suite.ts";
+
+testLiveness(extendedSeeds, 1);
