@@ -198,6 +198,8 @@ export {
   type MethodCallOptions,
   type PipitClient,
   type ResilienceOptions,
+  type ResumeOptions,
+  resumeStream,
   type RetryBudgetOptions,
   type RetryOptions,
   type RouteEndpoint,

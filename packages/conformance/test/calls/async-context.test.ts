@@ -15,6 +15,7 @@ import {
   memoryReplyStore,
   type PipitClient,
   type Registry,
+  resumeStream,
   RpcError,
   type Server,
   type ServerAddress,
@@ -272,7 +273,21 @@ async function callAll(world: World, client: PipitClient, user: string, seen: Se
     client.call(validated.find, user, options),
     client.call(validated.find, "throw", options).catch(() => undefined),
     givenUp,
+    restartOnce(seen, world),
   ]);
+}
+
+async function restartOnce(seen: Seen, { clock }: World): Promise<void> {
+  async function* fail(): AsyncGenerator {
+    throw new RpcError("unavailable", "Lost");
+  }
+  const items = resumeStream(fail, () => undefined, {
+    clock,
+    backoff: { baseMs: 1 },
+    shouldRestart: (_, failures) => (seen.note("ResumeOptions.shouldRestart"), failures < 2),
+    onRestart: () => seen.note("ResumeOptions.onRestart"),
+  });
+  await assert.rejects(items.next());
 }
 
 function* requestsOf(seen: Seen): Generator<{ text: string }> {

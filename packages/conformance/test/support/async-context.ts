@@ -33,6 +33,8 @@ export const functions: Readonly<Record<string, Whose>> = {
   "RemoteRegistryOptions.onEvent": "registry",
   "ResilienceOptions.balancer": "client",
   "ResilienceOptions.fallback": "call",
+  "ResumeOptions.onRestart": "call",
+  "ResumeOptions.shouldRestart": "call",
   "ServerListenOptions.transport": "server",
   "ServerOptions.authenticate": "server",
   "ServerOptions.identify": "server",

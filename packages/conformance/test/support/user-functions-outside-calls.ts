@@ -14,6 +14,9 @@ import {
   memoryRegistry,
   optional,
   type Registry,
+  type ResumeOptions,
+  resumeStream,
+  RpcError,
   shutdownOnSignals,
   string,
   struct,
@@ -84,6 +87,30 @@ const schemaRows: readonly OtherRow[] = [
       hook.recover();
       assert.deepEqual(Text.decode(empty), message);
     },
+  },
+];
+
+// Streams that restart.
+
+/** The first item of a stream whose first call fails. */
+function resumed(clock: VirtualClock, options: ResumeOptions): Promise<unknown> {
+  let calls = 0;
+  async function* watch(): AsyncGenerator<string> {
+    if (calls++ === 0) throw new RpcError("unavailable", "Lost");
+    yield "item";
+  }
+  return clock.runUntil(resumeStream(watch, () => undefined, { clock, ...options }).next());
+}
+
+const resumeRows: readonly OtherRow[] = [
+  {
+    name: "ResumeOptions.shouldRestart",
+    check: (hook, clock) => assertFails(() => resumed(clock, { shouldRestart: hook.fn() })),
+  },
+  {
+    name: "ResumeOptions.onRestart",
+    check: async (hook, clock) =>
+      assert.deepEqual(await resumed(clock, { onRestart: hook.fn() }), { done: false, value: "item" }),
   },
 ];
 
@@ -477,6 +504,7 @@ export const otherRows: readonly OtherRow[] = [
   ...mountedRows,
   ...fetchRows,
   ...schemaRows,
+  ...resumeRows,
   ...lifecycleRows,
   ...tlsRows,
   ...registryRows,

@@ -1,0 +1,1 @@
+export { createQueries, type Queries, type QueriesOptions } from "./query/create-queries.ts";

@@ -1,0 +1,104 @@
+import type { Method } from "@pipit/core";
+import { checkOptions, describeValue, orEmptyStruct } from "@pipit/core/internal";
+import { requestKey } from "./request-key.ts";
+
+/** A query or mutation key. It consists of plain JSON. */
+export type QueryKey = readonly unknown[];
+
+/** TanStack Query infers the type of `error` from these options. They are never set, so defaults still apply. */
+interface TypedError<Err> {
+  throwOnError?: (error: Err) => boolean;
+  retryDelay?: (failureCount: number, error: Err) => number;
+}
+
+/** TanStack Query rejects `undefined` as data, so such a reply becomes `null`. */
+type Data<Res> = Res extends void ? null : Res;
+
+/** Options for `useQuery`, `useSuspenseQuery` and `prefetchQuery`. */
+export interface QueryOptions<Res, Err, Skip = never> extends TypedError<Err> {
+  queryKey: QueryKey;
+  queryFn: ((context: { signal: AbortSignal }) => Promise<Data<Res>>) | Skip;
+}
+
+/** How an infinite query pages through a method. */
+export interface Paging<Req, Res, Field extends keyof Req> {
+  /** The field of the request that selects a page. Its value in the given request selects the first page. */
+  readonly cursor: Field;
+  /** Returns the cursor of the next page, or `undefined` or `null` after the last page. */
+  readonly getNextPageParam: (
+    lastPage: Res,
+    pages: Res[],
+    lastCursor: Req[Field],
+    cursors: Req[Field][],
+  ) => Req[Field] | undefined | null;
+}
+
+/** Options for `useInfiniteQuery`, `useSuspenseInfiniteQuery` and `prefetchInfiniteQuery`. */
+export interface InfiniteQueryOptions<Res, Err, Cursor> extends TypedError<Err> {
+  queryKey: QueryKey;
+  queryFn: (context: { signal: AbortSignal; pageParam: Cursor }) => Promise<Res>;
+  initialPageParam: Cursor;
+  getNextPageParam: (lastPage: Res, pages: Res[], lastCursor: Cursor, cursors: Cursor[]) => Cursor | undefined | null;
+}
+
+/** Options for `useMutation`. */
+export interface MutationOptions<Req, Res, Err> extends TypedError<Err> {
+  mutationKey: QueryKey;
+  mutationFn: (request: Req) => Promise<Res>;
+}
+
+/** The TanStack Query options of one method. `Options` are the client's call options, which are not part of a key. */
+export interface MethodQueries<Req, Res, Err, Options> {
+  /** The key of a request's query. As a filter, it matches all queries of the method that have the given fields. */
+  queryKey(request?: Partial<Req>): QueryKey;
+  /** Options of a query. Cancelling the query cancels the call. */
+  queryOptions(request: Req, options?: Options): QueryOptions<Res, Err>;
+  /** Options of a query that is disabled while the request is TanStack Query's `skipToken`. */
+  queryOptions<Given extends Req | symbol>(
+    request: Given & ([Extract<Given, symbol>] extends [never] ? never : unknown),
+    options?: Options,
+  ): QueryOptions<Res, Err, Extract<Given, symbol>>;
+  /** Options of an infinite query, which makes one call for each page. */
+  infiniteQueryOptions<Field extends keyof Req>(
+    request: Req,
+    paging: Paging<Req, Res, Field>,
+    options?: Options,
+  ): InfiniteQueryOptions<Res, Err, Req[Field]>;
+  /** Options of a mutation, whose variables are the request. */
+  mutationOptions(options?: Options): MutationOptions<Req, Res, Err>;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Makes the options of one method. Its keys are `[...methodKey, request]`, followed by more for an infinite query. */
+export function methodQueries(
+  method: Method,
+  methodKey: QueryKey,
+  call: (request: unknown, options?: object) => Promise<unknown>,
+): MethodQueries<Fields, unknown, unknown, object> {
+  const keyOf = (request: unknown): QueryKey => [...methodKey, requestKey(orEmptyStruct(request, method.request))];
+  return {
+    queryKey: (request) => (request === undefined ? [...methodKey] : keyOf(request)),
+    queryOptions: (request: unknown, options?: object) =>
+      typeof request === "symbol"
+        ? { queryKey: [...methodKey, "$skipped"], queryFn: request as never }
+        : {
+            queryKey: keyOf(request),
+            queryFn: async ({ signal }: { signal: AbortSignal }) =>
+              (await call(request, { ...options, signal })) ?? null,
+          },
+    infiniteQueryOptions(request, paging, options) {
+      checkOptions("infiniteQueryOptions", paging, { cursor: 1, getNextPageParam: 1 });
+      const { cursor, getNextPageParam } = paging;
+      if (typeof cursor !== "string")
+        throw new TypeError(`Option cursor: expected the name of a field of the request, got ${describeValue(cursor)}`);
+      return {
+        queryKey: [...keyOf(request), "infinite", cursor],
+        queryFn: ({ signal, pageParam }) => call({ ...request, [cursor]: pageParam }, { ...options, signal }),
+        initialPageParam: request[cursor],
+        getNextPageParam,
+      };
+    },
+    mutationOptions: (options) => ({ mutationKey: [...methodKey], mutationFn: (request) => call(request, options) }),
+  };
+}

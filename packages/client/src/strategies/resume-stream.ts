@@ -1,0 +1,127 @@
+import { type Clock, isRpcError, type Random, type RpcError, systemClock, systemRandom } from "@pipit/core";
+import {
+  type BackoffOptions,
+  backoffMs,
+  callListener,
+  checkedPositive,
+  checkOptions,
+  defaultBackoff,
+  syncResult,
+} from "@pipit/core/internal";
+import { given } from "../support/given.ts";
+
+/** Options of {@link resumeStream}. Any other option, such as `timeoutMs`, applies to each call. */
+export interface ResumeOptions {
+  /** Cancels the stream, also between two calls. The loop then throws `cancelled`. */
+  readonly signal?: AbortSignal | undefined;
+  /** Delays between calls, which start over after an item. Default: 1 s, growing 1.6-fold to 30 s, each ± 20 %. */
+  readonly backoff?: BackoffOptions | undefined;
+  /**
+   * Whether to call again after an error. `failures` counts those since the last item, from 1. Default: without limit, after
+   * `unavailable`, `deadline_exceeded`, and `resource_exhausted` with `retryAfterMs`; never after a declared error.
+   */
+  readonly shouldRestart?: ((error: RpcError, failures: number) => boolean) | undefined;
+  /** Called before each delay, for example to show that the page is reconnecting. */
+  readonly onRestart?: ((error: RpcError, delayMs: number) => void) | undefined;
+  /** The source of time, for tests. Default: the system's. */
+  readonly clock?: Clock | undefined;
+  /** The source of jitter, for tests. Default: the system's. */
+  readonly random?: Random | undefined;
+}
+
+/** With a `retryAfterMs` of this or more, a server asks not to be called again. */
+const neverMs = 2 ** 31;
+
+/**
+ * Reads a server stream, and restarts it with backoff when the connection fails. Works with any client. The handler
+ * runs again for each restart, so it must be safe to repeat. The loop ends when the server ends the stream.
+ *
+ * @param method a server-streaming method of a client
+ * @param requestAfter makes each request from the last item that was delivered, which is `undefined` before the first
+ * @example
+ * for await (const order of resumeStream(shop.watch, (last) => ({ after: last?.id ?? 0 }), { signal })) render(order);
+ * @throws TypeError or RangeError for an invalid `backoff`
+ */
+export function resumeStream<Req, Item, Options extends { readonly signal?: AbortSignal | undefined }>(
+  method: (request: Req, options?: Options) => AsyncIterable<Item>,
+  requestAfter: (last: Item | undefined) => NoInfer<Req>,
+  options?: ResumeOptions & NoInfer<Options>,
+): AsyncIterableIterator<Item> {
+  const {
+    signal,
+    backoff: givenBackoff = {},
+    shouldRestart = isTransient,
+    onRestart,
+    clock = systemClock,
+    random = systemRandom,
+    ...callOptions
+  }: ResumeOptions = options ?? {};
+  checkOptions("resumeStream({ backoff })", givenBackoff, defaultBackoff);
+  const backoff = { ...defaultBackoff, maxMs: 30_000, ...given(givenBackoff) };
+  for (const name of ["baseMs", "factor", "maxMs"] as const) checkedPositive(`backoff.${name}`, backoff[name]);
+  const controller = new AbortController();
+  let hasLeft = false;
+
+  async function* read(): AsyncGenerator<Item, undefined> {
+    const cancel = (): void => controller.abort(signal?.reason);
+    if (signal?.aborted) cancel();
+    signal?.addEventListener("abort", cancel);
+    let last: Item | undefined;
+    let failures = 0;
+    try {
+      for (;;) {
+        const request = requestAfter(last);
+        try {
+          // If the signal ended the delay, this call fails at once, with the client's own `cancelled` error.
+          for await (last of method(request, { ...callOptions, signal: controller.signal } as Options)) {
+            failures = 0;
+            yield last;
+          }
+          return;
+        } catch (error) {
+          if (hasLeft) return;
+          if (controller.signal.aborted || !isRpcError(error) || isClientClosed(error)) throw error;
+          if (!syncResult("shouldRestart", shouldRestart(error, ++failures))) throw error;
+          const { retryAfterMs = 0 } = error;
+          const delayMs = backoffMs(failures, backoff, random) + (retryAfterMs < neverMs ? retryAfterMs : 0);
+          callListener(() => onRestart?.(error, delayMs));
+          await sleep(clock, delayMs, controller.signal);
+          if (hasLeft) return;
+        }
+      }
+    } finally {
+      signal?.removeEventListener("abort", cancel);
+    }
+  }
+
+  const items = read();
+  // A generator's `return` waits for a pending `next`, which may take forever.
+  const leave = items.return.bind(items);
+  return Object.assign(items, { return: () => ((hasLeft = true), controller.abort(), leave(undefined)) });
+}
+
+function isTransient({ code, error, attempt, retryAfterMs }: RpcError): boolean {
+  if (error !== undefined || (retryAfterMs ?? 0) >= neverMs) return false;
+  // Without an attempt, the deadline that has passed is that of the parent call.
+  if (code === "deadline_exceeded") return attempt !== 0;
+  return code === "unavailable" || (code === "resource_exhausted" && retryAfterMs !== undefined);
+}
+
+/** A closed client fails its calls with `unavailable`, for good. */
+function isClientClosed({ serverMessage, message }: RpcError): boolean {
+  return serverMessage === undefined && message.includes("The client is closed");
+}
+
+/** Resolves after the delay, or as soon as `signal` aborts. */
+function sleep(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) return resolve();
+    const wake = (): void => {
+      stopTimer();
+      signal.removeEventListener("abort", wake);
+      resolve();
+    };
+    const stopTimer = clock.after(delayMs, wake);
+    signal.addEventListener("abort", wake);
+  });
+}
