@@ -156,6 +156,7 @@ export {
   type IdentifyRequest,
   memoryReplyStore,
   type MethodDescription,
+  type PipitServer,
   Reflection,
   type ReplyClaim,
   type ReplyClaimRequest,

@@ -270,6 +270,25 @@ function writableLaws(law: Law, ids: Ids): void {
     assert.deepEqual(states, ["a up", "b up", "c draining"]);
   });
 
+  law("an instance goes out of rotation and back with its latest weight, until it drains", async ({ registry }) => {
+    const lease = await registry.register({ ...registration("c"), serving: false });
+    const seen = async (): Promise<string> => {
+      const found = (await registry.list(suiteService)).instances.find(({ id }) => id === "c");
+      return `${found?.state} ${found?.weight}`;
+    };
+    assert.equal(await seen(), "draining 1");
+    await lease.setServing?.(true);
+    assert.equal(await seen(), "up 1");
+    await lease.setServing?.(false);
+    await lease.update({ weight: 3 });
+    assert.equal(await seen(), "draining 3");
+    await lease.setServing?.(true);
+    assert.equal(await seen(), "up 3");
+    await lease.drain();
+    await lease.setServing?.(true);
+    assert.equal(await seen(), "draining 3");
+  });
+
   law("release removes, and twice is fine", async ({ registry }) => {
     const lease = await registry.register(registration("c"));
     await lease.release();

@@ -1,10 +1,17 @@
 import { type Method, RpcError, type Service, service, type Unary, unary } from "@pipit/core";
 import type { HandlerTable } from "./call/handler-table.ts";
 import type { ServerOptions } from "./options.ts";
+import type { OutReason } from "./rotation.ts";
+
+/** The name of the admin service, whose module is loaded only by servers that use it. */
+export const adminName = "pipit.Admin";
 
 /** The reply of {@link Health}. */
 export interface HealthReply {
+  /** `draining` if the server is shutting down, or it or the requested service is out of rotation. */
   readonly status: "serving" | "draining";
+  /** Why it is out of rotation: `not_ready` after `setServing(false)`, or `offline` by an operator. */
+  readonly reason?: OutReason | undefined;
   /** Full names of the server's services. */
   readonly services: readonly string[];
 }
@@ -48,7 +55,7 @@ export interface ServerStats {
 }
 
 /**
- * The health check service: reports whether a server accepts calls. On by default. For plain HTTP probes, use `GET
+ * The health check service: reports whether a server is in rotation. On by default. For plain HTTP probes, use `GET
  * /readyz` on the same port.
  */
 export const Health: Service<{ readonly check: Unary<{ readonly service?: string | undefined }, HealthReply> }> =
@@ -70,7 +77,7 @@ export const Reflection: Service<{
 
 /** The server state that the built-in services report. */
 export interface ServerView {
-  isAccepting(): boolean;
+  stateOf(service?: string): "serving" | "draining" | OutReason;
   stats(): ServerStats;
 }
 
@@ -88,14 +95,19 @@ function addHealth(table: HandlerTable, server: ServerView): void {
     check({ service: name }: { readonly service?: string | undefined }): HealthReply {
       const services = userServices(table).map((contract) => contract.name);
       if (name !== undefined && !services.includes(name)) throw new RpcError("not_found", `No service "${name}" here`);
-      return { status: server.isAccepting() ? "serving" : "draining", services };
+      const state = server.stateOf(name);
+      if (state === "serving" || state === "draining") return { status: state, services };
+      return { status: "draining", reason: state, services };
     },
   });
 }
 
 /** The services that the user added, without the built-in ones. */
 export function userServices(table: HandlerTable): readonly Service[] {
-  return table.contracts.filter((contract) => contract !== (Health as Service) && contract !== (Reflection as Service));
+  return table.contracts.filter(
+    (contract) =>
+      contract !== (Health as Service) && contract !== (Reflection as Service) && contract.name !== adminName,
+  );
 }
 
 function describeService({ name, methods }: Service): ServiceDescription {

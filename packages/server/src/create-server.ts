@@ -1,7 +1,6 @@
 import type {
   Implementation,
   Interceptor,
-  Lease,
   Listener,
   ListenOptions,
   ServerIdentity,
@@ -12,6 +11,7 @@ import {
   addInterceptor,
   assertHas,
   checkOptions,
+  describeValue,
   emitWarning,
   type OptionalUser,
   type OptionNames,
@@ -21,8 +21,10 @@ import {
 import { listenTogether } from "@pipit/connection";
 import { tcp } from "@pipit/transport-tcp";
 import type { PublicEntry, PublicNames } from "./access/public-methods.ts";
+import type { Announcement } from "./announcement.ts";
 import { addBuiltIns, type ServerStats, userServices } from "./built-in.ts";
 import { HandlerTable } from "./call/handler-table.ts";
+import { control, type ServerControl } from "./control.ts";
 import {
   checkListenOptions,
   portNumber,
@@ -34,7 +36,7 @@ import {
 import { registerServices } from "./registration.ts";
 import { ServerCore } from "./server-core.ts";
 
-/** Timeout for draining or releasing registry records at shutdown, in milliseconds. After it, the records expire. */
+/** How long the server waits for a change of its registry records, in milliseconds. Unreleased records expire. */
 const registryTimeoutMs = 2000;
 
 /** How long after the grace period the calls may run that a mounted handler accepted during it, in milliseconds. */
@@ -93,6 +95,20 @@ export interface Server<X = unknown, P = never> extends AsyncDisposable {
   stats(): ServerStats;
 }
 
+/** The {@link Server} that {@link createServer} returns. */
+export interface PipitServer<X = unknown, P = never> extends Server<X, P> {
+  /**
+   * Takes the server or one service out of rotation, or puts it back. `/readyz`, health checks and the registry follow.
+   * Running calls finish, and calls by address still work. A service is in rotation only if neither it nor the server
+   * was taken out, here or by an operator. May be called before `listen`, and repeatedly with the same value.
+   *
+   * @param service a contract or its full name. Default: the whole server
+   * @returns a promise that resolves when the registry has the change, or after 2 s. Registry errors become warnings
+   * @throws TypeError if `serving` is not a boolean, or the server does not handle the service
+   */
+  setServing(serving: boolean, service?: Service | string): Promise<void>;
+}
+
 /**
  * Creates a server. It does nothing until `listen`.
  *
@@ -106,11 +122,11 @@ export interface Server<X = unknown, P = never> extends AsyncDisposable {
  */
 export function createServer<U = unknown, const P extends PublicEntry = never>(
   options: ServerOptions<U, P> = {},
-): Server<unknown extends U ? unknown : { readonly user: U }, unknown extends U ? never : P> {
-  return new PipitServer(options);
+): PipitServer<unknown extends U ? unknown : { readonly user: U }, unknown extends U ? never : P> {
+  return new ServerImpl(options);
 }
 
-class PipitServer implements Server {
+class ServerImpl implements PipitServer {
   readonly id: string;
   readonly #options: ServerOptions;
   readonly #table = new HandlerTable();
@@ -118,7 +134,7 @@ class PipitServer implements Server {
   readonly #identity: ServerIdentity;
   /** The server's listening sockets, keyed by an index that is part of their instance id in the registry. */
   readonly #listeners = new Map<number, Listener>();
-  readonly #leases: Lease[] = [];
+  readonly #leases: Announcement[] = [];
   #state: "open" | "draining" | "closed" = "open";
   #drained: Promise<void> | undefined;
   #closed: Promise<void> | undefined;
@@ -131,7 +147,7 @@ class PipitServer implements Server {
     this.#identity = { id: options.id || randomId(), generation: randomId() };
     this.id = this.#identity.id;
     this.#core = new ServerCore(this.#table, options, resolved);
-    addBuiltIns(this.#table, options, { isAccepting: () => this.#core.accepting, stats: () => this.stats() });
+    addBuiltIns(this.#table, options, { stateOf: (name) => this.#core.stateOf(name), stats: () => this.stats() });
   }
 
   handle<S extends Service>(contract: S, implementation: Implementation<S>): this {
@@ -159,7 +175,7 @@ class PipitServer implements Server {
     let index = 0;
     while (this.#listeners.has(index)) index++;
     this.#listeners.set(index, listener);
-    const leases: Lease[] = [];
+    const leases: Announcement[] = [];
     try {
       await home.runInAsyncScope(() =>
         this.#announce(listener, index, options.advertise, protocolsOf(transports), leases),
@@ -173,6 +189,8 @@ class PipitServer implements Server {
       throw error;
     }
     this.#leases.push(...leases);
+    // The rotation may have changed during the registration.
+    void this.#updateLeases();
     processWide().servers.add(this);
     return { host: listener.host, port: listener.port };
   }
@@ -182,6 +200,18 @@ class PipitServer implements Server {
     // Negative, so that the ids of registered listeners do not depend on it.
     this.#listeners.set(Math.min(0, ...this.#listeners.keys()) - 1, open(this.#listenOptions));
     processWide().servers.add(this);
+  }
+
+  setServing(serving: boolean, service?: Service | string): Promise<void> {
+    if (typeof serving !== "boolean") {
+      throw new TypeError(`server.setServing: expected true or false, got ${describeValue(serving)}`);
+    }
+    const name = typeof service === "string" ? service : service?.name;
+    if (service !== undefined && !this.#core.services().some((handled) => handled.name === name)) {
+      throw new TypeError(`server.setServing: the server does not handle ${describeValue(name ?? service)}`);
+    }
+    this.#core.rotation.set("not_ready", !serving, name);
+    return this.#publishRotation().then(() => undefined);
   }
 
   drain(): Promise<void> {
@@ -214,16 +244,35 @@ class PipitServer implements Server {
     return this.close();
   }
 
+  get [control](): ServerControl {
+    return { core: this.#core, publishRotation: () => this.#publishRotation() };
+  }
+
   get #listenOptions(): ListenOptions {
     const { clock, random, limits, maxConnections } = this.#core.resolved;
     return { acceptor: this.#core, identity: this.#identity, clock, random, limits, maxConnections };
+  }
+
+  async #publishRotation(): Promise<boolean> {
+    for (const listener of this.#core.serviceListeners) listener();
+    let isAnnounced = false;
+    await this.#within(registryTimeoutMs, async () => (isAnnounced = await this.#updateLeases()));
+    return isAnnounced;
+  }
+
+  /** Sends each service's state to the registry. Resolves with whether all were accepted, and never rejects. */
+  async #updateLeases(): Promise<boolean> {
+    if (this.#state !== "open") return true;
+    const update = (each: Announcement): Promise<boolean> => each.setServing(this.#core.ready(each.service));
+    const results = this.#leases.map((each) => this.#core.home.runInAsyncScope(update, undefined, each));
+    return (await Promise.all(results)).every(Boolean);
   }
 
   async #drain(): Promise<void> {
     this.#state = "draining";
     this.#core.accepting = false;
     // Drain the records first, so that no new clients arrive. Continue even if the registry does not answer.
-    const drain = async (lease: Lease): Promise<void> => lease.drain();
+    const drain = async ({ lease }: Announcement): Promise<void> => lease.drain();
     await this.#settled(this.#leases.map((lease) => this.#core.home.runInAsyncScope(drain, undefined, lease)));
     const drained = [...this.#listeners.values()].map((listener) => listener.drain());
     // After the go-aways, so that a caller whose stream ends now opens the next one elsewhere.
@@ -255,18 +304,19 @@ class PipitServer implements Server {
     index: number,
     advertise: ServerListenOptions["advertise"],
     protocols: readonly string[] | undefined,
-    leases: Lease[],
+    leases: Announcement[],
   ): Promise<void> {
     const { registry } = this.#options;
     if (registry === undefined) return;
     const services = userServices(this.#table).map(({ name }) => name);
     const from = { registry, clock: this.#core.clock, serverId: this.id, options: this.#options };
-    await registerServices({ ...from, services, listener, index, advertise, protocols }, leases);
+    const isServing = (service: string): boolean => this.#core.rotation.reasonOf([service]) === undefined;
+    await registerServices({ ...from, services, isServing, listener, index, advertise, protocols }, leases);
   }
 
   /** Releases leases. Registry errors become warnings, so that they neither block shutdown nor hide another error. */
-  #release(leases: readonly Lease[]): Promise<void> {
-    const release = async (lease: Lease): Promise<void> => lease.release();
+  #release(leases: readonly Announcement[]): Promise<void> {
+    const release = async ({ lease }: Announcement): Promise<void> => lease.release();
     return this.#settled(
       leases.map((lease) => this.#core.home.runInAsyncScope(release, undefined, lease).catch(emitWarning)),
     );

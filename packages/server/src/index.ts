@@ -1,5 +1,5 @@
 // For users.
-export { type CloseOptions, createServer, type Server, type ServerAddress } from "./create-server.ts";
+export { type CloseOptions, createServer, type PipitServer, type Server, type ServerAddress } from "./create-server.ts";
 export {
   Health,
   type HealthReply,

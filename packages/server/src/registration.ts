@@ -1,5 +1,6 @@
 import { type Clock, type Instance, type Lease, type Listener, type Registry, RpcError } from "@pipit/core";
 import { emitWarning, startPeerTimeout } from "@pipit/core/internal";
+import { Announcement } from "./announcement.ts";
 import { portNumber, type ServerListenOptions, type ServerOptions } from "./options.ts";
 
 /** Timeout for registering one service, in milliseconds. Far longer than joining a gossip cluster (3 s by default). */
@@ -14,6 +15,7 @@ export interface RegistrationRequest {
   readonly clock: Clock;
   readonly serverId: string;
   readonly services: readonly string[];
+  readonly isServing: (service: string) => boolean;
   readonly listener: Listener;
   readonly advertise: ServerListenOptions["advertise"];
   readonly options: ServerOptions;
@@ -30,13 +32,14 @@ export interface RegistrationRequest {
  * @param leases receives each lease; if a registration fails, the caller must release the earlier leases
  * @throws the registry's error, or an `RpcError` if it does not answer or loses the tag
  */
-export async function registerServices(request: RegistrationRequest, leases: Lease[]): Promise<void> {
+export async function registerServices(request: RegistrationRequest, leases: Announcement[]): Promise<void> {
   const { registry, clock, serverId, listener, advertise, options, protocols, index } = request;
   for (const service of request.services) {
     const { host, port } = listener.address.startsWith("unix:")
       ? { host: listener.address, port: 0 }
       : { host: advertise?.host ?? listener.host, port: portOf(advertise) ?? listener.port };
     const id = index === 0 ? serverId : `${serverId}-${index}`;
+    const isServing = request.isServing(service);
     const registered = registry.register({
       id,
       service,
@@ -48,9 +51,11 @@ export async function registerServices(request: RegistrationRequest, leases: Lea
       metadata: options.metadata,
       protocols,
       ...(options.tag && { tag: options.tag }),
+      // The weight is for registries that do not know `serving`.
+      ...(!isServing && { serving: false, weight: 0 }),
     });
     const lease = await inTime(Promise.resolve(registered), clock, service);
-    leases.push(lease);
+    leases.push(new Announcement(service, lease, isServing ? undefined : (options.weight ?? 1)));
     // One service shows whether the registry stores tags.
     if (options.tag && service === request.services[0]) await assertTagged(request, service, id, lease);
   }

@@ -8,6 +8,7 @@ import {
   isRpcError,
   type LoadReport,
   type Method,
+  type Observer,
   RpcError,
   type Service,
   type StreamPeer,
@@ -37,7 +38,7 @@ import { callEnd, callStart, connectionRefused } from "./diagnostics.ts";
 import { DrainSignals } from "./call/drain-signal.ts";
 import { mapHandlerError } from "./call/handler-error.ts";
 import { ErrorLog } from "./error-log.ts";
-import { Health, userServices } from "./built-in.ts";
+import { adminName, Health, userServices } from "./built-in.ts";
 import { builtInEntry, type HandlerTable } from "./call/handler-table.ts";
 import { LoopDelayMeter } from "./admission/loop-delay-meter.ts";
 import type { ResolvedServerOptions, ServerOptions } from "./options.ts";
@@ -46,6 +47,7 @@ import { memoryReplyStore } from "./once/memory-reply-store.ts";
 import type { ReplyStore } from "./once/reply-store.ts";
 import type { OnceHost } from "./once/run-once.ts";
 import { QueuedCall } from "./admission/queued-call.ts";
+import { type OutReason, Rotation } from "./rotation.ts";
 import { runCall } from "./run-call.ts";
 import { chargeRequest, releaseRequest } from "./call/request-memory.ts";
 import { type CallHost, ServerCall } from "./call/server-call.ts";
@@ -82,7 +84,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly #scheduler: CallScheduler | undefined;
   readonly #limiters: MethodLimiters | undefined;
   readonly #delay: LoopDelayMeter;
-  readonly #observers: Observers;
+  #observers: Observers;
   readonly #errorLog: ErrorLog;
   readonly #refusals = new Map<string, { readonly error: RpcError; readonly untilMs: number }>();
   /**
@@ -93,8 +95,9 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly #newScope = scopesFrom(this.home);
   readonly outlived: Set<ServerCall> = new Set();
   readonly serviceListeners: Set<() => void> = new Set();
-  /** Whether the server accepts calls. `/readyz` and the health service report it. */
+  /** Whether the server accepts calls: true until it drains, also while it is out of rotation. */
   accepting = true;
+  readonly rotation: Rotation = new Rotation();
   readonly drainSignals: DrainSignals = new DrainSignals();
   /** The timeouts since `endedBefore` calls had ended. Undefined once the server has warned of overload. */
   #timeouts: { count: number; readonly endedBefore: number } | undefined = { count: 0, endedBefore: 0 };
@@ -165,8 +168,20 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     return userServices(this.table);
   }
 
-  ready(): boolean {
-    return this.accepting;
+  ready(service?: string): boolean {
+    return this.stateOf(service) === "serving";
+  }
+
+  /** Whether a service, or else the whole server, is in rotation, and if not, why. */
+  stateOf(service?: string): "serving" | "draining" | OutReason {
+    if (!this.accepting) return "draining";
+    const services = service === undefined ? this.services().map(({ name }) => name) : [service];
+    return this.rotation.reasonOf(services) ?? "serving";
+  }
+
+  /** Sets an observer that runs after the one of the `observer` option. */
+  addObserver(observer: Observer): void {
+    this.#observers = new Observers(this.options.observer, observer);
   }
 
   /** @deprecated Use {@link onConnectionRejected}. Transports written for earlier releases call this name. */
@@ -352,9 +367,10 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 }
 
-/** Whether the call is a health check, which must not wait behind other calls. */
+/** Whether the call is a health check or an admin call, which must not wait behind other calls. */
 function isProbe({ entry }: ServerCall): boolean {
-  return entry.builtIn?.isPublic === true || entry.method.service === Health.name;
+  const { service } = entry.method;
+  return entry.builtIn?.isPublic === true || service === Health.name || service === adminName;
 }
 
 function publishStart(call: ServerCall): void {

@@ -7,14 +7,14 @@ import { processWide } from "./process-wide.ts";
 
 /** The observers of one client or server: its own, and those of the process. */
 export class Observers {
-  readonly #own: Observer | undefined;
+  readonly #own: readonly Observer[];
   readonly #shared = processWide();
   /** The list of process-wide observers that the combined observer was built from, to detect when it changes. */
   #seen: readonly Observer[] | undefined = undefined;
   #all: Observer | undefined = undefined;
 
-  constructor(own: Observer | undefined) {
-    this.#own = own;
+  constructor(...own: readonly (Observer | undefined)[]) {
+    this.#own = own.filter((observer) => observer !== undefined);
   }
 
   /** All observers combined into one; undefined if there are none. */
@@ -22,7 +22,7 @@ export class Observers {
     const { observers } = this.#shared;
     if (observers !== this.#seen) {
       this.#seen = observers;
-      this.#all = together(this.#own === undefined ? observers : [this.#own, ...observers]);
+      this.#all = together([...this.#own, ...observers]);
     }
     return this.#all;
   }

@@ -48,6 +48,8 @@ export interface Registration {
   readonly protocols?: readonly string[] | undefined;
   /** The routing tag, 1 to 64 of `A-Z a-z 0-9 _ . -`: only calls with this tag reach the instance. Default: none. */
   readonly tag?: string | undefined;
+  /** `false` registers the instance out of rotation, as after {@link Lease.setServing}. Default true. */
+  readonly serving?: boolean | undefined;
 }
 
 /**
@@ -113,6 +115,13 @@ export interface Lease extends Disposable, AsyncDisposable {
    * @throws Error if the lease was released, its registry closed, or a newer generation has taken its place.
    */
   drain(): Promise<void>;
+  /**
+   * Takes the instance out of rotation, or puts it back. While it is out, it is listed as `draining`. Does not undo
+   * {@link drain}. If a lease lacks this method, a server sets its weight to 0 instead.
+   *
+   * @throws Error as {@link drain} does, or if the registry's server failed; the change is then sent when it is back.
+   */
+  setServing?(serving: boolean): Promise<void>;
   /** Removes the instance. Never rejects. May be called again, and after the registry was closed. */
   release(): Promise<void>;
 }

@@ -278,7 +278,7 @@ export interface CallAcceptor {
   lookup(service: string, method: string): Method | undefined;
   /** All user services, for protocols with their own method names, health checks or reflection. */
   services?(): readonly Service[];
-  /** Functions that the server calls after it has added a service. @internal */
+  /** Functions that the server calls after it has added a service, or changed which are in rotation. @internal */
   readonly serviceListeners?: Set<() => void>;
   /**
    * A peer connected. Returns its identity, which every context of its calls gets. A throw or rejection refuses the
@@ -297,8 +297,8 @@ export interface CallAcceptor {
   onCall(call: IncomingCall, environment?: CallEnvironment): void;
   /** Reports a call that the protocol has rejected because the server does not have its method. */
   onUnknownMethod?(call: UnknownCall, environment?: CallEnvironment): void;
-  /** Whether `GET /readyz` answers 200. */
-  ready(): boolean;
+  /** Whether a service is in rotation. Without a name, whether the server is, so that `GET /readyz` answers 200. */
+  ready(service?: string): boolean;
   /** The load to report to a client now; undefined to send none. */
   load(): LoadReport | undefined;
 }

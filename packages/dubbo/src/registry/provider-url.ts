@@ -29,12 +29,11 @@ export function servedSchemes({ instance }: RemoteEntry): readonly string[] {
  * @throws TypeError if it serves no Dubbo protocol
  */
 export function providerUrls(entry: RemoteEntry, settings: ServiceSettings): DubboUrl[] {
-  if (entry.draining) return [];
   const { service, host, port } = entry.instance;
   const parameters = providerParameters(entry, settings.application, settings);
   const urls = servedSchemes(entry).map((scheme) => ({ scheme, host, port, service, parameters }));
   if (urls.length === 0) throw new TypeError(`${service} has no Dubbo listener: listen with transport: dubbo()`);
-  return urls;
+  return entry.draining ? [] : urls;
 }
 
 /** Returns the parameters of an instance's provider URL. */

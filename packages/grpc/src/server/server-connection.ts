@@ -145,8 +145,8 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     return this.acceptor.services?.().map(({ name }) => name) ?? [];
   }
 
-  isServing(): boolean {
-    return this.acceptor.ready();
+  isServing(service: string | undefined): boolean {
+    return this.acceptor.ready(service);
   }
 
   untilChange(signal: AbortSignal): Promise<void> {

@@ -33,9 +33,9 @@ type Status = Infer<typeof Response>["status"];
 export interface HealthSource {
   readonly isDraining: boolean;
   serviceNames(): readonly string[];
-  /** Whether the server accepts calls. */
-  isServing(): boolean;
-  /** Resolves when the connection drains, the server adds a service, or the signal is aborted. */
+  /** Whether a service, or else the whole server, is in rotation. */
+  isServing(service: string | undefined): boolean;
+  /** Resolves when the connection drains, a service is added or changes its status, or the signal is aborted. */
   untilChange(signal: AbortSignal): Promise<void>;
 }
 
@@ -122,12 +122,12 @@ export function checkFormat(path = "/grpc.health.v1.Health/Check"): MethodFormat
 /** The status of a service, or of the whole server for an empty name. */
 function statusOf(name: string, source: HealthSource): Status {
   if (name !== "" && !source.serviceNames().includes(name)) return "SERVICE_UNKNOWN";
-  return source.isServing() ? "SERVING" : "NOT_SERVING";
+  return source.isServing(name || undefined) ? "SERVING" : "NOT_SERVING";
 }
 
 function listHealth(source: HealthSource): unknown {
-  const status = statusOf("", source);
-  return { statuses: Object.fromEntries(["", ...source.serviceNames()].map((name) => [name, { status }])) };
+  const names = ["", ...source.serviceNames()];
+  return { statuses: Object.fromEntries(names.map((name) => [name, { status: statusOf(name, source) }])) };
 }
 
 async function* watchHealth(name: string, { signal }: Context, source: HealthSource): AsyncGenerator {

@@ -14,7 +14,7 @@ export interface HttpHandlerOptions {
   readonly proto?: ProtoSource | readonly ProtoSource[] | undefined;
   /** Folders to search for imports, like protoc's `-I`, before each file's folder and its parents. Default: none. */
   readonly includePaths?: readonly string[] | undefined;
-  /** Server: the services that can be called over HTTP. Default: all, except `Health` and `Reflection`. */
+  /** Server: the services that can be called over HTTP. Default: all, except `Health`, `Reflection` and `Admin`. */
   readonly services?: readonly Service[] | undefined;
   /**
    * Server: other origins whose pages may call, with cookies, such as `https://app.example` (CORS). `"*"` admits every

@@ -57,7 +57,7 @@ export class LocalInstances {
     const generation = known === undefined ? this.#options.generation : known.instance.generation + 1;
     const instance = createInstance(registration, generation);
     assertNewer(instance, known);
-    const entry: LeaseEntry = { instance, draining: false };
+    const entry: LeaseEntry = { instance, draining: registration.serving === false };
     this.#announce(key, entry);
     this.#entries.set(key, entry);
     return createLease(entry, this.#leasePort);

@@ -13,20 +13,26 @@ export interface LeaseEntry {
  */
 export interface LeasePort {
   /** Replaces the registration `entry` with the values of `next` and publishes it, or throws and changes nothing. */
-  change(entry: LeaseEntry, next: Readonly<LeaseEntry>, action: "update" | "drain"): void | Promise<void>;
+  change(entry: LeaseEntry, next: Readonly<LeaseEntry>, action: "update" | "drain" | "announce"): void | Promise<void>;
   /** Deregisters a service instance. Does nothing if it has been removed or replaced already. Never throws. */
   remove(entry: LeaseEntry): void | Promise<void>;
 }
 
 /** Creates the {@link Lease} for `entry`. */
 export function createLease(entry: LeaseEntry, port: LeasePort): Lease {
+  let isDrained = false;
   return {
     get instance() {
       return entry.instance;
     },
     update: async (change: InstanceUpdate) =>
       port.change(entry, { instance: updateInstance(entry.instance, change), draining: entry.draining }, "update"),
-    drain: async () => port.change(entry, { instance: entry.instance, draining: true }, "drain"),
+    async drain() {
+      isDrained = true;
+      await port.change(entry, { instance: entry.instance, draining: true }, "drain");
+    },
+    setServing: async (serving) =>
+      port.change(entry, { instance: entry.instance, draining: isDrained || !serving }, "announce"),
     release: async () => port.remove(entry),
     [Symbol.dispose]: () => void port.remove(entry),
     [Symbol.asyncDispose]: async () => port.remove(entry),

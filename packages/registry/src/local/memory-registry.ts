@@ -54,7 +54,7 @@ class MemoryRegistry implements Registry {
       );
     }
     this.#lastGeneration = Math.max(this.#lastGeneration, instance.generation);
-    const entry: LeaseEntry = { instance, draining: false };
+    const entry: LeaseEntry = { instance, draining: registration.serving === false };
     this.#put(entry);
     return createLease(entry, this.#leasePort);
   }

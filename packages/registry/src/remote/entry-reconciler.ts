@@ -72,9 +72,9 @@ export class EntryReconciler {
     });
   }
 
-  /** Writes an entry to the registry server, or removes it. Resolves after one attempt; retries in the background. */
-  set(key: string, entry: RemoteEntry | undefined): Promise<void> {
-    return new Promise((resolve) => this.#want(key, entry, () => resolve()));
+  /** Writes or removes an entry. Resolves after one attempt, with its error if any; retries in the background. */
+  set(key: string, entry: RemoteEntry | undefined): Promise<unknown> {
+    return new Promise((resolve) => this.#want(key, entry, resolve));
   }
 
   /** Removes all entries, by ending the session. */

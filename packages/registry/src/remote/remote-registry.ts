@@ -103,7 +103,7 @@ class RemoteRegistry implements Registry {
     const key = keyOf(instance);
     assertNewer(instance, this.#own.get(key));
     this.#lastGeneration = Math.max(this.#lastGeneration, instance.generation);
-    const entry: LeaseEntry = { instance, draining: false };
+    const entry: LeaseEntry = { instance, draining: registration.serving === false };
     try {
       await holdProcess(this.#reconciler.add(serverKeyOf(instance), this.#record(entry), registerTimeoutMs));
     } catch (error) {
@@ -223,10 +223,15 @@ class RemoteRegistry implements Registry {
     this.#hub.assertOpen(`${action} "${instance.id}"`);
     const current = this.#own.get(keyOf(instance));
     if (current !== entry) throw lostLeaseError(entry, action, current);
-    if (next.instance === instance && next.draining === entry.draining) return;
-    Object.assign(entry, next);
-    this.#publish(instance.service);
-    await this.#reconciler?.set(serverKeyOf(instance), this.#record(entry));
+    // Whoever takes an instance out of rotation must learn whether the server has the change, also on a repeat.
+    const needsConfirmation = action === "announce";
+    if (next.instance !== instance || next.draining !== entry.draining) {
+      Object.assign(entry, next);
+      this.#publish(instance.service);
+    } else if (!needsConfirmation) return;
+    const cause = await this.#reconciler?.set(serverKeyOf(instance), this.#record(entry));
+    if (cause === undefined || !needsConfirmation) return;
+    throw new Error(`Cannot announce "${instance.id}" in ${this.#driver.server} yet: ${messageOf(cause)}`, { cause });
   }
 
   async #remove(entry: LeaseEntry): Promise<void> {

@@ -101,6 +101,24 @@ export function outageSuite(name: string, open: () => Promise<ServerUnderTest>):
       await scene.until("b up, c up");
     });
 
+    law("an instance that goes out of rotation meanwhile does so once it is back, and can return", async (scene) => {
+      const { server, leases } = scene;
+      const setServing = async (serving: boolean): Promise<void> => leases[0]?.setServing?.(serving);
+      await server.stop();
+      // Some drivers wait for the server, and others fail. None may confirm.
+      let isConfirmed = false;
+      setServing(false).then(
+        () => (isConfirmed = true),
+        () => undefined,
+      );
+      await server.pass(500);
+      assert.equal(isConfirmed, false);
+      await server.start();
+      await scene.until("a draining, b up");
+      await scene.meanwhile(setServing(true));
+      await scene.until("a up, b up");
+    });
+
     law("closing while it is away does not hang", async (scene) => {
       await scene.server.stop();
       await scene.meanwhile(scene.writer.close(), 5_000);

@@ -1,7 +1,7 @@
 import type { CallAcceptor, Service } from "@pipit/core";
 
 /** The server's own services. They list the names of all others, so HTTP exposes them only on request. */
-const builtIn: ReadonlySet<string> = new Set(["pipit.Health", "pipit.Reflection"]);
+const builtIn: ReadonlySet<string> = new Set(["pipit.Health", "pipit.Reflection", "pipit.Admin"]);
 
 /** Returns a view of a server that has only the listed services, or by default all that the user has added. */
 export function exposedServices(acceptor: CallAcceptor, services: readonly Service[] | undefined): CallAcceptor {

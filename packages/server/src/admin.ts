@@ -1,0 +1,2 @@
+export { Admin, type AdminStatus } from "./admin/contract.ts";
+export { type AdminOptions, serveAdmin } from "./admin/serve-admin.ts";

@@ -1,0 +1,107 @@
+import { type Context, type Observer, RpcError } from "@pipit/core";
+import { callListener, checkOptions, describeValue, type OptionNames, processWide } from "@pipit/core/internal";
+import { userId } from "../access/user.ts";
+import { control, type ServerControl } from "../control.ts";
+import type { Server } from "../create-server.ts";
+import type { ServerCore } from "../server-core.ts";
+import { CallMeter } from "./call-meter.ts";
+import { Admin, type AdminStatus, type RotationReply, type RotationRequest } from "./contract.ts";
+import { operatorCheck, type OperatorRules } from "./operator-check.ts";
+
+/** Options of {@link serveAdmin}. */
+export interface AdminOptions extends OperatorRules {
+  /** Gets one line for each `offline` and `online` call, with the caller. Default: prints it to stderr. */
+  readonly log?: ((line: string) => void) | undefined;
+}
+
+const optionNames: OptionNames<AdminOptions> = { token: 1, authorize: 1, log: 1 };
+
+/**
+ * Serves {@link Admin} on every address of a server, for `pipit status`, `pipit offline` and `pipit online`. The
+ * server's `identify`, `authorize` and interceptors apply too. HTTP and WebSocket serve it only if `services` lists it.
+ *
+ * @example
+ * ```ts
+ * serveAdmin(server, { token: process.env.PIPIT_ADMIN_TOKEN });
+ * ```
+ * @throws TypeError if there is no rule for who may call it, or `server` was not made by `createServer`
+ */
+export function serveAdmin(server: Pick<Server, "id" | "stats">, options: AdminOptions): void {
+  checkOptions("serveAdmin", options, optionNames);
+  const assertOperator = operatorCheck(options);
+  const { log = (line) => void process.stderr.write(`${line}\n`) } = options;
+  if (typeof log !== "function") throw new TypeError(`Option log: expected a function, got ${describeValue(log)}`);
+  const { core, publishRotation } = controlOf(server);
+
+  const meters = new Map<string, CallMeter>();
+  const sinceMs = core.clock.now();
+  const meterOf = (service: string): CallMeter => {
+    let meter = meters.get(service);
+    if (meter === undefined) meters.set(service, (meter = new CallMeter(core.clock, sinceMs)));
+    return meter;
+  };
+  const status = (): AdminStatus => statusOf(server.id, core, meterOf);
+
+  const change = async (isOffline: boolean, request: unknown, context: Context): Promise<RotationReply> => {
+    await assertOperator(context);
+    const service = selectedService(request, core);
+    if (service === undefined && !isOffline) core.rotation.clear("offline");
+    else core.rotation.set("offline", isOffline, service);
+    const subject = `${service === undefined ? "Server" : `Service ${service} of server`} ${server.id}`;
+    callListener(() => log(`${subject} was set ${isOffline ? "offline" : "online"} by ${callerOf(context)}`));
+    const isAnnounced = await publishRotation();
+    return { ...status(), isAnnounced };
+  };
+
+  core.table.add(Admin, {
+    status: (_request: unknown, context: Context) => assertOperator(context).then(status),
+    offline: (request: unknown, context: Context) => change(true, request, context),
+    online: (request: unknown, context: Context) => change(false, request, context),
+  });
+  core.addObserver(meteringObserver(core, meterOf));
+}
+
+function controlOf(server: unknown): ServerControl {
+  const found = (server as { readonly [control]?: ServerControl } | undefined)?.[control];
+  if (found !== undefined) return found;
+  throw new TypeError(`serveAdmin: expected a server from createServer(), got ${describeValue(server)}`);
+}
+
+function meteringObserver({ clock }: ServerCore, meterOf: (service: string) => CallMeter): Observer {
+  return {
+    serverCall({ method }) {
+      // A stream's duration is no latency.
+      const startedAtMs = method.kind === "unary" || method.kind === "oneway" ? clock.now() : undefined;
+      return { onEnd: (_call, code) => meterOf(method.service).record(code !== undefined, startedAtMs) };
+    },
+  };
+}
+
+/** The service that a request names; undefined for the whole server. The request has no schema, so it is checked here. */
+function selectedService(request: unknown, core: ServerCore): string | undefined {
+  // A misspelled field must not take the whole server offline.
+  if (typeof request !== "object" || request === null || Object.keys(request).some((key) => key !== "service")) {
+    throw new RpcError("invalid_argument", "Expected {} for the whole server, or { service } with a full service name");
+  }
+  const { service } = request as RotationRequest;
+  if (service === undefined || core.services().some(({ name }) => name === service)) return service;
+  throw new RpcError("not_found", `No service ${describeValue(service)} here`);
+}
+
+/** Describes a caller for the log. Names are quoted, so that they cannot forge a line. */
+function callerOf({ user, peer }: Context): string {
+  const name = userId(user) ?? userId(peer.identity);
+  return `${name === undefined ? "an operator" : JSON.stringify(name)} at ${peer.address}`;
+}
+
+function statusOf(id: string, core: ServerCore, meterOf: (service: string) => CallMeter): AdminStatus {
+  const { tag } = core.options;
+  return {
+    id,
+    ...(tag && { tag }),
+    state: core.stateOf(),
+    inFlight: Math.max(core.inFlight - 1, 0),
+    services: core.services().map(({ name }) => ({ name, state: core.stateOf(name), ...meterOf(name).rates() })),
+    clients: [...processWide().clients].flatMap((client) => client.deref()?.stats() ?? []),
+  };
+}
