@@ -20,6 +20,11 @@ export interface OptionRow {
 /** Every interface of options for users, in the order of the page. */
 const sources: readonly OptionSource[] = [
   { heading: "createServer(options)", file: "packages/server/src/options.ts", name: "ServerOptions" },
+  {
+    heading: "server.handle(contract, handlers, options)",
+    file: "packages/server/src/call/handle-options.ts",
+    name: "HandleOptions",
+  },
   { heading: "server.listen(options)", file: "packages/server/src/options.ts", name: "ServerListenOptions" },
   { heading: "server.close(options)", file: "packages/server/src/create-server.ts", name: "CloseOptions" },
   { heading: "createClient(options)", file: "packages/client/src/options/options.ts", name: "ClientOptions" },
@@ -52,6 +57,11 @@ const sources: readonly OptionSource[] = [
   },
   { heading: "Resilience: ejection", file: "packages/balancer/src/pool/ejection.ts", name: "EjectionOptions" },
   { heading: "Resilience: breaker", file: "packages/client/src/endpoints/breaker.ts", name: "BreakerOptions" },
+  {
+    heading: "client.service(contract, options)",
+    file: "packages/client/src/options/service-options.ts",
+    name: "MethodCallOptions",
+  },
   { heading: "A call", file: "packages/core/src/contract/call-options.ts", name: "CallOptions" },
   { heading: "A method of a contract", file: "packages/core/src/contract/contract.ts", name: "MethodOptions" },
   {

@@ -11,6 +11,7 @@ export {
 export { assertContract, maxDeclaredErrors, type OptionalUser } from "./contract/contract.ts";
 export { beginDecoding, decodedBytesSoFar, endDecoding, tooLargeError } from "./contract/decoded-size.ts";
 export { assertIdempotencyKey } from "./contract/idempotency-key.ts";
+export { assertMethodNames, withPolicy } from "./contract/method-policy.ts";
 export { asReceived } from "./contract/message-bytes.ts";
 export {
   validatesReplies,

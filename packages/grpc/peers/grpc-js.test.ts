@@ -114,6 +114,31 @@ test("Pipit calls grpc-js", async () => {
   server.forceShutdown();
 });
 
+test("a client's policy retries and hedges calls to grpc-js, as a service config would", async () => {
+  const attempts: string[] = [];
+  const server = new js.Server();
+  server.addService(definitions, {
+    sayHello({ request: { name }, metadata }: Untyped, done: Untyped) {
+      const previous = Number(metadata.get("grpc-previous-rpc-attempts")[0] ?? 0);
+      attempts.push(`${name.slice(0, 4)}${previous}`);
+      if (name === "slow") return previous === 0 || done(null, { message: "hedged" });
+      return previous < 4 ? done({ code: js.status.ABORTED }) : done(null, { message: String(name.length) });
+    },
+  });
+  const port = await promisify(server.bindAsync.bind(server))("127.0.0.1:0", js.ServerCredentials.createInsecure());
+  const client = createClient({ target: `127.0.0.1:${port}`, transport: grpc({ proto: protoFile, assumeGzip: true }) });
+  const Generated = service("peers.Greeter", { sayHello: { ...sayHello, idempotency: "none" } });
+  const retry = { maxAttempts: 5, codes: ["aborted"], baseMs: 1 } as const;
+  await assert.rejects(client.service(Generated, { retry }).sayHello({ name: "none" }), { code: "aborted" });
+  const retried = client.service(Generated, { retry, methods: { sayHello: { idempotency: "safe", compress: true } } });
+  assert.equal((await retried.sayHello({ name: "safe".repeat(1000) })).message, "4000");
+  assert.deepEqual(attempts, ["none0", "safe0", "safe1", "safe2", "safe3", "safe4"]);
+  const hedged = client.service(Generated, { idempotency: "safe", hedge: { initialDelayMs: 5, minDelayMs: 5 } });
+  assert.equal((await hedged.sayHello({ name: "slow" })).message, "hedged");
+  await client.close();
+  server.forceShutdown();
+});
+
 test("a grpc-js handler that passes on Pipit's refusal of a nested call runs once", async () => {
   const inner = createServer({ authorize: () => false }).handle(Greeter, { sayHello: () => ({}) } as never);
   const { port } = await inner.listen({ transport: grpc({ proto: protoFile }) });

@@ -166,6 +166,7 @@ export {
   type ServerCallFinish,
   type ServerCallStart,
   type ServerConnectionRefused,
+  type HandleOptions,
   type ServerListenOptions,
   type ServerOptions,
   type ServerStats,

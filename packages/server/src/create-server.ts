@@ -23,6 +23,7 @@ import { tcp } from "@pipit/transport-tcp";
 import type { PublicEntry, PublicNames } from "./access/public-methods.ts";
 import type { Announcement } from "./announcement.ts";
 import { addBuiltIns, type ServerStats, userServices } from "./built-in.ts";
+import type { HandleOptions } from "./call/handle-options.ts";
 import { HandlerTable } from "./call/handler-table.ts";
 import { control, type ServerControl } from "./control.ts";
 import {
@@ -68,7 +69,11 @@ export interface Server<X = unknown, P = never> extends AsyncDisposable {
    * @throws TypeError if the service is already served, a handler is not a function, or a plain object has a member
    *   that is not in the contract
    */
-  handle<S extends Service>(contract: S, implementation: Implementation<S, X, PublicNames<S, P>>): this;
+  handle<S extends Service>(
+    contract: S,
+    implementation: Implementation<S, X, PublicNames<S, P>>,
+    options?: HandleOptions<keyof S["methods"] & string>,
+  ): this;
   /** Adds an interceptor (middleware) around every later call. The first interceptor added is outermost. */
   use(interceptor: Interceptor<[P] extends [never] ? X : OptionalUser<X>>): this;
   /**
@@ -150,8 +155,8 @@ class ServerImpl implements PipitServer {
     addBuiltIns(this.#table, options, { stateOf: (name) => this.#core.stateOf(name), stats: () => this.stats() });
   }
 
-  handle<S extends Service>(contract: S, implementation: Implementation<S>): this {
-    this.#table.add(contract, implementation);
+  handle<S extends Service>(contract: S, implementation: Implementation<S>, options?: HandleOptions): this {
+    this.#table.add(contract, implementation, options);
     for (const listener of this.#core.serviceListeners) listener();
     return this;
   }

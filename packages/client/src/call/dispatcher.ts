@@ -14,7 +14,7 @@ import { assertIdempotencyKey, orEmptyStruct, untraced } from "@pipit/core/inter
 import type { Route, RoutePick } from "../endpoints/route.ts";
 import type { Waiter, WaitQueue } from "../endpoints/waiters.ts";
 import { checkOptionsOfCall, criticalityOf, idempotencyKeyOf, metadataOf } from "../options/call-options.ts";
-import { budgetForNestedCall, budgetForServer, callRetryBudget } from "../policies/retry-budget.ts";
+import { budgetForNestedCall, budgetForServer } from "../policies/retry-budget.ts";
 import { resultOf } from "../policies/retry-policy.ts";
 import type { ClientCall } from "./client-call.ts";
 import { withTraceMetadata } from "./observed-call.ts";
@@ -40,7 +40,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
   /** The part of the retry budget that the server of this attempt may spend on nested calls. */
   retriesLent = 0;
   /** The rest of the call's retry budget. */
-  retriesLeft: number = callRetryBudget;
+  retriesLeft: number;
   /** The group of endpoints in use: that of the call's tag, or the untagged one. */
   route: Route;
   wait: Wait | undefined = undefined;
@@ -75,7 +75,8 @@ export class Dispatcher implements OutgoingCall, Waiter {
     const { core, method } = plan;
     if (options !== undefined && first === undefined) checkOptionsOfCall(method, options, wasDelayed);
     this.call = call;
-    this.method = method;
+    this.method = plan.sentMethod;
+    this.retriesLeft = plan.retry.callBudget;
     this.route = plan.route;
     this.request = plan.streamsInput ? request : orEmptyStruct(request, method.request);
     // An interceptor that was added since may have changed the request.
@@ -242,7 +243,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
     // Whether the connection is secure (encrypted or local) is known only when it is ready.
     if (connection.peer === undefined && connection.state === "connecting") return this.waitIn(pick.endpoint.channel);
     if (!this.#encodeRequest()) return;
-    const pending = this.call.runAsCaller(() => credentials(this.method, connection));
+    const pending = this.call.runAsCaller(() => credentials(this.call.plan.method, connection));
     this.wait = credentialsWait(this, pending, (secrets) => {
       this.#stopWaiting();
       this.metadata = secrets.setAll(this.#metadataWithoutCredentials);
@@ -383,8 +384,10 @@ export class Dispatcher implements OutgoingCall, Waiter {
     this.call.streams?.onAttemptFailed(failure.sentRequests);
     this.trailers = failure.error.metadata;
     this.#reportOutcome(result);
-    // An application error such as `not_found` also counts as a response.
-    if (result === "ok") this.call.onResponse(this);
+    // An application error such as `not_found` also counts as a response, unless its code is one to retry.
+    const { code, error: declared } = failure.error;
+    if (result === "ok" && (declared !== undefined || !this.call.plan.retry.codes?.includes(code)))
+      this.call.onResponse(this);
     this.#log(failure);
     this.#retry(failure);
   }

@@ -63,7 +63,15 @@ export class Retrier {
     const instance = dispatcher.connection?.server;
     const untried = plan.endpointId === undefined && route.hasUntried(this.#tried, plan.method);
     const unreachable = !wasReached(dispatcher.connection);
-    const verdict = judgeRetry({ failure, ...facts, replayable, untried, unreachable, instance });
+    const verdict = judgeRetry({
+      failure,
+      codes: plan.retry.codes,
+      ...facts,
+      replayable,
+      untried,
+      unreachable,
+      instance,
+    });
     const waits = isRejected && waitsForReady(this.#call, route) && replayable && !isPinned;
     if (verdict === "no" && !waits) {
       debug?.notRetryable(dispatcher, failure);
@@ -92,7 +100,7 @@ export class Retrier {
 
   #pinningFacts(): PinningFacts {
     const { log, plan } = this.#call;
-    const { idempotency } = plan.method;
+    const { idempotency } = plan.sentMethod;
     return { idempotency, mayHaveRun: log.handled !== "no", sharedStore: plan.sharedReplyStore };
   }
 
@@ -134,6 +142,7 @@ export class Retrier {
    */
   #pay(): NoRetryReason | undefined {
     const dispatcher = this.#dispatcher;
+    if (isAtMaxAttempts(this.#call)) return "tree spent";
     if (!this.#wasFree && (this.#isLost || dispatcher.connection?.state === "closed")) {
       this.#wasFree = true;
       return undefined;
@@ -152,6 +161,12 @@ export class Retrier {
     this.#call.log.decided({ type: "no retry", atMs: this.#call.elapsedMs, why });
     this.#dispatcher.fail(error);
   }
+}
+
+/** Whether the call's retries and hedges have used up `retry.maxAttempts`. */
+export function isAtMaxAttempts({ log, plan }: ClientCall): boolean {
+  const repeats = log.decisions.filter(({ type }) => type === "backoff" || type === "hedge");
+  return repeats.length + 1 >= plan.retry.maxAttempts;
 }
 
 /** Whether the attempt's connection was established. Some transports do not report a peer. */

@@ -5,6 +5,7 @@ import type { CallPlan } from "./call-plan.ts";
 import { ClientCall } from "./client-call.ts";
 import type { ClientCore } from "./client-core.ts";
 import type { Dispatcher } from "./dispatcher.ts";
+import { isAtMaxAttempts } from "./retrier.ts";
 import { nextRoute } from "./routing.ts";
 
 /*
@@ -40,8 +41,10 @@ export function hedgeStalledCalls(
   return found;
 }
 
-function mayRepeat({ otherDispatcher, plan, streams }: ClientCall): boolean {
-  if (!plan.retries || plan.method.idempotency === "none") return false;
+function mayRepeat(call: ClientCall): boolean {
+  const { otherDispatcher, plan, streams } = call;
+  if (!plan.retries || plan.sentMethod.idempotency === "none") return false;
+  if (plan.retry.codes?.includes("unavailable") === false || isAtMaxAttempts(call)) return false;
   return streams?.isReplayable ?? otherDispatcher?.isOver ?? true;
 }
 
@@ -54,8 +57,8 @@ function hasAlternative(dispatcher: Dispatcher, stalled: ClientConnection): bool
 }
 
 /** Whether the call may be resent only to the same server process, since no other knows whether it already ran. */
-function isPinned({ method, sharedReplyStore }: CallPlan): boolean {
-  return !isRepeatable(method.idempotency) && !sharedReplyStore;
+function isPinned({ sentMethod, sharedReplyStore }: CallPlan): boolean {
+  return !isRepeatable(sentMethod.idempotency) && !sharedReplyStore;
 }
 
 /** Aborts the attempt and retries it, as if its connection had been lost. */

@@ -10,7 +10,7 @@ export interface RetryBudgetOptions {
   readonly windowMs?: number | undefined;
 }
 
-/** Total retries allowed for a top-level call and all the nested calls that servers make to handle it. */
+/** Total retries allowed for a top-level call and all the nested calls that servers make to handle it, by default. */
 export const callRetryBudget = 3;
 
 /** Most retries that a nested call takes from its parent: the wire format's limit. A parent may hold Infinity. */

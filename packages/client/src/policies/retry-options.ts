@@ -1,7 +1,19 @@
-import type { RetryBudgetOptions } from "./retry-budget.ts";
+import { type Code, isCode } from "@pipit/core";
+import { checkedInteger } from "@pipit/core/internal";
+import { callRetryBudget, type RetryBudgetOptions } from "./retry-budget.ts";
 
-/** Retry backoff and budget. The method's idempotency decides which calls are retried; see `docs/resilience.md`. */
+/** How calls are retried. The method's idempotency decides which calls may be; see `docs/resilience.md`. */
 export interface RetryOptions {
+  /**
+   * Most attempts of a call, 1 to 100, counting the first and any hedge, but not transparent retries. The retry budget
+   * and a parent call may allow fewer. Default: 4, and one more after a lost connection.
+   */
+  readonly maxAttempts?: number | undefined;
+  /**
+   * The status codes to retry. A `none` method is still retried only if it did not run. Default: `unavailable`, and
+   * `resource_exhausted` with a retry delay.
+   */
+  readonly codes?: readonly Code[] | undefined;
   /**
    * Limits retries and hedges to a fraction of the calls plus a fixed rate. A service's calls share one budget, unless
    * a method sets this option. Default: 20 % and 10/s, over 10 s.
@@ -15,19 +27,42 @@ export interface RetryOptions {
   readonly sharedReplyStore?: boolean | undefined;
 }
 
-/** Backoff options with defaults applied. */
+/** Retry options with defaults applied. */
 export interface ResolvedRetry {
+  readonly maxAttempts: number;
+  /** Retries that a top-level call shares with its nested calls. */
+  readonly callBudget: number;
+  readonly codes: readonly Code[] | undefined;
   readonly baseMs: number;
   readonly maxMs: number;
 }
 
-/** The default retry backoff. One object, shared by all methods without backoff options of their own. */
-const defaultRetry: ResolvedRetry = { baseMs: 25, maxMs: 1000 };
+/** One object, shared by all methods without retry options. */
+const defaultRetry: ResolvedRetry = {
+  maxAttempts: Infinity,
+  callBudget: callRetryBudget,
+  codes: undefined,
+  baseMs: 25,
+  maxMs: 1000,
+};
 
-/** Validates the retry backoff options and fills in their defaults. @throws RangeError unless 0 < baseMs ≤ maxMs */
-export function resolveRetry(options: RetryOptions = {}): ResolvedRetry {
-  const { baseMs = defaultRetry.baseMs, maxMs = defaultRetry.maxMs } = options;
-  if (baseMs === defaultRetry.baseMs && maxMs === defaultRetry.maxMs) return defaultRetry;
-  if (baseMs > 0 && maxMs >= baseMs) return { baseMs, maxMs };
-  throw new RangeError(`Options retry.baseMs and retry.maxMs: expected 0 < baseMs ≤ maxMs, got ${baseMs} and ${maxMs}`);
+/** Validates the retry options and fills in their defaults. @throws TypeError or RangeError for an invalid option */
+export function resolveRetry(options: RetryOptions | undefined): ResolvedRetry {
+  if (options === undefined) return defaultRetry;
+  const { maxAttempts, codes, baseMs = defaultRetry.baseMs, maxMs = defaultRetry.maxMs } = options;
+  if (!(baseMs > 0 && maxMs >= baseMs)) {
+    throw new RangeError(
+      `Options retry.baseMs and retry.maxMs: expected 0 < baseMs ≤ maxMs, got ${baseMs} and ${maxMs}`,
+    );
+  }
+  if (codes !== undefined && !(Array.isArray(codes) && codes.every(isCode))) {
+    throw new TypeError(`Option retry.codes: expected codes such as ["unavailable"], got ${JSON.stringify(codes)}`);
+  }
+  return {
+    maxAttempts: maxAttempts === undefined ? Infinity : checkedInteger("retry.maxAttempts", maxAttempts, 1, 100),
+    callBudget: Math.max(callRetryBudget, (maxAttempts ?? 1) - 1),
+    codes: codes && [...codes],
+    baseMs,
+    maxMs,
+  };
 }

@@ -1,5 +1,5 @@
 import type { Result } from "@pipit/balancer";
-import { type CallFailure, type Idempotency, isTemporary, type ServerIdentity } from "@pipit/core";
+import { type CallFailure, type Code, type Idempotency, isTemporary, type ServerIdentity } from "@pipit/core";
 
 /** The facts that decide whether a call may be retried only on the server process that first received it. */
 export interface PinningFacts {
@@ -13,6 +13,8 @@ export interface PinningFacts {
 /** Input of {@link judgeRetry} about a failed attempt. */
 export interface RetrySituation extends PinningFacts {
   readonly failure: CallFailure;
+  /** The option `retry.codes`. */
+  readonly codes?: readonly Code[] | undefined;
   /** Whether the call can be resent: no reply was delivered, and no message of its request stream is lost. */
   readonly replayable: boolean;
   /** Whether there is an endpoint that this call has not been sent to. */
@@ -39,23 +41,25 @@ export type RetryVerdict = "elsewhere" | "again" | "same instance" | "no";
  * deduplicated, or if it provably never ran (guarantee 4, `docs/architecture.md`). Ignores deadline and budgets.
  */
 export function judgeRetry(situation: RetrySituation): RetryVerdict {
-  const { failure, idempotency, replayable, untried } = situation;
+  const { failure, codes, idempotency, replayable, untried } = situation;
   const { error, handled, refused } = failure;
   if (!replayable || error.error !== undefined) return "no";
-  const retriable =
+  const isListed = codes?.includes(error.code);
+  const isTransient =
     error.code === "unavailable" || (error.code === "resource_exhausted" && error.retryAfterMs !== undefined);
   if (refused || handled === "no") {
     // An error such as `permission_denied` is the same everywhere, but another server may have an unknown method.
-    if (!refused && !isTemporary(error.code)) return "no";
-    if (error.code === "cancelled" || error.code === "deadline_exceeded") return "no";
+    const mayDifferElsewhere =
+      (refused || isTemporary(error.code)) && error.code !== "cancelled" && error.code !== "deadline_exceeded";
+    const retriable = isTransient || isListed === true;
     if (isPinnedToInstance(situation)) {
       return retriable && situation.instance !== undefined ? "same instance" : "no";
     }
-    if (untried) return "elsewhere";
+    if (untried && mayDifferElsewhere) return "elsewhere";
     return retriable && !situation.unreachable ? "again" : "no";
   }
-  if (mayLackMethod(failure)) return untried && isRepeatable(idempotency) ? "elsewhere" : "no";
-  if (!retriable) return "no";
+  if (mayLackMethod(failure) && untried && isRepeatable(idempotency)) return "elsewhere";
+  if (!(isListed ?? isTransient)) return "no";
   switch (idempotency) {
     case "safe":
     case "idempotent":

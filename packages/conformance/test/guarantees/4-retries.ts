@@ -18,10 +18,10 @@ import type { Guarantee } from "../support/suite.ts";
 import { collect, deferred, failure } from "../support/outcome.ts";
 import type { World } from "../support/world.ts";
 
-const never = (): Promise<never> => new Promise(() => undefined);
+export const never = (): Promise<never> => new Promise(() => undefined);
 
 /** Starts a server that records its calls, and answers with its name unless `handlers` replaces that. */
-async function replica(
+export async function replica(
   world: World,
   name: string,
   ran: string[],

@@ -8,6 +8,7 @@ import { settlementGuarantee } from "./1-settlement.ts";
 import { deadlineGuarantee } from "./2-deadlines.ts";
 import { cancellationGuarantee } from "./3-cancellation.ts";
 import { retryGuarantee } from "./4-retries.ts";
+import { clientPolicy } from "./4-client-policy.ts";
 import { onceGuarantee } from "./5-once.ts";
 import { onceReplayGuarantee } from "./5-once-replays.ts";
 import { backpressureGuarantee } from "./6-backpressure.ts";
@@ -22,6 +23,7 @@ export const guarantees: readonly Guarantee[] = [
   deadlineGuarantee,
   cancellationGuarantee,
   retryGuarantee,
+  clientPolicy,
   onceGuarantee,
   onceReplayGuarantee,
   backpressureGuarantee,

@@ -1,7 +1,8 @@
 import type { Context, IncomingCall, Method, Service } from "@pipit/core";
-import { assertContract, describeValue, emitWarning, methodPath } from "@pipit/core/internal";
+import { assertContract, describeValue, emitWarning, methodPath, withPolicy } from "@pipit/core/internal";
 import { type MethodValidators, validatorsOf } from "../validation/method-validators.ts";
 import { isPlainObject } from "../validation/same-value.ts";
+import { checkHandleOptions, type HandleOptions } from "./handle-options.ts";
 
 /** A handler of any method kind. The contract's types define its argument and result. */
 export type AnyHandler = (input: unknown, context: Context) => unknown;
@@ -25,10 +26,7 @@ export function builtInEntry({ method, builtIn }: IncomingCall): HandlerEntry | 
 
 /** The services of one server. */
 export class HandlerTable {
-  readonly #services = new Map<
-    string,
-    { readonly contract: Service; readonly entries: ReadonlyMap<string, HandlerEntry> }
-  >();
+  readonly #services = new Map<string, { readonly contract: Service; readonly served: ReadonlyMap<string, Method> }>();
   readonly #byMethod = new Map<Method, HandlerEntry>();
 
   /**
@@ -37,8 +35,9 @@ export class HandlerTable {
    * @throws TypeError if an argument has the wrong type, the service was already added, a handler is not a function, or
    *   a plain object has a member that is not in the contract
    */
-  add(contract: Service, implementation: object): void {
+  add(contract: Service, implementation: object, options: HandleOptions = {}): void {
     assertContract(contract);
+    checkHandleOptions(contract, options);
     if (typeof implementation !== "object" || implementation === null) {
       const got = describeValue(implementation);
       throw new TypeError(`Handlers of service "${contract.name}": expected an object or a class instance, got ${got}`);
@@ -47,7 +46,8 @@ export class HandlerTable {
       throw new TypeError(`Cannot handle service "${contract.name}" twice on one server`);
     }
     if (isPlainObject(implementation)) assertNoExtra(contract, implementation);
-    const entries = new Map<string, HandlerEntry>();
+    const served = new Map<string, Method>();
+    const entries = new Map<Method, HandlerEntry>();
     for (const [name, method] of Object.entries(contract.methods)) {
       const handler = (implementation as Record<string, unknown>)[name];
       if (handler === undefined) continue;
@@ -58,29 +58,22 @@ export class HandlerTable {
       }
       warnIfCallbackStyle(method, handler as AnyHandler);
       const isPlain = method.kind === "unary" && method.idempotency !== "once";
-      entries.set(name, {
-        method,
-        handler: handler.bind(implementation) as AnyHandler,
-        validators: validatorsOf(method),
-        isPlain,
-      });
+      const validators = validatorsOf(method);
+      const entry = { method, handler: handler.bind(implementation) as AnyHandler, validators, isPlain };
+      const compress = options.methods?.[name]?.compress ?? options.compress;
+      const forTransports = withPolicy(validators?.unvalidated ?? method, { compress });
+      served.set(name, forTransports);
+      // A transport that takes the method from the contract, and not from `lookup`, decodes with its validators.
+      entries.set(method, { ...entry, validators: validators && { ...validators, request: undefined } });
+      entries.set(forTransports, entry);
     }
-    this.#services.set(contract.name, { contract, entries });
-    for (const entry of entries.values()) {
-      const { method, validators } = entry;
-      if (validators === undefined) this.#byMethod.set(method, entry);
-      else {
-        this.#byMethod.set(validators.unvalidated, entry);
-        // A transport that takes the method from the contract, and not from `lookup`, decodes with its validators.
-        this.#byMethod.set(method, { ...entry, validators: { ...validators, request: undefined } });
-      }
-    }
+    this.#services.set(contract.name, { contract, served });
+    for (const [method, entry] of entries) this.#byMethod.set(method, entry);
   }
 
-  /** Finds a method by name, without its validators, as transports need it; undefined if it has no handler. */
+  /** Finds a method as transports need it: without validators, with `compress` applied. Undefined without a handler. */
   lookup(service: string, method: string): Method | undefined {
-    const entry = this.#services.get(service)?.entries.get(method);
-    return entry?.validators?.unvalidated ?? entry?.method;
+    return this.#services.get(service)?.served.get(method);
   }
 
   entryOf(method: Method): HandlerEntry | undefined {

@@ -1,0 +1,18 @@
+import type { Service } from "@pipit/core";
+import { assertMethodNames, checkOptions } from "@pipit/core/internal";
+
+/** Options of `server.handle`. */
+export interface HandleOptions<Name extends string = string> {
+  /** Overrides the contract's `compress` for replies. The client decides about requests. */
+  readonly compress?: boolean | undefined;
+  /** `compress` for individual methods, keyed by method name. It overrides that of the service. */
+  readonly methods?: { readonly [N in Name]?: { readonly compress?: boolean | undefined } | undefined } | undefined;
+}
+
+/** Validates the options of `server.handle`. @throws TypeError for an unknown option or method */
+export function checkHandleOptions(contract: Service, options: HandleOptions): void {
+  checkOptions("server.handle", options, { compress: 1, methods: 1 });
+  const { methods = {} } = options;
+  assertMethodNames(contract, methods);
+  for (const ofMethod of Object.values(methods)) checkOptions("server.handle", ofMethod ?? {}, { compress: 1 });
+}
