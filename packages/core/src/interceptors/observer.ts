@@ -14,7 +14,7 @@ import type { RpcError } from "../errors/rpc-error.ts";
  * const observer: Observer = {
  *   serverCall({ method }) {
  *     const startedMs = performance.now();
- *     return { onEnd: (_, code = "ok") => console.log(method.name, code, performance.now() - startedMs) };
+ *     return { onEnd: (_, code) => console.log(method.name, code ?? "ok", performance.now() - startedMs) };
  *   },
  * };
  * ```
