@@ -85,7 +85,7 @@ export { type MaybeChecked, validatingDecoder, withValidation } from "./formats/
 export { fromBase64, toBase64, toUnpaddedBase64 } from "./json/base64.ts";
 export { jsonConverter } from "./json/converter.ts";
 export { type JsonCodec, jsonCodec } from "./json/json-codec.ts";
-export { nonFinite, omitted } from "./json/leaves.ts";
+export { omitted } from "./json/leaves.ts";
 export { jsonVariants, typedMark } from "./json/typed-json.ts";
 export { compositeJsonSchema, leafJsonSchemas } from "./schemas/json-schema.ts";
 export { shortHash } from "./schemas/fingerprint.ts";

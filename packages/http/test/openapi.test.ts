@@ -17,7 +17,9 @@ const schemaIn = ["content", "application/json", "schema"];
 function describe(...sources: MessageSource[]): { requests: unknown[]; schemas: Record<string, unknown> } {
   const methods = Object.fromEntries(sources.map((source, i) => [`m${i}`, oneway(source)]));
   const { paths, components } = toOpenApi([service("S", methods)]);
-  const { "connect.Error": _, ...schemas } = components.schemas;
+  const schemas = Object.fromEntries(
+    Object.entries(components.schemas).filter(([name]) => !name.startsWith("connect.")),
+  );
   return { requests: Object.values(paths).map(({ post }) => at(post, "requestBody", ...schemaIn)), schemas };
 }
 
@@ -28,14 +30,17 @@ test("the document has an operation for each method without streams", () => {
     log: oneway(c.string),
     watch: serverStream(c.string, c.string),
   });
-  const { openapi, info, servers, paths } = toOpenApi([Shop, Shop], { version: "2", servers: ["/rpc"] });
+  const { openapi, info, servers, paths, components } = toOpenApi([Shop, Shop], { version: "2", servers: ["/rpc"] });
   assert.deepEqual([openapi, info, servers], ["3.1.0", { title: "shop.Shop", version: "2" }, [{ url: "/rpc" }]]);
   assert.deepEqual(Object.keys(paths), ["/shop.Shop/pay", "/shop.Shop/a%2F%7Bb%7D", "/shop.Shop/log"]);
   const pay = paths["/shop.Shop/pay"]?.post;
   assert.equal(at(pay, "parameters", 0, "name"), "pipit-key");
   assert.deepEqual(at(pay, "responses", 200, ...schemaIn), { type: "boolean" });
-  const detail = at(pay, "responses", "default", ...schemaIn, "allOf", 1, "properties", "details", "items", "anyOf", 0);
-  assert.deepEqual(at(detail, "properties", "type"), { const: "pipit.error.no%20funds" });
+  assert.deepEqual(at(pay, "responses", "default", ...schemaIn), ref("shop.Shop.pay.error"));
+  const details = at(components.schemas, "shop.Shop.pay.error", "properties", "details", "items", "anyOf");
+  assert.deepEqual(details, [ref("shop.Shop.pay.error.no_funds"), ref("connect.ErrorDetail")]);
+  const detail = components.schemas["shop.Shop.pay.error.no_funds"];
+  assert.deepEqual(at(detail, "properties", "type"), { type: "string", const: "pipit.error.no%20funds" });
   assert.equal(at(detail, "properties", "debug", "maximum"), 255);
   assert.throws(() => toOpenApi([Shop, service("shop.Shop", {})]), /Two contracts have the name "shop.Shop"/);
   assert.throws(() => toOpenApi(Shop as never), /takes an array/);
@@ -50,6 +55,7 @@ test("named, reused and recursive types are components, and equal names do not c
   assert.deepEqual(requests.slice(0, 4), [ref("Item"), ref("Item"), ref("Item_2"), ref("S.m3.request")]);
   assert.deepEqual(Object.keys(schemas), ["Item", "Item_2", "S.m3.request", "S.m4.request.tree"]);
   assert.deepEqual(at(schemas, "Item_2", "required"), ["b"]);
+  assert.deepEqual([at(schemas, "Item", "title"), at(schemas, "Item_2", "title")], ["Item", "Item_2"]);
   assert.deepEqual(at(schemas, "S.m4.request.tree", "additionalProperties"), ref("S.m4.request.tree"));
 });
 
@@ -59,7 +65,7 @@ test("a type that doubles at each level has a short description", () => {
   assert.equal(Object.keys(describe(type).schemas).length, 39);
 });
 
-test("fields have their constant defaults in JSON, and floats have their strings", () => {
+test("fields have their constant defaults in JSON", () => {
   const Fields = c.message({
     id: c.optional(c.u64, { default: 5n }),
     tags: c.implicit(c.array(c.string)),
@@ -77,8 +83,22 @@ test("fields have their constant defaults in JSON, and floats have their strings
       ["ratio", undefined],
     ],
   );
-  assert.deepEqual(at(schema, "properties", "ratio", "anyOf", 1, "enum"), ["NaN", "Infinity", "-Infinity"]);
   assert.deepEqual([at(schema, "required"), at(schema, "additionalProperties")], [["ratio"], undefined]);
+});
+
+test("numbers have a format that holds their range, also those of a validator", () => {
+  const { requests } = describe(c.f32, c.f64, z.number(), c.i32, c.u32, c.int, z.int32(), z.int());
+  assert.deepEqual(
+    requests.map((schema) => at(schema, "format")),
+    ["float", "double", "double", "int32", "int64", "int64", "int32", "int64"],
+  );
+});
+
+test("maxItems closes a tuple, and a default that looks like a schema is unchanged", () => {
+  const value = { type: "number", items: false };
+  const { requests } = describe(c.tuple([c.bool]), z.tuple([z.boolean()]), c.tuple([]), z.any().default(value));
+  const one = { type: "array", prefixItems: [{ type: "boolean" }], minItems: 1, maxItems: 1 };
+  assert.deepEqual(requests, [one, one, { type: "array", items: {}, minItems: 0, maxItems: 0 }, { default: value }]);
 });
 
 test("Zod's definitions become components, shared only if they are the same type", () => {

@@ -61,10 +61,10 @@ test("jsonschema and the JSON codec accept the same JSON, by toJsonSchema and by
     const instances = [valid, ...mutantsOf(valid)].map((json) => JSON.stringify(json));
     const { paths, components } = toOpenApi([echoing("S", [codec])]);
     const body = paths["/S/m0"]?.post["requestBody"] as { content: { "application/json": { schema: object } } };
-    // `toJsonSchema` does not mention NaN and the infinities.
+    // Neither schema mentions NaN and the infinities.
     const finite = instances.filter((text) => !/"NaN"|Infinity"/.test(text));
     return [
-      { codec, schema: { ...body.content["application/json"].schema, components }, texts: instances },
+      { codec, schema: { ...body.content["application/json"].schema, components }, texts: finite },
       { codec, schema: c.toJsonSchema(codec), texts: finite },
     ];
   });

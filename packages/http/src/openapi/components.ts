@@ -4,11 +4,11 @@ import {
   compositeJsonSchema,
   jsonConverter,
   leafJsonSchemas,
-  nonFinite,
   type TypeGraph,
   typeGraphOf,
   unknownKey,
 } from "@pipit/codec/internal";
+import { forGenerators, withUniqueClassName } from "./for-generators.ts";
 import { libraryOptions } from "./library-options.ts";
 
 type Composite = Exclude<Schema, string | { readonly type: "ref" }>;
@@ -18,8 +18,10 @@ interface JsonSchemaSource {
   readonly "~standard": { readonly jsonSchema?: { input(options: object): JsonSchema } };
 }
 
-/** What OpenAPI's tools need beyond `toJsonSchema`, which also does not mention NaN and the infinities. */
+/** What OpenAPI's tools need beyond `toJsonSchema`. */
 const leafAdditions: Readonly<Record<string, JsonSchema>> = {
+  // A larger number would become an infinity, which is no JSON number.
+  f32: { format: "float", minimum: -3.4028234663852886e38, maximum: 3.4028234663852886e38 },
   u64: { format: "uint64", examples: ["0"] },
   i64: { format: "int64", examples: ["0"] },
   int64String: { examples: ["0"] },
@@ -47,11 +49,11 @@ export class Components {
   /** Describes a message type. `hint` is the base of the names of anonymous components. */
   describe(source: unknown, hint: string): JsonSchema {
     const graph = typeGraphOf(source);
-    if (graph !== undefined) return this.#ofCodec(graph.schema, graph, hint);
+    if (graph !== undefined) return forGenerators(this.#ofCodec(graph.schema, graph, hint));
     // The receiver runs the validator, so a message has the form of its input.
     const options = { target: "draft-2020-12", libraryOptions };
     const root = (source as JsonSchemaSource | undefined)?.["~standard"].jsonSchema?.input(options);
-    return root === undefined ? {} : this.#ofJsonSchema(root, hint);
+    return root === undefined ? {} : forGenerators(this.#ofJsonSchema(root, hint));
   }
 
   /** Returns a reference to the component that `key` identifies, and builds the component if it is new. */
@@ -63,14 +65,12 @@ export class Components {
       for (let n = 2; this.schemas.has(name); n++) name = `${base}_${n}`;
       // Registered before it is built, since it may refer to itself.
       this.#references.set(key, (reference = { $ref: `#/components/schemas/${name}` }));
-      this.schemas.set(name, {}).set(name, build());
+      this.schemas.set(name, {}).set(name, withUniqueClassName(forGenerators(build()), name, wantedName));
     }
     return reference;
   }
 
   #ofCodec(schema: Schema, graph: TypeGraph, hint: string): JsonSchema {
-    if (schema === "f32" || schema === "f64")
-      return { anyOf: [leafJsonSchemas[schema], { type: "string", enum: nonFinite }] };
     if (typeof schema === "string") return { ...leafJsonSchemas[schema], ...leafAdditions[schema] };
     const key = graph.declarations.get(schema) ?? schema;
     const name = schema.type === "struct" || schema.type === "enumeration" ? schema.name : undefined;
@@ -78,8 +78,7 @@ export class Components {
       const json = compositeJsonSchema(schema as Composite, (child, member = "item") =>
         this.#ofCodec(child, graph, `${name ?? hint}.${member}`),
       );
-      if (schema.type === "struct") return describeFields(json, schema.fields, graph);
-      return "enum" in json ? { type: "string", ...json } : json;
+      return schema.type === "struct" ? describeFields(json, schema.fields, graph) : json;
     };
     return name === undefined && this.#useCounts.get(key) === 1 ? build() : this.define(key, name ?? hint, build);
   }

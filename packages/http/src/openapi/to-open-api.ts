@@ -86,18 +86,20 @@ function describeMethod(method: Method, components: Components): object {
     method.kind === "oneway"
       ? { description: "The request was received." }
       : { description: "The reply.", ...json(describe(method.response, "response")) };
-  const declared = Object.entries(method.errors).map(([name, source]) => ({
-    title: name,
-    ...detailSchema({ const: declaredErrorType(name) }, describe(source, name)),
-  }));
-  const error = components.define(errorSchema, "connect.Error", errorSchema);
-  const details = { type: "array", items: { anyOf: [...declared, detailSchema(text, {})] } };
+  const declared = Object.entries(method.errors).map(([name, source]) =>
+    components.define({}, `${id}.error.${name}`, () =>
+      detailSchema({ const: declaredErrorType(name) }, describe(source, name)),
+    ),
+  );
   const failure =
     declared.length === 0
-      ? { description: "An error.", ...json(error) }
+      ? {
+          description: "An error.",
+          ...json(components.define(errorSchema, "connect.Error", () => errorSchema(components, []))),
+        }
       : {
           description: `An error. Declared errors are in \`details\`: ${Object.keys(method.errors).join(", ")}.`,
-          ...json({ allOf: [error, { type: "object", properties: { details } }] }),
+          ...json(components.define(method, `${id}.error`, () => errorSchema(components, declared))),
         };
   return {
     operationId: id,
@@ -110,9 +112,10 @@ function describeMethod(method: Method, components: Components): object {
 }
 
 /** https://connectrpc.com/docs/protocol#error-end-stream */
-function errorSchema(): JsonSchema {
-  const code = { ...text, enum: Object.values(Code).map(codeToName) };
-  const details = { type: "array", items: detailSchema(text, {}) };
+function errorSchema(components: Components, declared: readonly JsonSchema[]): JsonSchema {
+  const code = components.define(Code, "connect.Code", () => ({ ...text, enum: Object.values(Code).map(codeToName) }));
+  const other = components.define(detailSchema, "connect.ErrorDetail", () => detailSchema(text, {}));
+  const details = { type: "array", items: declared.length === 0 ? other : { anyOf: [...declared, other] } };
   return { type: "object", properties: { code, message: text, details }, required: ["code"] };
 }
 
