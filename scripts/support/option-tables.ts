@@ -178,7 +178,8 @@ export function readOptions(source: string, name: string): { summary: string; ro
   const { doc = "", body } = at.exec(source)?.groups ?? {};
   if (body === undefined) throw new Error(`No interface ${name} in this source`);
   const member = /(?<doc>^ {2}\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n)?^ {2}readonly (?<name>\w+)\??:\s+(?<type>[\s\S]*?);$/gm;
-  const rows = [...body.matchAll(member)].map(({ groups = {} }) => ({
+  const members = [...body.matchAll(member)].filter(([text]) => !text.includes("@internal"));
+  const rows = members.map(({ groups = {} }) => ({
     name: groups["name"] ?? "",
     type: typeText(groups["type"] ?? ""),
     text: prose(groups["doc"] ?? ""),

@@ -1,114 +1,112 @@
-import { type GossipRegistry, gossipRegistry, type GossipRegistryEvent, type InstanceView } from "@pipit/registry";
-import { type CommandOptions, withUsageErrors } from "./command-line.ts";
+/** Commands that read a registry. */
+import { formatAddress } from "@pipit/core/internal";
+import type { InstanceView } from "@pipit/registry";
+import type { CommandOptions } from "./command-line.ts";
 import { matchesName } from "./contracts.ts";
 import { toJson } from "./json-values.ts";
+import { joinGossip, openRegistry, parseRegistry } from "./registries.ts";
+import { UsageError } from "./support/usage-error.ts";
 import type { Terminal } from "./terminal.ts";
+
+/** The instances that a registry has for a command. */
+export interface Listing {
+  readonly instances: readonly InstanceView[];
+  /** The message to print if there are no instances. */
+  readonly whyNone: string;
+  /** True if `service` in each instance is a name of the platform, such as a Kubernetes Service. */
+  readonly hasOwnNames: boolean;
+}
 
 /** Prints the members of the gossip cluster that the member at `seed` belongs to. */
 export async function printMembers(seed: string, options: CommandOptions, terminal: Terminal): Promise<void> {
-  await withRegistry(seed, options, terminal, async (registry) => {
-    for (const member of registry.members()) if (member.id !== registry.id) await terminal.print(toJson(member));
-  });
+  const { scheme, parts } = parseRegistry(seed);
+  if (scheme !== "gossip") throw new UsageError(`Only gossip has members. For ${scheme}, use "pipit instances"`);
+  const registry = await joinGossip(parts, options, terminal.environment);
+  const members = registry.members().filter(({ id }) => id !== registry.id);
+  await registry.close();
+  for (const member of members) await terminal.print(toJson(member));
 }
 
-/** Prints the instances of a service, or of all services. The service name may omit its package. */
+/** Prints the instances of a service, or of all services. */
 export async function printInstances(
-  seed: string,
+  address: string,
   service: string | undefined,
   options: CommandOptions,
   terminal: Terminal,
 ): Promise<void> {
-  await withRegistry(seed, options, terminal, async (registry) => {
-    const instances = await instancesOf(registry, service);
-    for (const instance of instances) await terminal.print(toJson(instance));
-    if (instances.length === 0) terminal.printError(describeAbsence(registry, service));
-  });
+  const { instances, whyNone } = await listInstances(address, service, options, terminal);
+  for (const instance of instances) await terminal.print(toJson(instance));
+  if (instances.length === 0) terminal.printError(whyNone);
 }
 
 /**
- * The addresses of a service's instances with the `--tag`, or else of its untagged instances. The name may omit its
- * package.
+ * The addresses that may take a call of a service: those of its instances with the `--tag`, or else of its untagged
+ * instances, unless they are out of rotation.
  *
  * @throws Error if there are none
  */
 export async function findServers(
-  seed: string,
-  service: string,
+  address: string,
+  service: string | undefined,
   options: CommandOptions,
   terminal: Terminal,
 ): Promise<readonly string[]> {
-  let addresses: readonly string[] = [];
-  await withRegistry(seed, options, terminal, async (registry) => {
-    const instances = await instancesOf(registry, service);
-    if (instances.length === 0) throw new Error(describeAbsence(registry, service));
-    const tag = instances.some((instance) => instance.tag === options.tag) ? options.tag : undefined;
-    const group = instances.filter((instance) => instance.tag === tag);
-    if (group.length === 0)
-      throw new Error(`All instances of "${service}" are tagged. Pass one of the tags with --tag`);
-    addresses = group.map(({ host, port }) => `${host.includes(":") ? `[${host}]` : host}:${port}`);
-  });
-  return [...new Set(addresses)];
-}
-
-async function instancesOf(registry: GossipRegistry, service: string | undefined): Promise<readonly InstanceView[]> {
-  await registry.list(service ?? "any"); // waits for the initial sync, whatever the name
-  const names = registry.services().filter((name) => matchesName(name, service));
-  const snapshots = await Promise.all(names.map((name) => registry.list(name)));
-  return snapshots.flatMap(({ instances }) => instances);
-}
-
-function describeAbsence(registry: GossipRegistry, service: string | undefined): string {
-  const known = registry.services();
-  if (service === undefined) return "No services are registered";
-  return `No instances of "${service}" found. Registered services: ${known.join(", ") || "none"}`;
-}
-
-/** Opens a registry that observes the cluster without becoming a member, and closes it after `use`. */
-async function withRegistry(
-  seed: string,
-  { cluster, host }: CommandOptions,
-  { environment }: Terminal,
-  use: (registry: GossipRegistry) => Promise<void>,
-): Promise<void> {
-  const key = environment["GOSSIP_KEY"] || undefined; // an empty variable counts as unset
-  let onEvent: (event: GossipRegistryEvent) => void = () => {};
-  const registry = withUsageErrors(() =>
-    gossipRegistry({
-      seeds: [seed],
-      member: false,
-      host,
-      cluster,
-      keys: key === undefined ? undefined : [Buffer.from(key, "base64")],
-      onEvent: (event) => onEvent(event),
-    }),
+  const all = await requireInstances(address, service, options, terminal);
+  const instances = all.filter(({ state }) => state !== "draining");
+  const tag = instances.some((instance) => instance.tag === options.tag) ? options.tag : undefined;
+  const group = instances.filter((instance) => instance.tag === tag);
+  if (group.length > 0) return addressesOf(group);
+  const name = service ?? address;
+  throw new Error(
+    all.some((instance) => instance.tag === undefined || instance.tag === options.tag)
+      ? `The instances of "${name}" are out of rotation. See "pipit status", and call one by its address`
+      : `All instances of "${name}" are tagged. Pass one of the tags with --tag`,
   );
-  const joined = new Promise<void>((resolve, reject) => {
-    onEvent = (event) => {
-      const why = joinFailureOf(event);
-      if (why !== undefined) reject(new Error(`Cannot join the cluster at ${seed}: ${why}`));
-      else if (event.type === "joined") resolve();
-    };
-  });
+}
+
+/** The instances of one service. @throws Error if there are none, UsageError if the service must be named */
+export async function requireInstances(
+  address: string,
+  service: string | undefined,
+  options: CommandOptions,
+  terminal: Terminal,
+): Promise<readonly InstanceView[]> {
+  const { instances, whyNone, hasOwnNames } = await listInstances(address, service, options, terminal);
+  if (service === undefined && !hasOwnNames) throw new UsageError(`${address} must be followed by a service name`);
+  if (instances.length === 0) throw new Error(whyNone);
+  return instances;
+}
+
+/** Reads the instances of a service, whose name may omit its package, or of all services. */
+export async function listInstances(
+  address: string,
+  service: string | undefined,
+  options: CommandOptions,
+  terminal: Terminal,
+): Promise<Listing> {
+  const { registry, services, hasOwnNames = false } = await openRegistry(address, options, terminal);
   try {
-    await Promise.all([registry.open(), joined]);
-    await use(registry);
+    const known = await services();
+    const names = known.filter((name) => hasOwnNames || matchesName(name, service));
+    const snapshots = await Promise.all(names.map((name) => registry.list(name)));
+    const others = known.filter((name) => !names.includes(name)).join(", ") || "none";
+    const whyNone = hasOwnNames
+      ? `No instances found at ${address}`
+      : service === undefined
+        ? "No services are registered"
+        : `No instances of "${service}" found. Registered services: ${others}`;
+    return { instances: snapshots.flatMap(({ instances }) => instances), whyNone, hasOwnNames };
   } finally {
     await registry.close();
   }
 }
 
-/** The reason why joining the cluster failed, or undefined if the event is not a join failure. */
-function joinFailureOf(event: GossipRegistryEvent): string | undefined {
-  switch (event.type) {
-    case "keyMismatch":
-      return "key mismatch; set GOSSIP_KEY to the cluster's key, in base64";
-    case "clusterMismatch":
-      return "cluster name mismatch; pass the name with --cluster";
-    case "seedFailed":
-      return (event.error as Error).message;
-    case "notJoined":
-      return "no response from the seed";
-    default:
-      return undefined;
-  }
+/** The distinct addresses of instances, as a client's target takes them. */
+export function addressesOf(instances: readonly InstanceView[]): string[] {
+  return [...new Set(instances.map(addressOf))];
+}
+
+/** The address of an instance. With port 0, its host is a whole address, such as `unix:/run/a.sock`. */
+export function addressOf({ host, port }: InstanceView): string {
+  return port === 0 ? host : formatAddress(host, port);
 }

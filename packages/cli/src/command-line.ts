@@ -1,6 +1,7 @@
 import { parseArgs } from "node:util";
 import { checkedTag } from "@pipit/core/internal";
-import { UsageError } from "./support/usage-error.ts";
+import { isRegistry, type RegistryOptions } from "./registries.ts";
+import { UsageError, withUsageErrors } from "./support/usage-error.ts";
 
 /** The output of `pipit help`. */
 export const usage = `Usage: pipit COMMAND [options]
@@ -11,9 +12,9 @@ export const usage = `Usage: pipit COMMAND [options]
   describe ADDRESS [SERVICE]     print the server's services as TypeScript contracts
   openapi ADDRESS [SERVICE]      print the server's services as an OpenAPI 3.1 document
   health ADDRESS [SERVICE]       print the server's health status; fails unless it is serving
-  stats ADDRESS                  print the server's connections, active calls and call counts
+  stats ADDRESS [SERVICE]        print the server's connections, active calls and call counts; a line per instance
   members SEED                   list the members of a gossip cluster; SEED is a member's gossip address
-  instances SEED [SERVICE]       list the instances of a service, or of all services
+  instances REGISTRY [SERVICE]   list the instances of a service, or of all services
   generate FILE …                generate a TypeScript module from .proto or .thrift files, or a descriptor set
   generate JAR … INTERFACE …     generate the module from Java interfaces in jars or class folders, for Dubbo
   generate ADDRESS [SERVICE …]   generate the module from a gRPC server, using server reflection
@@ -22,8 +23,16 @@ export const usage = `Usage: pipit COMMAND [options]
   export CONTRACT FILE           create or update a .proto or .thrift file; field numbers never change
   check CONTRACT FILE            fail if the contracts are incompatible with a .proto or .thrift file
 
-ADDRESS is HOST:PORT, unix:PATH, or gossip:SEED to discover the servers of the named service or method. Put
+ADDRESS is HOST:PORT, unix:PATH, or a REGISTRY, to discover the servers of the named service or method. Put
 pipit://, grpc://, thrift://, dubbo:// or tri:// in front to choose the protocol; the last two take ?version=V&group=G.
+
+REGISTRY is one of these, with commas between several addresses:
+  gossip:HOST:PORT      a member's gossip address; the cluster's key is GOSSIP_KEY, in base64
+  etcd:HOST:PORT        or etcd:https://HOST:PORT
+  zookeeper:HOST:PORT
+  kubernetes:NAME       a Kubernetes Service, as NAME[.NAMESPACE][:PORT]
+Credentials are PIPIT_REGISTRY_USER, _PASSWORD and _TOKEN; the PEM texts _CA, _CERT and _KEY turn on TLS. Each of
+these variables may instead be read from a file: GOSSIP_KEY_FILE=PATH.
 
 Options
   --contract FILE       contract module, for servers without \`reflection: true\`; replaces ADDRESS for
@@ -32,7 +41,7 @@ Options
   --protojson           for call over gRPC: print canonical ProtoJSON, as grpcurl does; requests may always use it
   --thrift STYLE        comma-separated Thrift options: compact, buffered, multiplexed (default binary, framed)
   --metadata NAME=VALUE request metadata; may be repeated
-  --tag TAG             routing tag of the call; for gossip: targets, prefers instances with this tag
+  --tag TAG             routing tag of the call; with a REGISTRY, prefers instances with this tag
   --timeout-ms N        call timeout (default 10000; none for streams)
   --watch               for health: keep polling, and print each change
   --verbose             print response metadata, trailers and the call record as JSON on standard error
@@ -47,27 +56,21 @@ Options
   --int64 TYPE          for generate and import: bigint, number or string (default for generate: bigint)
   --optional            for import: let senders omit fields, as in Protobuf
   --against REF         for check: also fail on breaking changes since the git revision REF
-  --cluster NAME        gossip cluster name (default pipit); the key is read from GOSSIP_KEY, in base64
+  --cluster NAME        gossip cluster name (default pipit)
   --host IP             address to bind for gossip (default 127.0.0.1, which reaches only local members)
+  --prefix PATH         key prefix in etcd (default pipit/), or root node in ZooKeeper (default /pipit)
+  --api-server URL      Kubernetes API server, outside a pod; for example that of "kubectl proxy"
+  --service-label KEY   for Kubernetes: NAME is a value of this label of Services, as with the option serviceLabel
   --version             print the version
 
 Exit code: 0 on success, 1 if a call or check fails, 2 for an invalid command line.`;
 
-export { UsageError };
-
-/** Runs `create`, and rethrows its errors as `UsageError`: for example, an address without a port. */
-export function withUsageErrors<T>(create: () => T): T {
-  try {
-    return create();
-  } catch (error) {
-    throw new UsageError((error as Error).message, { cause: error });
-  }
-}
+export { UsageError, withUsageErrors };
 
 const int64Types = ["bigint", "number", "string"] as const;
 
 /** Options that several commands share. */
-export interface CommandOptions {
+export interface CommandOptions extends RegistryOptions {
   readonly contract: string | undefined;
   /** The `.proto` file of a gRPC server, or the `.thrift` file of a Thrift server. */
   readonly idl: string | undefined;
@@ -83,8 +86,6 @@ export interface CommandOptions {
   readonly watch: boolean;
   /** The TLS settings; undefined for a plaintext connection. */
   readonly tls: TlsFiles | undefined;
-  readonly cluster: string | undefined;
-  readonly host: string | undefined;
   /** The `--optional` flag: `pipit import` generates contracts in which senders may omit zero-valued fields. */
   readonly optional: boolean;
   /** The git revision against which `check` looks for breaking changes. */
@@ -119,7 +120,7 @@ export type Command =
     }
   | { readonly type: "health"; readonly address: string; readonly service: string | undefined }
   | { readonly type: "members"; readonly seed: string }
-  | { readonly type: "instances"; readonly seed: string; readonly service: string | undefined }
+  | { readonly type: "instances"; readonly registry: string; readonly service: string | undefined }
   /** The `pipit import` command. `file` is a `.proto` or `.thrift` file, or the address of a gRPC server. */
   | { readonly type: "import"; readonly file: string; readonly service: string | undefined }
   /** The `pipit generate` command. The first input is a file, or the address of a gRPC server. */
@@ -143,6 +144,9 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
     tls: values.tls === true || Object.values(tls).some((file) => file !== undefined) ? tls : undefined,
     cluster: values.cluster,
     host: values.host,
+    prefix: values.prefix,
+    apiServer: values["api-server"],
+    serviceLabel: values["service-label"],
     optional: values.optional === true,
     against: values.against,
     out: values.out,
@@ -158,9 +162,9 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
   return { command: readCommand(positionals, options), options };
 }
 
-/** Whether an argument is an address (`HOST:PORT` or `unix:PATH`) rather than a file. */
+/** Whether an argument is an address (`HOST:PORT`, `unix:PATH` or a registry) rather than a file. */
 export function isAddress(text: string): boolean {
-  return /:\d+$|^unix:|^[a-z]+:\/\//.test(text);
+  return /:\d+$|^unix:|^[a-z]+:\/\//.test(text) || isRegistry(text);
 }
 
 type Parsed = ReturnType<typeof parse>;
@@ -191,6 +195,9 @@ function parse(args: readonly string[]) {
         "server-name": text,
         cluster: text,
         host: text,
+        prefix: text,
+        "api-server": text,
+        "service-label": text,
         optional: flag,
         against: text,
         out: text,
@@ -247,7 +254,7 @@ function readCommand([name, ...rest]: Parsed["positionals"], { contract, idl }: 
       return noMoreArguments({
         type: name,
         address,
-        service: address.startsWith("gossip:") ? rest.shift() : undefined,
+        service: isRegistry(address) ? rest.shift() : undefined,
       });
     }
     case "health":
@@ -257,7 +264,7 @@ function readCommand([name, ...rest]: Parsed["positionals"], { contract, idl }: 
     case "instances":
       return noMoreArguments({
         type: name,
-        seed: nextArgument("the gossip address of a member"),
+        registry: nextArgument("a registry, such as gossip:HOST:PORT"),
         service: rest.shift(),
       });
     case "generate":

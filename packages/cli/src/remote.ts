@@ -9,13 +9,14 @@ import { findServers } from "./cluster.ts";
 import { type CommandOptions, type TlsFiles, UsageError, withUsageErrors } from "./command-line.ts";
 import { type Api, apiOfProto, givenApi } from "./api.ts";
 import { contractsOfServer } from "./contracts.ts";
+import { isRegistry } from "./registries.ts";
 import type { Terminal } from "./terminal.ts";
 import { encodingOf } from "./text-input.ts";
 
 /** The server that a command names. */
 export interface Remote {
   readonly address: string;
-  /** SERVICE or SERVICE/METHOD. With `gossip:SEED`, it selects the servers. */
+  /** SERVICE or SERVICE/METHOD. With a registry, it selects the servers. */
   readonly name: string | undefined;
   readonly options: CommandOptions;
   readonly terminal: Terminal;
@@ -100,13 +101,10 @@ export async function withClient<T>(
   use: (client: PipitClient) => Promise<T>,
 ): Promise<T> {
   const [, protocol = api?.protocol, rest = address, query] = url.exec(address) ?? [];
-  const seed = /^gossip:(.*)$/.exec(rest)?.[1];
   const service = name?.split("/")[0];
-  if (seed !== undefined && service === undefined)
-    throw new UsageError(`${address} must be followed by a service name`);
   // Java writes the interface into the URL.
   const host = isDubbo(protocol) ? rest.replace(`/${service}`, "") : rest;
-  const target = seed === undefined ? host : await findServers(seed, service as string, options, terminal);
+  const target = isRegistry(rest) ? await findServers(rest, service, options, terminal) : host;
   const transport = await transportOf(protocol, api ?? {}, new URLSearchParams(query), options);
   const client = withUsageErrors(() => createClient({ target, transport }));
   try {

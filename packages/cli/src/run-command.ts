@@ -61,27 +61,26 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
       await terminal.print(JSON.stringify(toOpenApi(findServices(contracts, command.service)), undefined, 2));
       return true;
     }
-    case "health":
-    case "stats": {
+    case "health": {
       const api = await givenApi({ ...options, contract: undefined });
       return withClient(at(command.address, command.service), api, (client) =>
-        command.type === "stats"
-          ? printStats(client, options, terminal).then(() => true)
-          : (options.watch ? watchHealth : printHealth)(client, command.service, options, terminal),
+        (options.watch ? watchHealth : printHealth)(client, command.service, options, terminal),
       );
     }
+    case "stats":
+      return printStats(at(command.address, command.service));
     case "members":
       await printMembers(command.seed, options, terminal);
       return true;
     case "instances":
-      await printInstances(command.seed, command.service, options, terminal);
+      await printInstances(command.registry, command.service, options, terminal);
       return true;
     case "generate": {
       const [first, ...services] = command.inputs;
       const onWarning = (message: string): void => terminal.printError(message);
       const lossless = { ...options, optional: false, lossless: true, onWarning };
       const text = isAddress(first)
-        ? moduleOfProto(await protoOfRemote(at(first), services), lossless)
+        ? moduleOfProto(await protoOfRemote(at(first, services[0]), services), lossless)
         : generateModule(command.inputs, lossless);
       return writeModule(text, options, terminal);
     }

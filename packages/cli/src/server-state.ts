@@ -1,9 +1,14 @@
 import type { PipitClient } from "@pipit/client";
 import { isRpcError } from "@pipit/core";
-import { Health, Reflection } from "@pipit/server";
-import type { CommandOptions } from "./command-line.ts";
-import { requireReflection } from "./contracts.ts";
+import { escapeLine, messageOf } from "@pipit/core/internal";
+import { Health, type HealthReply, Reflection } from "@pipit/server";
+import { givenApi } from "./api.ts";
+import { addressesOf, requireInstances } from "./cluster.ts";
+import { type CommandOptions, UsageError } from "./command-line.ts";
+import { matchesName, requireReflection } from "./contracts.ts";
 import { toJson } from "./json-values.ts";
+import { isRegistry } from "./registries.ts";
+import { type Remote, withClient } from "./remote.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** The polling interval of `health --watch`, in milliseconds. */
@@ -40,14 +45,46 @@ export async function watchHealth(
   }
 }
 
-/** Prints the statistics of a server. @throws UsageError if reflection is disabled */
-export async function printStats(client: PipitClient, options: CommandOptions, terminal: Terminal): Promise<void> {
-  const { metadata, timeoutMs } = options;
-  await terminal.print(
-    toJson(await requireReflection(client.call(Reflection.methods.stats, {}, { metadata, timeoutMs }))),
-  );
+/**
+ * Prints the statistics of a server, or of each instance in a registry. Returns false if an instance did not report them.
+ *
+ * @throws UsageError if reflection is disabled
+ */
+export async function printStats(remote: Remote): Promise<boolean> {
+  const { address, name, options, terminal } = remote;
+  const { metadata, timeoutMs, tag } = options;
+  const api = await givenApi({ ...options, contract: undefined });
+  const statsAt = (server: string): Promise<string> =>
+    withClient({ ...remote, address: server }, api, (client) =>
+      requireReflection(client.call(Reflection.methods.stats, {}, { metadata, timeoutMs })),
+    ).then(toJson);
+  if (!isRegistry(address)) return terminal.print(await statsAt(address)).then(() => true);
+  const instances = await requireInstances(address, name, options, terminal);
+  const tagged = instances.filter((instance) => tag !== undefined && instance.tag === tag);
+  let isComplete = true;
+  for (const server of addressesOf(tagged.length > 0 ? tagged : instances)) {
+    await statsAt(server).then(terminal.print, (error: unknown) => {
+      isComplete = false;
+      terminal.printError(escapeLine(`${server}: ${messageOf(error)}`));
+    });
+  }
+  return isComplete;
 }
 
-function check(client: PipitClient, service: string | undefined, { metadata, timeoutMs }: CommandOptions) {
-  return client.call(Health.methods.check, service === undefined ? {} : { service }, { metadata, timeoutMs });
+/** Checks a server's health. The name of the service may omit its package. */
+async function check(client: PipitClient, service: string | undefined, options: CommandOptions): Promise<HealthReply> {
+  const { metadata, timeoutMs } = options;
+  const ask = (request: { service?: string }) => client.call(Health.methods.check, request, { metadata, timeoutMs });
+  if (service === undefined) return ask({});
+  return ask({ service }).catch(async (error: unknown) => {
+    if (!isRpcError(error) || error.code !== "not_found") throw error;
+    return ask({ service: fullServiceName((await ask({})).services, service) });
+  });
+}
+
+/** The full name of a server's service, or `name` itself if there is none. @throws UsageError if it is ambiguous */
+export function fullServiceName(services: readonly string[], name: string): string {
+  const found = services.includes(name) ? [name] : services.filter((each) => matchesName(each, name));
+  if (found.length > 1) throw new UsageError(`"${name}" is ambiguous: ${found.join(", ")}`);
+  return found[0] ?? name;
 }

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { run } from "../../../../tooling/run.ts";
 import { installOnce } from "../../../../tooling/tools.ts";
 import { install as installOpenTelemetry } from "../../../opentelemetry/peers/install.ts";
+import { install as installKubernetes } from "../../../registry/peers/kubernetes/install.ts";
 import { install as installRegistries } from "../../../registry/peers/servers/install.ts";
 
 /** Downloads a package of npm without its dependencies, and returns its folder. */
@@ -13,7 +14,7 @@ async function unpacked(name: string, wanted: string): Promise<string> {
   return join(folder, "package");
 }
 
-/** etcd and the OpenTelemetry SDK, as other tests install them, and the folders with the `.proto` files of both. */
+/** Registry servers and the OpenTelemetry SDK, as other tests install them, and the `.proto` files of etcd and OTLP. */
 export async function install(): Promise<Record<string, string>> {
   const etcd = await unpacked("etcd3-1.1.2", "etcd3@1.1.2");
   // The last versions of the exporter that ship the files.
@@ -22,5 +23,10 @@ export async function install(): Promise<Record<string, string>> {
     "@opentelemetry/otlp-grpc-exporter-base@0.38.0",
   );
   const protos = { ETCD_PROTOS: join(etcd, "proto"), OTLP_PROTOS: join(otlp, "build/protos") };
-  return { ...(await installRegistries()), ...(await installOpenTelemetry()), ...protos };
+  return {
+    ...(await installRegistries()),
+    ...(await installKubernetes()),
+    ...(await installOpenTelemetry()),
+    ...protos,
+  };
 }

@@ -31,6 +31,8 @@ export interface KubernetesDriverOptions {
   readonly ipFamily: "IPv4" | "IPv6";
   /** The label whose value is the name of the Service. Default `kubernetes.io/service-name`. */
   readonly serviceLabel?: string | undefined;
+  /** Whether unready pods are listed as draining, rather than left out. */
+  readonly listsUnready?: boolean | undefined;
   readonly clock: Clock;
 }
 
@@ -136,7 +138,7 @@ class SliceWatcher {
   }
 
   #notify(): void {
-    this.#listener.onEntries(...mergeSlices(this.#slices.values(), this.#options.ipFamily));
+    this.#listener.onEntries(...mergeSlices(this.#slices.values(), this.#options.ipFamily, this.#options.listsUnready));
   }
 
   async #get(path: string): Promise<HttpRequest> {

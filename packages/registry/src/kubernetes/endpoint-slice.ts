@@ -80,6 +80,7 @@ function conditionOf({ ready, serving, terminating }: NonNullable<Endpoint["cond
 export function mergeSlices(
   slices: Iterable<readonly SliceEndpoint[]>,
   ipFamily: "IPv4" | "IPv6",
+  listsUnready = false,
 ): [entries: RemoteEntry[], leaving: Set<string>] {
   const rank = ({ condition, entry }: SliceEndpoint): number =>
     (entry.instance.tag === undefined ? 2 * conditionOrder.length : 0) +
@@ -106,7 +107,7 @@ export function mergeSlices(
     if (condition !== "ready") leaving.add(id);
     const hasReady = readyTags.has(undefined) || readyTags.has(entry.instance.tag);
     if (condition === "terminating" && !hasReady) entries.push({ ...entry, draining: false });
-    else if (condition !== "unready") entries.push(entry);
+    else if (listsUnready || condition !== "unready") entries.push(entry);
   }
   return [entries, leaving];
 }

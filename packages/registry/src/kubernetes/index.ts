@@ -42,6 +42,8 @@ export interface KubernetesRegistryOptions extends RemoteRegistryOptions {
   readonly token?: Renewable<string> | undefined;
   /** TLS settings for the API server. Default: trust the cluster's CA. */
   readonly tls?: RegistryTlsOptions | undefined;
+  /** @internal Lists unready pods too, as draining. For the command line, which shows every instance. */
+  readonly listsUnready?: boolean | undefined;
 }
 
 const ownOptionNames: Readonly<Record<Exclude<keyof KubernetesRegistryOptions, keyof RemoteRegistryOptions>, 1>> = {
@@ -52,6 +54,7 @@ const ownOptionNames: Readonly<Record<Exclude<keyof KubernetesRegistryOptions, k
   server: 1,
   token: 1,
   tls: 1,
+  listsUnready: 1,
 };
 
 /**
@@ -93,6 +96,7 @@ export function kubernetesRegistry(options: KubernetesRegistryOptions = {}): Reg
     token: tokenSource === undefined ? undefined : renewing(tokenSource, checkSecret("token"), clock),
     ipFamily,
     serviceLabel,
+    listsUnready: options.listsUnready,
     clock,
   });
   return remoteRegistry(driver, options);
