@@ -87,5 +87,6 @@ export { jsonConverter } from "./json/converter.ts";
 export { type JsonCodec, jsonCodec } from "./json/json-codec.ts";
 export { omitted } from "./json/leaves.ts";
 export { jsonVariants, typedMark } from "./json/typed-json.ts";
+export { withFiles } from "./json/typed-values.ts";
 export { compositeJsonSchema, leafJsonSchemas } from "./schemas/json-schema.ts";
 export { shortHash } from "./schemas/fingerprint.ts";

@@ -1,4 +1,4 @@
-/** Dates, bigints, Maps, Sets, bytes and `undefined` in JSON that has no schema (docs/json.md). */
+/** Dates, bigints, Maps, Sets, bytes, files and `undefined` in JSON that has no schema (docs/json.md). */
 import { classNameOf, describeValue, fieldSegment } from "../bytes/codec-error.ts";
 import {
   chargeCollisions,
@@ -20,6 +20,20 @@ type Members = Record<string, unknown>;
 
 /** The decimal digits of the largest integer that CBOR carries. */
 const maxDigits = /* @__PURE__ */ Math.ceil(cborMaxBignumBytes * 2.4083);
+
+/** The files that travel beside the message that is being converted; undefined if its transport carries none. */
+let files: unknown[] | undefined;
+
+/** Runs the conversion of a message whose `$file` tags are indexes into `list`. Writing appends to `list`. */
+export function withFiles<T>(list: unknown[], convert: () => T): T {
+  const outer = files;
+  files = list;
+  try {
+    return convert();
+  } finally {
+    files = outer;
+  }
+}
 
 /**
  * Converts a value to data that `JSON.stringify` writes. A type that JSON lacks gets the form that its codec gives it.
@@ -46,6 +60,10 @@ export function writeValue(value: unknown, isTyped: boolean, depth = 0, outer?: 
   const { toJSON } = value as Members;
   const data: unknown = typeof value === "object" && typeof toJSON === "function" ? toJSON.call(value) : value;
   if (data !== value) return write(data);
+  if (kind === "File" || kind === "Blob")
+    return files
+      ? tag("$file", files.push(value) - 1)
+      : fail("type", `only a fetch client's request can hold a ${kind}`);
   if (kind !== "Object") fail("type", `JSON cannot represent ${describeValue(value)} without a schema`);
   const members = mapMembers(value as Members, write);
   return tagOf(members) === undefined ? members : tag("$object", members);
@@ -73,6 +91,7 @@ export function readTyped(json: unknown, found: Found, depth = 0): unknown {
   if (tag === "$bytes") return readBytes(content);
   if (tag === "$number") return nonFinite.includes(content) ? Number(content) : expected("NaN or an infinity", content);
   if (tag === "$bigint") return readBigint(content, found);
+  if (tag === "$file") return (typeof content === "number" && files?.[content]) || expected("a file's index", content);
   checkNesting(json, depth);
   const read = (child: unknown): unknown => readTyped(child, found, depth + 1);
   if (Array.isArray(json)) return (chargeMemory(2 * json.length), mapItems(json, read));

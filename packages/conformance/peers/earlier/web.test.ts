@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
+import { createFetchClient } from "pipit/http/client";
 import type { WebCommand } from "./programs/web-client.ts";
 import type { Ports } from "./programs/web-server.ts";
+import { Web } from "./programs/web.ts";
 import { Releases, type RunningProgram } from "./releases.ts";
 import { pairsWithToday, type Release, releasesSince } from "./sources.ts";
 
@@ -47,6 +49,17 @@ for (const [client, server] of pairsWithToday(earlier)) {
       });
     });
   }
+}
+
+for (const listener of ["http", "mounted"] as const) {
+  test(`the ${listener} listener of 3e163e48 rejects a file, and the error says why`, async () => {
+    const web = createFetchClient(Web, { url: `http://127.0.0.1:${ports["3e163e48"][listener]}`, timeoutMs: 60_000 });
+    await assert.rejects(web.untyped(new File([new Uint8Array(3_000_000)], "cat.jpg")), {
+      code: "unimplemented",
+      handled: "no",
+      message: /too old for files/,
+    });
+  });
 }
 
 /** What curl sends to each method, and the status of the response. */

@@ -97,6 +97,17 @@ test("the fetch client makes unary calls and reads server streams", options, asy
   ]);
 });
 
+test("the fetch client uploads a file, also to another origin", options, async (t) => {
+  const page = await open(t, app);
+  for (const url of ["/rpc", apiUrl]) {
+    const seen = await page.evaluate(
+      (url) => lab.overFetch({ url }).readFile({ file: new File(["a\n🐦"], "Grüße.txt", { type: "text/plain" }) }),
+      url,
+    );
+    assert.deepEqual(seen, ["Grüße.txt", "text/plain", "a\n🐦"]);
+  }
+});
+
 test("six open fetch streams block further requests over HTTP/1.1, but not the WebSocket", options, async (t) => {
   const page = await open(t, app);
   const seen = await page.evaluate(async () => {

@@ -13,6 +13,7 @@ export const Lab = service("browser.Lab", {
   spell: serverStream(Text, Text),
   download: serverStream(struct({ text: string, count: u32 }), Chunk),
   upload: clientStream(Chunk, Count),
+  readFile: unary<{ file: File }, string[]>(),
   releaseUpload: unary(Text, Text),
   chat: bidi(Text, Text),
   note: oneway(Text),

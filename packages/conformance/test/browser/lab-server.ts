@@ -42,6 +42,7 @@ export function labServer(options: ServerOptions = {}): { server: Server; counte
       for await (const { data } of chunks) received += data.length;
       return { count: received / chunkBytes };
     },
+    readFile: async ({ file }) => [file.name, file.type, await file.text()],
     releaseUpload(request) {
       releaseUpload();
       return request;

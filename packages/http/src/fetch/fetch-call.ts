@@ -1,4 +1,4 @@
-import { type JsonCodec, jsonVariants } from "@pipit/codec/internal";
+import { type JsonCodec, jsonVariants, withFiles } from "@pipit/codec/internal";
 import { parseCount, parseHandled, PipitHeader } from "@pipit/connection/unstable";
 import {
   type Code,
@@ -36,9 +36,16 @@ import {
   parseJson,
   typeUrlPrefix,
 } from "../rules/errors.ts";
+import { filesMediaType, toFilesBody } from "../rules/files.ts";
 import { ConnectHeader, connectMediaType, formatTimeoutMs, mediaTypeOf, parseRetryAfterMs } from "../rules/headers.ts";
 import { appendMetadata, metadataOf, splitTrailers } from "../rules/metadata.ts";
-import { hasUntypedMessages, parseTypedParameter, stringifyRequest, toHttpRequest } from "../rules/typed-json.ts";
+import {
+  hasUntypedMessages,
+  parseTypedParameter,
+  stringifyRequest,
+  toHttpRequest,
+  typedParameter,
+} from "../rules/typed-json.ts";
 import { bodyReader, type ReadBytes } from "./body-reader.ts";
 import type { FetchCallOptions, FetchSettings, HeaderValues } from "./options.ts";
 
@@ -61,6 +68,8 @@ const repeatDelaysMs = [100, 1200];
 const notForwarded =
   /^(?:host|connection|keep-alive|te|upgrade|expect|transfer-encoding|(?:content|connect|pipit)-.*)$/;
 
+type Body = Uint8Array<ArrayBuffer> | Blob;
+
 /** One call over `fetch`: https://connectrpc.com/docs/protocol */
 export class FetchCall {
   readonly #method: Method;
@@ -71,6 +80,8 @@ export class FetchCall {
   #failure: RpcError | undefined;
   /** When each request was sent, on the clock. */
   readonly #sentAtMs: number[] = [];
+  /** The files in the request. */
+  readonly #files: Blob[] = [];
   #isAbandoned = false;
   #handled: Handled = "no";
   #metadata: Metadata | undefined;
@@ -166,7 +177,7 @@ export class FetchCall {
     }
   }
 
-  async #prepare(request: unknown, isStream: boolean): Promise<{ headers: Headers; body: Uint8Array<ArrayBuffer> }> {
+  async #prepare(request: unknown, isStream: boolean): Promise<{ headers: Headers; body: Body }> {
     const method = this.#method;
     const { headers: common } = this.#settings;
     const { metadata, idempotencyKey } = this.#options;
@@ -174,7 +185,8 @@ export class FetchCall {
     const headers = new Headers();
     let message: Uint8Array<ArrayBuffer>;
     try {
-      message = new TextEncoder().encode(stringifyRequest(method.request, orEmptyStruct(request, method.request)));
+      const stringify = (): string => stringifyRequest(method.request, orEmptyStruct(request, method.request));
+      message = new TextEncoder().encode(withFiles(this.#files, stringify));
       // Only `Headers` has `forEach`. Next.js wraps it in a proxy, and a polyfill has its own class.
       const isHeaders = typeof (metadata as Partial<Headers> | undefined)?.forEach === "function";
       const forwarded = isHeaders && (Object.fromEntries(entriesOf(metadata as Headers)) as Record<string, string>);
@@ -189,8 +201,10 @@ export class FetchCall {
       throw new RpcError("invalid_argument", messageOf(cause), { cause });
     }
     let contentType = connectMediaType("json", isStream);
-    if (hasUntypedMessages(method)) [contentType, message] = toHttpRequest(message, contentType);
-    assertSize("Request", message.length, this.#settings.maxMessageBytes);
+    const blob = this.#files.length > 0 ? toFilesBody(message, this.#files, isStream) : undefined;
+    if (blob) contentType = filesMediaType(isStream) + typedParameter;
+    else if (hasUntypedMessages(method)) [contentType, message] = toHttpRequest(message, contentType);
+    assertSize("Request", blob?.size ?? message.length, this.#settings.maxMessageBytes);
     try {
       for (const [name, value] of entriesOf((typeof common === "function" ? await common() : common) ?? {}))
         if (value !== undefined && !headers.has(name)) headers.set(name, value);
@@ -202,10 +216,10 @@ export class FetchCall {
     headers.set("content-type", contentType);
     headers.set(ConnectHeader.version, "1");
     headers.set(ConnectHeader.dialect, "contract");
-    return { headers, body: isStream ? toEnvelope(0, message) : message };
+    return { headers, body: blob ?? (isStream ? toEnvelope(0, message) : message) };
   }
 
-  async #post(headers: Headers, body: Uint8Array<ArrayBuffer>, deadlineMs: number): Promise<Response> {
+  async #post(headers: Headers, body: Body, deadlineMs: number): Promise<Response> {
     const [method, { signal }] = [this.#method, this.#controller];
     const { url, credentials, fetch = globalThis.fetch } = this.#settings;
     this.#throwIfFailed();
@@ -242,7 +256,9 @@ export class FetchCall {
       const code = codeOfHttpStatus(status);
       const retryAfterMs = parseRetryAfterMs(response.headers.get("retry-after"));
       if (json !== undefined) {
-        const failure = errorFromJson(json, code);
+        let failure = errorFromJson(json, code);
+        if (status === 415 && this.#files.length > 0)
+          failure = { ...failure, message: `The server may be too old for files: ${failure.message}` };
         // Without a code of Connect, the error is a gateway's.
         const isForeign = codeFromName((json as { code?: unknown }).code) === undefined;
         throw this.#serverError(failure, fields, retryAfterMs, isForeign ? status : undefined);

@@ -4,6 +4,7 @@ import { type Method, streamsInput } from "@pipit/core";
 import { getOrInsert } from "@pipit/core/internal";
 import type { MethodFormat } from "@pipit/grpc/internal";
 import { declaredErrorType } from "../rules/errors.ts";
+import { filesMediaType } from "../rules/files.ts";
 import { mediaTypeOf } from "../rules/headers.ts";
 import {
   hasUntypedMessages,
@@ -12,6 +13,7 @@ import {
   stringifyRequest,
   typedMediaType,
 } from "../rules/typed-json.ts";
+import { filesFormat } from "./files-format.ts";
 
 /** The formats of a method's messages, with what the negotiation of typed JSON adds. */
 export interface HttpFormat extends MethodFormat {
@@ -52,7 +54,9 @@ export function serverFormat(method: Method, contentType: string | undefined, is
   const { typed, plain, earlier } = getOrInsert(servers, method, () => serverFormats(method));
   const list = parseTypedParameter(contentType);
   const format = list !== undefined ? typed : isPipitClient ? earlier : plain;
-  if (mediaTypeOf(contentType) === typedMediaType) return { ...format, request: jsonVariants(method.request).unmarked };
+  const mediaType = mediaTypeOf(contentType);
+  if (mediaType === typedMediaType) return { ...format, request: jsonVariants(method.request).unmarked };
+  if (mediaType.startsWith(filesMediaType(false))) return { ...format, request: filesFormat(typed.request) };
   if (!list || streamsInput(method) || "~def" in Object(method.request)) return format;
   const request: MessageFormat = {
     encodeTo: (writer, value) => typed.request.encodeTo(writer, value),

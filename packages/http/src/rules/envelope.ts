@@ -10,11 +10,11 @@ export const EnvelopeFlag = {
   trailers: 0x80,
 } as const;
 
-/** Copies a message into an envelope. */
-export function toEnvelope(flags: number, message: Uint8Array): Uint8Array<ArrayBuffer> {
+/** Copies a message into an envelope. @param size of the whole message, if the rest of it follows */
+export function toEnvelope(flags: number, message: Uint8Array, size: number = message.length): Uint8Array<ArrayBuffer> {
   const bytes = new Uint8Array(envelopePrefixBytes + message.length);
   bytes[0] = flags;
-  for (let i = 1; i < envelopePrefixBytes; i++) bytes[i] = message.length >>> (32 - 8 * i);
+  for (let i = 1; i < envelopePrefixBytes; i++) bytes[i] = size >>> (32 - 8 * i);
   bytes.set(message, envelopePrefixBytes);
   return bytes;
 }

@@ -1,4 +1,5 @@
 import { fieldOf, parseTimeout } from "@pipit/grpc/internal";
+import { filesMediaType } from "../../rules/files.ts";
 import { ConnectHeader, connectMediaType, parseTimeoutMs } from "../../rules/headers.ts";
 import { typedMediaType } from "../../rules/typed-json.ts";
 import type { Framing } from "../exchange/body-reader.ts";
@@ -39,7 +40,10 @@ export const protocols: ReadonlyMap<string, CallProtocol> = new Map(
       { ...grpcWeb, framing: "base64", mediaType: `application/grpc-web-text${codec}` },
     ]),
   ].map((one) => [one.mediaType, { ...one, isJson: one.mediaType.endsWith("json") } as CallProtocol]),
-).set(typedMediaType, { ...unary, mediaType: "application/json", isJson: true } as CallProtocol);
+)
+  .set(typedMediaType, { ...unary, mediaType: "application/json", isJson: true } as CallProtocol)
+  .set(filesMediaType(false), { ...unary, mediaType: connectMediaType("json", false), isJson: true } as CallProtocol)
+  .set(filesMediaType(true), { ...streaming, mediaType: connectMediaType("json", true), isJson: true } as CallProtocol);
 
 /** The timeout of a request in milliseconds: Infinity if it has none, undefined if it is malformed. */
 export function timeoutOf({ name }: CallProtocol, fields: readonly string[]): number | undefined {
