@@ -1,7 +1,16 @@
-import { type Clock, isRpcError, type Random, type RpcError, systemClock, systemRandom } from "@pipit/core";
+import {
+  type CallOptions,
+  type Clock,
+  isRpcError,
+  type Random,
+  type RpcError,
+  systemClock,
+  systemRandom,
+} from "@pipit/core";
 import {
   type BackoffOptions,
   backoffMs,
+  callingContext,
   callListener,
   checkedPositive,
   checkOptions,
@@ -66,6 +75,8 @@ export function resumeStream<Req, Item, Options extends { readonly signal?: Abor
     const cancel = (): void => controller.abort(signal?.reason);
     if (signal?.aborted) cancel();
     signal?.addEventListener("abort", cancel);
+    // Calls that start after the parent call has ended would not inherit its cancellation.
+    const parent = callingContext((callOptions as CallOptions).context)?.signal;
     let last: Item | undefined;
     let failures = 0;
     try {
@@ -80,13 +91,14 @@ export function resumeStream<Req, Item, Options extends { readonly signal?: Abor
           return;
         } catch (error) {
           if (hasLeft) return;
-          if (controller.signal.aborted || !isRpcError(error) || isClientClosed(error)) throw error;
+          if (controller.signal.aborted || parent?.aborted || !isRpcError(error) || isClientClosed(error)) throw error;
           if (!syncResult("shouldRestart", shouldRestart(error, ++failures))) throw error;
           const { retryAfterMs = 0 } = error;
           const delayMs = backoffMs(failures, backoff, random) + (retryAfterMs < neverMs ? retryAfterMs : 0);
           callListener(() => onRestart?.(error, delayMs));
           await sleep(clock, delayMs, controller.signal);
           if (hasLeft) return;
+          if (parent?.aborted) throw error;
         }
       }
     } finally {
@@ -100,11 +112,10 @@ export function resumeStream<Req, Item, Options extends { readonly signal?: Abor
   return Object.assign(items, { return: () => ((hasLeft = true), controller.abort(), leave(undefined)) });
 }
 
-function isTransient({ code, error, attempt, retryAfterMs }: RpcError): boolean {
+function isTransient({ code, error, retryAfterMs }: RpcError): boolean {
   if (error !== undefined || (retryAfterMs ?? 0) >= neverMs) return false;
-  // Without an attempt, the deadline that has passed is that of the parent call.
-  if (code === "deadline_exceeded") return attempt !== 0;
-  return code === "unavailable" || (code === "resource_exhausted" && retryAfterMs !== undefined);
+  if (code === "resource_exhausted") return retryAfterMs !== undefined;
+  return code === "unavailable" || code === "deadline_exceeded";
 }
 
 /** A closed client fails its calls with `unavailable`, for good. */

@@ -62,6 +62,19 @@ for (const listener of ["http", "mounted"] as const) {
   });
 }
 
+test("a stream that is quiet for longer than a heartbeat looks the same between all releases", async () => {
+  const quietMs = 5500;
+  const pairs = [...pairsWithToday(earlier), ["today", "today"] as const];
+  const reads = pairs.flatMap(([client, server]) =>
+    (["fetch", "HTTP/1.1"] as const).map(async (transport) => {
+      const program = await releases.start(client, "web-client");
+      const seen = await program.request({ transport, port: ports[server].mounted, quietMs });
+      assert.deepEqual(seen, ["yes", quietMs], `${transport} from ${client} to ${server}`);
+    }),
+  );
+  await Promise.all(reads);
+});
+
 /** What curl sends to each method, and the status of the response. */
 const requests: readonly (readonly [method: string, status: number, body: unknown])[] = [
   [

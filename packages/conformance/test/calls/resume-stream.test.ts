@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import {
+  channel,
   type Client,
   type Context,
   createClient,
@@ -95,8 +96,9 @@ test("a stream in a handler ends with the handler's deadline", async () => {
   const { clock, network, feed } = await simulated();
   let nested: Promise<number[]> | undefined;
   const gateway = createServer({ clock }).handle(Feed, {
-    async *watch() {
-      yield* await (nested = all(resumeStream(feed.watch, after, { clock })));
+    watch() {
+      (nested = all(resumeStream(feed.watch, after, { clock }))).catch(() => undefined);
+      return channel<number>();
     },
   });
   await gateway.listen({ port: 1, transport: createTransport(network.host("gateway")) });

@@ -373,6 +373,8 @@ export interface IncomingHandler {
   onWritable(): void;
   /** The caller has cancelled the call, or the connection is closed. */
   onCancel(reason: RpcError): void;
+  /** The response metadata that the handler has set until now, for a transport that must send headers early. */
+  replyMetadataSoFar?(): Metadata | undefined;
 }
 
 /**

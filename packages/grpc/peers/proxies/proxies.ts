@@ -52,6 +52,8 @@ export const proxyNames: readonly ProxyName[] = ["nginx", "HAProxy", "Traefik"];
 
 const page = readFileSync(new URL("../../../../docs/proxies.md", import.meta.url), "utf8");
 
+type Edit = (configuration: string) => string;
+
 /** A running reverse proxy. */
 export class ReverseProxy implements AsyncDisposable {
   readonly ports: { readonly plain: number; readonly tls: number };
@@ -61,8 +63,11 @@ export class ReverseProxy implements AsyncDisposable {
   readonly #folder: string;
   readonly #process: ChildProcess;
 
-  /** @param backends the ports that replace the page's servers 10.0.0.1, 10.0.0.2 and 10.0.0.3 */
-  static async start(name: ProxyName, backends: readonly number[]): Promise<ReverseProxy> {
+  /**
+   * @param backends the ports that replace the page's servers 10.0.0.1, 10.0.0.2 and 10.0.0.3
+   * @param edit changes the page's configuration, until a reload
+   */
+  static async start(name: ProxyName, backends: readonly number[], edit?: Edit): Promise<ReverseProxy> {
     const folder = mkdtempSync(join(tmpdir(), "pipit-proxy-"));
     chmodSync(folder, 0o755); // for nginx's workers, which drop root
     const names = "subjectAltName=DNS:orders.example,DNS:api.example";
@@ -73,14 +78,26 @@ export class ReverseProxy implements AsyncDisposable {
     const parts = ["tls.crt", "tls.key"].map((file) => readFileSync(join(folder, file)));
     writeFileSync(join(folder, "tls.pem"), Buffer.concat(parts));
     assert.ok((await run("mkdir", ["-p", "var/log/nginx", "var/tmp/nginx"], { cwd: folder })).ok);
-    return new ReverseProxy(name, folder, { plain: Number(await freePort()), tls: Number(await freePort()) }, backends);
+    return new ReverseProxy(
+      name,
+      folder,
+      { plain: Number(await freePort()), tls: Number(await freePort()) },
+      backends,
+      edit,
+    );
   }
 
-  private constructor(name: ProxyName, folder: string, ports: ReverseProxy["ports"], backends: readonly number[]) {
+  private constructor(
+    name: ProxyName,
+    folder: string,
+    ports: ReverseProxy["ports"],
+    backends: readonly number[],
+    edit?: Edit,
+  ) {
     this.#name = name;
     this.#folder = folder;
     this.ports = ports;
-    this.#configure(backends);
+    this.#configure(backends, edit);
     const [command, ...args] = programs[name].command;
     // An empty environment, so that no proxy variable of this machine applies.
     this.#process = spawn(command, args, { cwd: folder, env: {}, stdio: ["ignore", "pipe", "pipe"] });
@@ -106,8 +123,8 @@ export class ReverseProxy implements AsyncDisposable {
   }
 
   /** Writes the page's configuration, changed only in its addresses and folders. */
-  #configure(backends: readonly number[]): void {
-    const section = page.split("\n### ").find((text) => text.startsWith(this.#name)) ?? "";
+  #configure(backends: readonly number[], edit: Edit = (text) => text): void {
+    const section = edit(page.split("\n### ").find((text) => text.startsWith(this.#name)) ?? "");
     const blocks = [...section.matchAll(/```\w+\n(.*?)```/gs)].map(([, block = ""]) =>
       block
         .replaceAll(/10\.0\.0\.(\d):50051/g, (_, host: string) => `127.0.0.1:${backends[Number(host) - 1]}`)

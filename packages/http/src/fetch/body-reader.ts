@@ -1,8 +1,12 @@
 /** Returns the next `size` bytes of a body, or fewer if it ends first. */
 export type ReadBytes = (size: number) => Promise<Uint8Array>;
 
-/** Reads a response body on demand, so that a slow reader applies backpressure. `signal` ends a pending read. */
-export function bodyReader(response: Response, signal: AbortSignal): ReadBytes {
+/**
+ * Reads a response body on demand, so that a slow reader applies backpressure. `signal` ends a pending read.
+ *
+ * @param startTimeout called for each wait for bytes; returns a function that is called when the wait ends
+ */
+export function bodyReader(response: Response, signal: AbortSignal, startTimeout?: () => () => void): ReadBytes {
   const reader = response.body?.getReader() as ReadableStreamDefaultReader<Uint8Array> | undefined;
   signal.addEventListener("abort", () => void reader?.cancel().catch(() => undefined));
   let unread: Uint8Array | undefined;
@@ -12,7 +16,7 @@ export function bodyReader(response: Response, signal: AbortSignal): ReadBytes {
     const chunks = unread.length > 0 ? [unread] : [];
     let { length } = unread;
     while (length < size) {
-      const chunk = (await reader?.read())?.value;
+      const chunk = (await reader?.read().finally(startTimeout?.()))?.value;
       if (chunk === undefined) break;
       chunks.push(chunk);
       length += chunk.length;

@@ -24,6 +24,7 @@ import {
   notDecoded,
   type OptionNames,
   orEmptyStruct,
+  startPeerTimeout,
   toHex,
 } from "@pipit/core/internal";
 import { codeFromName } from "../rules/codes.ts";
@@ -38,6 +39,14 @@ import {
 } from "../rules/errors.ts";
 import { filesMediaType, toFilesBody } from "../rules/files.ts";
 import { ConnectHeader, connectMediaType, formatTimeoutMs, mediaTypeOf, parseRetryAfterMs } from "../rules/headers.ts";
+import {
+  hasParameter,
+  heartbeatMediaType,
+  heartbeatParameter,
+  heartbeatTimeoutMs,
+  heartbeatTimeoutText,
+  lateMetadataParameter,
+} from "../rules/heartbeats.ts";
 import { appendMetadata, metadataOf, splitTrailers } from "../rules/metadata.ts";
 import {
   hasUntypedMessages,
@@ -216,6 +225,7 @@ export class FetchCall {
     headers.set("content-type", contentType);
     headers.set(ConnectHeader.version, "1");
     headers.set(ConnectHeader.dialect, "contract");
+    if (isStream) headers.set("accept", `${headers.get("accept") ?? "*/*"}, ${heartbeatMediaType}`);
     return { headers, body: blob ?? (isStream ? toEnvelope(0, message) : message) };
   }
 
@@ -244,13 +254,17 @@ export class FetchCall {
     const { status } = response;
     const { maxMessageBytes } = this.#settings;
     const maxErrorBytes = Math.max(maxMessageBytes, minErrorLimitBytes);
-    const read = bodyReader(response, this.#controller.signal);
+    const contentType = response.headers.get("content-type") ?? "";
+    // The timeout runs only while the caller waits for bytes, and a stall of this process hardly counts.
+    const startTimeout = (): (() => void) =>
+      startPeerTimeout(systemClock, heartbeatTimeoutMs, () => this.#abort("unavailable", heartbeatTimeoutText));
+    const hasHeartbeats = hasParameter(contentType, heartbeatParameter);
+    const read = bodyReader(response, this.#controller.signal, hasHeartbeats ? startTimeout : undefined);
     const fields = [...response.headers].flat();
     const { headers, trailers } = splitTrailers(fields);
-    const metadata = (this.#metadata = metadataOf(headers));
-    callListener(() => this.#options.onMetadata?.(metadata));
+    if (!hasParameter(contentType, lateMetadataParameter)) this.#reportMetadata(headers);
     if (!isStream) this.#trailers = metadataOf(trailers);
-    const mediaType = mediaTypeOf(response.headers.get("content-type"));
+    const mediaType = mediaTypeOf(contentType);
     if (status !== 200) {
       const json = mediaType === "application/json" ? parseJson(await read(maxErrorBytes)) : undefined;
       const code = codeOfHttpStatus(status);
@@ -273,7 +287,7 @@ export class FetchCall {
       throw new RpcError("unknown", `The response has the content type "${mediaType}": check the option url`);
     const { typed, unmarked } = jsonVariants(this.#method.response);
     if (!isStream) {
-      const codec = parseTypedParameter(response.headers.get("content-type")) === undefined ? typed : unmarked;
+      const codec = parseTypedParameter(contentType) === undefined ? typed : unmarked;
       const body = await read(maxMessageBytes + 1);
       this.#handled = "yes";
       assertSize("Reply", body.length, maxMessageBytes);
@@ -283,13 +297,26 @@ export class FetchCall {
       const prefix = await readExactly(read, envelopePrefixBytes);
       const [flags, size] = [prefix[0], new DataView(prefix.buffer, prefix.byteOffset).getUint32(1)];
       const isEnd = flags === EnvelopeFlag.endStream;
-      if (flags !== 0 && !isEnd) throw new RpcError("internal", `Unsupported envelope flags ${flags}`);
-      if (!isEnd) this.#handled = "yes";
-      assertSize("Reply", size, isEnd ? maxErrorBytes : maxMessageBytes);
+      if (flags === 0) this.#handled = "yes";
+      else if (!isEnd && flags !== EnvelopeFlag.heartbeat)
+        throw new RpcError("internal", `Unsupported envelope flags ${flags}`);
+      assertSize("Reply", size, flags === 0 ? maxMessageBytes : maxErrorBytes);
       const message = await readExactly(read, size);
+      if (flags === EnvelopeFlag.heartbeat) {
+        if (size > 0) this.#reportMetadata([...headers, ...endStreamFromJson(parseJson(message)).fields]);
+        continue;
+      }
+      this.#reportMetadata(headers);
       if (isEnd) return this.#endStream(message, read);
       yield decode(typed, message, "Reply");
     }
+  }
+
+  /** Passes the response metadata to the caller, unless that has happened. */
+  #reportMetadata(fields: readonly string[]): void {
+    if (this.#metadata !== undefined) return;
+    const metadata = (this.#metadata = metadataOf(fields));
+    callListener(() => this.#options.onMetadata?.(metadata));
   }
 
   async #endStream(message: Uint8Array, read: ReadBytes): Promise<void> {

@@ -6,6 +6,8 @@ export const EnvelopeFlag = {
   compressed: 1,
   /** Connect: the last envelope of a response, which holds the error and the trailers as JSON. */
   endStream: 2,
+  /** Pipit's extension of Connect, for clients that ask for it. Empty, or late response metadata as JSON. */
+  heartbeat: 4,
   /** gRPC-Web: the last envelope of a response, which holds the trailers as an HTTP/1 header block. */
   trailers: 0x80,
 } as const;

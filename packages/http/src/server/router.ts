@@ -118,7 +118,8 @@ export class Router {
       const error = thrown instanceof RpcError ? thrown : new RpcError("internal", "Internal error");
       return refuse(exchange, protocol, error);
     }
-    if (!(route instanceof Rejection)) return new HttpCall(exchange, route).start(query && messageOfQuery(query));
+    if (!(route instanceof Rejection))
+      return new HttpCall(exchange, route, this.options.clock).start(query && messageOfQuery(query));
     if (route.httpStatus !== 404) return route;
     const { message } = route;
     const { traceparent } = new CallFields(exchange.fields);

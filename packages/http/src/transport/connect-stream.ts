@@ -1,6 +1,6 @@
 import { deferItem } from "@pipit/connection/unstable";
 import { RpcError, streamsInput, streamsOutput } from "@pipit/core";
-import { shouldStayEncoded } from "@pipit/core/internal";
+import { shouldStayEncoded, startPeerTimeout } from "@pipit/core/internal";
 import {
   CompressionQueue,
   encodeForLater,
@@ -16,20 +16,31 @@ import {
 import { EnvelopeFlag, envelopePrefixBytes, toEnvelope } from "../rules/envelope.ts";
 import { type EndStream, endStreamFromJson, parseJson } from "../rules/errors.ts";
 import { ConnectHeader } from "../rules/headers.ts";
+import {
+  hasParameter,
+  heartbeatHeader,
+  heartbeatParameter,
+  heartbeatTimeoutMs,
+  heartbeatTimeoutText,
+  lateMetadataParameter,
+} from "../rules/heartbeats.ts";
 import { BodyWindow } from "../support/body-window.ts";
 import { ConnectCall } from "./connect-call.ts";
 import type { ExchangeFailure } from "./exchange.ts";
 import { type CallOwner, unsupportedEncoding } from "./http-call.ts";
 
-/** Receives the envelopes of a response, which are gRPC's messages with one more flag. */
+/** Receives the envelopes of a response, which are gRPC's messages with two more flags. */
 class EnvelopeIntake extends MessageIntake {
-  readonly maxFlags: number = EnvelopeFlag.compressed | EnvelopeFlag.endStream;
+  readonly maxFlags: number = EnvelopeFlag.heartbeat;
   /** Whether the message that is delivered now ends the stream. */
   isAtEnd = false;
+  /** Whether the message that is delivered now is a heartbeat. Its receiver resets this. */
+  isAtHeartbeat = false;
 
   override onMessage(bytes: Uint8Array, start: number, end: number, isCompressed: boolean): void {
-    const isEnd = ((bytes[start - envelopePrefixBytes] as number) & EnvelopeFlag.endStream) !== 0;
-    if (isEnd) this.afterMessages(() => (this.isAtEnd = true));
+    const flags = bytes[start - envelopePrefixBytes] as number;
+    if (flags === EnvelopeFlag.heartbeat) this.afterMessages(() => (this.isAtHeartbeat = true));
+    else if ((flags & EnvelopeFlag.endStream) !== 0) this.afterMessages(() => (this.isAtEnd = true));
     super.onMessage(bytes, start, end, isCompressed);
   }
 }
@@ -37,7 +48,7 @@ class EnvelopeIntake extends MessageIntake {
 /** A streaming call in the Connect protocol: each message is in an envelope, and the last envelope has the outcome. */
 export class ConnectStream extends ConnectCall implements MessageReceiver<InboundFlow, object> {
   readonly isStream = true;
-  readonly stream: BodyWindow = new BodyWindow({ setPaused: (isPaused) => this.exchange.setPaused(isPaused) });
+  readonly stream: BodyWindow = new BodyWindow({ setPaused: (isPaused) => this.#setPaused(isPaused) });
   readonly context: CallOwner["context"] = this.owner.context;
   intake: EnvelopeIntake = new EnvelopeIntake(this);
   encoding: string | undefined;
@@ -48,6 +59,14 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
   #replyCount = 0;
   #reply: unknown;
   #outcome: EndStream | undefined;
+  /** Whether the server has confirmed heartbeats, and the response is still arriving. */
+  #hasHeartbeats = false;
+  #stopTimeout: (() => void) | undefined;
+  #isPaused = false;
+  /** Whether the caller waits for an item. */
+  #isDemanded = true;
+  /** Whether the response metadata is still to come, in a heartbeat. */
+  #awaitsMetadata = false;
 
   override get writable(): boolean {
     return this.isReading && this.#compression?.isReady !== false && this.exchange.writable;
@@ -59,6 +78,7 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
       this.ownFields.push(ConnectHeader.streamEncoding, "gzip");
     }
     if (streamsInput(this.call.method)) return this.start(undefined);
+    this.ownFields.push(heartbeatHeader, "1");
     const request = this.encodeRequest();
     if (request.length < minCompressedBytes) return this.start(toEnvelope(0, request));
     this.#request = request;
@@ -93,6 +113,7 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
   }
 
   demand(): void {
+    this.#isDemanded = true;
     this.intake.demand();
   }
 
@@ -104,8 +125,13 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
     super.onResponse(status, fields);
     if (status !== 200) return;
     this.encoding = fieldOf(fields, ConnectHeader.streamEncoding) || "identity";
-    if (/^(?:identity|gzip|deflate)$/.test(this.encoding)) this.reportMetadata(fields);
-    else this.fail(unsupportedEncoding(this.encoding), "maybe");
+    if (!/^(?:identity|gzip|deflate)$/.test(this.encoding))
+      return this.fail(unsupportedEncoding(this.encoding), "maybe");
+    const contentType = fieldOf(fields, "content-type") ?? "";
+    this.#hasHeartbeats = hasParameter(contentType, heartbeatParameter);
+    this.#awaitsMetadata = hasParameter(contentType, lateMetadataParameter);
+    this.#restartTimeout();
+    if (!this.#awaitsMetadata) this.reportMetadata(fields);
   }
 
   override onData(bytes: Uint8Array, start: number, end: number): void {
@@ -114,10 +140,13 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
     this.stream.take(end - start);
     receiveData(this, bytes, start, end);
     this.stream.update();
+    this.#restartTimeout();
   }
 
   deliver(bytes: Uint8Array, start: number, end: number, charge: number): void {
     try {
+      if (this.intake.isAtHeartbeat) return this.#onHeartbeat(bytes.subarray(start, end), charge);
+      if (this.#awaitsMetadata) this.#reportLateMetadata([]);
       if (this.intake.isAtEnd) this.#readOutcome(bytes.subarray(start, end));
       else if (streamsOutput(this.call.method)) return this.#deliverItem(bytes, start, end, charge);
       else if (this.#replyCount++ > 0) throw secondMessage();
@@ -142,6 +171,8 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
 
   /** The outcome counts if it has arrived, however the exchange ends. */
   override onError(failure: ExchangeFailure): void {
+    this.#hasHeartbeats = false;
+    this.#stopTimeout?.();
     this.intake.afterMessages(() => {
       if (this.#outcome === undefined) return super.onError(failure);
       const { error, fields } = this.#outcome;
@@ -159,9 +190,39 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
   }
 
   protected override finish(): boolean {
+    this.#stopTimeout?.();
     this.intake.drop();
     this.#replay?.drop();
     return super.finish();
+  }
+
+  #setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused;
+    this.exchange.setPaused(isPaused);
+    this.#restartTimeout();
+  }
+
+  /** No heartbeat can arrive while backpressure pauses the response. */
+  #restartTimeout(): void {
+    this.#stopTimeout?.();
+    if (!this.#hasHeartbeats || this.#isPaused || !this.isReading) return;
+    this.#stopTimeout = startPeerTimeout(this.owner.clock, heartbeatTimeoutMs, () =>
+      this.onError({ error: new RpcError("unavailable", heartbeatTimeoutText), handled: "maybe", refused: false }),
+    );
+  }
+
+  #onHeartbeat(message: Uint8Array, charge: number): void {
+    this.intake.isAtHeartbeat = false;
+    if (message.length > 0 && this.#awaitsMetadata)
+      this.#reportLateMetadata(endStreamFromJson(parseJson(message)).fields);
+    this.release(charge);
+    // The intake takes every message for the one that the caller waits for.
+    if (this.#isDemanded) this.intake.demand();
+  }
+
+  #reportLateMetadata(fields: readonly string[]): void {
+    this.#awaitsMetadata = false;
+    this.reportMetadata([...this.response.fields, ...fields]);
   }
 
   #write(message: Uint8Array): void {
@@ -173,6 +234,7 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
 
   #deliverItem(bytes: Uint8Array, start: number, end: number, charge: number): void {
     this.#replyCount++;
+    this.#isDemanded = false;
     this.#replay?.drop();
     const item = shouldStayEncoded(end - start)
       ? deferItem(this.method.format.response, bytes, start, end, this.call)

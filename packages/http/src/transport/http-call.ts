@@ -1,5 +1,5 @@
 import { PipitHeader, ReassemblyBuffer, receiveLimitName } from "@pipit/connection/unstable";
-import { type Handled, type Metadata, type OutgoingCall, type OutgoingStream, RpcError } from "@pipit/core";
+import { type Clock, type Handled, type Metadata, type OutgoingCall, type OutgoingStream, RpcError } from "@pipit/core";
 import {
   codeOfHttpStatus,
   type ConnectionContext,
@@ -25,6 +25,7 @@ const transportHeaders = /^(?:date|vary|x-accel-buffering|x-content-type-options
 export interface CallOwner {
   readonly connection: HttpConnection;
   readonly context: ConnectionContext<InboundFlow>;
+  readonly clock: Clock;
   /** Whether the server has announced that it accepts gzip. */
   acceptsGzip: boolean;
   /** Bytes of request messages that the connection's calls keep for replay. */

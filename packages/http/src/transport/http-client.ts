@@ -77,7 +77,7 @@ export function createHttpClient(
       const target = requestTarget(chosen, address, options, "http");
       const connection = new Connection(chosen, address, options, target, (call) => start(owner, call));
       const context = transport.messages(bodyFlow(), "client", options, { sentBytes: 0 });
-      const owner: CallOwner = { connection, context, acceptsGzip: false, replayBytes: 0 };
+      const owner: CallOwner = { connection, context, clock: options.clock, acceptsGzip: false, replayBytes: 0 };
       return connection;
     },
   };

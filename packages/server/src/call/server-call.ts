@@ -497,6 +497,10 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
     this.#whenWritable?.();
   }
 
+  replyMetadataSoFar(): Metadata | undefined {
+    return this.#replyMetadata;
+  }
+
   onCancel(reason: RpcError): void {
     // A lost connection does not stop a `once` handler, whose reply is stored for the retry, or a one-way handler,
     // whose caller does not wait. For other calls it is a cancellation and not a server failure, unless the server is

@@ -11,6 +11,8 @@ import { Feed, order, udpKey, Web } from "./web.ts";
 export interface WebCommand {
   readonly transport: "fetch" | keyof typeof clients;
   readonly port: number;
+  /** Reads only a stream that is quiet for this long. */
+  readonly quietMs?: number;
 }
 
 const clients = {
@@ -42,13 +44,21 @@ async function callAll(web: FetchClient<typeof Web>, feed: FetchClient<typeof Fe
   };
 }
 
-async function run({ transport, port }: WebCommand): Promise<object> {
+async function readQuiet(feed: FetchClient<typeof Feed>, ms: number): Promise<object> {
+  const seen: unknown[] = [];
+  for await (const item of feed.quiet(ms, { onMetadata: (all) => void seen.push(all.get("waited")) })) seen.push(item);
+  return seen;
+}
+
+async function run({ transport, port, quietMs }: WebCommand): Promise<object> {
   const address = `127.0.0.1:${port}`;
   if (transport === "fetch") {
     const options = { url: `http://${address}` };
+    if (quietMs !== undefined) return readQuiet(createFetchClient(Feed, options), quietMs);
     return callAll(createFetchClient(Web, options), createFetchClient(Feed, options));
   }
   await using client = clients[transport](address);
+  if (quietMs !== undefined) return await readQuiet(client.service(Feed), quietMs);
   return await callAll(client.service(Web), transport.endsWith("UDP") ? undefined : client.service(Feed));
 }
 

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { channel, createServer } from "pipit";
 import { http, httpHandler } from "pipit/http";
 import { udp } from "pipit/transport-udp";
@@ -25,7 +26,14 @@ const server = createServer()
     note: (text) => notes.send(text),
     noted: async () => String((await noted.next()).value),
   })
-  .handle(Feed, { count: (to) => Array.from({ length: to }, (_, index) => index + 1) });
+  .handle(Feed, {
+    count: (to) => Array.from({ length: to }, (_, index) => index + 1),
+    async *quiet(ms, { replyMetadata }) {
+      await sleep(ms);
+      replyMetadata.set("waited", "yes");
+      yield ms;
+    },
+  });
 
 const handler = httpHandler(server);
 const outer = createHttpServer(handler.node).on("upgrade", handler.upgrade).listen(0, "127.0.0.1");

@@ -64,6 +64,6 @@ export const Web = service("earlier.Web", {
 });
 
 /** Not over UDP. */
-export const Feed = service("earlier.Feed", { count: serverStream(u32, u32) });
+export const Feed = service("earlier.Feed", { count: serverStream(u32, u32), quiet: serverStream(u32, u32) });
 
 export const udpKey: Uint8Array = new Uint8Array(32).fill(7);

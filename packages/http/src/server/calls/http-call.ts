@@ -11,6 +11,7 @@ import {
 import {
   type CallAcceptor,
   type CallSource,
+  type Clock,
   type IncomingCall,
   type IncomingHandler,
   Metadata,
@@ -35,9 +36,11 @@ import {
 import type { HttpFormat } from "../../formats/contract-formats.ts";
 import type { Dialect, TextFormat } from "../../formats/http-formats.ts";
 import { ConnectHeader, isProtocolHeader } from "../../rules/headers.ts";
+import { heartbeatParameter } from "../../rules/heartbeats.ts";
 import { withoutCookies } from "../../websocket/withhold-cookies.ts";
 import { BodyReader, type MessageSink } from "../exchange/body-reader.ts";
 import type { Chunk, Exchange, ExchangeHandler } from "../exchange/exchange.ts";
+import { Heartbeats, wantsHeartbeats } from "./heartbeats.ts";
 import { acceptsGzip, type CallProtocol } from "./protocols.ts";
 import { createResponder, type Responder } from "./responders.ts";
 
@@ -78,10 +81,11 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
   readonly #route: Route;
   readonly #reader: BodyReader;
   readonly #responder: Responder;
+  readonly #heartbeats: Heartbeats | undefined;
   /** The parsed metadata; null until it is read. */
   #metadata: Metadata | undefined | null = null;
 
-  constructor(exchange: Exchange, route: Route) {
+  constructor(exchange: Exchange, route: Route, clock: Clock) {
     const { method, protocol, encoding } = route;
     const fields = new CallFields(exchange.fields);
     this.method = method;
@@ -99,7 +103,11 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
     this.#route = route;
     this.#reader = new BodyReader(exchange, this, protocol.framing, streamsInput(method), encoding);
     const compresses = method.compress && acceptsGzip(protocol, exchange.fields, encoding);
-    this.#responder = createResponder(exchange, protocol, compresses);
+    if (wantsHeartbeats(method, protocol, exchange.fields)) {
+      const confirming = { ...protocol, mediaType: protocol.mediaType + heartbeatParameter };
+      this.#responder = createResponder(exchange, confirming, compresses);
+      this.#heartbeats = new Heartbeats(exchange, this.#responder, clock);
+    } else this.#responder = createResponder(exchange, protocol, compresses);
     exchange.handler = this;
     exchange.isPausable = streamsOutput(method);
   }
@@ -144,6 +152,8 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
 
   /** Passes a call that was delayed to the server. */
   resume(): void {
+    // Not earlier: a response makes proxies stop sending the request.
+    this.#heartbeats?.start(() => this.handler?.replyMetadataSoFar?.());
     this.#route.acceptor.onCall(this, this.#exchange.environment);
     if (this.#reader.isStream) this.#reader.intake?.resume();
   }
@@ -202,7 +212,13 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
   }
 
   sendMetadata(metadata: Metadata): void {
-    if (this.open) this.#responder.sendHeaders(withoutProtocolHeaders(headerFields(metadata)));
+    if (!this.open) return;
+    let late = this.#heartbeats?.latePartOf(metadata);
+    if (late === undefined) return this.#responder.sendHeaders(withoutProtocolHeaders(headerFields(metadata)));
+    // The page's script could read a cookie in the body, in spite of `HttpOnly`.
+    if (isBrowser(this.#exchange.fields))
+      late = withoutCookies(this.method, late, "a heartbeat had sent the headers. Set cookies in a stream's first 5 s");
+    this.#heartbeats?.sendMetadata(withoutProtocolHeaders(headerFields(late)));
   }
 
   send(item: unknown): void {
@@ -265,6 +281,7 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
     if (!this.open) return false;
     this.open = false;
     this.#reader.stop();
+    this.#heartbeats?.stop();
     this.#exchange.connection.delayed?.delete(this);
     return true;
   }

@@ -18,8 +18,10 @@ export interface Failure extends ConnectStatus, Partial<Pick<RpcError, "retryAft
 /** Writes the response of a call. */
 export interface Responder {
   readonly isWritable: boolean;
-  /** Sends the response headers, unless that has happened. */
-  sendHeaders(fields: readonly string[]): void;
+  /** Whether the headers of a streamed response have been sent. */
+  readonly hasBegun?: boolean;
+  /** Sends the response headers, unless that has happened. @param parameters follow a stream's media type */
+  sendHeaders(fields: readonly string[], parameters?: string): void;
   send(message: Chunk): void;
   end(failure: Failure | undefined, trailers: readonly string[]): void;
 }
@@ -91,10 +93,10 @@ class UnaryResponder implements Responder {
 
 /** A response of envelopes, the last of which holds the outcome: a Connect stream, or any gRPC-Web call. */
 class StreamResponder implements Responder {
+  hasBegun = false;
   readonly #exchange: Exchange;
   readonly #protocol: CallProtocol;
   readonly #queue: CompressionQueue | undefined;
-  #hasBegun = false;
 
   constructor(exchange: Exchange, protocol: CallProtocol, queue: CompressionQueue | undefined) {
     this.#exchange = exchange;
@@ -106,11 +108,11 @@ class StreamResponder implements Responder {
     return this.#queue?.isReady !== false && this.#exchange.isWritable;
   }
 
-  sendHeaders(metadata: readonly string[]): void {
-    if (this.#hasBegun) return;
-    this.#hasBegun = true;
+  sendHeaders(metadata: readonly string[], parameters = ""): void {
+    if (this.hasBegun) return;
+    this.hasBegun = true;
     const { mediaType, encodingHeader, acceptHeader } = this.#protocol;
-    const fields = [...metadata, "content-type", mediaType, acceptHeader, "gzip,deflate"];
+    const fields = [...metadata, "content-type", mediaType + parameters, acceptHeader, "gzip,deflate"];
     if (this.#queue !== undefined) fields.push(encodingHeader, "gzip");
     // Proxies that buffer or compress would hold back messages until the stream ends. The second header is nginx's.
     fields.push("cache-control", "no-transform", "x-accel-buffering", "no");

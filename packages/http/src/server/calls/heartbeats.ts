@@ -1,0 +1,82 @@
+import { type Clock, Metadata, type Method } from "@pipit/core";
+import { fieldOf, isPipitAgent } from "@pipit/grpc/internal";
+import { EnvelopeFlag, toEnvelope } from "../../rules/envelope.ts";
+import { endStreamToJson } from "../../rules/errors.ts";
+import { ConnectHeader } from "../../rules/headers.ts";
+import {
+  heartbeatHeader,
+  heartbeatIntervalMs,
+  heartbeatMediaType,
+  lateMetadataParameter,
+} from "../../rules/heartbeats.ts";
+import type { Exchange } from "../exchange/exchange.ts";
+import type { CallProtocol } from "./protocols.ts";
+import type { Responder } from "./responders.ts";
+
+/** Whether a request asks for heartbeats. */
+export function wantsHeartbeats(method: Method, { name }: CallProtocol, fields: readonly string[]): boolean {
+  if (method.kind !== "server_stream" || name !== "connect") return false;
+  if (fieldOf(fields, heartbeatHeader) === "1") return true;
+  // `accept` is metadata, which a gateway may have forwarded with another client.
+  const isFetchClient = fieldOf(fields, ConnectHeader.dialect) !== undefined && !isPipitAgent(fields);
+  return isFetchClient && fieldOf(fields, "accept")?.includes(heartbeatMediaType) === true;
+}
+
+/**
+ * Sends the heartbeats of a server stream. The first one may need the response headers before the handler has finished
+ * its metadata. The headers then have only its cookies, and the metadata follows in a heartbeat.
+ */
+export class Heartbeats {
+  readonly #exchange: Exchange;
+  readonly #responder: Responder;
+  readonly #clock: Clock;
+  #stopTimer: (() => void) | undefined;
+  /** The cookies in the response headers; undefined unless a heartbeat has sent the headers. */
+  #sentCookies: readonly unknown[] | undefined;
+
+  constructor(exchange: Exchange, responder: Responder, clock: Clock) {
+    this.#exchange = exchange;
+    this.#responder = responder;
+    this.#clock = clock;
+  }
+
+  /** @param metadata returns the response metadata that the handler has set so far */
+  start(metadata: () => Metadata | undefined): void {
+    const beat = (): void => {
+      this.start(metadata);
+      if (this.#responder.hasBegun !== true) this.#sendHeaders(metadata()?.getAll("set-cookie") ?? []);
+      // Under backpressure, the client has other bytes to read.
+      if (this.#exchange.isWritable) this.#exchange.write(toEnvelope(EnvelopeFlag.heartbeat, new Uint8Array()));
+    };
+    this.#stopTimer = this.#clock.after(heartbeatIntervalMs, beat, { background: true });
+  }
+
+  stop(): void {
+    this.#stopTimer?.();
+  }
+
+  /** The part of `metadata` that needs {@link sendMetadata}; undefined unless a heartbeat has sent the headers. */
+  latePartOf(metadata: Metadata): Metadata | undefined {
+    if (this.#sentCookies === undefined) return undefined;
+    const late = new Metadata(metadata);
+    late.delete("set-cookie");
+    for (const cookie of metadata.getAll("set-cookie"))
+      if (!this.#sentCookies.includes(cookie)) late.append("set-cookie", cookie);
+    return late;
+  }
+
+  sendMetadata(fields: readonly string[]): void {
+    const json = JSON.stringify(endStreamToJson({ error: undefined, fields }));
+    this.#exchange.write(toEnvelope(EnvelopeFlag.heartbeat, Buffer.from(json)));
+  }
+
+  #sendHeaders(cookies: readonly unknown[]): void {
+    // An invalid cookie fails the call when the handler sends its metadata.
+    const valid = cookies.filter((cookie): cookie is string => typeof cookie === "string" && !/[^ -~]/.test(cookie));
+    this.#sentCookies = valid;
+    this.#responder.sendHeaders(
+      valid.flatMap((cookie) => ["set-cookie", cookie]),
+      lateMetadataParameter,
+    );
+  }
+}
