@@ -12,7 +12,11 @@ export const usage = `Usage: pipit COMMAND [options]
   describe ADDRESS [SERVICE]     print the server's services as TypeScript contracts
   openapi ADDRESS [SERVICE]      print the server's services as an OpenAPI 3.1 document
   health ADDRESS [SERVICE]       print the server's health status; fails unless it is serving
-  stats ADDRESS [SERVICE]        print the server's connections, active calls and call counts; a line per instance
+  stats ADDRESS                  print the server's connections, active calls and call counts
+  stats REGISTRY SERVICE         print them for each instance of the service
+  status REGISTRY [SERVICE]      print each instance's state, rates, latency, callees and ejected peers
+  offline ADDRESS [SERVICE]      take a server, or one of its services, out of rotation
+  online ADDRESS [SERVICE]       put it back; like status, these use the admin service and PIPIT_ADMIN_TOKEN
   members SEED                   list the members of a gossip cluster; SEED is a member's gossip address
   instances REGISTRY [SERVICE]   list the instances of a service, or of all services
   generate FILE …                generate a TypeScript module from .proto or .thrift files, or a descriptor set
@@ -42,8 +46,10 @@ Options
   --thrift STYLE        comma-separated Thrift options: compact, buffered, multiplexed (default binary, framed)
   --metadata NAME=VALUE request metadata; may be repeated
   --tag TAG             routing tag of the call; with a REGISTRY, prefers instances with this tag
-  --timeout-ms N        call timeout (default 10000; none for streams)
+  --timeout-ms N        call timeout (default 10000; 3000 for status; none for streams)
   --watch               for health: keep polling, and print each change
+  --json                for status: print each row as a line of JSON
+  --allow-plaintext     send PIPIT_ADMIN_TOKEN to other machines without TLS
   --verbose             print response metadata, trailers and the call record as JSON on standard error
   --tls                 use TLS with Node's default CA certificates; implied by --ca, --cert, --key, --server-name
   --ca FILE             CA certificates to trust instead of the defaults
@@ -84,6 +90,10 @@ export interface CommandOptions extends RegistryOptions {
   readonly protojson: boolean;
   /** Whether `health` keeps polling. */
   readonly watch: boolean;
+  /** Whether `status` prints JSON instead of a table. */
+  readonly json: boolean;
+  /** Whether the admin token may be sent to other machines without TLS. */
+  readonly allowPlaintext: boolean;
   /** The TLS settings; undefined for a plaintext connection. */
   readonly tls: TlsFiles | undefined;
   /** The `--optional` flag: `pipit import` generates contracts in which senders may omit zero-valued fields. */
@@ -112,15 +122,14 @@ export type Command =
   | { readonly type: "version" }
   | { readonly type: "call"; readonly address: string; readonly method: string; readonly messages: readonly string[] }
   | { readonly type: "template"; readonly address: string | undefined; readonly method: string }
-  | { readonly type: "stats"; readonly address: string; readonly service: string | undefined }
   | {
       readonly type: "describe" | "openapi";
       readonly address: string | undefined;
       readonly service: string | undefined;
     }
-  | { readonly type: "health"; readonly address: string; readonly service: string | undefined }
+  | { readonly type: "health" | "stats" | "offline" | "online"; readonly address: string; readonly service: string | undefined }
   | { readonly type: "members"; readonly seed: string }
-  | { readonly type: "instances"; readonly registry: string; readonly service: string | undefined }
+  | { readonly type: "instances" | "status"; readonly registry: string; readonly service: string | undefined }
   /** The `pipit import` command. `file` is a `.proto` or `.thrift` file, or the address of a gRPC server. */
   | { readonly type: "import"; readonly file: string; readonly service: string | undefined }
   /** The `pipit generate` command. The first input is a file, or the address of a gRPC server. */
@@ -141,6 +150,8 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
     verbose: values.verbose === true,
     protojson: values.protojson === true && positionals[0] === "call",
     watch: values.watch === true,
+    json: values.json === true,
+    allowPlaintext: values["allow-plaintext"] === true,
     tls: values.tls === true || Object.values(tls).some((file) => file !== undefined) ? tls : undefined,
     cluster: values.cluster,
     host: values.host,
@@ -188,6 +199,8 @@ function parse(args: readonly string[]) {
         verbose: flag,
         protojson: flag,
         watch: flag,
+        json: flag,
+        "allow-plaintext": flag,
         tls: flag,
         ca: text,
         cert: text,
@@ -249,19 +262,15 @@ function readCommand([name, ...rest]: Parsed["positionals"], { contract, idl }: 
       const address = addressUnlessFile();
       return noMoreArguments({ type: name, address, service: rest.shift() });
     }
-    case "stats": {
-      const address = nextArgument("an address");
-      return noMoreArguments({
-        type: name,
-        address,
-        service: isRegistry(address) ? rest.shift() : undefined,
-      });
-    }
+    case "stats":
     case "health":
+    case "offline":
+    case "online":
       return noMoreArguments({ type: name, address: nextArgument("an address"), service: rest.shift() });
     case "members":
       return noMoreArguments({ type: name, seed: nextArgument("the gossip address of a member") });
     case "instances":
+    case "status":
       return noMoreArguments({
         type: name,
         registry: nextArgument("a registry, such as gossip:HOST:PORT"),

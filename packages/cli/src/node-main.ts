@@ -20,6 +20,7 @@ export async function main(): Promise<void> {
     pause: (ms) => setTimeout(ms),
     version: () =>
       (JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8")) as { version: string }).version,
+    columns: process.stdout.columns || undefined,
     environment: process.env,
   });
   // Standard input may still be open after a streaming call has ended, and would keep the process alive.

@@ -1,6 +1,6 @@
 /** Connects to the server that a command names, in its protocol, and finds its contracts. */
 import { promises } from "node:fs";
-import { createClient, type PipitClient } from "@pipit/client";
+import { type ClientOptions, createClient, type PipitClient } from "@pipit/client";
 import { isRpcError, type Transport } from "@pipit/core";
 import type { Proto } from "@pipit/protobuf";
 import { thrift } from "@pipit/thrift";
@@ -18,12 +18,20 @@ export interface Remote {
   readonly address: string;
   /** SERVICE or SERVICE/METHOD. With a registry, it selects the servers. */
   readonly name: string | undefined;
+  /** The instance to call, if the command has chosen one. A registry supplied it, so it is never parsed as a registry. */
+  readonly server?: string | undefined;
   readonly options: CommandOptions;
   readonly terminal: Terminal;
 }
 
 /** Matches an address that names its protocol. Dubbo's take `version` and `group` in the query, as in Java. */
 const url = /^(pipit|grpc|thrift|dubbo|tri):\/\/([^?]*?)\/?(?:\?(.*))?$/;
+
+/** The registry that an address names, without a protocol in front; undefined for the address of a server. */
+export function registryOf(address: string): string | undefined {
+  const rest = url.exec(address)?.[2] ?? address;
+  return isRegistry(rest) ? rest : undefined;
+}
 
 /**
  * Runs `use` with a client and the server's contracts. They come from `--contract` or `--idl`, or else from Pipit's
@@ -96,17 +104,18 @@ export async function protoOfRemote(remote: Remote, services?: readonly string[]
 
 /** Runs `use` with a client. Its protocol is that of the address, or else that of `api`, or else Pipit's own. */
 export async function withClient<T>(
-  { address, name, options, terminal }: Remote,
+  { address, name, server, options, terminal }: Remote,
   api: Omit<Api, "contracts"> | undefined,
   use: (client: PipitClient) => Promise<T>,
+  clientOptions?: Pick<ClientOptions, "credentials" | "defaults">,
 ): Promise<T> {
   const [, protocol = api?.protocol, rest = address, query] = url.exec(address) ?? [];
   const service = name?.split("/")[0];
   // Java writes the interface into the URL.
   const host = isDubbo(protocol) ? rest.replace(`/${service}`, "") : rest;
-  const target = isRegistry(rest) ? await findServers(rest, service, options, terminal) : host;
+  const target = server ?? (isRegistry(rest) ? await findServers(rest, service, options, terminal) : host);
   const transport = await transportOf(protocol, api ?? {}, new URLSearchParams(query), options);
-  const client = withUsageErrors(() => createClient({ target, transport }));
+  const client = withUsageErrors(() => createClient({ ...clientOptions, target, transport }));
   try {
     return await use(client);
   } finally {

@@ -11,8 +11,10 @@ import { checkFile, exportFile, importFile } from "./idl-commands.ts";
 import { toJson } from "./json-values.ts";
 import { protoOfRemote, type Remote, withApi, withClient } from "./remote.ts";
 import { templateOf } from "./request-template.ts";
+import { setRotation } from "./rotation.ts";
 import { schemaOf } from "./schemas.ts";
 import { printHealth, printStats, watchHealth } from "./server-state.ts";
+import { printStatus } from "./status.ts";
 import type { Terminal } from "./terminal.ts";
 
 const exitCodes = { ok: 0, failed: 1, usage: 2 } as const;
@@ -69,6 +71,13 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
     }
     case "stats":
       return printStats(at(command.address, command.service));
+    case "status":
+      await printStatus(at(command.registry, command.service));
+      return true;
+    case "offline":
+    case "online":
+      await setRotation(command.type, at(command.address, command.service));
+      return true;
     case "members":
       await printMembers(command.seed, options, terminal);
       return true;

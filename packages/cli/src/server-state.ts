@@ -7,8 +7,7 @@ import { addressesOf, requireInstances } from "./cluster.ts";
 import { type CommandOptions, UsageError } from "./command-line.ts";
 import { matchesName, requireReflection } from "./contracts.ts";
 import { toJson } from "./json-values.ts";
-import { isRegistry } from "./registries.ts";
-import { type Remote, withClient } from "./remote.ts";
+import { registryOf, type Remote, withClient } from "./remote.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** The polling interval of `health --watch`, in milliseconds. */
@@ -54,12 +53,14 @@ export async function printStats(remote: Remote): Promise<boolean> {
   const { address, name, options, terminal } = remote;
   const { metadata, timeoutMs, tag } = options;
   const api = await givenApi({ ...options, contract: undefined });
-  const statsAt = (server: string): Promise<string> =>
-    withClient({ ...remote, address: server }, api, (client) =>
+  const statsAt = (server?: string): Promise<string> =>
+    withClient({ ...remote, server }, api, (client) =>
       requireReflection(client.call(Reflection.methods.stats, {}, { metadata, timeoutMs })),
     ).then(toJson);
-  if (!isRegistry(address)) return terminal.print(await statsAt(address)).then(() => true);
-  const instances = await requireInstances(address, name, options, terminal);
+  const registry = registryOf(address);
+  if (registry === undefined && name !== undefined) throw new UsageError(`Unexpected argument "${name}" for stats`);
+  if (registry === undefined) return terminal.print(await statsAt()).then(() => true);
+  const instances = await requireInstances(registry, name, options, terminal);
   const tagged = instances.filter((instance) => tag !== undefined && instance.tag === tag);
   let isComplete = true;
   for (const server of addressesOf(tagged.length > 0 ? tagged : instances)) {
@@ -78,13 +79,16 @@ async function check(client: PipitClient, service: string | undefined, options: 
   if (service === undefined) return ask({});
   return ask({ service }).catch(async (error: unknown) => {
     if (!isRpcError(error) || error.code !== "not_found") throw error;
-    return ask({ service: fullServiceName((await ask({})).services, service) });
+    const { services } = await ask({});
+    if (!services.some((name) => matchesName(name, service))) throw error;
+    return ask({ service: fullServiceName(services, service) });
   });
 }
 
-/** The full name of a server's service, or `name` itself if there is none. @throws UsageError if it is ambiguous */
+/** The full name of one of a server's services. @throws Error if there is none, UsageError if there are several */
 export function fullServiceName(services: readonly string[], name: string): string {
   const found = services.includes(name) ? [name] : services.filter((each) => matchesName(each, name));
   if (found.length > 1) throw new UsageError(`"${name}" is ambiguous: ${found.join(", ")}`);
-  return found[0] ?? name;
+  if (found[0] === undefined) throw new Error(`No service "${name}" here. The server has: ${services.join(", ")}`);
+  return found[0];
 }

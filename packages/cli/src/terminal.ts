@@ -1,3 +1,5 @@
+import { escapeLine } from "@pipit/core/internal";
+
 /** Input and output of a command. */
 export interface Terminal {
   /** Writes a line to standard output. Resolves once it is flushed, which applies backpressure. */
@@ -12,10 +14,12 @@ export interface Terminal {
   readonly pause: (ms: number) => Promise<void>;
   /** The version of this package. */
   readonly version: () => string;
+  /** The width of the terminal, if standard output is one. */
+  readonly columns?: number | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
 /** Escapes control characters, so that text from a server cannot control the terminal. */
 export function escapeControls(text: string): string {
-  return text.replace(/[\0-\x08\x0b-\x1f\x7f-\x9f]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  return text.replace(/[\0-\x08\x0b-\x1f\x7f-\x9f]/g, escapeLine);
 }

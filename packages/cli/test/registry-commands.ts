@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { createServer, type Registry, service, string, unary } from "pipit";
+import { serveAdmin } from "pipit/server/admin";
 import { pipit } from "./pipit.ts";
 
 const Names = service("example.Names", { get: unary(string, string) });
@@ -7,6 +8,7 @@ const Names = service("example.Names", { get: unary(string, string) });
 /** Starts a server that answers with its id. */
 export async function serveName(id: string, registry?: Registry) {
   const server = createServer({ id, registry, reflection: true }).handle(Names, { get: () => id });
+  serveAdmin(server, { authorize: () => true });
   const { port } = await server.listen();
   return { server, port, [Symbol.asyncDispose]: () => server.close() };
 }
@@ -33,6 +35,11 @@ export async function checkCommands(
       .sort();
   assert.deepEqual(ids(await run("instances")), ["a", "b"]);
   assert.deepEqual(ids(await run("stats", "Names")), ["a", "b"]);
+  const status = await run("status", "--json");
+  assert.deepEqual(
+    [ids(status), status.match(/"service":"example.Names".*"state":"serving"/g)?.length],
+    [["a", "b"], 2],
+  );
   assert.match(await run("call", "Names/get", '""'), /^"[ab]"$/);
   assert.match(await run("health", "Names"), /"status":"serving"/);
   assert.match(await run("describe", "Names"), /service\("example\.Names"/);

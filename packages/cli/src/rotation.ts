@@ -1,0 +1,26 @@
+/** `pipit offline` and `pipit online`. */
+import { escapeLine } from "@pipit/core/internal";
+import { describeRefusal, operatorCredentials, withAdmin } from "./admin-client.ts";
+import { registryOf, type Remote } from "./remote.ts";
+import { fullServiceName } from "./server-state.ts";
+import { UsageError } from "./support/usage-error.ts";
+
+/** Takes a server or one of its services out of rotation, or puts it back. Prints the state that results. */
+export async function setRotation(action: "offline" | "online", remote: Remote): Promise<void> {
+  const { address, name, terminal } = remote;
+  if (registryOf(address) !== undefined)
+    throw new UsageError(`${action} takes the address of one instance. Find it with "pipit status"`);
+  const { service, reply } = await withAdmin(remote, operatorCredentials(remote), async (admin) => {
+    const known = name === undefined ? [] : (await admin.status({})).services.map((each) => each.name);
+    const request = name === undefined ? {} : { service: fullServiceName(known, name) };
+    return { ...request, reply: await admin[action](request) };
+  }).catch((error: unknown) => {
+    const refusal = describeRefusal(error);
+    throw refusal === undefined ? error : new Error(`Cannot set ${address} ${action}: ${refusal}`, { cause: error });
+  });
+  const { state } = reply.services.find((each) => each.name === service) ?? reply;
+  const subject = service === undefined ? address : `${service} at ${address}`;
+  const why = state === "not_ready" ? ": the application has called setServing(false)" : "";
+  await terminal.print(escapeLine(`${subject} is ${state}${why}. Calls in flight: ${reply.inFlight}`));
+  if (!reply.isAnnounced) terminal.printError("The registry has not confirmed the change, so clients may not know yet");
+}
