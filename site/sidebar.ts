@@ -44,6 +44,8 @@ export const sidebar: readonly Section[] = [
       ["Load balancing", "docs/balancing.md"],
       ["Canary releases and routing", "docs/routing.md"],
       ["Traces and metrics", "docs/telemetry.md"],
+      ["Command line", "docs/cli.md"],
+      ["Troubleshooting", "docs/troubleshooting.md"],
       ["Proxies and ingresses", "docs/proxies.md"],
       ["Versioning and upgrading", "docs/upgrading.md"],
     ],

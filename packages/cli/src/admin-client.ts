@@ -2,12 +2,17 @@
 import type { Credentials } from "@pipit/client";
 import { isRpcError, type Client } from "@pipit/core";
 import { Admin } from "@pipit/server/admin";
+import type { CommandOptions } from "./command-line.ts";
 import { type Remote, withClient } from "./remote.ts";
 import { readSecret } from "./secrets.ts";
+import type { Terminal } from "./terminal.ts";
 
 /** Returns the credentials of an operator, if `PIPIT_ADMIN_TOKEN` is set. @throws UsageError if its file cannot be read */
-export function operatorCredentials({ options, terminal }: Remote): Credentials | undefined {
-  const token = readSecret("PIPIT_ADMIN_TOKEN", terminal.environment);
+export function operatorCredentials(
+  options: CommandOptions,
+  environment: Terminal["environment"],
+): Credentials | undefined {
+  const token = readSecret("PIPIT_ADMIN_TOKEN", environment);
   if (token === undefined) return undefined;
   return { metadata: () => ({ authorization: `Bearer ${token}` }), allowPlaintext: options.allowPlaintext };
 }

@@ -127,7 +127,11 @@ export type Command =
       readonly address: string | undefined;
       readonly service: string | undefined;
     }
-  | { readonly type: "health" | "stats" | "offline" | "online"; readonly address: string; readonly service: string | undefined }
+  | {
+      readonly type: "health" | "stats" | "offline" | "online";
+      readonly address: string;
+      readonly service: string | undefined;
+    }
   | { readonly type: "members"; readonly seed: string }
   | { readonly type: "instances" | "status"; readonly registry: string; readonly service: string | undefined }
   /** The `pipit import` command. `file` is a `.proto` or `.thrift` file, or the address of a gRPC server. */

@@ -7,10 +7,11 @@ import { UsageError } from "./support/usage-error.ts";
 
 /** Takes a server or one of its services out of rotation, or puts it back. Prints the state that results. */
 export async function setRotation(action: "offline" | "online", remote: Remote): Promise<void> {
-  const { address, name, terminal } = remote;
+  const { address, name, options, terminal } = remote;
   if (registryOf(address) !== undefined)
     throw new UsageError(`${action} takes the address of one instance. Find it with "pipit status"`);
-  const { service, reply } = await withAdmin(remote, operatorCredentials(remote), async (admin) => {
+  const credentials = operatorCredentials(options, terminal.environment);
+  const { service, reply } = await withAdmin(remote, credentials, async (admin) => {
     const known = name === undefined ? [] : (await admin.status({})).services.map((each) => each.name);
     const request = name === undefined ? {} : { service: fullServiceName(known, name) };
     return { ...request, reply: await admin[action](request) };

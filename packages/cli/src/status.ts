@@ -21,7 +21,7 @@ type Answer = InstanceReport | string;
 /** Prints a row for each service of each instance, as a table or as lines of JSON. */
 export async function printStatus(remote: Remote): Promise<void> {
   const { name, options, terminal } = remote;
-  const credentials = operatorCredentials(remote);
+  const credentials = operatorCredentials(options, terminal.environment);
   const { instances, whyNone, hasOwnNames } = await listInstances(remote.address, name, options, terminal);
   if (instances.length === 0) return terminal.printError(whyNone);
   const answers = new Map<string, Promise<Answer>>();
@@ -53,8 +53,10 @@ async function ask(instance: InstanceView, remote: Remote, credentials: Credenti
     return readReport(await withAdmin(server, credentials, (admin) => admin.status({})));
   } catch (error) {
     if (isRpcError(error) && error.code === "deadline_exceeded") return `no answer within ${timeoutMs} ms`;
-    // Without the method, address and attempt, which end a call's error.
-    const text = messageOf(error).replace(/(?:; the call option .*)? \(pipit\.Admin\/status .*$/, "");
+    // The row has the address already, and the method and the attempt are of no interest.
+    const text = messageOf(error)
+      .slice(0, 1000)
+      .replace(/^Cannot connect to \S+ |; the call option .*| \(pipit\.Admin\/.*/g, "");
     return describeRefusal(error) ?? (isRpcError(error) && error.code === "unavailable" ? `no answer: ${text}` : text);
   }
 }

@@ -14,6 +14,9 @@ import {
 } from "pipit";
 import { roundRobin } from "pipit/balancer";
 import { Admin, serveAdmin } from "pipit/server/admin";
+import { createTransport, fakeClock, seededRandom, simulatedNetwork } from "pipit/testing";
+import { describeRefusal, operatorCredentials } from "../src/admin-client.ts";
+import { readCommandLine } from "../src/command-line.ts";
 import type { StatusRow } from "../src/status-report.ts";
 import { statusTable } from "../src/status-table.ts";
 import { pipit } from "./pipit.ts";
@@ -94,7 +97,7 @@ test("an instance without a usable admin service gets a row that says so", async
   const place = { service: Quotes.name, host: "127.0.0.1", port: Number(gone.address.split(":")[1]) };
   await registry.register({ ...place, id: "gone" });
   const rows = await status(patient, {});
-  assert.match(rows.get("gone")?.problem ?? "", /^no answer: .*refused \(ECONNREFUSED\)$/);
+  assert.match(rows.get("gone")?.problem ?? "", /^no answer: connection refused \(ECONNREFUSED\)$/);
   assert.deepEqual(
     ["guarded", "plain", "garbled", "other"].map((id) => rows.get(id)?.problem),
     [
@@ -124,7 +127,7 @@ test("a registry's entry cannot point the command at another registry", async (t
   const { registry, address, serve, status } = await startCluster(t);
   await serve("real");
   await registry.register({ id: "forged", service: Quotes.name, host: address, port: 0 });
-  assert.equal((await status(["--timeout-ms", "500"])).get("forged")?.state, undefined);
+  assert.match((await status()).get("forged")?.problem ?? "", /expected "host:port"/);
 });
 
 test("text from a peer cannot control the terminal, forge a row or fill the screen", async (t) => {
@@ -169,6 +172,31 @@ test("offline and online take a server or a service out of rotation and back", a
     [1, `Cannot set ${address} offline: access denied; check PIPIT_ADMIN_TOKEN`],
   );
   assert.match((await run("offline", (await serve("b", { admin: false })).address)).errors, /no admin service/);
+});
+
+test("the token goes to another machine without TLS only with --allow-plaintext", async () => {
+  const clock = fakeClock();
+  const network = simulatedNetwork({ clock, random: seededRandom(1) });
+  const server = createServer({ clock });
+  serveAdmin(server, { token });
+  await server.listen({ port: 1, transport: createTransport(network.host("far")) });
+  const ask = async (...flags: string[]): Promise<string | undefined> => {
+    const credentials = operatorCredentials(readCommandLine(flags).options, operator);
+    const client = createClient({
+      target: "far:1",
+      transport: createTransport(network.host("near")),
+      clock,
+      credentials,
+    });
+    const answer = client
+      .service(Admin)
+      .status({})
+      .then(({ state }) => state, describeRefusal);
+    return clock.runUntil(answer.finally(() => client.close()));
+  };
+  assert.equal(await ask(), "the token needs --tls or --allow-plaintext");
+  assert.equal(await ask("--allow-plaintext"), "serving");
+  await clock.runUntil(server.close());
 });
 
 test("the table fits 80 columns, and uses a wider terminal for notes", () => {
