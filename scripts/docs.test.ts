@@ -53,8 +53,8 @@ test("docs/errors.md has every code", () => {
   assert.deepEqual(missing, []);
 });
 
-test("every message that docs/errors.md quotes is in the sources", () => {
-  const table = /## Troubleshooting connections\n([^#]*)/.exec(textOf("docs/errors.md"))?.[1] ?? "";
+test("every message that docs/troubleshooting.md quotes is in the sources", () => {
+  const table = /## A client cannot connect\n([^#]*)/.exec(textOf("docs/troubleshooting.md"))?.[1] ?? "";
   const quoted = [...table.matchAll(/^\| `([^`]+)`/gm)].flatMap(([, message = ""]) => message.split("…"));
   assert.ok(quoted.length > 0);
   const sources = [

@@ -128,6 +128,8 @@ test("a registry's entry cannot point the command at another registry", async (t
   await serve("real");
   await registry.register({ id: "forged", service: Quotes.name, host: address, port: 0 });
   assert.match((await status()).get("forged")?.problem ?? "", /expected "host:port"/);
+  // The command's rejected client was in the server's process, and must not be among those that it reports.
+  assert.equal((await status()).get("real")?.state, "serving");
 });
 
 test("text from a peer cannot control the terminal, forge a row or fill the screen", async (t) => {
@@ -136,7 +138,10 @@ test("text from a peer cannot control the terminal, forge a row or fill the scre
   const endpoint = { address: evil, isEjected: true, ejection: { reason: evil, remainingMs: 1e300 } };
   const services = [{ name: Quotes.name, state: evil, callsPerSecond: Infinity, errorsPerSecond: 0 }];
   await serve("evil", {
-    admin: { services, clients: [{ services: [{ target: evil, endpoints: Array(20).fill(endpoint) }] }] },
+    admin: {
+      services,
+      clients: [{ services: [{ target: evil, endpoints: Array.from({ length: 20 }, () => endpoint) }] }],
+    },
   });
   const table = await pipit(["status", address, ...patient]);
   const json = await pipit(["status", address, "--json", ...patient]);
@@ -192,7 +197,9 @@ test("the token goes to another machine without TLS only with --allow-plaintext"
       .service(Admin)
       .status({})
       .then(({ state }) => state, describeRefusal);
-    return clock.runUntil(answer.finally(() => client.close()));
+    const result = await clock.runUntil(answer);
+    await clock.runUntil(client.close());
+    return result;
   };
   assert.equal(await ask(), "the token needs --tls or --allow-plaintext");
   assert.equal(await ask("--allow-plaintext"), "serving");

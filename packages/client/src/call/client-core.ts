@@ -96,7 +96,7 @@ export class ClientCore {
   #balancerCount = 0;
   /** Abort controllers of registry subscriptions: one each, since Node warns of a leak at 11 listeners on a signal. */
   readonly #watches: Set<AbortController> = new Set();
-  readonly #leaveProcess: () => void = showClient(this);
+  readonly #leaveProcess: () => void;
 
   constructor(options: ClientOptions) {
     const resolved = resolveClientOptions(options);
@@ -118,6 +118,8 @@ export class ClientCore {
     this.#transport = options.transport ?? defaultTransport();
     this.target = parseTarget(options, this.#transport.isHttp === true, this.#transport.toHttpUrl);
     if (resolved.connection.connect === "eager" && this.target.type === "addresses") this.routeOf("");
+    // Last, so that gauges and the admin service never see a client whose options were rejected.
+    this.#leaveProcess = showClient(this);
   }
 
   get protocol(): string {
