@@ -372,7 +372,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
     this.trailers = trailers;
     this.#reportOutcome("ok");
     this.call.onResponse(this);
-    this.#log(undefined);
+    if (this.call.reportsSuccess) this.#log(undefined);
     this.#close();
     this.call.onReply(reply);
   }
