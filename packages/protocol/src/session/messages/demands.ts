@@ -20,7 +20,7 @@ export class Demands<S extends SessionStream> {
 
   /** Forgets a stream's demand, because an item has arrived or the stream has ended. */
   delete(stream: S, state: StreamState): void {
-    if (!state.isDemandSent) this.#waiting.delete(stream);
+    if (this.#waiting.size > 0) this.#waiting.delete(stream);
     state.isDemandSent = false;
   }
 
