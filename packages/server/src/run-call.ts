@@ -73,7 +73,7 @@ function runWithInput(call: ServerCall, input: unknown): void {
   let result: unknown;
   try {
     if (!call.entry.isPlain) acceptStream(call);
-    result = contextEnabled() ? runInContext(call, () => invoke(call, input)) : invoke(call, input);
+    result = contextEnabled() ? invokeInContext(call, input) : invoke(call, input);
   } catch (error) {
     return finishWithError(call, error);
   }
@@ -140,6 +140,11 @@ function finishWithError(call: ServerCall, thrown: unknown): void {
 function endWithError(call: ServerCall, error: RpcError, thrown?: unknown): void {
   if (call.claim !== undefined) call.claim.fail(error, thrown);
   else endWith(call, error);
+}
+
+/** A function of its own, so that servers without a client do not allocate the closure. */
+function invokeInContext(call: ServerCall, input: unknown): unknown {
+  return runInContext(call, () => invoke(call, input));
 }
 
 function invoke(call: ServerCall, input: unknown): unknown {

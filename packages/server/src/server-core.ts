@@ -212,7 +212,11 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     const call = new ServerCall(this, incoming, entry, scope, environment, arrivedAtMs);
     const observer = this.#observers.current;
     if (observer === undefined) scope.runInAsyncScope(this.#enter, this, call);
-    else scope.runInAsyncScope(() => call.observe(observer, () => this.#enter(call)));
+    else this.#enterObserved(call, observer);
+  }
+
+  #enterObserved(call: ServerCall, observer: Observer): void {
+    call.scope.runInAsyncScope(() => call.observe(observer, () => this.#enter(call)));
   }
 
   #enter(call: ServerCall): void {

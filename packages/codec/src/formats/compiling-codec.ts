@@ -64,7 +64,7 @@ export class CompilingCodec<I extends { readonly pos: number }> {
       }
     } else if (--this.#encodesLeft < 0) {
       this.#encodesLeft = messagesBeforeCompiling;
-      this.#encode = this.#tryCompile(() => this.#engine.compileEncoder());
+      this.#encode = this.#tryCompile((engine) => engine.compileEncoder());
       return this.encodeTo(writer, value);
     }
     const start = writer.pos;
@@ -106,7 +106,7 @@ export class CompilingCodec<I extends { readonly pos: number }> {
       }
     } else if (--this.#decodesLeft < 0) {
       this.#decodesLeft = messagesBeforeCompiling;
-      this.#decode = this.#tryCompile(() => this.#engine.compileDecoder());
+      this.#decode = this.#tryCompile((engine) => engine.compileDecoder());
       return this.#read(bytes, view, start, end, views);
     }
     const from = this.#engine.input(bytes, start, end, views);
@@ -118,9 +118,9 @@ export class CompilingCodec<I extends { readonly pos: number }> {
   }
 
   /** Compiling fails with a nearly full stack, and is then retried later. */
-  #tryCompile<Code>(compile: () => Code): Code | undefined {
+  #tryCompile<Code>(compile: (engine: MessageEngine<I>) => Code): Code | undefined {
     try {
-      return compile();
+      return compile(this.#engine);
     } catch (error) {
       if (this.#mustCompile) throw error;
       return undefined;
